@@ -7,7 +7,6 @@ enable_testing()
 
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
 rs_module(base     LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
-set_target_properties(base PROPERTIES CXX_STANDARD 23)  # std::string::resize_and_overwrite
 rs_module(io       USES base LIBS crypto yaml-cpp)
 rs_module(meta     USES io)
 rs_module(membership USES io)

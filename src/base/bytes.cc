@@ -24,10 +24,6 @@ void put_string(std::string* out, std::string_view bytes) {
   out->append(bytes);
 }
 
-void resize_to_overwrite(std::string* bytes, size_t size) {
-  bytes->resize_and_overwrite(size, [](char*, size_t wanted) { return wanted; });
-}
-
 // Digests are taken over encoded bytes, so a value has one encoding: a longer one than needed is refused.
 uint64_t ByteReader::varint() {
   uint64_t value = 0;

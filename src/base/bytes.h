@@ -16,9 +16,6 @@ void put_fixed(std::string* out, Int value) {
 void put_varint(std::string* out, uint64_t value);          // LEB128, 1-10 bytes
 void put_string(std::string* out, std::string_view bytes);  // varint length, bytes
 
-// Like bytes->resize(size), but new bytes are not set to zero: the caller overwrites them before they are read.
-void resize_to_overwrite(std::string* bytes, size_t size);
-
 // Reads what the functions above wrote. After the first failure every read answers 0 or "", and ok() is
 // false: callers check once at the end.
 class ByteReader {

@@ -69,7 +69,7 @@ std::span<char> FrameDecoder::room(std::span<char> buffer) {
   if (header_.size() < kFrameHeaderBytes || length_ - body_bytes_ <= buffer.size()) return buffer;
   if (body_bytes_ == body_.size()) {
     reserve(body_bytes_ + 1);
-    resize_to_overwrite(&body_, std::min<size_t>(length_, body_.capacity()));
+    body_.resize(std::min<size_t>(length_, body_.capacity()));
   }
   return std::span(body_).subspan(body_bytes_);
 }
@@ -83,7 +83,7 @@ StatusOr<std::optional<Frame>> FrameDecoder::next(std::string_view* bytes) {
   RS_CHECK(body_bytes_ <= length_, "no byte of the next frame is in this one");
   const std::string_view more = take_front(bytes, length_ - body_bytes_);
   if (more.data() != body_.data() + body_bytes_) {  // it was not read to room()
-    resize_to_overwrite(&body_, body_bytes_);
+    body_.resize(body_bytes_);
     reserve(body_bytes_ + more.size());
     body_ += more;
   }

@@ -9,7 +9,6 @@
 #include <boost/asio/write.hpp>
 #include <chrono>
 
-#include "base/bytes.h"
 #include "base/check.h"
 #include "io/real/http_gate.h"
 #include "io/real/http_parser.h"
@@ -156,7 +155,7 @@ bool RealSession::begin_body() {
 }
 
 void RealSession::read_body() {
-  if (body_bytes_ == body_.size()) resize_to_overwrite(&body_, std::min(body_length_, body_bytes_ + kBodyStep));
+  if (body_bytes_ == body_.size()) body_.resize(std::min(body_length_, body_bytes_ + kBodyStep));
   const auto room = asio::buffer(body_.data() + body_bytes_, body_.size() - body_bytes_);
   socket_.async_read_some(room, [self = shared_from_this()](const ErrorCode& error, size_t bytes) {
     self->reading_ = false;
