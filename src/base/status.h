@@ -14,4 +14,10 @@ inline Status Ok() { return absl::OkStatus(); }
     ::rs::Status rs_status_ = (expr);        \
     if (!rs_status_.ok()) return rs_status_; \
   } while (false)
+
+// Declares `name` with the value of `expr`, a StatusOr, or leaves the function with its error.
+#define RS_ASSIGN_OR_RETURN(name, expr)           \
+  auto name##_or = (expr);                        \
+  if (!name##_or.ok()) return name##_or.status(); \
+  auto& name = *name##_or
 }  // namespace rs

@@ -104,12 +104,16 @@ struct SourcePolicy {                                    // E1
   uint32_t combine_splits = 32;  // pre-combining flushes after so many splits of a task (E3); see formats/state.md
 };
 
+// Lists the paths that the names and patterns of a `tail:` source stand for at this moment.
+using LogFinder = std::function<std::vector<std::string>(io::Directory&)>;
+
 struct Graph {
   uint64_t job_id = 0;  // names temporary files; a state keeps it
   std::vector<TaskSpec> tasks;
   std::vector<ChannelSpec> channels;
   std::vector<TaskId> sources;  // the first one is the pacer (E1)
   std::vector<InputFile> files;
+  LogFinder find_logs;                    // Null: no log joins those in `files`. Jobs on a cluster have none.
   std::string stream = "standard input";  // what comes instead of files, for people
   SourcePolicy policy;
   uint64_t credit_bytes = 4u << 20;  // for each channel

@@ -23,7 +23,7 @@ struct Split {
 struct InputFile {
   std::string path;
   io::FileStat at_start;                  // as it was when the job first started: it is read to this size
-  uint32_t head_bytes = 0, head_crc = 0;  // of a tail: CRC-32C of its first bytes then (tail_files.h)
+  uint32_t head_bytes = 0, head_crc = 0;  // how many of its bytes were checksummed then, and their CRC-32C
 };
 
 // Deals the splits of a list of files that do not grow. A value: copying it marks a place.

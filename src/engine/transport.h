@@ -33,6 +33,7 @@ class JobEvents {
   virtual void task_finished(TaskId task) = 0;  // E18: its final epoch is durable and acknowledged
   virtual void task_drained(TaskId task) = 0;   // Drain: all that was taken in is acknowledged
   virtual void task_failed(TaskId task, Status why) = 0;
+  virtual void task_noted(TaskId, const std::string& /*text*/) {}  // A note for the user; the job goes on.
 };
 
 // Inputs whose bytes come over a network. Reading a file never waits (io/file.h), so a source asks before it reads, and

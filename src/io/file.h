@@ -21,6 +21,13 @@ struct ReadResult {
   size_t size = 0;  // bytes read; > 0 only with kData
 };
 
+struct FileStat {
+  enum class Type { kRegular, kDirectory, kOther };
+  Type type = Type::kOther;
+  uint64_t device = 0, inode = 0, size = 0;
+  int64_t mtime_ns = 0;
+};
+
 class File {
  public:
   virtual ~File() = default;
@@ -38,13 +45,13 @@ class File {
           note) = 0;  // exclusive, until closed or the process dies. 0 = held by
                       // us now (then our pid and `note` replace the content, unless `note` is empty); else the pid of
                       // the holder, -1 if the content does not say. The descriptor never reaches children.
-};
 
-struct FileStat {
-  enum class Type { kRegular, kDirectory, kOther };
-  Type type = Type::kOther;
-  uint64_t device = 0, inode = 0, size = 0;
-  int64_t mtime_ns = 0;
+  // These two describe the open file itself, also after it was renamed or deleted. Only files on a disk have them.
+  virtual StatusOr<FileStat> stat() { return absl::UnimplementedError("not a file on a disk"); }
+  // Its present path, with links resolved. kNotFound: it was deleted. Other errors: the system does not tell.
+  virtual StatusOr<std::string> path() { return absl::UnimplementedError("not a file on a disk"); }
+  // Skips a hole of a sparse file: all bytes from `offset` up to the result are NULs. A hint.
+  virtual uint64_t skip_hole(uint64_t offset) { return offset; }
 };
 
 enum class OpenMode {

@@ -19,7 +19,7 @@ struct PathPattern {
 struct SourceSpec {
   enum class Kind { kFile, kDir, kTail, kStdin, kHydfs };
   Kind kind = Kind::kStdin;
-  // file, hydfs: one or more, read in turn; dir, tail: one, no pattern; stdin: none. A name of hydfs that ends in `/`
+  // file, hydfs, tail: one or more; dir: one, no pattern; stdin: none. A name of hydfs that ends in `/`
   // stands for all files below it.
   std::vector<PathPattern> paths;
   bool unbounded() const { return kind == Kind::kTail; }

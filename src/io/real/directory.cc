@@ -1,5 +1,6 @@
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -39,6 +40,15 @@ Status make_like(int fd, const struct stat& model, const std::string& path) {
   return ::fchmod(fd, model.st_mode & 0777) == 0 ? Ok() : os_error(errno, "set the mode of", path);
 }
 
+// A job that follows many logs holds each of them open, and the usual soft limit is 1024.
+void allow_more_files(int newest_fd) {
+  constexpr int kMany = 200;
+  rlimit limit{};
+  if (newest_fd < kMany || ::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
+  limit.rlim_cur = limit.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 class SystemDirectory final : public Directory {
  public:
   StatusOr<std::unique_ptr<File>> open_like(const std::string& path, OpenMode mode, const std::string& like) override {
@@ -49,6 +59,7 @@ class SystemDirectory final : public Directory {
     const mode_t bits = has_model ? 0600 : 0666;  // until it is like the model it is nobody else's
     Descriptor fd(uninterrupted([&] { return ::open(path.c_str(), open_flags(mode, is_fifo), bits); }));
     if (!fd.valid()) return os_error(errno, "open", path);
+    allow_more_files(fd.get());
     if (has_model) RS_RETURN_IF_ERROR(make_like(fd.get(), model, path));
     if (::fstat(fd.get(), &info) != 0) return os_error(errno, "stat", path);
     if (S_ISDIR(info.st_mode)) return os_error(EISDIR, "open", path);
@@ -78,8 +89,7 @@ class SystemDirectory final : public Directory {
   StatusOr<FileStat> stat(const std::string& path) override {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return os_error(errno, "stat", path);
-    return FileStat{file_type(info.st_mode), info.st_dev, info.st_ino, static_cast<uint64_t>(info.st_size),
-                    int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec};
+    return file_stat(info);
   }
 
   Status make(const std::string& path) override {

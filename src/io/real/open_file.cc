@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <climits>
 
 #include "base/check.h"
 #include "io/real/os_error.h"
@@ -28,6 +29,11 @@ ReadResult read_result(ssize_t n) {
 FileStat::Type file_type(mode_t mode) {
   if (S_ISREG(mode)) return FileStat::Type::kRegular;
   return S_ISDIR(mode) ? FileStat::Type::kDirectory : FileStat::Type::kOther;
+}
+
+FileStat file_stat(const struct stat& info) {
+  return {file_type(info.st_mode), info.st_dev, info.st_ino, static_cast<uint64_t>(info.st_size),
+          int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec};
 }
 
 OpenFile::OpenFile(Descriptor fd, std::string path, Access access, uint64_t end)
@@ -112,6 +118,29 @@ StatusOr<uint64_t> OpenFile::size() {
   struct stat info {};
   if (::fstat(fd_.get(), &info) != 0) return os_error(errno, "stat", path_);
   return static_cast<uint64_t>(info.st_size);
+}
+
+StatusOr<FileStat> OpenFile::stat() {
+  struct stat info {};
+  if (::fstat(fd_.get(), &info) != 0) return os_error(errno, "stat", path_);
+  return file_stat(info);
+}
+
+StatusOr<std::string> OpenFile::path() {
+  char target[PATH_MAX];
+  const ssize_t size = ::readlink(("/proc/self/fd/" + std::to_string(fd_.get())).c_str(), target, sizeof target);
+  struct stat info {};
+  if (::fstat(fd_.get(), &info) != 0) return os_error(errno, "stat", path_);
+  if (info.st_nlink == 0) return os_error(ENOENT, "find", path_);
+  if (size <= 0) return absl::UnimplementedError("/proc is not mounted");
+  return std::string(target, static_cast<size_t>(size));
+}
+
+uint64_t OpenFile::skip_hole(uint64_t offset) {
+  const uint64_t end = size().value_or(0);  // Taken first: what is appended after the seek is no hole.
+  const off_t data = ::lseek(fd_.get(), static_cast<off_t>(offset), SEEK_DATA);
+  if (data >= 0) return static_cast<uint64_t>(data);
+  return errno == ENXIO ? std::max(offset, end) : offset;
 }
 
 StatusOr<int64_t> OpenFile::lock(std::string_view note) {

@@ -1,7 +1,7 @@
 // A File over a descriptor. Two ways to touch it: regular files and block devices by offset, everything else
 // (pipes, terminals, sockets, character devices) and the standard streams in order.
 #pragma once
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include <string>
 
@@ -10,6 +10,7 @@
 
 namespace rs::io {
 FileStat::Type file_type(mode_t mode);
+FileStat file_stat(const struct stat& info);
 
 class OpenFile final : public File {
  public:
@@ -26,7 +27,10 @@ class OpenFile final : public File {
   Status preallocate(uint64_t size) override;
   StatusOr<uint64_t> size() override;
   StatusOr<int64_t> lock(std::string_view note) override;
-  int descriptor() const { return fd_.get(); }  // stays the file's; what reads or writes here never moves its offset
+  StatusOr<FileStat> stat() override;
+  StatusOr<std::string> path() override;
+  uint64_t skip_hole(uint64_t offset) override;
+  int descriptor() const { return fd_.get(); }  // stays the file's; only skip_hole() moves its offset
 
  private:
   void start_write_back(uint64_t end);

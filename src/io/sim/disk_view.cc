@@ -26,6 +26,8 @@ class SimFile : public File {
   Status preallocate(uint64_t size) override;
   StatusOr<uint64_t> size() override;
   StatusOr<int64_t> lock(std::string_view note) override;
+  StatusOr<FileStat> stat() override;
+  StatusOr<std::string> path() override;
 
  private:
   SimDisk* disk_;
@@ -65,6 +67,18 @@ Status SimFile::preallocate(uint64_t size) {
 StatusOr<uint64_t> SimFile::size() {
   return disk_->attempt(process_, SimDisk::Operation::kRead, path_,
                         [&]() -> StatusOr<uint64_t> { return inode_->content.now().size(); });
+}
+
+StatusOr<FileStat> SimFile::stat() {
+  return disk_->attempt(process_, SimDisk::Operation::kRead, path_, [&]() -> StatusOr<FileStat> {
+    return FileStat{inode_->type, process_.value, inode_->number, inode_->content.now().size(), inode_->mtime_ns};
+  });
+}
+
+StatusOr<std::string> SimFile::path() {
+  for (const std::string& path : disk_->files())
+    if (disk_->find(path) == inode_) return path;
+  return absl::NotFoundError(absl::StrCat(path_, ": deleted"));
 }
 
 StatusOr<int64_t> SimFile::lock(std::string_view note) {
