@@ -8,7 +8,8 @@ info:
     the cluster's folder. A foreign Host or Origin is refused. Bodies have at most 64 KiB, pieces
     of uploads 1 MiB, heads 8 KiB. Errors are
     application/problem+json. Fields are only added. The code is src/api/routes.cc; a test holds this page against
-    it.
+    it. Every GET route also answers HEAD, with the same headers and no body. `Expect: 100-continue` is answered at
+    once, and an HTTP/1.0 request needs no Host.
 servers:
   - url: http://localhost
 security:

@@ -73,13 +73,20 @@ void Api::serve(io::ExchangeId id, io::HttpRequest* request) {
   const Route* route = nullptr;
   int http_status = 0;
   StatusOr<ApiReply> reply = decide(request, &route, &http_status);
+  if (!reply.ok() && http_status != 0) {  // No route has this path and method.
+    io::HttpAnswer answer = problem_answer(reply.status(), http_status);
+    const std::string allowed = allowed_methods(request->target.substr(0, request->target.find('?')));
+    if (!allowed.empty()) answer.headers.emplace_back("Allow", allowed);
+    return send_whole(id, std::move(answer));
+  }
+  const bool head_only = request->method == "HEAD";
   if (reply.ok() && reply->late) {
-    Late late{std::move(reply->late), route, request->same_user, clock_.now_ns()};
+    Late late{std::move(reply->late), route, request->same_user, clock_.now_ns(), head_only};
     if (!settle(id, &late)) RS_CHECK(late_.emplace(id, std::move(late)).second, "an exchange has one answer");
     return;
   }
   if (route != nullptr) audit(*route, request->same_user, reply);
-  send(id, std::move(reply), http_status);
+  send(id, std::move(reply), head_only);
 }
 
 // True: it is answered.
@@ -89,23 +96,26 @@ bool Api::settle(io::ExchangeId id, Late* late) {
   if (!reply) return false;
   RS_CHECK(!reply->ok() || (*reply)->late == nullptr, "what is late ends with an answer");
   audit(*late->route, late->same_user, *reply);
-  send(id, *std::move(reply), 0);
+  send(id, *std::move(reply), late->head_only);
   return true;
 }
 
-void Api::send(io::ExchangeId id, StatusOr<ApiReply> reply, int http_status) {
-  io::HttpAnswer answer;
-  if (!reply.ok()) {
-    answer = http_status != 0 ? problem_answer(reply.status(), http_status) : problem_answer(reply.status());
-  } else {
-    answer = {reply->status, {{"Content-Type", reply->content_type}}, std::move(reply->body)};
-    answer.headers.insert(answer.headers.end(), reply->headers.begin(), reply->headers.end());
-  }
+void Api::send_whole(io::ExchangeId id, io::HttpAnswer answer) {
   finish_head(&answer);
   ++answers_[answer.status];
-  if (!reply.ok() || reply->stream == nullptr) return server_.answer(id, std::move(answer));
+  server_.answer(id, std::move(answer));
+}
+
+void Api::send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only) {
+  if (!reply.ok()) return send_whole(id, problem_answer(reply.status()));
+  io::HttpAnswer answer{reply->status, {{"Content-Type", reply->content_type}}, std::move(reply->body)};
+  answer.headers.insert(answer.headers.end(), reply->headers.begin(), reply->headers.end());
+  if (reply->stream == nullptr) return send_whole(id, std::move(answer));
+  finish_head(&answer);
+  ++answers_[answer.status];
   Stream stream{std::move(reply->stream), std::move(reply->beat), clock_.now_ns()};  // its body says something
   server_.begin(id, std::move(answer));
+  if (head_only) return server_.finish(id);  // The stream is never read; it may have no end.
   RS_CHECK(streams_.emplace(id, std::move(stream)).second, "an exchange has one answer");
 }
 

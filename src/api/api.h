@@ -36,11 +36,13 @@ class Api {
     const Route* route = nullptr;
     bool same_user = false;
     int64_t asked_ns = 0;
+    bool head_only = false;
   };
   void serve(io::ExchangeId id, io::HttpRequest* request);
   StatusOr<ApiReply> decide(io::HttpRequest* request, const Route** route, int* http_status);
   bool settle(io::ExchangeId id, Late* late);
-  void send(io::ExchangeId id, StatusOr<ApiReply> reply, int http_status);
+  void send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only);
+  void send_whole(io::ExchangeId id, io::HttpAnswer answer);
   bool is_user(const io::HttpRequest& request) const;
   bool pump(io::ExchangeId id, Stream* stream, bool* end);
 

@@ -89,6 +89,15 @@ size_t body_bound(std::string_view method, std::string_view path) {
   return 0;
 }
 
+std::string allowed_methods(std::string_view path) {
+  std::string methods;
+  std::vector<std::string_view> words;
+  for (const Route& route : api_routes())
+    if (matches(route.path, path, &words))
+      methods.append(methods.empty() ? "" : ", ").append(route.method == "GET" ? "GET, HEAD" : route.method);
+  return methods;
+}
+
 StatusOr<RouteMatch> find_route(std::string_view method, std::string_view path, int* http_status) {
   constexpr int kNotFound = 404, kWrongMethod = 405;
   std::vector<std::string_view> methods, paths;
@@ -96,7 +105,7 @@ StatusOr<RouteMatch> find_route(std::string_view method, std::string_view path, 
   for (const Route& route : api_routes()) {
     match.route = &route;
     const bool found = matches(route.path, path, &match.words);
-    if (found && route.method == method) return match;
+    if (found && route.method == (method == "HEAD" ? "GET" : method)) return match;
     if (found) methods.push_back(route.method);
     paths.push_back(route.path);
   }

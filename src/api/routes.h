@@ -75,7 +75,9 @@ struct RouteMatch {
   const Route* route = nullptr;
   std::vector<std::string_view> words;  // of the path, as they stand there
 };
-// kApiPath, with 404 or 405 for *http_status.
+std::string allowed_methods(std::string_view path);  // for the header Allow: "GET, HEAD, PUT"
+
+// HEAD finds the route of GET. kApiPath, with 404 or 405 for *http_status.
 StatusOr<RouteMatch> find_route(std::string_view method, std::string_view path, int* http_status);
 size_t body_bound(std::string_view method, std::string_view path);  // of no route: 0
 }  // namespace rs

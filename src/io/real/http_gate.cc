@@ -17,7 +17,7 @@ bool is_own(std::string_view host) {
 }
 }  // namespace
 
-Status admit(const HttpRequest& request, const std::vector<std::string>& origins) {
+Status admit(const HttpRequest& request, const std::vector<std::string>& origins, bool needs_host) {
   size_t hosts = 0;
   for (const auto& [name, value] : request.headers) {
     if (name == "host") {
@@ -28,7 +28,7 @@ Status admit(const HttpRequest& request, const std::vector<std::string>& origins
     if (name == "origin" && std::find(origins.begin(), origins.end(), value) == origins.end())
       return absl::PermissionDeniedError("pages of that Origin may not ask");
   }
-  if (hosts != 1) return absl::InvalidArgumentError("a request names one Host");
+  if (hosts > 1 || (hosts == 0 && needs_host)) return absl::InvalidArgumentError("a request names one Host");
   return Ok();
 }
 }  // namespace rs::io

@@ -4,6 +4,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/rfc7230.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/optional.hpp>
 
@@ -121,9 +122,16 @@ HttpRequest HttpRequestParser::take_head() {
 
 const HttpRequestParser::Fault& HttpRequestParser::fault() const { return state_->fault; }
 bool HttpRequestParser::keep_alive() const { return state_->has_head && state_->parser.keep_alive(); }
-bool HttpRequestParser::may_chunk() const {
+bool HttpRequestParser::is_http11() const {
   constexpr unsigned kVersion11 = 11;
   return state_->has_head && state_->parser.get().version() >= kVersion11;
+}
+
+bool HttpRequestParser::expects_continue() const {
+  if (!is_http11() || state_->parser.is_done()) return false;
+  return std::ranges::any_of(head().headers, [](const auto& header) {
+    return header.first == "expect" && http::token_list(header.second).exists("100-continue");
+  });
 }
 
 struct HttpAnswerParser::State {

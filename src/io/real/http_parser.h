@@ -35,8 +35,9 @@ class HttpRequestParser {  // of one request
   std::optional<uint64_t> body_length() const;  // nullopt: the head does not say
   HttpRequest take_head();
   const Fault& fault() const;
-  bool keep_alive() const;  // from kHead on: the client may ask again over this connection
-  bool may_chunk() const;   // its HTTP version knows chunks
+  bool keep_alive() const;        // from kHead on: the client may ask again over this connection
+  bool is_http11() const;         // HTTP/1.0 knows neither chunks nor interim answers, and needs no Host
+  bool expects_continue() const;  // from kHead on: the client holds its body back until it gets "100 Continue"
 
  private:
   struct State;

@@ -437,5 +437,52 @@ TEST_F(HttpServerTest, ItsEndLeavesNothingBehind) {
   server_.reset();
   rest(socket);
 }
+
+TEST_F(HttpServerTest, HeadGetsNoBodyAndTheConnectionGoesOn) {
+  serve(options());
+  const Descriptor socket = connect(tcp_);
+  const std::string head = "HEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  put(socket, head + head + "GET / HTTP/1.0\r\n\r\n");
+  server_->answer(next_request().id, {200, {}, "one"});
+  const ExchangeId streamed = next_request().id;
+  server_->begin(streamed, {200, {}, "t"});
+  server_->write(streamed, "wo");
+  server_->finish(streamed);
+  server_->answer(next_request().id, {200, {}, "three"});
+  EXPECT_EQ(rest(socket),
+            "HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: keep-alive\r\n\r\n"
+            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nConnection: keep-alive\r\n\r\n"
+            "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\nthree");
+  const std::string no_host = refused("HEAD / HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(no_host.starts_with("HTTP/1.1 400 ") && no_host.ends_with("\r\n\r\n")) << no_host;
+  EXPECT_TRUE(refused("GET / HTTP/1.0\r\nHost: other.example\r\n\r\n").starts_with("HTTP/1.1 403 "));
+}
+
+TEST_F(HttpServerTest, AClientThatExpectsContinueIsAnsweredBeforeItsBody) {
+  HttpServerOptions wide = options();
+  wide.body_bound = [](std::string_view, std::string_view) { return 100'000; };
+  serve(wide);
+  const auto head = [](const std::string& version, size_t length) {
+    return "PUT / HTTP/" + version +
+           "\r\nHost: localhost\r\nExpect: 100-Continue\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n";
+  };
+  const Descriptor socket = connect(tcp_);
+  for (const size_t length : {5, 90'000}) {
+    put(socket, head("1.1", length));
+    EXPECT_EQ(until(socket, "\r\n\r\n"), "HTTP/1.1 100 Continue\r\n\r\n");
+    put(socket, std::string(length, 'x'));
+    const Asked asked = next_request();
+    EXPECT_EQ(asked.request.body.size(), length);
+    server_->answer(asked.id, {200, {}, "done"});
+    EXPECT_TRUE(until(socket, "done").starts_with("HTTP/1.1 200 "));
+  }
+  put(socket, head("1.0", 1) + "x");
+  server_->answer(next_request().id, {200, {}, ""});
+  EXPECT_TRUE(rest(socket).starts_with("HTTP/1.1 200 ")) << "HTTP/1.0 gets no interim answer";
+  EXPECT_TRUE(refused(head("1.1", 100'001)).starts_with("HTTP/1.1 413 "));
+  wide.limits.body_ms = 30;
+  serve(wide);
+  EXPECT_TRUE(refused(head("1.1", 5)).starts_with("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 408 "));
+}
 }  // namespace
 }  // namespace rs::io

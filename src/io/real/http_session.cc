@@ -90,6 +90,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
 
   bool keep_alive_ = true;  // behind this answer
   bool chunked_ = false;
+  bool head_only_ = false;     // The request is HEAD, so no byte of a body is sent (RFC 9110, 9.3.2).
   bool last_ = false;          // all of the answer is in out_
   std::string out_, writing_;  // what waits, and what the system is to take
   size_t out_counted_ = 0;     // bytes of out_ that the exchanges counts
@@ -110,6 +111,7 @@ void RealSession::next_request() {
   parser_ = HttpRequestParser(house_.options.limits.header_bytes);
   exchange_ = {};
   last_ = false;
+  head_only_ = false;
   begun_ = !input_.empty();
   set_deadline(begun_ ? house_.options.limits.header_ms : house_.options.limits.idle_ms);
   if (begun_) advance();
@@ -187,7 +189,8 @@ void RealSession::advance() {
 
 bool RealSession::accept_head() {
   const HttpRequest& head = parser_.head();
-  if (const Status status = admit(head, house_.options.origins); !status.ok()) {
+  head_only_ = head.method == "HEAD";
+  if (const Status status = admit(head, house_.options.origins, parser_.is_http11()); !status.ok()) {
     refuse(absl::IsPermissionDenied(status) ? kForbidden : kBadRequest, std::string(status.message()));
     return false;
   }
@@ -196,12 +199,13 @@ bool RealSession::accept_head() {
     return false;
   }
   set_deadline(house_.options.limits.body_ms);
+  if (parser_.expects_continue()) send(kContinueText, 0);  // RFC 9110, 10.1.1
   return true;
 }
 
 void RealSession::ask() {
   keep_alive_ = parser_.keep_alive();
-  chunked_ = parser_.may_chunk();
+  chunked_ = parser_.is_http11();
   HttpRequest request = body_length_ > 0 ? parser_.take_head() : parser_.take();
   if (std::exchange(body_length_, 0) > 0) request.body = std::exchange(body_, {});
   request.same_user = same_user_;
@@ -222,7 +226,9 @@ void RealSession::answer(const HttpAnswer& whole) {
   if (state_ != State::kWaiting) return;
   state_ = State::kAnswering;
   last_ = true;
-  send(head_text(whole, BodyForm::kLength, keep_alive_) + whole.body, 0);
+  std::string bytes = head_text(whole, BodyForm::kLength, keep_alive_);
+  if (!head_only_) bytes += whole.body;
+  send(bytes, 0);
 }
 
 void RealSession::begin(const HttpAnswer& head) {
@@ -230,19 +236,20 @@ void RealSession::begin(const HttpAnswer& head) {
   state_ = State::kAnswering;
   keep_alive_ = keep_alive_ && chunked_;
   std::string bytes = head_text(head, chunked_ ? BodyForm::kChunks : BodyForm::kUntilClose, keep_alive_);
-  if (!head.body.empty()) bytes += chunked_ ? chunk_text(head.body) : head.body;
+  if (!head.body.empty() && !head_only_) bytes += chunked_ ? chunk_text(head.body) : head.body;
   send(bytes, 0);
 }
 
 void RealSession::write(std::string bytes) {
   if (state_ != State::kAnswering) return;
+  if (head_only_) return house_.exchanges.sent(exchange_, bytes.size());
   send(chunked_ ? chunk_text(bytes) : bytes, bytes.size());
 }
 
 void RealSession::finish() {
   if (state_ != State::kAnswering) return;
   last_ = true;
-  send(chunked_ ? kLastChunk : "", 0);
+  send(chunked_ && !head_only_ ? kLastChunk : "", 0);
 }
 
 // Without the last chunk a reader knows that something is missing. An answer without chunks (HTTP/1.0) ends by a reset.
@@ -286,6 +293,7 @@ void RealSession::on_written(size_t counted) {
   if (state_ == State::kClosed) return;
   writing_.clear();
   clear_deadline();
+  if (state_ == State::kReading) set_deadline(house_.options.limits.body_ms);  // That was "100 Continue".
   house_.exchanges.sent(exchange_, counted);
   flush();
 }

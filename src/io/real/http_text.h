@@ -12,6 +12,7 @@ enum class BodyForm { kLength, kChunks, kUntilClose };
 std::string head_text(const HttpAnswer& answer, BodyForm form, bool keep_alive);
 std::string chunk_text(std::string_view bytes);  // of at least one byte; an empty chunk would end the answer
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
+inline constexpr std::string_view kContinueText = "HTTP/1.1 100 Continue\r\n\r\n";
 
 std::string call_head(const HttpCall& call);  // of a request, with the empty line; its body follows
 
