@@ -47,6 +47,11 @@ Status wrong_state(const std::string& name, std::string_view what) {
                     {{"next", "rainstorm node ls shows the nodes"}});
 }
 
+Status wrong_process(const Status& why, const std::string& expected) {
+  return make_error(ErrorId::kDevNode, absl::StrCat(why.message(), ", which is not ", expected, "; no signal was sent"),
+                    {{"next", "try again, as the user and in the container that started the cluster"}});
+}
+
 Status slow(const std::string& what) {
   return make_error(ErrorId::kTimedOut, absl::StrCat(what, " did not happen within ", kPatienceNs / kSecond, " s"),
                     {{"next", "rainstorm node ls shows what there is; rainstorm dev stop ends it"}});
@@ -82,7 +87,8 @@ Status order_dev_node(const ClusterFolder& cluster, const std::string& name, Dev
   RS_RETURN_IF_ERROR(expect_cluster(cluster));
   if (!valid_node_name(name)) return wrong_state(name, "can't be: that is no name of a node");
   const std::string lock = cluster.node(name).lock;
-  const Status ordered = io::order_holder(lock, process_order(order));
+  const Status ordered = io::order_holder(lock, process_order(order), {"node", "run"});
+  if (absl::IsFailedPrecondition(ordered)) return wrong_process(ordered, "node " + name + " of this cluster");
   if (ordered.code() == absl::StatusCode::kNotFound) return wrong_state(name, "does not run");
   RS_RETURN_IF_ERROR(ordered);
   if (order != DevOrder::kKill || eventually([&] { return !held(lock); })) return Ok();
@@ -109,6 +115,7 @@ Status start_dev_node(const ClusterFolder& cluster, const std::string& name) {
 Status stop_dev_cluster(const ClusterFolder& cluster) {
   RS_RETURN_IF_ERROR(expect_cluster(cluster));
   const Status ordered = io::order_holder(cluster.dev_lock(), io::ProcessOrder::kEnd);
+  if (absl::IsFailedPrecondition(ordered)) return wrong_process(ordered, "the supervisor of this cluster");
   if (ordered.code() == absl::StatusCode::kNotFound) return no_cluster(cluster);
   RS_RETURN_IF_ERROR(ordered);
   return eventually([&] { return !held(cluster.dev_lock()); }) ? Ok() : slow("the end of the cluster");

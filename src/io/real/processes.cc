@@ -6,10 +6,12 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <fstream>
 
 #include "base/check.h"
 #include "io/real/descriptor.h"
@@ -54,6 +56,24 @@ bool is_free(int type, uint16_t port) {
   at.sin_port = htons(port);
   return socket.valid() && ::bind(socket.get(), reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
 }
+
+bool has_file_open(int64_t pid, const std::string& path) {
+  struct stat wanted = {};
+  if (::stat(path.c_str(), &wanted) != 0) return false;
+  const std::string folder = "/proc/" + std::to_string(pid) + "/fd/";
+  const StatusOr<std::vector<std::string>> descriptors = real_directory()->list(folder);
+  return descriptors.ok() && std::ranges::any_of(*descriptors, [&](const std::string& descriptor) {
+           struct stat file = {};
+           return ::stat((folder + descriptor).c_str(), &file) == 0 && file.st_dev == wanted.st_dev &&
+                  file.st_ino == wanted.st_ino;
+         });
+}
+
+bool has_arguments(int64_t pid, std::vector<std::string> wanted) {
+  std::ifstream command_line("/proc/" + std::to_string(pid) + "/cmdline");
+  for (std::string argument; std::getline(command_line, argument, '\0');) std::erase(wanted, argument);
+  return wanted.empty();
+}
 }  // namespace
 
 StatusOr<int64_t> lock_holder(const std::string& path) {
@@ -63,16 +83,17 @@ StatusOr<int64_t> lock_holder(const std::string& path) {
   return (*file)->lock("");
 }
 
-// The lock is asked twice: if the same process holds it after we have hold of the process, then it is the holder.
-Status order_holder(const std::string& path, ProcessOrder order) {
+// The pidfd is opened before the process is examined, so the signal cannot reach a later process with the same pid.
+Status order_holder(const std::string& path, ProcessOrder order, const std::vector<std::string>& arguments) {
   const StatusOr<int64_t> holder = lock_holder(path);
   if (!holder.ok()) return holder.status();
   if (*holder <= 0) return absl::NotFoundError("no process holds " + path);
   const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, static_cast<pid_t>(*holder), 0)));
-  RS_CHECK(*holder != ::getpid(), "nobody ends itself by its own lock");
+  const bool verified = *holder != ::getpid() && has_file_open(*holder, path) && has_arguments(*holder, arguments);
   const StatusOr<int64_t> again = lock_holder(path);
   if (!again.ok()) return again.status();
   if (!process.valid() || *again != *holder) return absl::NotFoundError("the process that held " + path + " ended");
+  if (!verified) return absl::FailedPreconditionError(path + " names process " + std::to_string(*holder));
   const auto send = [&](int signal) { return ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0); };
   if (send(signal_of(order)) != 0) return os_error(errno, "signal process", std::to_string(*holder));
   if (order == ProcessOrder::kEnd) send(SIGCONT);

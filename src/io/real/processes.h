@@ -13,8 +13,10 @@ namespace rs::io {
 StatusOr<int64_t> lock_holder(const std::string& path);
 
 enum class ProcessOrder { kEnd, kKill, kPause, kResume };  // TERM (a paused process hears it too), KILL, STOP, CONT
-// To the holder; kNotFound: nobody holds it.
-Status order_holder(const std::string& path, ProcessOrder order);
+// Signals the holder. The pid in the file may be stale, or from another pid namespace, so the process must have the
+// file open, and all of `arguments` in its command line. kFailedPrecondition: it has not; kNotFound: nobody holds the
+// lock.
+Status order_holder(const std::string& path, ProcessOrder order, const std::vector<std::string>& arguments = {});
 
 // A program in a session of its own, beyond the life of this one: no terminal, nothing on its stdin and stdout, its
 // stderr appended to a file. What is handed back tells, at any time, whether it has ended; who comes later finds it by
