@@ -1,5 +1,6 @@
 # The release links archives where there are any. Half of the time of a short command went into finding, mapping and
 # relocating some sixty shared libraries, most of them Abseil's; what has no archive (isa-l) stays shared, as does libc.
+# The binary of the packages links those two statically as well (cmake/install.cmake).
 # Other flavours keep the shared ones: they link faster, and the sanitizers want it so.
 function(rs_archive target archive)
   get_target_property(configurations ${target} IMPORTED_CONFIGURATIONS)
@@ -21,13 +22,17 @@ foreach(target ${imported} protobuf::libprotobuf-lite)
 endforeach()
 
 # A module that names one of these (LIBS) gets this target instead of -lNAME.
-foreach(name crypto re2 xxhash yaml-cpp zstd)
+foreach(name crypto re2 xxhash yaml-cpp zstd edit tinfo bsd)
   find_library(RS_ARCHIVE_${name} lib${name}.a)
   if(RS_ARCHIVE_${name})
     add_library(${name} STATIC IMPORTED)
     rs_archive(${name} ${RS_ARCHIVE_${name}})
   endif()
 endforeach()
+if(TARGET edit)
+  target_link_libraries(edit INTERFACE tinfo bsd)
+endif()
+add_library(spdlog INTERFACE IMPORTED)  # Only its headers are used.
 add_library(fmt INTERFACE IMPORTED)  # as headers: its shared library would bring the shared standard library back
 target_compile_definitions(fmt INTERFACE FMT_HEADER_ONLY)
 add_link_options(-static-libstdc++ -static-libgcc)

@@ -53,7 +53,8 @@ ClientBackend client_backend(const io::Surroundings& surroundings) {
           .at_once = run_at_once,
           .interrupts = interrupts_so_far,
           .random = random_number,
-          .terminal = io::open_terminal};
+          .terminal = io::open_terminal,
+          .line_editor = io::open_line_editor};
 }
 }  // namespace
 

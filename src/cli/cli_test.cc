@@ -4,7 +4,10 @@
 
 #include <map>
 
+#include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "cli/client/options.h"
+#include "cli/completion.h"
 #include "cli/exit_codes.h"
 #include "cli/help.h"
 #include "io/sim/world.h"
@@ -355,9 +358,9 @@ TEST(Cli, Help) {
   for (const std::string_view topic : help_topics()) {
     EXPECT_EQ(shell({"help", std::string(topic)}), 0);
     EXPECT_FALSE(shell.out.empty());
-    for (size_t begin = 0; begin < shell.out.size();) {
+    for (size_t begin = 0; topic != "man" && begin < shell.out.size();) {
       const size_t end = std::min(shell.out.find('\n', begin), shell.out.size());
-      EXPECT_LE(end - begin, 125u) << shell.out.substr(begin, end - begin);
+      EXPECT_LE(end - begin, 80u) << shell.out.substr(begin, end - begin);
       begin = end + 1;
     }
   }
@@ -368,6 +371,34 @@ TEST(Cli, Help) {
   EXPECT_EQ(shell.err, "error[RS1003]: no page is called `piplines`\n   next     did you mean pipeline?\n");
   EXPECT_EQ(shell({"help", "run", "--json"}), 0);
   EXPECT_TRUE(shell.out.starts_with("{\"page\":\"run\",\"text\":\"rainstorm run [OPTIONS]"));
+}
+
+TEST(Cli, EveryCommandHasItsPageAndIsInTheManPage) {
+  Words commands;
+  for (const CommandNode& node : command_tree()) {
+    if (!node.words.empty()) commands.push_back(node.words);
+    if (node.words == "dev" || node.words == "state")
+      for (const std::string& action : node.next) commands.push_back(node.words + " " + action);
+  }
+  const std::string man = *help_page("man"), synopsis = man.substr(0, man.find(".SH RUN"));
+  for (const std::string& command : commands) {
+    EXPECT_NE(synopsis.find("rainstorm " + command), std::string::npos) << command;
+    EXPECT_NE(short_help().find(command.substr(0, command.find(' '))), std::string::npos) << command;
+    for (const std::string& line :
+         {command + " -h", command + " --help", "help " + command, "--node n1 " + command + " -h"}) {
+      Shell shell;
+      const Words words = absl::StrSplit(line, ' ');
+      EXPECT_EQ(shell(words), 0) << line << shell.err;
+      EXPECT_NE(shell.out.find("rainstorm " + command), std::string::npos) << line;
+      EXPECT_EQ(shell.out == *help_page("node-run"), command == "node run") << line;
+    }
+  }
+}
+
+TEST(Cli, DashHStaysAnOptionOfGrepAndMayBeAValue) {
+  for (const Words& words : {Words{"grep", "-h", "x"}, Words{"grep", "-e", "-h"}, Words{"grep", "-h", "--", "x"},
+                             Words{"fs", "cat", "--", "-h"}, Words{"status", "--cluster", "-h"}})
+    EXPECT_TRUE(is_client_command(words)) << testing::PrintToString(words);
 }
 
 TEST(Cli, HelpNamesEachRunOption) {

@@ -91,10 +91,9 @@ TEST(NodeRun, EachSettingIsInTheHelp) {
   for (const SettingRow& row : setting_rows()) {
     const size_t at = page.find("\n  " + std::string(row.name) + " ");
     ASSERT_NE(at, std::string::npos) << row.name;
-    const std::string line = page.substr(at + 1, page.find('\n', at + 1) - at);
-    EXPECT_NE(line.find(" " + option_of(row) + " "), std::string::npos) << line;
-    EXPECT_NE(line.find(" " + std::string(row.variable) + " "), std::string::npos) << line;
-    EXPECT_NE(line.find(row.otherwise), std::string::npos) << line;
+    const std::string entry = page.substr(at + 1, page.find('\n', page.find('\n', at + 1) + 1) - at);  // two lines
+    EXPECT_NE(entry.find(" " + option_of(row) + ", " + std::string(row.variable) + "\n"), std::string::npos) << entry;
+    EXPECT_NE(entry.find(row.otherwise), std::string::npos) << entry;
   }
 }
 

@@ -4,10 +4,12 @@
 #include <array>
 #include <charconv>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
-#include "cli/completion.h"
 #include "cli/exit_codes.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_job_pages.h"
@@ -17,10 +19,10 @@
 
 namespace rs {
 namespace {
-constexpr size_t kColumns = 100;
+constexpr size_t kColumns = 80;
 constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
-constexpr HelpPage kManPage = {"man", "all of this as a man page", ""};
+constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array<HelpPage, 23> kPages = {
     kRunPage,     kSubmitPage,     kJobsPage,       kPipelinePage, kVerbsPage, kJobFilePage, kStatePage, kNodePage,
     kNodeRunPage, kNodeConfigPage, kStatusPage,     kConfigPage,   kLogsPage,  kGrepPage,    kFsPage,    kShellPage,
@@ -32,11 +34,11 @@ std::string column(std::string_view text, size_t width) {
 }
 
 std::string overview() {
-  std::string text(kShortHelp.substr(0, kShortHelp.find("Commands:")));
-  text += "Commands and pages (rainstorm help PAGE, or COMMAND --help):\n";
+  std::string text(kShortHelp.substr(0, kShortHelp.find("More:")));
+  text += "\nPages (rainstorm help PAGE, or rainstorm COMMAND -h):\n";
   for (const HelpPage& page : kPages) text += "  " + column(page.topic, 13) + std::string(page.summary) + "\n";
   return text +
-         "\nEvery command takes --json and -q. Data goes to standard output, everything else to standard error.\n";
+         "\nEvery command takes --json and -q. Data goes to standard output, everything else\nto standard error.\n";
 }
 
 std::string exit_page() {
@@ -56,41 +58,37 @@ std::string errors_page() {
   return text;
 }
 
-// Each command with its options, as the shells complete them.
+// The usage lines of all pages, without their explanations.
 std::string synopsis() {
   std::string text;
-  std::vector<CommandNode> tree = command_tree();
-  std::ranges::sort(tree, {}, &CommandNode::words);
-  for (const CommandNode& node : tree) {
-    if (!node.next.empty() && node.words != "help") continue;  // its actions stand for it
-    std::string line = "rainstorm " + node.words;
-    for (const std::string& option : node.options) {
-      if (line.size() - (line.rfind('\n') + 1) + option.size() > kColumns - 10) line += "\n    ";
-      line += " [" + option + "]";
+  for (const HelpPage& page : kPages) {
+    const std::vector<std::string> lines = absl::StrSplit(std::string(page.text), '\n');
+    for (const std::string& line : lines) {
+      const std::string usage = line.substr(0, line.find("  ")) + "\n";
+      if (usage.starts_with("rainstorm ") && text.find(usage) == std::string::npos) text += usage;
     }
-    text += line + "\n";
   }
-  return text;
+  return text + "rainstorm help [PAGE]\n";
 }
 
-// troff: a backslash is \e, and no line of text begins with a dot or a quote.
+// The text is not indented, so that it still fits 80 columns. Characters that troff would turn into typographic ones
+// are escaped, so that examples can be pasted, and \& keeps a line that begins with a dot from being a request.
+std::string man_section(std::string_view title, std::string_view body) {
+  RS_CHECK(body.ends_with('\n'), "a page ends its last line");
+  body.remove_suffix(1);
+  const std::string escaped = absl::StrReplaceAll(
+      std::string(body),
+      {{"\\", "\\e"}, {"-", "\\-"}, {"'", "\\(aq"}, {"`", "\\(ga"}, {"~", "\\(ti"}, {"^", "\\(ha"}, {"\n", "\n\\&"}});
+  return ".SH " + absl::AsciiStrToUpper(std::string(title)) + "\n.in 0\n.nf\n\\&" + escaped + "\n.fi\n";
+}
+
 std::string man_page() {
-  std::string text =
-      ".TH RAINSTORM 1\n.SH NAME\nrainstorm \\- Unix pipes, parallel, and exactly once whatever crashes\n";
-  const auto section = [&](std::string title, std::string_view body) {
-    for (char& c : title) c = static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-    text += ".SH " + title + "\n.nf\n\\&";
-    for (const char c : body) {
-      text += c == '\\' ? std::string("\\e") : std::string(1, c);
-      if (c == '\n') text += "\\&";
-    }
-    text += "\n.fi\n";
-  };
-  section("synopsis", synopsis());
+  std::string text = ".TH RAINSTORM 1 \"\" \"rainstorm " RAINSTORM_VERSION "\"\n";
+  text += ".SH NAME\nrainstorm \\- Unix pipes, parallel, and exactly once whatever crashes\n";
+  text += man_section("synopsis", synopsis());
   for (const HelpPage& page : kPages)
-    if (!page.text.empty()) section(std::string(page.topic), page.text);
-  section("exit status", exit_page());
-  return text;
+    if (!page.text.empty()) text += man_section(page.topic, page.text);
+  return text + man_section("exit status", exit_page());
 }
 }  // namespace
 

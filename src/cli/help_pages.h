@@ -1,4 +1,5 @@
-// The texts alone; help.cc finds and prints them.
+// The texts alone; help.cc finds and prints them. Lines have at most 80 columns. A line that begins with "rainstorm "
+// is a usage line: up to its first two spaces it also goes into the synopsis of the man page.
 #pragma once
 #include <string_view>
 
@@ -12,11 +13,14 @@ struct HelpPage {
 inline constexpr std::string_view kShortHelp =
     R"(rainstorm: Unix pipes, parallel, and exactly once whatever crashes.
 
-  rainstorm run 'file:wiki.txt | grep -i science | replace the THE > file:out.txt'
-  rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'      # kill it, run it again: it goes on
+  rainstorm run 'file:wiki.txt | grep science | replace the THE > file:out.txt'
+  rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
 
-Commands: run, check, state, submit, jobs, stop, tasks, top, node, dev, fs, status, config, logs, grep, shell, explain,
-          help, completion, version.
+Kill the second one and run it again: it goes on where it was.
+
+Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
+          node, dev, fs, status, config, logs, grep, shell, explain, help,
+          completion, version.
 More: rainstorm help
 )";
 
@@ -24,123 +28,144 @@ inline constexpr HelpPage kRunPage = {"run", "run a job in this process",
                                       R"(rainstorm run [OPTIONS] 'SOURCE | STAGE | ... > SINK'
 rainstorm run [OPTIONS] job.yaml       (see: rainstorm help job-file)
 
-Without --state a job is all or nothing: the output file appears when all is done. With --state it is exactly once:
-after kill -9 or a power loss the same command goes on where it was.
+Without --state a job is all or nothing: the output file appears when all is
+done. With --state it is exactly once: after kill -9 or a power loss the same
+command goes on where it was.
 
-  --state X             keep a state: X with a / is a folder, else a name (see: rainstorm help state)
-  --fresh               discard that state and the output it wrote, and begin anew
-  --overwrite           let the first start of a state replace an existing output
-  -n, --plan            draw the plan; do nothing
-  --rate N/s            at most N tuples a second: 10/s, 100k/s, 1M/s
-  --emit changes        of keyed results one line for each change, not the final values alone
-  --stdin=resend        standard input brings the same bytes again at each start of the state
-  --no-chain            make every stage a task of its own
-  --at-least-once       repeats are possible after a crash, loss is not
-  --on-error quarantine:FILE   lines that a verb can't work on, and those that are too long (up to 16 MiB), go into
-                        FILE as PLACE<tab>WHY<tab>LINE, once each: where it stands in the input, or which task had it,
-                        and the line as the verb got it. Of stages behind a program they go into FILE.2, FILE.3. The job
-                        goes on and ends with exit code 10. Default: fail. A state keeps to what it began with
-  --max-line SIZE       the longest line that is taken: 1MiB, at most 16MiB
-  --grace TIME          from Ctrl-C until the job is left as it is: 10s
-  --memory SIZE         what keys and sorting may hold: 8GiB; a quarter of the machine's if not given. More keys are
-                        refused; sort goes on with files on the disk. Beside it a job takes some 300 MB, and room for
-                        its results while they are written
-  --temp-dir DIR        where sort puts these files: $TMPDIR, or /tmp
-  --profile[=FILE.svg]  at the end: how long each task worked, had no room behind it, had no input; as a picture too
-  --save FILE.yaml      write the job and its options into a file (- prints them); do nothing else
-  -q, --quiet           errors only
-  --json                the end of the run, and errors, as one JSON object
+  --state X         keep a state: X with a / is a folder, else a name
+                    (see: rainstorm help state)
+  --fresh           discard that state and the output it wrote, and start over
+  --overwrite       let the first start of a state replace an existing output
+  -n, --plan        draw the plan; do nothing
+  --rate N/s        at most N tuples a second: 10/s, 100k/s, 1M/s
+  --emit changes    print each change of a keyed result, not only final values
+  --stdin=resend    standard input brings the same bytes again at each start
+  --no-chain        make every stage a task of its own
+  --at-least-once   repeats are possible after a crash, loss is not
+  --on-error quarantine:FILE
+                    lines that a verb refuses, or that are too long (up to
+                    16 MiB), go into FILE as PLACE<tab>WHY<tab>LINE, once each.
+                    PLACE is the position in the input, or the task; LINE is
+                    what the verb got. Stages after a program use FILE.2,
+                    FILE.3. The job goes on and ends with exit code 10.
+                    Default: fail. A state keeps the choice it began with
+  --max-line SIZE   the longest line that is accepted: 1MiB, at most 16MiB
+  --grace TIME      how long the job may take to stop after Ctrl-C: 10s
+  --memory SIZE     memory for keys and sorting, such as 8GiB; by default a
+                    quarter of the machine's. More keys are refused; sort goes
+                    on with files. A job also needs some 300 MB, and room for
+                    its results while they are written
+  --temp-dir DIR    where sort puts these files: $TMPDIR, or /tmp
+  --profile[=F.svg] at the end, show how long each task worked, was blocked and
+                    had no input; with a file name also as a picture
+  --save FILE.yaml  only write the job and its options to a file; - prints them
+  -q, --quiet       errors only
+  --json            the end of the run, and errors, as one JSON object
 
-  rainstorm run 'file:logs/*.log | 4x grep " 500 " | by 7 | count > file:errors.tsv'
-  rainstorm run --rate 100k/s --state wc 'file:wiki.txt | words | count > file:counts.tsv'
+  rainstorm run 'file:logs/*.log | 4x grep " 500 " | by 7 | count'
+  rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
 )"};
 
 inline constexpr HelpPage kPipelinePage = {"pipeline", "how a job is written",
                                            R"(SOURCE | STAGE | ... > SINK
 
-  source   file:PATH    a file or a pattern (* ? [..]); several are read in turn: file:a.txt file:b.txt
-           dir:PATH     the files of a folder, without sub-folders and dot files
-           tail:FILE    a file that grows; if it is rotated (renamed, or copied and cut) the next one follows. The
-                        old ones are known by their names: app.log.1, app.log-20261218.gz, app.2026-12-18.log
-           .gz and .zst are unpacked, known by their first bytes; one task reads them in turn
-           stdin:       the default; - is the same
-           hydfs:NAME   a file of a cluster; as a sink too (rainstorm help submit)
-  stage    a verb (rainstorm help verbs) or any program with its arguments
-           4x STAGE     as four tasks
-           exec NAME    the program NAME, where a verb has the same name
-  sink     file:PATH, or stdout: (the default; - is the same)
+  source  file:PATH   a file or a pattern (* ? [..]); several are read in turn:
+                      file:a.txt file:b.txt
+          dir:PATH    the files of a folder, without sub-folders and dot files
+          tail:PATH   a log that grows, or a pattern; several may be given, and
+                      files that appear later join. Rotation is followed
+                      (docs/logs.md)
+          stdin:      the default; - is the same
+          hydfs:NAME  a file of a cluster; as a sink too (rainstorm help submit)
+  stage   a verb (rainstorm help verbs) or any program with its arguments
+          4x STAGE    as four tasks
+          exec NAME   the program NAME, where a verb has the same name
+  sink    file:PATH, or stdout: (the default; - is the same)
 
-Words are quoted as in a shell: 'literal', "literal but for \" \\ \$ \`", and a backslash before one character. No
-shell is started: outside quotes $ ~ ; & < >> ( ) and the backtick are refused.
+.gz and .zst files are recognized by their first bytes and unpacked; one task
+reads them in turn.
 
-Without `by` and `words` the order of the input is kept, byte for byte as `cat FILES | ...` would, but that each file
-ends its last line. A line has at most 1 MiB (--max-line): a longer one fails the job, and is never cut. A program is one
-process for the whole stream, as in a pipe; with --state or 4x it runs batch by batch and must treat each line by
-itself.
+Words are quoted as in a shell: 'literal', "literal but for \" \\ \$ \`", and a
+backslash before one character. No shell is started: outside quotes
+$ ~ ; & < >> ( ) and the backtick are refused.
+
+Without `by` and `words` the order of the input is kept, byte for byte as by
+`cat FILES | ...`, except that each file ends its last line. A line has at most
+1 MiB (--max-line): a longer one fails the job, and is never cut.
+
+A program is one process for the whole stream, as in a pipe; with --state or 4x
+it runs batch by batch and must treat each line by itself.
 
   rainstorm run 'file:wiki.txt | ./tokenize.py | sort | uniq -c > file:freq.txt'
   zcat access.log.gz | rainstorm run 'words | count | top 20'
 )"};
 
 inline constexpr HelpPage kJobFilePage = {"job-file", "a job to keep: job.yaml",
-                                          R"(rainstorm run --save job.yaml 'JOB'    write one
-rainstorm check job.yaml               all that is wrong with its text, each with its line and column
-rainstorm run job.yaml                 run it; options on the command line come before those of the file
+                                          R"(rainstorm run --save job.yaml 'JOB'  write a job file
+rainstorm check job.yaml             list its faults, with line and column
+rainstorm run job.yaml               run it; the command line overrides options
 
   apiVersion: rainstorm/v1
-  name: errors-by-path                   # may be left out
-  source: { file: "logs/*.log" }         # or dir, tail; a list of files; without one: standard input
+  name: errors-by-path             # may be left out
+  source: { file: "logs/*.log" }   # or dir, tail; or a list; default: stdin
   stages:
-    - run: [grep, " 500 "]               # a verb, or any program; exec: [grep, ...] is the program in any case
+    - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
       parallel: 4
     - by: csv:7
-      aggregate: count                   # or [sum, csv:5]
-  sink: { file: errors.tsv }             # without one: standard output
+      aggregate: count             # or [sum, csv:5]
+  sink: { file: errors.tsv }       # default: standard output
   options: { state: errors, memory: 8GiB }
 
-Paths are relative to the folder in which the job is run. Options: state, rate, emit, stdin, on-error, grace, memory,
-temp-dir, max-line, no-chain, at-least-once. Editors check the form with docs/api/job.schema.json.
+Paths are relative to the folder in which the job is run. Options: state, rate,
+emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
+at-least-once. Editors check the form with docs/api/job.schema.json.
 )"};
 
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
-                                        R"(  identity              what comes in goes out
-  grep [OPTIONS] RE     as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f
-  replace A B           each A by B, literally;  replace -E RE B: as LC_ALL=C sed -E s///g
-  cut OPTIONS           as LC_ALL=C cut
-  transform csv:1,3     these columns of CSV, quoted where needed; a missing one is empty
-  words                 each word becomes a line, and its key
-  by F                  the key: 3 is awk's field 3; csv:4, tsv:2, json:.user.id
-  count                 lines for each key
-  distinct              each key once
-  sum|avg|min|max [F]   of the number in field F (as for `by`), or of the whole line; exact, avg to six decimals more
-                        than the numbers have
-  top N                 the N lines with the greatest number behind their last tab, greatest first
-  sort [OPTIONS]        as LC_ALL=C sort; not with --state
+                                        R"(  identity             what comes in goes out
+  grep [OPTIONS] RE    as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f
+  replace A B          each A by B, literally
+  replace -E RE B      as LC_ALL=C sed -E s///g
+  cut OPTIONS          as LC_ALL=C cut
+  transform csv:1,3    these columns of CSV, quoted where needed; a missing one
+                       is empty
+  words                each word becomes a line, and its key
+  by F                 the key: 3 is awk's field 3; csv:4, tsv:2, json:.user.id
+  count                lines for each key
+  distinct             each key once
+  sum|avg|min|max [F]  of the number in field F (as for `by`), or of the whole
+                       line; exact, avg to six more decimals than the numbers
+  top N                the N lines with the greatest number after their last
+                       tab, greatest first
+  sort [OPTIONS]       as LC_ALL=C sort; not with --state
 
-Without `by` or `words` before it, the whole line is the key. One total of all lines is the sum of a key that all
-share: a field that no line has is empty everywhere. A header is filtered out first.
+Without `by` or `words` before it, the whole line is the key. For one total of
+all lines, use a field that no line has as the key, and filter the header out:
 
-  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:999 | sum csv:5'       # <tab>TOTAL
+  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:999 | sum csv:5'
 
-Results by key are lines KEY<tab>VALUE, of distinct the keys alone. Other options of grep and cut run the real
-program, and the plan says so (rainstorm run -n). Reserved: lines csv json tee window join lookup sql.
+Results by key are lines KEY<tab>VALUE; distinct prints only the keys. Other
+options of grep and cut run the real program, and the plan says so
+(rainstorm run -n). Reserved: lines csv json tee window join lookup sql.
 
-  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:2 | sum csv:5 | top 10'
+  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:2 | sum csv:5 | top 5'
 )"};
 
 inline constexpr HelpPage kStatePage = {"state", "list, show, remove the states of jobs",
                                         R"(rainstorm state ls           the states with a name
-rainstorm state show NAME    one of them (or a folder), with the job it belongs to
+rainstorm state show NAME    one of them (or a folder), with its job
 rainstorm state rm NAME      remove it; what the job wrote stays
 
-A state is made by rainstorm run --state NAME. It remembers what is committed, so that the same command goes on
-after any crash, and says so when the job is finished. It belongs to one job: other sources, stages or sink are
-refused with what differs. States with a name are kept in $XDG_STATE_HOME/rainstorm (~/.local/state/rainstorm);
-a name with a / is a folder of your own.
+A state is made by rainstorm run --state NAME. It remembers what is committed,
+so that the same command goes on after any crash, and says so when the job is
+finished. It belongs to one job: other sources, stages or another sink are
+refused, with the difference. Named states are kept in $XDG_STATE_HOME/rainstorm
+(~/.local/state/rainstorm); a name with a / is a folder of your own.
 
-While such a job runs, an output of lines (and one of --emit changes) grows under its final name, by what is
-committed: what stands there is right, and never taken back. Final values of count, sum, min, max and top appear at
-the end, all at once. Without --state every output file does.
+While such a job runs, an output of lines (and one of --emit changes)
+grows under its final name. It holds only what is committed, and that is never
+taken back. Final values of count, sum, min, max and top appear at the end, all
+at once. Without --state every output file does.
 
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
   rainstorm state show wc
@@ -154,11 +179,12 @@ inline constexpr HelpPage kExplainPage = {"explain", "what an error code means, 
 All codes: rainstorm help errors
 )"};
 
-inline constexpr HelpPage kCompletionPage = {"completion", "the words that a shell offers behind `rainstorm`",
+inline constexpr HelpPage kCompletionPage = {"completion", "Tab completion for bash, zsh and fish",
                                              R"(rainstorm completion bash|zsh|fish
 
-  source <(rainstorm completion bash)        # now; the script's first line says where it stays
-  rainstorm help man > rainstorm.1           # all pages as a man page: man ./rainstorm.1
+Prints a completion script. Its first comment says where to save it for good.
+
+  source <(rainstorm completion bash)
 )"};
 
 inline constexpr HelpPage kVersionPage = {"version", "the version of this program", "rainstorm version [--json]\n"};

@@ -399,9 +399,17 @@ Status read_dev(const Raw& raw, Invocation* to) {
   return Ok();
 }
 
+// A command has one page for all its actions, except `node run`.
+std::string page_of(const std::string& command, const std::vector<std::string>& words) {
+  return command == "node" && std::ranges::count(words, "run") > 0 ? "node-run" : command;
+}
+
 Status read_command(const std::string& name, const Raw& raw, const Console& console, io::Directory* files,
                     Invocation* to) {
-  if (raw.help) return to->argument = name, Ok();
+  if (raw.help || (name == "help" && raw.words.size() == 2)) {
+    to->argument = page_of(raw.help ? name : raw.words[0], raw.words);
+    return Ok();
+  }
   if (raw.version) return to->command = Command::kVersion, Ok();
   if (name == "run") return to->command = Command::kRun, read_run(raw, console, files, to);
   if (name == "check") return read_check(raw, console, files, to);
@@ -423,6 +431,7 @@ bool is_option(const std::string& word) { return word.size() > 1 && word[0] == '
 // The command may stand behind options of its own, so a word that names one is it before any other word.
 std::string take_command(std::vector<std::string>* arguments) {
   auto first = std::find_first_of(arguments->begin(), arguments->end(), kCommands.begin(), kCommands.end());
+  if (first == arguments->end()) first = std::ranges::find_first_of(*arguments, kJobCommands);
   if (first == arguments->end()) first = std::find_if_not(arguments->begin(), arguments->end(), is_option);
   if (first == arguments->end()) return {};
   std::string name = *first;
@@ -453,7 +462,7 @@ Status parse(std::vector<std::string> arguments, const Console& console, io::Dir
     return misused(error, name);
   }
   for (const std::string& rest : app.remaining())
-    if (is_option(rest) && rest != "--") return unknown_option(rest, app);
+    if (is_option(rest) && rest != "--" && !raw.help) return unknown_option(rest, app);
   RS_CHECK(to->command == Command::kHelp, "help is what remains");
   to->json |= raw.json;
   to->quiet |= raw.quiet;

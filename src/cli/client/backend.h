@@ -9,6 +9,7 @@
 
 #include "io/file.h"
 #include "io/http.h"
+#include "io/line_editor.h"
 #include "io/terminal.h"
 #include "node/cluster_folder.h"
 
@@ -32,5 +33,6 @@ struct ClientBackend {
   std::function<int()> interrupts;
   std::function<uint64_t()> random;
   std::function<StatusOr<std::unique_ptr<io::Terminal>>()> terminal;  // io::open_terminal
+  std::function<io::ReadLine(io::LineEditorOptions)> line_editor;     // io::open_line_editor; may be null
 };
 }  // namespace rs

@@ -444,5 +444,46 @@ TEST_F(FsTest, ANodeThatSaysSomethingElse) {
     EXPECT_TRUE(names().empty());
   }
 }
+
+TEST_F(FsTest, GetAsksInATerminalBeforeItReplacesAFile) {
+  files().put("logs/a", "new");
+  struct Row {
+    bool terminal;
+    std::string line, typed;
+    bool asks, replaces;
+  };
+  const std::vector<Row> rows = {{false, "get logs/a", "", false, true},
+                                 {false, "get logs/a --no-clobber", "", false, false},
+                                 {true, "get -n logs/a .", "y\n", false, false},
+                                 {true, "get logs/a", "y\n", true, true},
+                                 {true, "get logs/a .", " Yes\n", true, true},
+                                 {true, "get logs/a a", "n\n", true, false},
+                                 {true, "get logs/a", "\n", true, false},
+                                 {true, "get logs/a", "", true, false},
+                                 {true, "get logs/a --overwrite", "", false, true},
+                                 {true, "get logs/a --json", "", false, true}};
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.line + " " + row.typed);
+    local("a", "old");
+    backend.input_is_terminal = console.stderr_is_terminal = row.terminal;
+    input = row.typed;
+    EXPECT_EQ(shell(row.line), row.replaces ? 0 : static_cast<int>(Exit::kConflict)) << err;
+    EXPECT_EQ(err.find("[y/N]") != std::string::npos, row.asks) << err;
+    EXPECT_EQ(read("a"), row.replaces ? "new" : "old");
+    EXPECT_EQ(names().size(), 1u);
+  }
+  EXPECT_EQ(shell("get --no-clobber logs/a b"), 0) << err;
+  EXPECT_EQ(shell("get --no-clobber --overwrite logs/a"), static_cast<int>(Exit::kUsage));
+}
+
+TEST_F(FsTest, NoClobberKeepsAFileThatAppearsDuringTheDownload) {
+  files().put("a", "new");
+  backend.call = [this](const io::Endpoint& to, const io::HttpCall& call, const auto& reader, const auto& cancelled) {
+    if (call.target.find("/content") != std::string::npos) local("a", "mine");
+    return io::http_call(to, call, reader, cancelled);
+  };
+  EXPECT_EQ(shell("get --no-clobber a"), static_cast<int>(Exit::kConflict)) << err;
+  EXPECT_EQ(read("a"), "mine");
+}
 }  // namespace
 }  // namespace rs

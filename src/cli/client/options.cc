@@ -44,7 +44,13 @@ const std::vector<Form>& forms() {
        {"--files", "--nodes"}},
       {"fs", "ls", Kind::kFiles, 0, 1, "fs ls [NAME|PREFIX] | fs ls --node n3", {"--store", "--all"}},
       {"fs", "put", Kind::kPut, 2, 2, "fs put LOCAL NAME", {}},
-      {"fs", "get", Kind::kGet, 1, 2, "fs get NAME [LOCAL] [--replica n3]", {"--replica"}},
+      {"fs",
+       "get",
+       Kind::kGet,
+       1,
+       2,
+       "fs get NAME [LOCAL] [--replica n3] [--no-clobber|--overwrite]",
+       {"--replica", "--no-clobber", "--overwrite"}},
       {"fs", "cat", Kind::kCat, 1, kAny, "fs cat NAME ... [--replica n3]", {"--replica"}},
       {"fs", "tail", Kind::kTail, 1, 1, "fs tail [-f] [-n LINES] NAME", {"--follow", "--lines"}},
       {"fs", "append", Kind::kAppend, 2, kAny, "fs append NAME LOCAL ... [--via n1,n2]", {"--via"}},
@@ -119,6 +125,7 @@ std::string long_name(std::string_view word, Kind kind) {
   const bool has_lines = kind == Kind::kLogs || kind == Kind::kEvents || kind == Kind::kTail;
   if (word == "-f" && has_lines) return "--follow";
   if (word == "-n" && has_lines) return "--lines";
+  if (word == "-n" && kind == Kind::kGet) return "--no-clobber";
   if (word == "-c" && kind == Kind::kShell) return "--command";
   return std::string(word);
 }
@@ -162,6 +169,7 @@ class Parser {
     if (to_->words.size() > form_.most) return usage("`" + to_->words[form_.most] + "` is one word too many", next());
     if (!to_->plot.empty() && (to_->follow || !to_->lines.empty()))
       return usage("--plot draws all that has happened so far, once", next());
+    if (to_->no_clobber && to_->overwrite) return usage("--no-clobber and --overwrite exclude each other", next());
     if (to_->kind == Kind::kFiles && node_given_ && to_->words.empty() && !to_->all) to_->store = true;
     return Ok();
   }
@@ -214,6 +222,8 @@ class Parser {
     if (name == "--ring") to_->ring = true;
     if (name == "--store") to_->store = true;
     if (name == "--replica") to_->replica = value;
+    if (name == "--no-clobber") to_->no_clobber = true;
+    if (name == "--overwrite") to_->overwrite = true;
     if (name == "--via") to_->via = split_list(value);
     if (name == "--cluster") to_->cluster = value;
     if (name == "--node") node_given_ = true, to_->node = value;
@@ -274,6 +284,21 @@ bool names_run(const Words& words) {
 }
 }  // namespace
 
+// grep has a -h of its own, so there it asks for help only if nothing else is meant for grep.
+bool has_help_option(const Words& arguments) {
+  const auto command = find_command(arguments);
+  RS_CHECK(command != arguments.end(), "the arguments name a command");
+  if (std::count(arguments.begin(), std::ranges::find(arguments, "--"), "--help") > 0) return true;
+  bool found = false, other_words = std::ranges::count(arguments, "--") > 0;
+  for (size_t i = 0; i < arguments.size() && arguments[i] != "--"; i += takes_value(arguments[i]) ? 2 : 1) {
+    const std::string& word = arguments[i];
+    const bool ours = &word == &*command || word == "--json" || takes_value(word.substr(0, word.find('=')));
+    found |= word == "-h";
+    other_words |= word != "-h" && !ours;
+  }
+  return found && (*command != "grep" || !other_words);
+}
+
 bool is_client_option(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
 
 bool takes_value(std::string_view option) {
@@ -284,7 +309,7 @@ bool is_client_command(const Words& arguments) {
   const auto command = find_command(arguments);
   if (command == arguments.end() || !is_command(*command)) return false;
   const auto stop = std::find(arguments.begin(), arguments.end(), "--");
-  if (std::find(arguments.begin(), stop, "--help") != stop) return false;
+  if (has_help_option(arguments)) return false;
   return *command != "node" || !names_run(Words(command + 1, stop));
 }
 
@@ -305,7 +330,7 @@ Status parse_client_command(const Words& arguments, ClientCommand* to) {
 std::vector<ClientForm> client_forms() {
   std::vector<ClientForm> all;
   for (const Form& form : forms()) {
-    ClientForm one{form.command, form.action, {"--json", "--cluster", "--node", "--quiet"}};
+    ClientForm one{form.command, form.action, {"--json", "--cluster", "--node", "--quiet", "--help"}};
     one.options.insert(one.options.end(), form.options.begin(), form.options.end());
     all.push_back(std::move(one));
   }

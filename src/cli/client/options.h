@@ -47,27 +47,31 @@ struct ClientCommand {
   std::vector<std::string> words;  // behind the command; kGrep: the arguments of grep, options among them
   std::string cluster, node;       // --cluster, --node; empty: not given
   bool json = false, quiet = false;
-  bool all = false;                   // kSuspects, kDrop
-  bool follow = false;                // kLogs, kEvents, kTail
-  bool origin = false;                // kConfig
-  std::string lines;                  // kLogs, kEvents, kTail; empty: the usual number
-  bool ring = false;                  // kNodes: with their places on the ring
-  bool store = false;                 // kFiles: those that one node stores
-  std::string replica;                // kGet, kCat: the node whose replica is read
-  std::vector<std::string> via;       // kAppend: the nodes that take the files, in turn
-  std::string files;                  // kGrep
-  std::vector<std::string> nodes;     // kGrep
-  std::string plot;                   // kEvents: the picture to write; empty: none
-  std::optional<std::string> script;  // kShell: -c
-  std::string rate, emit;             // kSubmit, as typed; empty: not given
-  std::string autoscale;              // the same: LOW-HIGH
+  bool all = false;                            // kSuspects, kDrop
+  bool follow = false;                         // kLogs, kEvents, kTail
+  bool origin = false;                         // kConfig
+  std::string lines;                           // kLogs, kEvents, kTail; empty: the usual number
+  bool ring = false;                           // kNodes: with their places on the ring
+  bool store = false;                          // kFiles: those that one node stores
+  std::string replica;                         // kGet, kCat: the node whose replica is read
+  bool no_clobber = false, overwrite = false;  // kGet: keep, or replace, a local file without asking
+  std::vector<std::string> via;                // kAppend: the nodes that take the files, in turn
+  std::string files;                           // kGrep
+  std::vector<std::string> nodes;              // kGrep
+  std::string plot;                            // kEvents: the picture to write; empty: none
+  std::optional<std::string> script;           // kShell: -c
+  std::string rate, emit;                      // kSubmit, as typed; empty: not given
+  std::string autoscale;                       // the same: LOW-HIGH
   bool at_least_once = false, classic = false, detach = false, dry_run = false;  // kSubmit
   bool drain = false;                                                            // kStop
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;
-// --help belongs to nobody here.
+// a request for help (-h, --help) is not one of them.
 bool is_client_command(const std::vector<std::string>& arguments);
+
+// Whether -h or --help asks for the page of the command that these arguments name.
+bool has_help_option(const std::vector<std::string>& arguments);
 
 // kUsage. On an error *to still says how it is to be told.
 Status parse_client_command(const std::vector<std::string>& arguments, ClientCommand* to);

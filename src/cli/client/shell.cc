@@ -7,8 +7,11 @@
 #include "base/suggest.h"
 #include "cli/client/classic.h"
 #include "cli/client/client.h"
+#include "cli/client/shell_completion.h"
 #include "cli/exit_codes.h"
-#include "cli/help_client_pages.h"
+#include "cli/help.h"
+#include "cli/values.h"
+#include "io/path.h"
 #include "plan/words.h"
 
 namespace rs {
@@ -30,9 +33,7 @@ StatusOr<std::vector<std::string>> words_of(const std::string& line) {
 }
 
 Status unknown(const std::string& word) {
-  std::vector<std::string_view> names = classic_names();
-  names.insert(names.end(),
-               {"node", "fs", "submit", "jobs", "stop", "tasks", "top", "status", "config", "logs", "help", "exit"});
+  const std::vector<std::string_view> names = shell_commands();
   const std::string near(nearest(word, names));
   return make_error(ErrorId::kUsage, "no command is called `" + word + "`",
                     {{"next", near.empty() ? "help lists the commands" : "did you mean " + near + "?"}});
@@ -47,9 +48,10 @@ class ShellLoop {
     if (shell_.script) return execute(*shell_.script, nullptr), code_;
     const bool talks = backend_.input_is_terminal && console_.stderr_is_terminal;
     if (backend_.input_is_terminal) backend_.interrupts();
+    const io::ReadLine edit = talks ? line_editor() : nullptr;
     while (!over_) {
-      if (talks) console_.err(kPrompt);
-      const auto line = backend_.read_line();
+      if (talks && !edit) console_.err(kPrompt);
+      const auto line = edit ? edit() : backend_.read_line();
       if (!line) break;
       if (!backend_.input_is_terminal) {
         execute(*line, nullptr);
@@ -62,6 +64,24 @@ class ShellLoop {
   }
 
  private:
+  io::ReadLine line_editor() const {
+    if (!backend_.line_editor) return nullptr;
+    io::LineEditorOptions options{.prompt = std::string(kPrompt)};
+    const StatusOr<std::string> root = state_root(console_);
+    if (root.ok() && backend_.directory->make(io::folder_of(*root)).ok()) options.history_path = *root + "-history";
+    options.complete = [this](const std::string& line) { return complete_in_shell(line, shell_, console_, backend_); };
+    return backend_.line_editor(std::move(options));
+  }
+
+  // The classic names are explained on the shell's own page.
+  void help(const std::string& topic) {
+    const bool classic = topic != "grep" && std::ranges::count(classic_names(), topic) > 0;
+    const StatusOr<std::string> page = help_page(classic || is_client_option(topic) ? "shell" : topic);
+    if (!page.ok()) return fail(page.status());
+    console_.out(*page);
+    code_ = static_cast<int>(Exit::kOk);
+  }
+
   void execute(const std::string& line, const std::function<bool()>& cancelled) {
     const auto words = words_of(line);
     if (!words.ok()) return fail(words.status());
@@ -70,8 +90,9 @@ class ShellLoop {
     if (first == "exit" || first == "quit") {
       over_ = true;
     } else if (first == "help") {
-      console_.out(kShellPage.text);
-      code_ = static_cast<int>(Exit::kOk);
+      help(words->size() > 1 ? (*words)[1] : "shell");
+    } else if (words->size() == 2 && (words->back() == "--help" || words->back() == "-h")) {
+      help(first);
     } else {
       command(*words, cancelled);
     }
@@ -87,6 +108,7 @@ class ShellLoop {
     }
     RS_CHECK(!modern.empty(), "a line of no words is no command");
     if (!is_client_command({modern[0]}) || modern[0] == "shell") return fail(unknown(words[0]));
+    if (modern[0] != "grep" && has_help_option(modern)) return help(words[0]);
     ClientCommand command;
     command.cluster = shell_.cluster;
     command.node = shell_.node;

@@ -1,6 +1,7 @@
 #include <charconv>
 #include <deque>
 
+#include "absl/strings/ascii.h"
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -148,11 +149,49 @@ class Transfer {
     return first;
   }
 
+  // The answer is read byte by byte, so that Ctrl-C is noticed and the shell's next line stays unread.
+  StatusOr<bool> confirm(const std::string& question) {
+    auto input = LocalInput::open("-", console_, backend_);
+    if (!input.ok()) return input.status();
+    console_.err(question + " [y/N] ");
+    std::string answer;
+    while (!answer.ends_with('\n')) {
+      const auto byte = input->read(1, cancelled_);
+      if (!byte.ok() || byte->empty()) console_.err("\n");
+      if (!byte.ok()) return byte.status();
+      if (byte->empty()) return false;
+      answer += *byte;
+    }
+    answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer));
+    return answer == "y" || answer == "yes";
+  }
+
+  // Fails with kOutputExists if the download would replace a local file that the user wants to keep.
+  Status check_replace(std::string target, const std::string& base) {
+    const bool may_ask = backend_.input_is_terminal && console_.stderr_is_terminal && !command_.json;
+    if (command_.overwrite || (!command_.no_clobber && !may_ask)) return Ok();
+    const auto target_is = [&](io::FileStat::Type type) {
+      const auto stat =
+          backend_.directory->stat(target.starts_with('/') ? target : console_.working_directory + "/" + target);
+      return stat.ok() && stat->type == type;
+    };
+    if (target.empty()) target = ".";
+    if (target_is(io::FileStat::Type::kDirectory)) target += target.ends_with('/') ? base : "/" + base;
+    if (!target_is(io::FileStat::Type::kRegular)) return Ok();
+    if (!command_.no_clobber) {
+      const StatusOr<bool> agreed = confirm("replace the local file " + target + "?");
+      if (!agreed.ok() || *agreed) return agreed.status();
+    }
+    return make_error(ErrorId::kOutputExists, target + " exists, and was not replaced",
+                      {{"next", "name another local file, or use --overwrite"}});
+  }
+
   Status get() {
     const std::string& name = command_.words[0];
     const std::string base = name.substr(name.rfind('/') + 1);
     const std::string target = command_.words.size() > 1 ? command_.words[1] : base;
     if (target == "-") return print(name, replica());
+    RS_RETURN_IF_ERROR(check_replace(target, base));
     client_.stream_to_file();
     // The file system is asked first: what it does not have makes no local file.
     std::optional<LocalOutput> output;
@@ -176,6 +215,7 @@ class Transfer {
     RS_RETURN_IF_ERROR(opened);
     if (!head.ok()) return head.status();
     RS_CHECK(output.has_value(), "a head came, and what it began is open");
+    if (command_.no_clobber) RS_RETURN_IF_ERROR(check_replace(target, base));  // It may have appeared meanwhile.
     RS_RETURN_IF_ERROR(output->publish());
     meter.clear();
     if (command_.json) console_.out(head->file + "\n");
