@@ -27,6 +27,7 @@ target_link_libraries(rainstorm PRIVATE cli)
 add_executable(rainstorm_sim src/main/sim_main.cc)
 target_link_libraries(rainstorm_sim PRIVATE sim)
 
+include(cmake/install.cmake)
 add_subdirectory(test)
 add_subdirectory(bench)
 add_subdirectory(fuzz)

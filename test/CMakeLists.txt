@@ -72,6 +72,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(tidy_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy_test.py)
   rs_test(file_history_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/test/file_history_test.py)
   rs_test(dev_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/test/dev_test.py)
+  rs_test(install TIMEOUT 1200 LABEL job BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/install --short)
+  set_tests_properties(install PROPERTIES SKIP_RETURN_CODE 77)
   rs_test(asan_build TIMEOUT 3600 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan --build)
   rs_test(tsan_build TIMEOUT 3600 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized tsan --build)
   rs_test(header_check TIMEOUT 3600 LABEL style BUILD

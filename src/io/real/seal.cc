@@ -10,6 +10,9 @@ namespace rs::io {
 std::string seal(std::string_view key, std::string_view bytes, size_t length) {
   RS_CHECK(!key.empty(), "a seal without a key proves nothing");
   RS_CHECK(length > 0 && length <= kSealBytes, "a seal is cut, never padded");
+  // The machine's openssl.cnf may name provider modules, which a statically linked OpenSSL cannot load.
+  static const int initialized = ::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  RS_CHECK(initialized == 1, "OpenSSL starts without a configuration");
   unsigned char whole[kSealBytes];
   unsigned written = 0;
   RS_CHECK(::HMAC(::EVP_sha256(), key.data(), static_cast<int>(key.size()),
