@@ -15,6 +15,7 @@
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
 #include "engine/file_writer.h"
+#include "engine/packed_file.h"
 #include "io/path.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
@@ -41,7 +42,7 @@ class EmbeddedRun {
         clock_(io::real_clock()),
         random_(io::real_random()),
         directory_(io::real_directory()),
-        stdin_(io::std_in()),
+        stdin_(as_text(io::std_in(), "standard input")),
         stdout_(io::std_out()),
         site_(options_, directory_.get()) {}
 

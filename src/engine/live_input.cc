@@ -112,10 +112,10 @@ StatusOr<std::string_view> LiveInput::read_stream() {
     const size_t lines = line_begin(more, more.size());
     if (lines > 0 && held_ + line_end(more, 0) - whole_ <= graph_.read_line_bytes + 1) whole_ = held_ + lines;
     held_ += got->size;
-    if (first && packing_of({buffer_.data(), held_}) != Packing::kNone)
-      return make_error(
-          ErrorId::kInputKind, "standard input is compressed, and a pipe is read as text",
-          {{"next", "unpack it before: zcat FILE | rainstorm run '...'; or let it read the file: < FILE"}});
+    const Packing packing = first ? packing_of({buffer_.data(), held_}) : Packing::kNone;
+    if (packing != Packing::kNone && packing != Packing::kUtf16)
+      return make_error(ErrorId::kInputKind, graph_.stream + " is compressed or binary, and a job passes lines of text",
+                        {{"next", "let the shell run that program behind the job: rainstorm run '...' | gzip"}});
     if (got->kind == io::ReadResult::Kind::kEof) {
       if (held_ - whole_ > graph_.read_line_bytes) break;
       ended_ = true;

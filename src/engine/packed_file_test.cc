@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "engine/file_view.h"
 #include "engine/pack.h"
 #include "io/sim/random.h"
 #include "io/sim/world.h"
@@ -95,6 +96,70 @@ TEST_F(PackedFileTest, ATurnedBitIsFound) {
     found += got.ok() ? 0 : 1;
   }
   EXPECT_GE(found, 8 * (packed.size() - kHeader) - 7);
+}
+
+// A pipe that hands over a few bytes at a time, and has nothing in between.
+class SlowPipe final : public FileView {
+ public:
+  SlowPipe(std::string bytes, size_t step) : FileView(nullptr), bytes_(std::move(bytes)), step_(step) {}
+  StatusOr<io::ReadResult> read(uint64_t, std::span<char> to) override {
+    waits_ = !waits_;
+    if (waits_) return io::ReadResult{io::ReadResult::Kind::kWait};
+    if (at_ == bytes_.size()) return io::ReadResult{};
+    const size_t size = bytes_.copy(to.data(), std::min(step_, to.size()), at_);
+    at_ += size;
+    return io::ReadResult{io::ReadResult::Kind::kData, size};
+  }
+
+ private:
+  const std::string bytes_;
+  const size_t step_;
+  size_t at_ = 0;
+  bool waits_ = false;
+};
+
+std::string piped_text(const std::string& bytes, size_t step) {
+  const auto file = as_text(std::make_unique<SlowPipe>(bytes, step), "the pipe");
+  std::string text;
+  for (char piece[4096];;) {
+    const StatusOr<io::ReadResult> got = file->read(text.size(), piece);
+    if (!got.ok()) return std::string(got.status().message());
+    if (got->kind == io::ReadResult::Kind::kEof) return text;
+    text.append(piece, got->size);
+  }
+}
+
+TEST_F(PackedFileTest, AGzipHeaderMayHaveAnyFieldsAndBeCutAnywhere) {
+  const std::string text = some_text(900), plain = gzipped(text);
+  for (char flags = 0; flags < 32; flags += 2) {
+    std::string member = plain.substr(0, 10);
+    member[3] = flags;
+    if (flags & 4) member.append("\4\0ab\0\0", 6);
+    if (flags & 8) member.append("name", 5);
+    if (flags & 16) member.append("comment", 8);
+    if (flags & 2) member.append("cc");
+    member += plain.substr(10);
+    for (const size_t step : {1, 3, 7, 11, 64, 9999})
+      ASSERT_EQ(piped_text(member + member + member, step), text + text + text) << int{flags} << " " << step;
+  }
+}
+
+TEST_F(PackedFileTest, Utf16BecomesUtf8) {
+  std::string little, big, text;
+  std::u16string units = u"\ufeff";
+  for (int i = 0; i < 60; ++i) {
+    units += u"a\u00e4\u20ac\U0001f327\n";
+    text += "a\u00e4\u20ac\U0001f327\n";
+  }
+  for (const char16_t unit : units) {
+    little += {static_cast<char>(unit), static_cast<char>(unit >> 8)};
+    big += {static_cast<char>(unit >> 8), static_cast<char>(unit)};
+  }
+  for (const std::string& bytes : {little, big, gzipped(little)}) {
+    for (const size_t step : {1, 3, 9999}) EXPECT_EQ(piped_text(bytes, step), text);
+  }
+  EXPECT_EQ(text_of(std::string("\xff\xfe\1\xd8x\0\1\xdc", 8)).value(), "\ufffdx\ufffd");
+  EXPECT_EQ(error_id(text_of(little + "x").status()), ErrorId::kInputDamaged);
 }
 
 TEST_F(PackedFileTest, WhatIsDeclaredDoesNotTakeTheMemory) {

@@ -42,6 +42,11 @@ void SourcePipeline::discard() {
 Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text) {
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
+  const bool from_program = graph_.stream != Graph().stream;
+  if (offset == 0 && text.starts_with(kByteOrderMark) && !from_program) {
+    text.remove_prefix(kByteOrderMark.size());
+    offset = kByteOrderMark.size();
+  }
   file_ = file;
   offset_ = offset;
   text_ = text;

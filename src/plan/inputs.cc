@@ -1,6 +1,7 @@
 #include "plan/inputs.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -54,6 +55,8 @@ class Expansion {
  private:
   StatusOr<std::vector<std::string>> step(const std::vector<std::string>& folders, std::string_view component);
   Status match(const std::string& folder, std::string_view component, std::vector<std::string>* out);
+  using FolderIds = std::set<std::pair<uint64_t, uint64_t>>;  // Device and inode.
+  Status descend(const std::string& folder, FolderIds* seen, std::vector<std::string>* out);
   Status add(const std::string& path, const io::FileStat& stat);
 
   io::Directory& files_;
@@ -68,7 +71,7 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
                       {{"next", "send it in: cat " + quote_word(path) + " | rainstorm run '...', without a source"}});
   };
   if (stat.type != Type::kRegular) return without_size(" is a pipe or a device, and no file");
-  const auto file = files_.open(path, io::OpenMode::kRead);
+  auto file = files_.open(path, io::OpenMode::kRead);
   if (!file.ok()) return unread(file.status(), path);
   if (stat.size == 0) {
     char byte = 0;
@@ -80,10 +83,11 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
   }
   const StatusOr<Packing> packing = packing_of(**file);
   if (!packing.ok()) return unread(packing.status(), path);
-  if (*packing == Packing::kOther)
-    return make_error(ErrorId::kInputKind, quote_word(path) + " is compressed, and neither by gzip nor by zstd",
-                      {{"next", std::string("unpack it before: ") + (path.ends_with(".bz2") ? "bzip2" : "xz") +
-                                    " -dc " + quote_word(path) + " | rainstorm run '...'"}});
+  if (*packing != Packing::kNone) {  // An archive is refused now; damage is reported when the job reaches it.
+    char byte = 0;
+    const Status read = as_text(*std::move(file), quote_word(path), quote_word(path))->read(0, {&byte, 1}).status();
+    if (error_id(read) == ErrorId::kInputKind) return read;
+  }
   found_.push_back({path, stat, *packing != Packing::kNone});
   return Ok();
 }
@@ -126,11 +130,26 @@ Status Expansion::match(const std::string& folder, std::string_view component, s
   return Ok();
 }
 
+// Adds a folder and all below it, except hidden ones. One that links lead to more than once comes once.
+Status Expansion::descend(const std::string& folder, FolderIds* seen, std::vector<std::string>* out) {
+  const auto stat = files_.stat(folder.empty() ? "." : folder);
+  if (absl::IsPermissionDenied(stat.status())) return unread(stat.status(), folder);
+  if (!stat.ok() || stat->type != Type::kDirectory || !seen->emplace(stat->device, stat->inode).second) return Ok();
+  out->push_back(folder);
+  std::vector<std::string> entries;
+  RS_RETURN_IF_ERROR(match(folder, "*", &entries));
+  for (const std::string& entry : entries) RS_RETURN_IF_ERROR(descend(entry, seen, out));
+  return Ok();
+}
+
 StatusOr<std::vector<std::string>> Expansion::step(const std::vector<std::string>& folders,
                                                    std::string_view component) {
   std::vector<std::string> out;
+  FolderIds seen;
   for (const std::string& folder : folders) {
-    if (has_glob(component))
+    if (component == "**")
+      RS_RETURN_IF_ERROR(descend(folder, &seen, &out));
+    else if (has_glob(component))
       RS_RETURN_IF_ERROR(match(folder, component, &out));
     else
       out.push_back(joined(folder, without_backslashes(component)));
@@ -146,6 +165,7 @@ Status Expansion::pattern(const std::string& text) {
     begin = end + 1;
     if (component.empty()) continue;
     auto next = step(paths, component);
+    if (next.ok() && component == "**" && end == text.size()) next = step(*next, "*");
     if (!next.ok()) return next.status();
     paths = *std::move(next);
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/text/utf8_bytes.h"
 #include "plan/parse_job.h"
 #include "plan/plan.h"
 
@@ -77,19 +78,6 @@ std::string path_pattern(const PathPattern& path) {
     pattern += c;
   }
   return pattern;
-}
-
-// U+0080 to U+009F and the surrogates are left to the YAML library: it reads them, and nobody names a file so.
-bool is_utf8(std::string_view text) {
-  for (size_t i = 0; i < text.size();) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    const size_t more = byte < 0x80 ? 0 : byte >= 0xf0 && byte < 0xf5 ? 3 : byte >= 0xe0 ? 2 : byte >= 0xc2 ? 1 : 9;
-    if (byte >= 0xf5 || more > text.size() - i - 1) return false;
-    for (size_t k = 1; k <= more; ++k)
-      if ((static_cast<unsigned char>(text[i + k]) & 0xc0) != 0x80) return false;
-    i += more + 1;
-  }
-  return true;
 }
 
 Status check_utf8(const JobSpec& job) {

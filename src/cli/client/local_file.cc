@@ -45,22 +45,9 @@ StatusOr<LocalInput> LocalInput::open(const std::string& path, const Console& co
 }
 
 StatusOr<LocalInput> LocalInput::open_text(const std::string& path, const Console& console,
-                                           const ClientBackend& backend, const std::function<bool()>& cancelled) {
+                                           const ClientBackend& backend) {
   auto input = open(path, console, backend);
-  if (!input.ok()) return input;
-  if (path != "-") {
-    const auto packing = packing_of(*input->file_);
-    if (!packing.ok()) return input_failed(path, packing.status());
-    if (*packing == Packing::kNone) return input;
-    return LocalInput(path, unpacked(std::move(input->file_), *packing, path), 0);
-  }
-  constexpr size_t kBeginning = 8;
-  auto beginning = input->read(kBeginning, cancelled);
-  if (!beginning.ok()) return beginning.status();
-  if (packing_of(*beginning) != Packing::kNone)
-    return make_error(ErrorId::kInputKind, "standard input is compressed",
-                      {{"next", "zcat FILE | rainstorm submit ..."}});
-  input->held_ = *std::move(beginning);
+  if (input.ok()) input->file_ = as_text(std::move(input->file_), input->name_);
   return input;
 }
 
@@ -73,6 +60,7 @@ StatusOr<std::string> LocalInput::read(size_t bytes, const std::function<bool()>
   while (file_ && filled < bytes) {
     if (cancelled && cancelled()) return absl::CancelledError("cancelled");
     const auto got = file_->read(at_, std::span(piece).subspan(filled));
+    if (error_id(got.status())) return got.status();
     if (!got.ok()) return input_failed(name_, got.status());
     if (got->kind == io::ReadResult::Kind::kEof) {
       file_.reset();  // a terminal would go on behind its Ctrl-D

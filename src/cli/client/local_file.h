@@ -11,9 +11,8 @@ class LocalInput {
  public:
   // "-" is standard input. kNoInput, kInputKind, kInputDenied, kInputUnread.
   static StatusOr<LocalInput> open(const std::string& path, const Console& console, const ClientBackend& backend);
-  // As lines of text: .gz and .zst are unpacked. kInputKind: standard input can't be. kCancelled: it waited for that.
-  static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend,
-                                        const std::function<bool()>& cancelled);
+  // The same as text (engine/packed_file.h). size() stays that of the packed file.
+  static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend);
   static LocalInput of(std::string content) { return LocalInput("", nullptr, 0, std::move(content)); }
 
   // The next piece; shorter than `bytes` only at the end. Empty: the end. kCancelled. `room`: a string that is not

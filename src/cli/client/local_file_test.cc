@@ -48,7 +48,7 @@ TEST_F(LocalFileTest, WhatHasEndedIsNotReadAgain) {
     bool ended = false;
   };
   backend.std_in = [] { return std::make_unique<Terminal>("a\nb\n", [] {}); };
-  auto input = LocalInput::open_text("-", console, backend, nullptr);
+  auto input = LocalInput::open_text("-", console, backend);
   ASSERT_TRUE(input.ok()) << input.status();
   EXPECT_EQ(input->read(100, nullptr).value(), "a\nb\n");
   EXPECT_EQ(input->read(100, nullptr).value(), "");

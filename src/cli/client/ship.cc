@@ -79,7 +79,7 @@ class Shipping {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
       const std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
-      auto input = LocalInput::open_text(paths[i], console_, backend_, cancelled_);
+      auto input = LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
       RS_RETURN_IF_ERROR(send(name, &*input));
       shipped_.uploads.push_back(name);

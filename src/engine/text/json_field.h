@@ -7,10 +7,9 @@
 #include <string_view>
 
 #include "engine/aggregate.h"
+#include "engine/text/utf8_bytes.h"
 
 namespace rs {
-inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";  // some tools begin a file with it
-
 // `.user.name`, `.items[0].id`, `."a key with spaces"`, as jq writes them; nullopt: it is none of these.
 std::optional<JsonPath> parse_json_path(std::string_view text);
 
