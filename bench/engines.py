@@ -64,7 +64,7 @@ class FlinkEngine:
 
 
 ENGINES = [
-    PythonEngine("DuckDB", "duckdb", "duckdb_sql.py"),
+    PythonEngine("DuckDB", "duckdb", "duckdb_sql.py", tasks=("count", "filter", "filter-count", "table")),
     PythonEngine("Polars", "polars", "polars_lazy.py"),
     PythonEngine("Bytewax", "bytewax", "bytewax_flow.py", tasks=("filter",), leaves=".recovery"),
     PythonEngine("Spark Structured Streaming", "pyspark", "spark_stream.py", leaves=".checkpoint", parts=16,

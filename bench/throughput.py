@@ -1,4 +1,4 @@
-"""The rows that compare how fast whole jobs run: A1-A3, B1, B2, C1."""
+"""The rows that compare how fast whole jobs run: A1-A3, B1, B2, C1, T1."""
 import os
 import shlex
 import shutil
@@ -8,6 +8,7 @@ from dataclasses import replace
 import engines
 from contest import Contestant, Row, run_once
 from inputs import MEGABYTE, lines_in, words_in
+from tables import table_row
 
 COUNT_WORDS = '{ for (i = 1; i <= NF; i++) n[$i]++ } END { for (word in n) print word "\\t" n[word] }'
 REPLACE = ["sed", "s/the/THE/g"]
@@ -173,4 +174,6 @@ class Rows:
             "C1-copy": lambda: self.price("C1-copy", "copy all", "identity", False, judged=False),
             "C1-A2-W1": lambda: self.price("C1-A2-W1", "W1", "grep -i science | replace the THE", False),
             "C1-A3": lambda: self.price("C1-A3", "W2", "grep -i science | words | count", True),
+            "T1": lambda: table_row("T1", self.place, self.texts, excel=False),
+            "T1-excel": lambda: table_row("T1-excel", self.place, self.texts, excel=True),
         }

@@ -28,6 +28,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_definitions(_FORTIFY_SOURCE=2 _GLIBCXX_ASSERTIONS)
   set(CMAKE_CXX_FLAGS_RELEASE "")
 endif()
+# Without optimization GCC does not see that RS_CHECK(false) ends a function that has destructors to run.
+add_compile_options($<$<CONFIG:Debug>:-Wno-return-type>)
 add_link_options(-pie -Wl,-z,relro,-z,now,--as-needed)
 include(CheckPIESupported)
 check_pie_supported()

@@ -1,4 +1,4 @@
-"""duckdb_sql.py count|filter|filter-count IN OUT [LITERAL] [fold]: the tasks of the bench in DuckDB's SQL.
+"""duckdb_sql.py count|filter|filter-count|table IN OUT [LITERAL] [fold]: the tasks of the bench in DuckDB's SQL.
 
 The fastest forms that were found: fixed columns instead of detection, one literal delimiter instead of a regex, ILIKE
 instead of lower(). Words are split at spaces alone, which is right for the inputs of the bench and faster.
@@ -18,5 +18,6 @@ query = {
     "count": COUNT.format(lines),
     "filter": f"SELECT replace(line, 'the', 'THE') FROM {lines} WHERE {matches}",
     "filter-count": COUNT.format(f"{lines} WHERE {matches}"),
+    "table": f"SELECT city, sum(amount) FROM read_csv('{source}', types = {{'amount': 'DECIMAL(9,2)'}}) GROUP BY city",
 }[task]
 duckdb.sql(f"COPY ({query}) TO '{target}' (FORMAT csv, HEADER false, DELIMITER '\t', QUOTE '', ESCAPE '')")

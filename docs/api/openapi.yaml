@@ -563,6 +563,7 @@ components:
         tasks: { type: integer, description: "processes" }
         retries: { type: integer, description: "tasks that were started again" }
         duplicates_rejected: { type: integer, description: "epochs that came again and were dropped" }
+        missing_numbers: { type: integer, description: "of a finished job: lines that aggregates left out, if any" }
     Tasks:
       type: object
       required: [tasks]

@@ -26,6 +26,7 @@ Json json_of(const JobInfo& job) {
                {"tasks", job.tasks},
                {"retries", job.restarts},
                {"duplicates_rejected", job.duplicates_rejected}});
+  if (job.missing_numbers > 0) json["missing_numbers"] = job.missing_numbers;
   return json;
 }
 

@@ -46,7 +46,8 @@ struct JobInfo {
   double seconds = 0;                                // from its submission to its end, or until now
   uint64_t tuples_in = 0, tuples_out = 0, bytes_in = 0, bytes_total = 0;
   uint64_t tasks = 0, restarts = 0, duplicates_rejected = 0;
-  double rate = 0;  // tuples/s that the sources read now
+  uint64_t missing_numbers = 0;  // Of a finished job: lines that its aggregates left out.
+  double rate = 0;               // tuples/s that the sources read now
 };
 
 struct JobTask {  // a process, as people see it

@@ -118,7 +118,7 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
                                      {"quarantined", report.quarantined}})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (report.spilled_bytes > 0) text += ", sorted on the disk " + bytes_text(static_cast<double>(report.spilled_bytes));
-  return text + "\n";
+  return missing_numbers_note(report.missing_numbers) + text + "\n";
 }
 
 std::string end_json(const RunOptions& options, const RunReport& report, bool profile) {
@@ -133,6 +133,7 @@ std::string end_json(const RunOptions& options, const RunReport& report, bool pr
   end.number("quarantined", report.quarantined)
       .number("spilled_bytes", report.spilled_bytes)
       .object("this_run", this_run);
+  if (report.missing_numbers > 0) end.number("missing_numbers", report.missing_numbers);
   if (profile) end.array("profile", profile_json(report.profile));
   return end.str() + "\n";
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/render.h"
@@ -26,6 +27,8 @@ std::string stage_row(const PlannedStage& stage) {
 std::string plan_text(const Plan& plan) {
   RS_CHECK(plan.source_tasks > 0, "somebody reads");
   std::string text = open_box(plan.source_tasks, "") + row(plan.source, "source");
+  for (const absl::string_view part : absl::StrSplit(plan.table, "; ", absl::SkipEmpty()))
+    text += row("  " + std::string(part), "");
   bool ordered = true;
   for (const PlannedStage& stage : plan.stages) {
     ordered &= !stage.shuffled;
@@ -51,6 +54,7 @@ std::string plan_json(const Plan& plan) {
   JsonObject object;
   object.text("source", plan.source).number("source_tasks", plan.source_tasks).array("stages", stages);
   object.text("sink", plan.sink).text("delivery", plan.delivery);
+  if (!plan.table.empty()) object.text("table", plan.table);
   return object.str() + "\n";
 }
 }  // namespace rs

@@ -130,6 +130,7 @@ JobTotals totals_of(const JobRecord& record, const std::vector<const ProcessRepo
   for (const ProcessReport* report : reports) {
     if (report == nullptr || report->tasks.empty()) continue;
     for (const TaskFacts& task : report->tasks) totals.duplicates_rejected += task.duplicates_rejected;
+    totals.missing_numbers += report->missing_numbers;
     if (report->stage == 0) totals.tuples_in += report->tasks.front().tuples_in;
     if (report->stage == 0) totals.bytes_in += report->tasks.front().bytes_in;
     if (report->writes_output) totals.tuples_out += report->tasks.back().tuples_out;

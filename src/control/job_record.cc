@@ -9,10 +9,11 @@
 namespace rs {
 namespace {
 constexpr char kRecordFormat = 2;
-constexpr char kFirstFormat = 1;  // without layouts; still that of each job that has one alone
+constexpr char kFirstFormat = 1;  // Still written for each job that needs none of the later fields.
 
-bool has_one_layout(const JobRecord& record) {
-  return record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) && !record.scaling;
+bool fits_first_format(const JobRecord& record) {
+  return record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) && !record.scaling &&
+         record.totals.missing_numbers == 0;
 }
 
 // Does every process have an incarnation of its own, out of those that were minted?
@@ -53,8 +54,9 @@ void fields_of(JobRecord& record, Fields& f) {
     record.input_bytes, record.totals, record.processes);
 }
 template <class Fields>
-void fields_of_layouts(JobRecord& record, Fields& f) {
-  f(record.begins_behind, record.loads_from, record.next, record.former_processes, record.scaling);
+void later_fields_of(JobRecord& record, Fields& f) {
+  f(record.begins_behind, record.loads_from, record.next, record.former_processes, record.scaling,
+    record.totals.missing_numbers);
 }
 
 void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t wall_ns) {
@@ -90,11 +92,11 @@ bool is_changing(const JobRecord& record) { return record.next || record.loads_f
 
 std::string encode_record(const JobRecord& record) {
   RS_CHECK(!record.id.empty() && incarnations_fit(record), "each process has an incarnation that was minted for it");
-  if (has_one_layout(record)) return kFirstFormat + write_fields(record);
+  if (fits_first_format(record)) return kFirstFormat + write_fields(record);
   std::string bytes = kRecordFormat + write_fields(record);
   JobRecord layouts = record;
   StructWriter writer(&bytes);
-  fields_of_layouts(layouts, writer);
+  later_fields_of(layouts, writer);
   return bytes;
 }
 
@@ -104,8 +106,8 @@ StatusOr<JobRecord> decode_record(std::string_view bytes) {
   const char format = in.fixed<char>();
   StructReader reader(&in);
   reader(record);
-  if (format == kRecordFormat) fields_of_layouts(record, reader);
-  const bool known = format == (has_one_layout(record) ? kFirstFormat : kRecordFormat);
+  if (format == kRecordFormat) later_fields_of(record, reader);
+  const bool known = format == (fits_first_format(record) ? kFirstFormat : kRecordFormat);
   const bool whole = known && reader.ok() && in.done() && !record.id.empty() && incarnations_fit(record);
   const bool has_sizes = (!record.next || record.next->processes > 0) && (!record.scaling || is_sound(*record.scaling));
   if (whole && has_sizes) return record;

@@ -54,6 +54,7 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   if (task.kind == TaskKind::kSource) return refused("the number of tasks that read the input stays");
   if (task.kind == TaskKind::kSink) return refused("one task brings the output in order");
   if (task.fold && task.fold->fold == AggregateSpec::Fold::kTop) return refused("top is one task");
+  if (task.fold && task.fold->is_total()) return refused("a total is one task");
   for (const TaskSpec& sender : job.graph.tasks)
     for (const OutputSpec& output : sender.outputs)
       if (shape.receiver(job.graph, output) == *group && output.routing == Routing::kOne)

@@ -4,7 +4,7 @@
 
 namespace rs {
 namespace {
-constexpr char kReportFormat = 1, kLongFormat = 2;  // the second one has what belongs to changes of the layout
+constexpr char kReportFormat = 1, kLongFormat = 2;  // The second one has three more fields.
 }
 
 template <class Fields>
@@ -20,13 +20,13 @@ void fields_of(ProcessReport& report, Fields& f) {
 }
 
 void encode_report(const ProcessReport& report, std::string* out) {
-  const bool is_long = report.stopped_behind || report.at_ns != 0;
+  const bool is_long = report.stopped_behind || report.at_ns != 0 || report.missing_numbers > 0;
   out->push_back(is_long ? kLongFormat : kReportFormat);
   out->append(write_fields(report));
   if (!is_long) return;
   ProcessReport rest = report;
   StructWriter writer(out);
-  writer(rest.stopped_behind, rest.at_ns);
+  writer(rest.stopped_behind, rest.at_ns, rest.missing_numbers);
 }
 
 bool decode_report(ByteReader* in, ProcessReport* report) {
@@ -35,7 +35,7 @@ bool decode_report(ByteReader* in, ProcessReport* report) {
   StructReader reader(in);
   reader(*report);
   if (format == kReportFormat) return reader.ok();
-  reader(report->stopped_behind, report->at_ns);
-  return reader.ok() && (report->stopped_behind || report->at_ns != 0);
+  reader(report->stopped_behind, report->at_ns, report->missing_numbers);
+  return reader.ok() && (report->stopped_behind || report->at_ns != 0 || report->missing_numbers > 0);
 }
 }  // namespace rs

@@ -52,6 +52,7 @@ struct ProcessReport {
   std::vector<Incarnation> unreachable;
   bool waits_for_files = false;  // HyDFS has not answered it for some seconds: to store something, or to read an input
   std::vector<TaskFacts> tasks;
+  uint64_t missing_numbers = 0;  // Lines that its aggregate has left out since the job began.
   bool operator==(const ProcessReport&) const = default;
 };
 

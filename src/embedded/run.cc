@@ -14,14 +14,17 @@
 #include "embedded/own_output.h"
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
+#include "engine/file_view.h"
 #include "engine/file_writer.h"
 #include "engine/packed_file.h"
+#include "engine/table/record_view.h"
 #include "io/path.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
+#include "plan/table/recognize.h"
 
 namespace rs {
 namespace {
@@ -48,6 +51,7 @@ class EmbeddedRun {
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(site_.look());
+    RS_RETURN_IF_ERROR(recognize_stream());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
     if (finished_ && !site_.output_exists) return finished_without_output(site_.job.sink.path);
@@ -60,6 +64,7 @@ class EmbeddedRun {
       return report;
     }
     RS_RETURN_IF_ERROR(plan());
+    if (watch_.note) std::ranges::for_each(plan_.notes, watch_.note);
     RS_RETURN_IF_ERROR(take_further_quarantines());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (next_) {
@@ -73,6 +78,7 @@ class EmbeddedRun {
 
   StatusOr<Plan> describe() {
     RS_RETURN_IF_ERROR(site_.look());
+    RS_RETURN_IF_ERROR(recognize_stream());
     RS_RETURN_IF_ERROR(site_.missing);
     record_.files = site_.files;
     record_.packed = site_.packed;
@@ -82,6 +88,7 @@ class EmbeddedRun {
     plan.delivery = options_.state         ? absl::StrCat("exactly once, state in ", *options_.state)
                     : site_.sink_is_stream ? "as in a pipe: what is written stays, though the job fails later"
                                            : "all or nothing";
+    if (table_) plan.table = table_->description;
     return plan;
   }
 
@@ -104,7 +111,7 @@ class EmbeddedRun {
   // A state belongs to one job, so what helps against a bad line is no use to one that has begun.
   Status with_way_out(const Status& status) const {
     constexpr ErrorId kOfTuples[] = {ErrorId::kNotANumber, ErrorId::kBrokenCsv, ErrorId::kBrokenJson,
-                                     ErrorId::kLineTooLong};
+                                     ErrorId::kLineTooLong, ErrorId::kRowWidth};
     const ErrorReport report = report_of(status);
     const bool of_tuple = std::count(std::begin(kOfTuples), std::end(kOfTuples), report.row->id) > 0;
     if (!options_.state || !of_tuple || !options_.quarantine.empty()) return status;
@@ -364,7 +371,33 @@ class EmbeddedRun {
     }
   }
 
+  // A table on standard input: its beginning is read now, while Ctrl-C still ends the process, and comes again later.
+  Status recognize_stream() {
+    const SourceSpec& source = site_.job.source;
+    if (source.format == TableFormat::kNone || source.kind != SourceSpec::Kind::kStdin || !site_.files.empty())
+      return Ok();
+    StatusOr<TableSample> sample = take_sample(*stdin_, "standard input", UINT64_MAX, options_.state.has_value());
+    StatusOr<SourceTable> table = recognize_table(site_.job, 1, [&](size_t) { return sample; });
+    if (!table.ok()) return table.status();
+    table_ = *std::move(table);
+    stdin_ =
+        record_view(std::make_unique<RewoundFile>(std::move(stdin_), sample->text, sample->whole), table_->files[0]);
+    return Ok();
+  }
+
+  // Files are looked at up to the sizes that they had at the first start, so each start finds the same.
+  Status recognize_files() {
+    if (site_.job.source.format == TableFormat::kNone || table_) return Ok();
+    StatusOr<SourceTable> table = recognize_table(site_.job, record_.files.size(), [&](size_t file) {
+      return sample_file(record_.files[file].path, record_.files[file].at_start.size, *directory_);
+    });
+    if (table.ok()) table_ = *table;
+    return table.status();
+  }
+
   Status plan() {
+    RS_RETURN_IF_ERROR(recognize_files());
+    fixed_.source.table = site_.job.source.table = table_;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
     PlanOptions options{.cores = state_ ? record_.cores : io::core_count(),
@@ -475,6 +508,7 @@ class EmbeddedRun {
     return absl::StrCat(what, " (", bytes, " bytes)");
   }
   std::string sink_text() const {
+    if (site_.job.sink.csv) return "csv:" + (site_.job.sink.path.empty() ? "-" : site_.job.sink.path);
     return site_.job.sink.kind == SinkSpec::Kind::kStdout ? "stdout:" : "file:" + site_.job.sink.path;
   }
 
@@ -488,6 +522,7 @@ class EmbeddedRun {
   JobSpec fixed_;                // its job, with the number of tasks of each stage
   std::optional<JobSpec> next_;  // the same with the numbers that its state is to get first
   bool settled_ = false;         // the last run of tasks drained for that
+  std::optional<SourceTable> table_;
   std::string sort_folder_;
   std::unique_ptr<StateFolder> state_;
   std::unique_ptr<OutputLock> output_lock_, quarantine_lock_;

@@ -71,6 +71,7 @@ struct RunReport {
   uint64_t tuples_before = 0, bytes_before = 0;          // of these, what earlier starts took in
   double seconds = 0;                                    // of this start
   uint64_t retries = 0, duplicates_rejected = 0, quarantined = 0;
+  uint64_t missing_numbers = 0;      // lines that aggregates left out
   uint64_t spilled_bytes = 0;        // that sorting put on the disk
   std::vector<TaskProfile> profile;  // in the order of the job
 };
@@ -82,7 +83,8 @@ struct Plan {
   std::string source, sink;  // what was found: "3 files (120 bytes)", "/data/a.txt (7 bytes)"; "file:/data/out"
   uint32_t source_tasks = 1;
   std::vector<PlannedStage> stages;
-  std::string delivery;  // "exactly once, state in ...", "all or nothing", or what a stream can promise
+  std::string delivery;    // "exactly once, state in ...", "all or nothing", or what a stream can promise
+  std::string table = {};  // What was recognized of a table; empty if the source is none.
 };
 StatusOr<Plan> describe_plan(const RunOptions& options);
 }  // namespace rs

@@ -13,6 +13,7 @@
 
 #include "base/ids.h"
 #include "engine/batch.h"
+#include "engine/table/dialect.h"
 
 namespace rs {
 struct JsonStep {  // into an object by name, or into an array
@@ -22,12 +23,22 @@ struct JsonStep {  // into an object by name, or into an array
 };
 using JsonPath = std::vector<JsonStep>;
 
-// Which part of a line: the line, each word, awk's field N, CSV or TSV column N (1-based), a value of JSON.
+struct TableColumn {
+  uint32_t number = 0;  // Of a cell, from 1; 0: the value of JSON at `path`.
+  JsonPath path = {};
+};
+
+// Which part of a line: the line, each word, awk's field N, CSV or TSV column N (1-based), a value of JSON, cell N of a
+// table's row, or some columns of it as a row of kResultDialect.
 struct FieldSpec {
-  enum class Kind { kLine, kWords, kAwk, kCsv, kTsv, kJson };
+  enum class Kind { kLine, kWords, kAwk, kCsv, kTsv, kJson, kCell, kColumns };
   Kind kind = Kind::kLine;
   uint32_t column = 0;
   JsonPath path = {};
+  CsvDialect dialect = {};                 // kCell, kColumns
+  DecimalMark mark = DecimalMark::kPoint;  // kCell
+  std::vector<TableColumn> columns = {};   // kColumns
+  bool former_rules = false;               // See Graph::former_text_rules.
 };
 
 struct AggregateSpec {
@@ -36,6 +47,8 @@ struct AggregateSpec {
   FieldSpec key;       // ignored where the batch is keyed, and by kTop (which has no key)
   FieldSpec field;     // kSum, kAverage, kMin, kMax: the number
   uint64_t limit = 0;  // kTop: N
+  // All rows of a table have one key, so there is one task, and the result is the number alone.
+  bool is_total() const { return key.kind == FieldSpec::Kind::kColumns && key.columns.empty(); }
 };
 
 // Pre-combines in the task before the shuffle. Its content is a function of the batches since the last flush, so
@@ -64,6 +77,7 @@ class Folder {
   virtual void take_changed(const Lines& sink) = 0;
   virtual void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const = 0;
   virtual size_t keys() const = 0;
+  virtual uint64_t missing_numbers() const { return 0; }  // Lines that were left out because they had none.
   virtual size_t bytes() const = 0;
 };  // to restore: fold() the payloads of the snapshot into a fresh one
 std::unique_ptr<Folder> make_folder(const AggregateSpec& spec);

@@ -109,6 +109,7 @@ Status DurableTask::restore_state(size_t pieces) {
 }
 
 void DurableTask::count_state() {
+  counters_.missing_numbers.set(work_->state()->missing_numbers());
   counters_.state_keys.set(work_->state()->keys());
   counters_.state_bytes.set(work_->state()->bytes());
 }

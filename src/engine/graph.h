@@ -65,9 +65,10 @@ enum class SinkMode {
 
 struct SinkSpecPhysical {
   SinkMode mode = SinkMode::kStream;
-  std::string path;        // kToken: as its store names it; empty: the stream that the environment hands over
-  bool overwrite = false;  // kFinal: a file that somebody else put there meanwhile may be replaced
-  bool refused = false;    // of refused tuples: no part of the result
+  std::string path;         // kToken: as its store names it; empty: the stream that the environment hands over
+  bool overwrite = false;   // kFinal: a file that somebody else put there meanwhile may be replaced
+  bool refused = false;     // of refused tuples: no part of the result
+  std::string header = {};  // Written once, before the result. On a cluster the submitter does that.
 };
 
 struct TaskSpec {
@@ -120,5 +121,8 @@ struct Graph {
   size_t max_line_bytes = kDefaultLineLimitBytes;
   size_t read_line_bytes = kDefaultLineLimitBytes;  // a longer one ends the job; one between the two is refused
   uint32_t window_epochs = 8;
+  // A state of an earlier version goes on by the rules with which it began, or its replays would differ: byte-order
+  // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
+  bool former_text_rules = false;
 };
 }  // namespace rs

@@ -11,8 +11,17 @@ void fields_of(JsonStep& step, Fields& f) {
   f(step.name, step.index);
 }
 template <class Fields>
+void fields_of(CsvDialect& dialect, Fields& f) {
+  f(dialect.separator, dialect.quote);
+}
+template <class Fields>
+void fields_of(TableColumn& column, Fields& f) {
+  f(column.number, column.path);
+}
+template <class Fields>
 void fields_of(FieldSpec& field, Fields& f) {
-  f(choice(field.kind, FieldSpec::Kind::kJson), field.column, field.path);
+  f(choice(field.kind, FieldSpec::Kind::kColumns), field.column, field.path);
+  if (field.kind >= FieldSpec::Kind::kCell) f(field.dialect, choice(field.mark, DecimalMark::kPlain), field.columns);
 }
 template <class Fields>
 void fields_of(Pattern& pattern, Fields& f) {
@@ -47,6 +56,22 @@ void fields_of(Cut& cut, Fields& f) {
 template <class Fields>
 void fields_of(Transform& transform, Fields& f) {
   f(transform.columns);
+}
+template <class Fields>
+void fields_of(Where& where, Fields& f) {
+  f(where.field, choice(where.comparison, Where::Comparison::kMatches), where.value, where.numeric);
+}
+template <class Fields>
+void fields_of(Select& select, Fields& f) {
+  f(select.columns, select.dialect);
+}
+template <class Fields>
+void fields_of(ReadRows& rows, Fields& f) {
+  f(rows.names, rows.dialect, choice(rows.encoding, Encoding::kWindows1252), rows.ragged, rows.offsets);
+}
+template <class Fields>
+void fields_of(WriteRows& rows, Fields& f) {
+  f(rows.dialect, rows.separator, rows.guards_formulas);
 }
 template <class Fields>
 void fields_of(AggregateSpec& spec, Fields& f) {

@@ -12,7 +12,10 @@
 
 namespace rs {
 Maker::Maker(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
-    : task_(task.name), max_made_bytes_(max_line_bytes + kKeyRoom), sink_(sink) {
+    : task_(task.name),
+      max_made_bytes_(max_line_bytes + kKeyRoom),
+      writes_rows_(!task.chain.empty() && std::holds_alternative<WriteRows>(task.chain.back().verb)),
+      sink_(sink) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
     Group group{.spec = spec, .first_out = first};
@@ -178,6 +181,10 @@ void Maker::close(Group& group, size_t b, PayloadKind kind) {
   std::string payload;
   payload.swap(builder.payload);
   builder.tuples = 0;
+  RS_CHECK(!writes_rows_ || kind == PayloadKind::kLines, "rows for a sink have no keys");
+  // Cells get their line feeds back only now, so that no chunk ends within a row.
+  if (writes_rows_ && !group.spec.refused && payload.find(kCellBreak) != payload.npos)
+    std::ranges::replace(payload, kCellBreak, '\n');
   Chunk chunk = make_chunk(epoch_, origin, kind, std::move(payload), tuples);
   size_t channels = group.spec.channels.size();
   switch (group.spec.routing) {

@@ -61,6 +61,7 @@ class Maker : public Emitter {
   Refuse refuse_;
   const std::string task_;
   const size_t max_made_bytes_;
+  const bool writes_rows_;  // The chain ends with WriteRows.
   Selection selection_;
   ChunkSink* sink_;
   Epoch epoch_;

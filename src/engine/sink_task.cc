@@ -135,6 +135,10 @@ Status SinkTask::close_epoch() {
   overlay_.clear();  // before close() hands over chunks of the next epoch
   sort_by_split(&chunks);
   ClosedEpoch closed = inbox_.close();
+  const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1);
+  RS_CHECK(spec().sink->header.empty() || !is_first || end_ == 0, "nothing stands before a header");
+  if (is_first && !spec().sink->header.empty())  // Its origin names no task: this one's number changes with the layout.
+    chunks.insert(chunks.begin(), make_chunk(closed.epoch, Origin(), PayloadKind::kLines, spec().sink->header, 0));
   for (const Chunk& chunk : chunks) counters_.tuples_out.add(chunk.tuples);
   if (mode_ == SinkMode::kTemporary || mode_ == SinkMode::kStream) {
     const int64_t begin_ns = world_.clock->now_ns();

@@ -39,14 +39,23 @@ void SourcePipeline::discard() {
   splits_ = 0;
 }
 
+// How many bytes from `offset` on are no data: a byte-order mark, or title and header of a table.
+uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const {
+  const auto* rows = task_.chain.empty() ? nullptr : std::get_if<ReadRows>(&task_.chain[0].verb);
+  if (rows != nullptr && file < rows->offsets.size() && offset < rows->offsets[file])
+    return rows->offsets[file] - offset;
+  if (offset > 0 || !text.starts_with(kByteOrderMark) || graph_.former_text_rules) return 0;
+  const bool from_program = graph_.stream != Graph().stream;
+  return from_program ? 0 : kByteOrderMark.size();
+}
+
 Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text) {
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
-  const bool from_program = graph_.stream != Graph().stream;
-  if (offset == 0 && text.starts_with(kByteOrderMark) && !from_program) {
-    text.remove_prefix(kByteOrderMark.size());
-    offset = kByteOrderMark.size();
-  }
+  const uint64_t skipped = preamble_bytes(file, offset, text);
+  if (skipped >= text.size()) return Ok();
+  text.remove_prefix(skipped);
+  offset += skipped;
   file_ = file;
   offset_ = offset;
   text_ = text;

@@ -26,6 +26,7 @@ class SourcePipeline {
     Maker maker;
     Chain chain;
   };
+  uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
   Status refuse(std::string_view line, const Status& why);
   Status trace(const Batch& batch, const Status& untraced);
   uint64_t offset_of(std::string_view line) const;

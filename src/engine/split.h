@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/table/dialect.h"
 #include "io/file.h"
 
 namespace rs {
@@ -24,6 +25,7 @@ struct InputFile {
   std::string path;
   io::FileStat at_start;                  // as it was when the job first started: it is read to this size
   uint32_t head_bytes = 0, head_crc = 0;  // how many of its bytes were checksummed then, and their CRC-32C
+  RecordLayout records = {};              // Set by the planner for a local table, and not stored.
 };
 
 // Deals the splits of a list of files that do not grow. A value: copying it marks a place.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/chunk.h"
+#include "engine/table/record_view.h"
 #include "engine/text/scan.h"
 
 namespace rs {
@@ -54,6 +55,7 @@ Status SplitReader::open(uint32_t file) {
     packing_ = *packing;
   }
   open_ = unpacked(*std::move(opened), packing_, (*files_)[file].path);
+  if (!counts_lines_) open_ = record_view(std::move(open_), (*files_)[file].records);
   open_index_ = file;
   return unchanged(file);
 }
@@ -167,6 +169,8 @@ Status SplitReader::unchanged(uint32_t file) {
 
 std::string SplitReader::place(uint32_t file, uint64_t offset) {
   uint64_t line = 1;
+  counts_lines_ = true;
+  reopen();
   if (!open(file).ok()) return absl::StrCat(name(file), ", byte ", offset);
   for (uint64_t at = 0; at < offset;) {
     StatusOr<size_t> got = fill(at, 0, std::min<uint64_t>(kReadBytes, offset - at));

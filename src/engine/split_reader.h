@@ -58,6 +58,7 @@ class SplitReader {
   std::unique_ptr<io::File> open_;
   uint32_t open_index_ = 0;
   Packing packing_ = Packing::kNone;  // of the open file
+  bool counts_lines_ = false;         // place() needs the lines of the file, and not the records of its table.
   std::string buffer_;
 };
 }  // namespace rs

@@ -55,6 +55,7 @@ class GzipUnpacker final : public Unpacker {
       return absl::DataLossError("what follows is no gzip member");
     const std::optional<size_t> length = gzip_header_bytes(header_);
     if (!length) return Unpacked{header_.size() - before};
+    RS_CHECK(*length > before, "the header was not complete before this piece");
     header_.clear();
     isal_inflate_init(&state_);
     state_.crc_flag = ISAL_GZIP_NO_HDR_VER;
@@ -93,6 +94,7 @@ class ZstdUnpacker final : public Unpacker {
 class Utf16Unpacker final : public Unpacker {
  public:
   StatusOr<Unpacked> step(std::string_view packed, std::span<char> text) override {
+    RS_CHECK(text.size() >= 32, "there is room for a character that began in the piece before");
     packed = packed.substr(0, text.size() / 2);  // Two bytes give at most three.
     char* to = text.data();
     for (const char c : packed) {

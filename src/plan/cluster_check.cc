@@ -1,11 +1,18 @@
 #include "plan/cluster_check.h"
 
 #include "plan/plan.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 Status check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
-  job.source = {SourceSpec::Kind::kHydfs, {{"input"}}};
+  job.source.kind = SourceSpec::Kind::kHydfs;
   const ClusterOptions options{.classic = classic, .emit_changes = emit_changes, .output = "output"};
   return plan_cluster_job(job, {InputFile{.path = "input"}}, options).status();
+}
+
+StatusOr<TableOutline> outline_table(const JobSpec& job) {
+  const StatusOr<TableStages> stages = resolve_columns(job);
+  if (!stages.ok()) return stages.status();
+  return TableOutline{stages->header, stages->notes};
 }
 }  // namespace rs

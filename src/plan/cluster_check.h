@@ -5,4 +5,11 @@
 
 namespace rs {
 Status check_cluster_job(JobSpec job, bool classic, bool emit_changes);  // the errors of plan_cluster_job()
+
+// What the submitter of a job over a table has to write and to say itself.
+struct TableOutline {
+  std::string header;  // Of a csv: sink.
+  std::vector<std::string> notes;
+};
+StatusOr<TableOutline> outline_table(const JobSpec& job);  // The errors of resolve_columns().
 }  // namespace rs

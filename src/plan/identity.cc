@@ -139,6 +139,12 @@ std::string source_scheme(SourceSpec::Kind kind) {
   RS_CHECK(false, "all kinds are named");
 }
 
+std::string table_text(TableFormat format, const TableWords& options) {
+  std::string text = format == TableFormat::kCsv ? "as csv" : "as json";
+  for (const auto& [name, value] : options) text += " " + name + "=" + value;
+  return text;
+}
+
 std::string program_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 std::string joined(const std::vector<std::string>& words) {
@@ -149,7 +155,8 @@ std::string joined(const std::vector<std::string>& words) {
 
 // `by` and `words` make a key, the stateless verbs keep it; aggregates and programs write new lines.
 std::string key_behind(const StageSpec& stage, const std::string& before) {
-  constexpr std::array<std::string_view, 5> kKeep = {"identity", "grep", "replace", "cut", "transform"};
+  constexpr std::array<std::string_view, 7> kKeep = {"where",   "select", "identity", "grep",
+                                                     "replace", "cut",    "transform"};
   const std::string& name = stage.argv[0];
   if (stage.kind != StageSpec::Kind::kVerb || stage.stands_in) return "line";
   if (name == "by" || name == "words") return joined(stage.argv);
@@ -200,6 +207,8 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
   for (const PathPattern& path : job.source.paths)
     identity.sources.push_back((path.glob ? "glob:" : scheme) + absolute_path(path.text, working_directory));
   if (job.source.paths.empty()) identity.sources.push_back(scheme);
+  if (job.source.format != TableFormat::kNone)
+    identity.sources.push_back(table_text(job.source.format, job.source.options));
 
   std::string key = "line";
   for (const StageSpec& stage : job.stages) {
@@ -218,6 +227,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
   const bool file = job.sink.kind == SinkSpec::Kind::kFile;
   RS_CHECK(file != job.sink.path.empty(), "a file has a name, and nothing else");
   identity.sink = file ? "file:" + absolute_path(job.sink.path, working_directory) : "stdout:";
+  if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
   return identity;
 }
 

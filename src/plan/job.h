@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "plan/table/table.h"
 
 namespace rs {
 // What a path of a source says. In a pattern `*`, `?` and `[..]` match within one component of the path, and a
@@ -22,6 +23,10 @@ struct SourceSpec {
   // file, hydfs, tail: one or more; dir: one, no pattern; stdin: none. A name of hydfs that ends in `/`
   // stands for all files below it.
   std::vector<PathPattern> paths;
+  // csv: and json: read files, standard input or HyDFS as a table.
+  TableFormat format = TableFormat::kNone;
+  TableWords options = {};
+  std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
   bool unbounded() const { return kind == Kind::kTail; }
 };
 
@@ -29,6 +34,8 @@ struct SinkSpec {
   enum class Kind { kFile, kStdout, kHydfs };
   Kind kind = Kind::kStdout;
   std::string path;
+  bool csv = false;
+  TableWords options = {};
 };
 
 struct StageSpec {

@@ -18,8 +18,8 @@ constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages"
 constexpr std::string_view kLaterFields[] = {"env", "tests"};
 constexpr std::string_view kStageFields[] = {"name", "run", "exec", "by", "aggregate", "parallel"};
 constexpr std::string_view kLaterStageFields[] = {"protocol", "on_error", "limits", "files", "batch"};
-constexpr std::string_view kSources[] = {"file", "dir", "tail", "stdin"};
-constexpr std::string_view kSinks[] = {"file", "stdout"};
+constexpr std::string_view kSources[] = {"file", "dir", "tail", "stdin", "csv", "json"};
+constexpr std::string_view kSinks[] = {"file", "stdout", "csv"};
 
 std::string fields_text(std::span<const std::string_view> fields) {
   std::string text = "fields are";
@@ -119,10 +119,28 @@ class JobFileReader {
     return path;
   }
 
-  // The one entry of a map such as { file: PATH }; false: a fault was told.
+  // The entries beside `csv` as the words NAME=VALUE, which the parser checks.
+  void add_table_options(const YAML::Node& map, std::vector<Token>* words) {
+    for (const auto& entry : map) {
+      if (entry.first.Scalar() == "csv") continue;
+      if (entry.second.IsScalar())
+        words->push_back(token(entry.second, entry.first.Scalar() + "="));
+      else
+        fault(entry.second.Mark(), "an option has one value", "{ csv: sales.csv, separator: \";\", columns: \"a,b\" }");
+    }
+  }
+
+  // The one entry of a map such as { file: PATH }; only `csv` has options beside it. False: a fault was told.
   bool one_of(const YAML::Node& map, std::string_view what, std::span<const std::string_view> schemes,
               std::string* scheme) {
     const std::string form = what == "source" ? "source: { file: \"logs/*.log\" }" : "sink: { file: out.tsv }";
+    if (map.IsMap() && map["csv"]) {
+      const std::span<const std::string_view> options = table_option_names(what == "sink");
+      std::vector<std::string_view> fields(options.begin(), options.end());
+      fields.emplace_back("csv");
+      *scheme = "csv";
+      return known(map, absl::StrCat("the ", std::string(what)), fields, {});
+    }
     if (!map.IsMap() || map.size() != 1)
       return fault(map.Mark(), absl::StrCat("the ", std::string(what), " is a map of one entry"), form), false;
     if (!known(map, absl::StrCat("the ", std::string(what)), schemes, {})) return false;
@@ -141,19 +159,20 @@ class JobFileReader {
     std::string scheme;
     if (!source || source.IsNull()) return;  // standard input
     if (!one_of(source, "source", kSources, &scheme)) return;
-    const YAML::Node value = source.begin()->second;
+    const YAML::Node value = source[scheme];
     std::vector<Token> words;
     if (scheme == "stdin") {
       words.push_back({.text = "stdin:"});
     } else if (value.IsScalar()) {
-      words.push_back(path_token(value, scheme, scheme == "file"));
+      words.push_back(path_token(value, scheme, scheme != "dir" && scheme != "tail"));
     } else {
       for (size_t i = 0; value.IsSequence() && i < value.size(); ++i) {
         if (!value[i].IsScalar()) return fault(value[i].Mark(), "a path is a text", "file: [a.log, b.log]");
-        words.push_back(path_token(value[i], scheme, scheme == "file"));
+        words.push_back(path_token(value[i], scheme, scheme != "dir" && scheme != "tail"));
       }
     }
     if (words.empty()) return fault(value.Mark(), "the source has no path", "file: \"logs/*.log\", or a list of paths");
+    if (scheme == "csv") add_table_options(source, &words);
     add(parser_.source(words, scheme));
   }
 
@@ -161,10 +180,11 @@ class JobFileReader {
     std::string scheme;
     if (!sink || sink.IsNull()) return;  // standard output
     if (!one_of(sink, "sink", kSinks, &scheme) || scheme == "stdout") return;
-    const YAML::Node path = sink.begin()->second;
+    const YAML::Node path = sink[scheme];
     if (!path.IsScalar()) return fault(path.Mark(), "the path of the sink is a text", "sink: { file: out.tsv }");
-    const Token word = token(path, "file:");
-    add(parser_.sink({&word, 1}, word.begin));
+    std::vector<Token> words = {token(path, scheme + ":")};
+    if (scheme == "csv") add_table_options(sink, &words);
+    add(parser_.sink(words, words[0].begin));
   }
 
   // A list of words; of `by` and `aggregate` one word may stand alone, `before` is their verb.

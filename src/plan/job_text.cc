@@ -18,6 +18,8 @@ const char* scheme_text(SourceSpec::Kind kind) {
   return kNames[static_cast<size_t>(kind)];
 }
 
+const char* format_text(TableFormat format) { return format == TableFormat::kCsv ? "csv" : "json"; }
+
 // A pattern as a word of a line: what acts stands bare, all else is quoted where it must be.
 std::string quote_pattern(const std::string& pattern) {
   RS_CHECK(!pattern.empty(), "a pattern matches something");
@@ -84,6 +86,7 @@ Status check_utf8(const JobSpec& job) {
   std::vector<std::string> words = {job.sink.path};
   for (const PathPattern& path : job.source.paths) words.push_back(path.text);
   for (const StageSpec& stage : job.stages) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
+  for (const auto& [name, value] : job.source.options) words.push_back(value);
   for (const std::string& word : words)
     if (!is_utf8(word))
       return make_error(ErrorId::kSaveJob, "a word of the job is no UTF-8, and a job file holds nothing else",
@@ -94,13 +97,16 @@ Status check_utf8(const JobSpec& job) {
 
 std::string one_line(const JobSpec& job) {
   std::string line;
-  const std::string scheme = scheme_text(job.source.kind);
+  const bool table = job.source.format != TableFormat::kNone;
+  std::string scheme = table ? format_text(job.source.format) : scheme_text(job.source.kind);
+  if (table && job.source.kind == SourceSpec::Kind::kHydfs) scheme += ":hydfs";
   for (const PathPattern& path : job.source.paths)
     absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":",
                     path.glob           ? quote_pattern(path.text)
                     : path.text.empty() ? ""
                                         : quote_word(path.text));
-  if (job.source.paths.empty()) line = scheme + ":";
+  if (job.source.paths.empty()) line = scheme + (table ? ":-" : ":");
+  for (const auto& [name, value] : job.source.options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
   for (const StageSpec& stage : job.stages) {
     absl::StrAppend(&line, " |");
     if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
@@ -109,28 +115,47 @@ std::string one_line(const JobSpec& job) {
     if (needs_exec(stage)) absl::StrAppend(&line, " exec");
     for (const std::string& word : stage.argv) absl::StrAppend(&line, " ", quote_word(word));
   }
-  if (job.sink.kind != SinkSpec::Kind::kStdout)
-    absl::StrAppend(&line,
-                    job.sink.kind == SinkSpec::Kind::kFile ? " > file:" : " > hydfs:", quote_word(job.sink.path));
+  const bool named = job.sink.kind != SinkSpec::Kind::kStdout;
+  const char* const place = job.sink.kind == SinkSpec::Kind::kHydfs ? "hydfs:" : job.sink.csv ? "" : "file:";
+  if (named || job.sink.csv)
+    absl::StrAppend(&line, job.sink.csv ? " > csv:" : " > ", place, named ? quote_word(job.sink.path) : "-");
+  for (const auto& [name, value] : job.sink.options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
   return line;
 }
 
 StatusOr<std::string> job_file_text(const JobSpec& job,
                                     const std::vector<std::pair<std::string, std::string>>& options) {
+  if (job.source.kind == SourceSpec::Kind::kHydfs) return not_here("a source");
+  if (job.sink.kind == SinkSpec::Kind::kHydfs) return not_here("a sink");
   RS_RETURN_IF_ERROR(check_utf8(job));
   RS_RETURN_IF_ERROR(check_one_number(job));
   std::string text = "apiVersion: rainstorm/v1\nsource:\n";
   std::vector<std::string> paths;
   for (const PathPattern& path : job.source.paths) paths.push_back(path_pattern(path));
+  const bool table = job.source.format != TableFormat::kNone;
+  if (table && paths.empty()) paths = {"-"};
+  const auto add_options = [&text](const TableWords& words) {
+    for (const auto& [name, given] : words) absl::StrAppend(&text, "  ", name, ": ", yaml_word(given), "\n");
+  };
   const std::string value = paths.empty() ? "true" : paths.size() == 1 ? yaml_word(paths[0]) : yaml_list(paths);
-  absl::StrAppend(&text, "  ", scheme_text(job.source.kind), ": ", value, "\n");
+  absl::StrAppend(&text, "  ", table ? format_text(job.source.format) : scheme_text(job.source.kind), ": ", value,
+                  "\n");
+  add_options(job.source.options);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
     absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(stage.argv), "\n");
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
   const bool file = job.sink.kind == SinkSpec::Kind::kFile;
-  absl::StrAppend(&text, "sink:\n  ", file ? "file: " + yaml_word(job.sink.path) : "stdout: true", "\n");
+  absl::StrAppend(&text, "sink:\n  ",
+                  job.sink.csv ? "csv: "
+                  : file       ? "file: "
+                               : "stdout: ",
+                  file           ? yaml_word(job.sink.path)
+                  : job.sink.csv ? "\"-\""
+                                 : "true",
+                  "\n");
+  add_options(job.sink.options);
   if (!options.empty()) absl::StrAppend(&text, "options:\n");
   for (const auto& [name, given] : options)  // "true" is a flag's
     absl::StrAppend(&text, "  ", name, ": ", given == "true" ? given : yaml_word(given), "\n");

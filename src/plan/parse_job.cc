@@ -5,17 +5,19 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
+#include "engine/table/where.h"
 #include "engine/verbs/verbs.h"
 #include "plan/parse_job.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
 constexpr std::array<std::string_view, 8> kReserved = {"lines",  "csv",  "json",   "tee",
                                                        "window", "join", "lookup", "sql"};
-constexpr std::array<std::string_view, 6> kSchemes = {"file", "dir", "tail", "stdin", "stdout", "hydfs"};
+constexpr std::array<std::string_view, 8> kSchemes = {"file", "dir", "tail", "stdin", "stdout", "hydfs", "csv", "json"};
 constexpr std::array<std::string_view, 5> kLaterSchemes = {"http", "https", "tcp", "kafka", "s3"};
-constexpr std::string_view kSourceHint = "sources are file: dir: tail: stdin:, and hydfs: on a cluster";
-constexpr std::string_view kSinkHint = "sinks are file: and stdout:, and hydfs: on a cluster";
+constexpr std::string_view kSourceHint = "sources are file: dir: tail: stdin: csv: json:, and hydfs: on a cluster";
+constexpr std::string_view kSinkHint = "sinks are file: csv: stdout:, and hydfs: on a cluster";
 constexpr std::array<std::string_view, 23> kDataEndings = {
     "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
     "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
@@ -50,6 +52,15 @@ bool is_assignment(const Token& word) {
   });
 }
 
+// Where the table of `csv:PLACE` lies: `file:PLACE`, `hydfs:NAME`, or for `-` the standard stream.
+Token place_of_table(Token word, const char* stream) {
+  const size_t colon = word.text.find(':') + 1;
+  const std::string_view inner = scheme_of(std::string_view(word.text).substr(colon));
+  const char* const scheme = inner == "hydfs" ? "" : "file:";
+  word.text = word.text.substr(colon) == "-" ? stream : scheme + word.text.substr(colon);
+  word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
+  return word;
+}
 }  // namespace
 
 // A reserved word is a verb too: parse_verb refuses it, so that it is not taken for a program by accident.
@@ -111,6 +122,10 @@ Status JobParser::first(TokenSpan element) {
 
 Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, bool source) const {
   const std::string name = "`" + std::string(scheme) + ":`";
+  if (scheme == "tsv" || scheme == "jsonl" || scheme == "json")
+    return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"),
+                source ? "csv: reads tabs too, and json: reads JSON Lines"
+                       : "> csv:PATH separator=tab writes tabs; > file:PATH writes records as they are");
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not in this version", source ? kSourceHint : kSinkHint);
   const std::string_view near = nearest(scheme, kSchemes);
@@ -119,7 +134,45 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
   return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"), next);
 }
 
+Status JobParser::table_option(const Token& word, bool of_sink) {
+  const size_t equals = word.text.find('=');
+  RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
+  const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
+  RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink).status()));
+  if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option stands here twice", "leave one out");
+}
+
+Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
+  const std::string head = std::string(scheme) + ":";
+  job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
+  std::vector<Token> places;
+  for (const Token& word : element) {
+    if (word.text.starts_with(head) && word.text != head)
+      places.push_back(place_of_table(word, "stdin:"));
+    else if (scheme == "csv" && is_assignment(word))
+      RS_RETURN_IF_ERROR(table_option(word, false));
+    else
+      return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
+                  head + "PATH, or " + head + "- for standard input; a stage begins with `|`");
+  }
+  RS_CHECK(!places.empty(), "the first word names a file");
+  return source(places, scheme_of(places.front().text));
+}
+
+Status JobParser::table_sink(TokenSpan words, size_t into) {
+  std::vector<Token> rest = {place_of_table(words.front(), "stdout:")};
+  std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
+  RS_RETURN_IF_ERROR(sink(rest, into));
+  if (job_.sink.path.ends_with('/'))
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes one file", "name a file");
+  job_.sink.csv = true;
+  for (const Token& word : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(word, true));
+  return Ok();
+}
+
 Status JobParser::source(TokenSpan element, std::string_view scheme) {
+  if (scheme == "csv" || scheme == "json") return table_source(element, scheme);
   using Kind = SourceSpec::Kind;
   constexpr std::array<std::pair<std::string_view, Kind>, 5> kKinds = {{{"file", Kind::kFile},
                                                                         {"dir", Kind::kDir},
@@ -163,6 +216,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
   if (word.kind != Token::Kind::kWord)
     return fail(ErrorId::kJobSyntax, word, "a sink stands here", "> file:PATH, or > stdout:");
+  if (word.text.starts_with("csv:")) return table_sink(words, into);
   if (words.size() > 1) {
     const Token& more = words[1];
     const bool second = more.kind == Token::Kind::kInto;
@@ -257,16 +311,22 @@ Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
 // Tried at once, so that what is wrong with its words is told with its place; the plan parses it again.
 Status JobParser::verb(const Token& name, StageSpec* stage) const {
   stage->kind = StageSpec::Kind::kVerb;
-  const StatusOr<ParsedVerb> parsed = parse_verb(stage->argv);
-  if (parsed.ok()) {
-    stage->stands_in = std::holds_alternative<StandIn>(*parsed);
-    return Ok();
+  if (job_.source.format != TableFormat::kNone && takes_columns(name.text)) {  // Only the plan knows the names.
+    if (name.text != "where") return Ok();
+    return at_word(name, parse_condition(stage->argv, [](std::string_view) { return FieldSpec(); }).status());
   }
-  const ErrorReport report = report_of(parsed.status());
+  const StatusOr<ParsedVerb> parsed = parse_verb(stage->argv);
+  stage->stands_in = parsed.ok() && std::holds_alternative<StandIn>(*parsed);
+  return at_word(name, parsed.status());
+}
+
+Status JobParser::at_word(const Token& word, const Status& error) const {
+  if (error.ok()) return error;
+  const ErrorReport report = report_of(error);
   std::string next;
   for (const auto& [detail, value] : report.details)
     if (detail == "next") next = value;
-  return fail(report.row->id, name, report.message, next);
+  return fail(report.row->id, word, report.message, next);
 }
 
 StatusOr<JobSpec> parse_job(std::string_view line) { return JobParser(line).parse(); }

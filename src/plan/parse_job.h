@@ -26,6 +26,10 @@ class JobParser {
  private:
   Status elements(TokenSpan words);  // all that stands before `>`
   Status first(TokenSpan element);   // the source, or the first stage
+  Status table_source(TokenSpan element, std::string_view scheme);
+  Status table_sink(TokenSpan words, size_t into);
+  Status table_option(const Token& word, bool of_sink);
+  Status at_word(const Token& word, const Status& error) const;  // The same error, with that word as its place.
   Status add_path(const Token& word, std::string_view scheme);
   Status stage(TokenSpan element);
   Status parallel(const Token& word, StageSpec* stage) const;

@@ -9,6 +9,7 @@
 #include "engine/chunk.h"
 #include "engine/verbs/verbs.h"
 #include "plan/beyond_line.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -42,8 +43,17 @@ class Planner {
   }
 
   StatusOr<JobPlan> plan() {
+    StatusOr<TableStages> table = resolve_columns(job_);
+    if (!table.ok()) return table.status();
+    table_ = *std::move(table);
+    plan_.notes = table_.notes;
     start_segment(source_kind(), source_count());
     graph_.files = files_;
+    RS_CHECK(!table_.read || cluster_ || files_.empty() || files_.size() == job_.source.table->files.size(),
+             "each file of the table was looked at");
+    if (table_.read) append(*table_.read);
+    for (size_t i = 0; table_.read && !cluster_ && i < files_.size(); ++i)
+      graph_.files[i].records = job_.source.table->files[i];
     plan_.source_tasks = static_cast<uint32_t>(group_.size());
     for (index_ = 0; index_ < job_.stages.size(); ++index_) {
       plan_.stages.push_back({.text = job_.stages[index_].text});
@@ -52,6 +62,7 @@ class Planner {
       if (plan_.segments.size() > segments) continue;  // a program between two of them
       for (TaskId id : group_) task(id).stages.push_back(job_.stages[index_].text);
     }
+    if (table_.write) append(*table_.write);
     if (cluster_) {
       finish_on_cluster();
     } else {
@@ -85,14 +96,19 @@ class Planner {
     return written && is_stateless(job_.stages[0]) ? job_.stages[0].parallel : options_.cores;
   }
 
-  static std::optional<Verb> built_in(const StageSpec& stage) {  // none: a program does it
+  StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
+    const std::optional<Verb>& resolved = table_.verbs[&stage - job_.stages.data()];
+    return resolved ? ParsedVerb(*resolved) : parse_verb(stage.argv);
+  }
+
+  std::optional<Verb> built_in(const StageSpec& stage) const {  // none: a program does it
     if (stage.kind != StageSpec::Kind::kVerb) return std::nullopt;
-    StatusOr<ParsedVerb> parsed = parse_verb(stage.argv);
+    StatusOr<ParsedVerb> parsed = verb_of(stage);
     if (!parsed.ok() || !std::holds_alternative<Verb>(*parsed)) return std::nullopt;
     return std::get<Verb>(*std::move(parsed));
   }
 
-  static bool is_stateless(const StageSpec& stage) {
+  bool is_stateless(const StageSpec& stage) const {
     const std::optional<Verb> verb = built_in(stage);
     return verb && !std::holds_alternative<AggregateSpec>(*verb);
   }
@@ -149,7 +165,7 @@ class Planner {
 
   Status stage(const StageSpec& stage) {
     if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, false);
-    StatusOr<ParsedVerb> parsed = parse_verb(stage.argv);
+    StatusOr<ParsedVerb> parsed = verb_of(stage);
     if (!parsed.ok()) return parsed.status();
     if (const auto* stand_in = std::get_if<StandIn>(&*parsed)) {
       planned().note = stand_in->why;
@@ -234,7 +250,7 @@ class Planner {
           {{"next", job_.source.unbounded() ? "a tail has no end: file: reads what is there now, or leave out top"
                                             : "leave out --emit changes, or top"}});
     }
-    uint32_t count = top ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
+    uint32_t count = top || spec.is_total() ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
     connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, stage.argv[0]);
     for (TaskId id : group_) {
       task(id).fold = spec;
@@ -378,7 +394,7 @@ class Planner {
   }
 
   void finish_with_sink() {
-    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite};
+    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
     if (job_.sink.kind == SinkSpec::Kind::kStdout || options_.sink_is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
@@ -398,6 +414,7 @@ class Planner {
   const PlanOptions& options_;
   const ClusterOptions* const cluster_;  // null: all of it runs in one process
   std::vector<std::vector<TaskId>> processes_;
+  TableStages table_;
   JobPlan plan_;
   Graph graph_;
   std::vector<TaskId> group_;  // the tasks that hold the present end of the pipeline

@@ -33,6 +33,7 @@ struct JobPlan {
   std::vector<ProgramSpec> programs;
   std::vector<PlannedStage> stages;
   uint32_t source_tasks = 1;
+  std::vector<std::string> notes;                // What a person should know of how its table is read.
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 

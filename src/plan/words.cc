@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -44,6 +45,7 @@ class Splitter {
   Status backslash();
   Status into();
   Status refuse(char c) const;
+  bool in_where() const;
   bool blank();          // steps over white space; true if there was some
   void literal(char c);  // takes c as it is
   void operation(Token::Kind kind);
@@ -55,6 +57,7 @@ class Splitter {
   bool new_line_ = false;
   Token token_;
   std::vector<Token> tokens_;
+  size_t stage_begin_ = 0;  // The token behind the last `|` or `>`.
 };
 
 StatusOr<std::vector<Token>> Splitter::split() {
@@ -89,6 +92,7 @@ void Splitter::operation(Token::Kind kind) {
   token.begin = at_;
   token.end = ++at_;
   tokens_.push_back(std::move(token));
+  stage_begin_ = tokens_.size();
   new_line_ = false;
 }
 
@@ -105,8 +109,16 @@ Status Splitter::into() {
   return Ok();
 }
 
+// True within the words of a stage `where` or `4x where`, in which < and ~ compare.
+bool Splitter::in_where() const {
+  std::span words = std::span(tokens_).subspan(stage_begin_);
+  if (!words.empty() && words[0].text.ends_with('x') && words[0].text[0] <= '9') words = words.subspan(1);
+  return !words.empty() && words[0].text == "where";
+}
+
 Status Splitter::refuse(char c) const {
   if (c == ')') c = '(';
+  if ((c == '<' || c == '~') && in_where()) return Ok();
   const auto* row = std::find_if(kRefused.begin(), kRefused.end(), [&](const Refused& r) { return r.character == c; });
   if (row == kRefused.end()) return Ok();
   return error_at(ErrorId::kShellSyntax, line_, at_,

@@ -16,7 +16,8 @@ constexpr size_t kCallsAtOnce = 8;
 constexpr uint64_t kLineRoomBytes = 64u << 10;  // asked for beyond a range at first: most lines end there
 
 Status compressed(const std::string& name) {
-  return make_error(ErrorId::kInputKind, absl::StrCat(name, " is compressed, and a job on the cluster reads text"),
+  return make_error(ErrorId::kInputKind,
+                    absl::StrCat(name, " is compressed, binary or in UTF-16, and a job on the cluster reads text"),
                     {{"next", "rainstorm submit unpacks a file of your machine: 'file:logs.gz | ...'"}});
 }
 

@@ -119,7 +119,7 @@ TEST_F(NodeInputsTest, ACompressedFileIsNoText) {
   EXPECT_TRUE(inputs().ready(0, 0, 4));
   SplitReader reader(&graph_.files, &inputs());
   const Status status = reader.read({0, 0, 0, 4}, [](std::string_view) { return Ok(); });
-  EXPECT_EQ(status.message(), "logs.gz is compressed, and a job on the cluster reads text");
+  EXPECT_EQ(status.message(), "logs.gz is compressed, binary or in UTF-16, and a job on the cluster reads text");
 }
 
 TEST_F(NodeInputsTest, AFileThatBecameShorterIsAnError) {

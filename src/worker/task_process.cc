@@ -331,6 +331,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.waits_for_files = now_ns - answered_ns_ >= kSilentFilesNs;
   for (const Member& member : members_) {
     const TaskCounters& counters = member.task->counters();
+    report.missing_numbers += counters.missing_numbers.get();
     report.tasks.push_back({.task = member.task->id(),
                             .tuples_in = counters.tuples_in.get(),
                             .tuples_out = counters.tuples_out.get(),

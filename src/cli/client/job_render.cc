@@ -116,6 +116,6 @@ std::string job_end_line(const Json& job) {
                                      std::pair("duplicates rejected", number_in(job, "duplicates_rejected"))})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
-  return text + "; in hydfs:" + text_in(job, "output") + "\n";
+  return missing_numbers_note(number_in(job, "missing_numbers")) + text + "; in hydfs:" + text_in(job, "output") + "\n";
 }
 }  // namespace rs

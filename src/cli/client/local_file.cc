@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/file_view.h"
 #include "engine/packed_file.h"
+#include "engine/table/record_view.h"
 
 namespace rs {
 namespace {
@@ -49,6 +51,18 @@ StatusOr<LocalInput> LocalInput::open_text(const std::string& path, const Consol
   auto input = open(path, console, backend);
   if (input.ok()) input->file_ = as_text(std::move(input->file_), input->name_);
   return input;
+}
+
+void LocalInput::rewind(std::string head) {
+  RS_CHECK(head.size() == at_, "nothing is left out");
+  const bool ended = file_ == nullptr;
+  file_ = std::make_unique<RewoundFile>(std::move(file_), std::move(head), ended);
+  at_ = 0;
+}
+
+void LocalInput::read_as(const RecordLayout& layout) {
+  RS_CHECK(file_ != nullptr && at_ == 0, "records are found from the first byte on");
+  file_ = record_view(std::move(file_), layout);
 }
 
 StatusOr<std::string> LocalInput::read(size_t bytes, const std::function<bool()>& cancelled, std::string room) {

@@ -5,6 +5,7 @@
 
 #include "cli/client/backend.h"
 #include "cli/console.h"
+#include "engine/table/dialect.h"
 
 namespace rs {
 class LocalInput {
@@ -14,6 +15,11 @@ class LocalInput {
   // The same as text (engine/packed_file.h). size() stays that of the packed file.
   static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend);
   static LocalInput of(std::string content) { return LocalInput("", nullptr, 0, std::move(content)); }
+  static LocalInput of(std::string name, std::unique_ptr<io::File> file) {
+    return LocalInput(std::move(name), std::move(file), 0);
+  }
+  void rewind(std::string head);             // `head` is all that was read so far; it comes again.
+  void read_as(const RecordLayout& layout);  // Before the first read: each record becomes one line.
 
   // The next piece; shorter than `bytes` only at the end. Empty: the end. kCancelled. `room`: a string that is not
   // needed any more, whose memory the piece may have.

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "api/target.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "cli/client/local_file.h"
@@ -43,18 +44,27 @@ class Shipping {
         cancelled_(cancelled),
         meter_(console, backend, shows_progress) {}
 
-  Status ship(const std::string& line, const JobSpec& job) {
+  Status ship(const std::string& line, const JobSpec& job, SubmittedTable* table) {
     shipped_.text = line;
     for (const StageSpec& stage : job.stages)
       if (stage.kind == StageSpec::Kind::kProgram) RS_RETURN_IF_ERROR(program(stage.argv[0]));
-    if (job.source.kind == SourceSpec::Kind::kHydfs) return Ok();
+    if (job.source.kind == SourceSpec::Kind::kHydfs && !job.source.table) return Ok();
     if (job.source.kind == SourceSpec::Kind::kTail)
       return make_error(ErrorId::kNotYet, "a job on the cluster can't follow a file of this machine",
                         {{"next", "rainstorm run follows it here; or read what is there now: file:"}});
-    auto source = upload_source(job.source);
-    if (!source.ok()) return source.status();
+    if (job.sink.csv && job.sink.kind == SinkSpec::Kind::kHydfs) {  // The job appends behind its header.
+      RS_CHECK(!table->outline.header.empty(), "the columns of the sink are known");
+      LocalInput header = LocalInput::of(table->outline.header);
+      RS_RETURN_IF_ERROR(send(job.sink.path, &header));
+      shipped_.uploads.push_back(job.sink.path);
+    }
     JobSpec there = job;
-    there.source = *std::move(source);
+    if (job.source.kind != SourceSpec::Kind::kHydfs) {
+      const StatusOr<std::string> name = upload_source(job.source, table);
+      if (!name.ok()) return name.status();
+      there.source.kind = SourceSpec::Kind::kHydfs;
+      there.source.paths = {{*name}};
+    }
     shipped_.text = one_line(there);
     return Ok();
   }
@@ -62,7 +72,7 @@ class Shipping {
 
  private:
   // Several inputs are read in the order of their names.
-  StatusOr<SourceSpec> upload_source(const SourceSpec& source) {
+  StatusOr<std::string> upload_source(const SourceSpec& source, SubmittedTable* table) {
     std::vector<std::string> paths = {"-"};
     if (source.kind != SourceSpec::Kind::kStdin) {
       const auto inputs = expand_inputs(source, *backend_.directory);
@@ -73,18 +83,21 @@ class Shipping {
         total_ += input.packed ? 0 : input.stat.size;
       }
       if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
+      if (source.table) paths = table->paths;    // A pattern may match more files by now.
     }
+    RS_CHECK(!source.table || source.table->files.size() == paths.size(), "each file of the table was looked at");
     const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
       const std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
-      auto input = LocalInput::open_text(paths[i], console_, backend_);
+      auto input = table->stream ? *std::move(table->stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
+      if (source.table) input->read_as(source.table->files[i]);
       RS_RETURN_IF_ERROR(send(name, &*input));
       shipped_.uploads.push_back(name);
     }
-    return SourceSpec{SourceSpec::Kind::kHydfs, {{paths.size() == 1 ? shipped_.uploads[0] : folder}}};
+    return paths.size() == 1 ? shipped_.uploads.back() : folder;
   }
 
   Status send(const std::string& name, LocalInput* input) {
@@ -142,11 +155,11 @@ class Shipping {
 };
 }  // namespace
 
-StatusOr<ShippedJob> ship_job(const std::string& line, const JobSpec& job, const Console& console,
-                              const ClientBackend& backend, ApiClient* client, bool shows_progress,
-                              const std::function<bool()>& cancelled) {
+StatusOr<ShippedJob> ship_job(const std::string& line, const JobSpec& job, SubmittedTable* table,
+                              const Console& console, const ClientBackend& backend, ApiClient* client,
+                              bool shows_progress, const std::function<bool()>& cancelled) {
   Shipping shipping(console, backend, client, shows_progress, cancelled);
-  const Status done = shipping.ship(line, job);
+  const Status done = shipping.ship(line, job, table);
   if (done.ok()) return shipping.shipped();
   remove_uploads(shipping.shipped(), client);
   return done;

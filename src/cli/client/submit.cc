@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/download.h"
 #include "cli/client/fields.h"
 #include "cli/client/follow_job.h"
 #include "cli/client/job_render.h"
@@ -16,6 +17,7 @@
 #include "cli/format.h"
 #include "cli/values.h"
 #include "plan/cluster_check.h"
+#include "plan/output.h"
 
 namespace rs {
 namespace {
@@ -33,7 +35,8 @@ class Submission {
     RS_RETURN_IF_ERROR(read());
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
-    const auto shipped = ship_job(command_.words[0], job_, console_, backend_, client_, moves(), cancelled_);
+    if (job_.source.format != TableFormat::kNone) RS_RETURN_IF_ERROR(read_table());
+    const auto shipped = ship_job(command_.words[0], job_, &table_, console_, backend_, client_, moves(), cancelled_);
     if (!shipped.ok()) return shipped.status();
     const auto submitted = submit(*shipped);
     if (!submitted.ok()) return submitted.status();
@@ -43,7 +46,9 @@ class Submission {
 
  private:
   bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
-  bool shows_output() const { return command_.classic || job_.sink.kind == SinkSpec::Kind::kStdout; }
+  bool shows_output() const {
+    return command_.classic || (job_.sink.kind == SinkSpec::Kind::kStdout && !local_output_);
+  }
 
   Status read() {
     if (!command_.emit.empty() && command_.emit != "changes")
@@ -62,10 +67,47 @@ class Submission {
     auto job = parse_job(line);
     if (!job.ok()) return job.status();
     job_ = *std::move(job);
-    if (job_.sink.kind == SinkSpec::Kind::kFile)
+    if (job_.sink.kind == SinkSpec::Kind::kFile && !job_.sink.csv)
       return make_error(ErrorId::kBadSink, "a job on the cluster writes no file of this machine",
                         {{"next", "> hydfs:NAME; or no sink, and the shell's: rainstorm submit '...' > FILE"}});
-    return check_cluster_job(job_, command_.classic, !command_.emit.empty());
+    return job_.source.format == TableFormat::kNone ? check() : Ok();
+  }
+
+  Status check() const { return check_cluster_job(job_, command_.classic, !command_.emit.empty()); }
+
+  Status read_table() {
+    if (command_.detach && job_.sink.csv && job_.sink.kind != SinkSpec::Kind::kHydfs)
+      return make_error(ErrorId::kOptionClash, "--detach leaves before this csv: can be written here",
+                        {{"next", "> csv:hydfs:NAME"}});
+    auto table = prepare_table(&job_, backend_, client_, cancelled_);
+    if (!table.ok()) return table.status();
+    table_ = *std::move(table);
+    for (const std::string& note : table_.outline.notes)
+      if (!command_.json && !command_.quiet) console_.err("note: " + note + "\n");
+    if (job_.sink.kind == SinkSpec::Kind::kFile) RS_RETURN_IF_ERROR(open_local_output());
+    return check();
+  }
+
+  // To the cluster it is a job without a sink, whose output is fetched when it has finished.
+  Status open_local_output() {
+    if (job_.source.kind == SourceSpec::Kind::kFile) {
+      const auto inputs = expand_inputs(job_.source, *backend_.directory);
+      if (!inputs.ok()) return inputs.status();
+      RS_RETURN_IF_ERROR(
+          check_output(job_.sink.path, job_.source, *inputs, console_.working_directory, *backend_.directory));
+    }
+    auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
+    if (output.ok()) local_output_.emplace(*std::move(output));
+    job_.sink.kind = SinkSpec::Kind::kStdout;
+    return output.status();
+  }
+
+  Status fetch_output(const std::string& name) {
+    RS_CHECK(job_.sink.csv && local_output_, "only a table is copied to this machine");
+    RS_RETURN_IF_ERROR(local_output_->write(table_.outline.header));
+    const auto write = [this](std::string_view bytes) { return local_output_->write(bytes); };
+    RS_RETURN_IF_ERROR(download({.name = name, .bytes = write}, client_).status());
+    return local_output_->publish();
   }
 
   Status read_marks() {
@@ -125,7 +167,8 @@ class Submission {
   // Who submits a job a second time has both outputs in the file, one behind the other, and is told.
   void announce(const Json& job) {
     const uint64_t begin = number_in(job, "output_begin");
-    const std::string behind = begin == 0 ? "" : ", behind the " + grouped(begin) + " bytes that it has already";
+    const std::string behind =
+        begin == 0 || job_.sink.csv ? "" : ", behind the " + grouped(begin) + " bytes that it has already";
     console_.err(text_in(job, "job") + " runs, " + text_in(job, "delivery") + ", into hydfs:" + text_in(job, "output") +
                  behind + "\n");
   }
@@ -134,6 +177,7 @@ class Submission {
     const std::string id = text_in(job, "job"), output = text_in(job, "output");
     const bool notes = !command_.json && !command_.quiet;
     if (notes) announce(job);
+    if (shows_output() && job_.sink.csv) console_.out(table_.outline.header);
     const FollowJob what{.job = job,
                          .shows_output = shows_output(),
                          .shows_progress = moves() && !(shows_output() && console_.stdout_is_terminal),
@@ -149,7 +193,9 @@ class Submission {
     }
     if (command_.json) (shows_output() ? console_.err : console_.out)(dumped(*end) + "\n");
     RS_RETURN_IF_ERROR(judge_end(*end));
+    if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end));
+    if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
     return static_cast<int>(Exit::kOk);
   }
 
@@ -159,6 +205,8 @@ class Submission {
   ApiClient* const client_;
   std::function<bool()> cancelled_;
   JobSpec job_;
+  SubmittedTable table_;
+  std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
   double rate_ = 0;
   std::optional<std::pair<uint64_t, uint64_t>> marks_;
 };

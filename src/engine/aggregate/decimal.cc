@@ -99,6 +99,9 @@ std::string_view fault_text(NumberFault fault) {
   switch (fault) {
     case NumberFault::kNone:
       return "is a number";
+    case NumberFault::kAmbiguous:
+      return "is ambiguous: the table does not show whether its decimal mark is the point or the comma";
+    case NumberFault::kMissing:
     case NumberFault::kEmpty:
       return "is empty where a number is needed";
     case NumberFault::kNotANumber:

@@ -21,7 +21,14 @@ constexpr int kMaxDigits = 38;
 bool is_valid(const Decimal& number);   // within those bounds
 constexpr size_t kMaxDecimalText = 42;  // sign, 38 digits, point, a leading zero
 
-enum class NumberFault { kNone, kEmpty, kNotANumber, kTooLong };
+enum class NumberFault {
+  kNone,
+  kEmpty,
+  kNotANumber,
+  kTooLong,
+  kMissing,
+  kAmbiguous
+};  // The last two come from fields.
 NumberFault parse_decimal(std::string_view text, Decimal* out);
 std::string_view fault_text(NumberFault fault);  // "is not a number", to follow the quoted text
 

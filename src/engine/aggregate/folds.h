@@ -8,6 +8,10 @@
 #include "engine/aggregate/payload.h"
 
 namespace rs::aggregate {
+// Lines without a number are counted under a key that no line can have, so the count is as exact through crashes as the
+// result. Its value is a count, whatever the fold.
+constexpr std::string_view kMissingKey = "\n";
+
 struct CountFold {
   using Value = uint64_t;
   static constexpr Value kOne = 1;  // of each tuple, whatever stands in it
@@ -32,7 +36,7 @@ struct SetFold {  // the keys are all there is
 
 struct DecimalFold {
   using Value = Decimal;
-  static NumberFault read(std::string_view text, Value* value) { return parse_decimal(text, value); }
+  static Value of(const Decimal& number) { return number; }
   static char* put(const Value& value, char* to) { return put_decimal(value, to); }
   static const char* get(const char* at, const char* end, Value* value) { return get_decimal(at, end, value); }
   static size_t print(const Value& value, char* to) { return print_decimal(value, to); }
@@ -47,10 +51,7 @@ struct AverageFold {
     Decimal sum;
     uint64_t count = 0;
   };
-  static NumberFault read(std::string_view text, Value* value) {
-    value->count = 1;
-    return parse_decimal(text, &value->sum);
-  }
+  static Value of(const Decimal& number) { return {number, 1}; }
   static bool merge(bool, const Value& other, Value* value) {
     return add_decimal(&value->sum, other.sum) && !__builtin_add_overflow(value->count, other.count, &value->count);
   }

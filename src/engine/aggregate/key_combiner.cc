@@ -1,4 +1,5 @@
 #include "base/check.h"
+#include "base/hash.h"
 #include "engine/aggregate/by_key.h"
 #include "engine/aggregate/folds.h"
 #include "engine/aggregate/upserter.h"
@@ -11,7 +12,10 @@ template <class Fold>
 class KeyCombiner final : public Combiner {
  public:
   explicit KeyCombiner(const AggregateSpec& spec)
-      : words_(spec.key.kind == FieldSpec::Kind::kWords), key_(spec.key), number_(spec.field) {
+      : words_(spec.key.kind == FieldSpec::Kind::kWords),
+        of_table_(spec.field.kind == FieldSpec::Kind::kCell),
+        key_(spec.key),
+        number_(spec.field) {
     RS_CHECK(spec.field.kind != FieldSpec::Kind::kWords, "a number is one field");
   }
 
@@ -39,6 +43,10 @@ class KeyCombiner final : public Combiner {
       writers[to].add(slot.key, [&](char* at) { return Fold::put(slot.value, at); });
     });
     table_.clear();
+    if (missing_ == 0) return;
+    writers[owner[key_group(hash64(kMissingKey)).value]].add(kMissingKey,
+                                                             [&](char* at) { return CountFold::put(missing_, at); });
+    missing_ = 0;
   }
 
   size_t bytes() const override { return table_.bytes(); }
@@ -82,6 +90,7 @@ class KeyCombiner final : public Combiner {
     for (const Run& run : in.runs) {
       for_each_line(in.text.substr(run.begin, run.end - run.begin), [&](std::string_view line) {
         std::string_view key;
+        if (key_.skips(line)) return;
         if (!key_.read(line, &key)) return refuse(line, key_.broken(line));
         add_tuple(key, line, in.text);
       });
@@ -104,8 +113,13 @@ class KeyCombiner final : public Combiner {
     } else {
       std::string_view text;
       if (!number_.read(line, &text)) return refuse(line, number_.broken(line)), false;
-      const NumberFault fault = Fold::read(text, value);
-      if (fault != NumberFault::kNone) refuse(line, not_a_number(text, fault, line));
+      Decimal decimal;
+      const NumberFault fault = number_.number(text, &decimal);
+      *value = Fold::of(decimal);
+      if (fault == NumberFault::kMissing)
+        missing_ += !number_.skips(line);
+      else if (fault != NumberFault::kNone)
+        refuse(line, not_a_number(text, fault, line, of_table_));
       return fault == NumberFault::kNone;
     }
   }
@@ -115,7 +129,9 @@ class KeyCombiner final : public Combiner {
   }
 
   const bool words_;  // each word is a key; else key_ finds it
+  const bool of_table_;
   FieldReader key_, number_;
+  uint64_t missing_ = 0;  // Lines without a number since the last flush.
   Table<Value> table_;
   Upserter<Fold> upserter_{&table_};
   Emitter* to_ = nullptr;  // during a batch

@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "engine/aggregate/by_key.h"
 #include "engine/aggregate/folds.h"
 #include "engine/aggregate/lines.h"
@@ -12,6 +13,8 @@ namespace {
 template <class Fold>
 class KeyFolder final : public Folder {
  public:
+  explicit KeyFolder(const AggregateSpec& spec) : is_total_(spec.is_total()) {}
+
   Status fold(std::string_view payload) override {
     const bool sound = stage_all(payload);
     upserter_.drain();
@@ -33,17 +36,21 @@ class KeyFolder final : public Folder {
 
   void finals(const Lines& sink) override {
     LineWriter writer(sink);
+    RS_CHECK(!is_total_ || table_.size() <= 1, "a total has one key");
+    if (is_total_ && table_.size() == 0 && std::is_same_v<Fold, CountFold>) writer.add("0");
     table_.for_each_sorted([&](const auto& slot) { add_line(slot.key, slot.value, &writer); });
   }
 
   void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const override;
 
   size_t keys() const override { return table_.size(); }
+  uint64_t missing_numbers() const override { return missing_; }
   size_t bytes() const override { return table_.bytes() + touched_.bytes(); }
 
  private:
   using Value = typename Fold::Value;
   static constexpr bool kKeysAlone = std::is_same_v<Fold, SetFold>;
+  static constexpr bool kReadsNumbers = !requires { Fold::kOne; };
 
   bool stage_all(std::string_view payload) {
     const char* const end = payload.data() + payload.size();
@@ -51,6 +58,13 @@ class KeyFolder final : public Folder {
       uint64_t length = 0;
       const char* bytes = get_varint(at, end, &length);
       if (bytes == nullptr || length > static_cast<size_t>(end - bytes)) return false;
+      if (kReadsNumbers && std::string_view(bytes, length) == kMissingKey) {
+        uint64_t lines = 0;
+        at = CountFold::get(bytes + length, end, &lines);
+        if (at == nullptr) return false;
+        missing_ += lines;
+        continue;
+      }
       Value value;
       at = Fold::get(bytes + length, end, &value);
       if (at == nullptr) return false;
@@ -61,16 +75,18 @@ class KeyFolder final : public Folder {
     return true;
   }
 
-  static void add_line(const Key& key, const Value& value, LineWriter* writer) {
+  void add_line(const Key& key, const Value& value, LineWriter* writer) const {
     writer->add(key, [&](char* to) {
       if constexpr (!kKeysAlone) {
-        *to++ = '\t';
+        if (!is_total_) *to++ = '\t';
         to += Fold::print(value, to);
       }
       return to;
     });
   }
 
+  const bool is_total_;
+  uint64_t missing_ = 0;
   Table<Value, Ranks::kScattered> table_;
   Upserter<Fold, Ranks::kScattered> upserter_{&table_};
   bool tracking_ = false;
@@ -100,10 +116,12 @@ void KeyFolder<Fold>::snapshot(const std::function<void(KeyGroup, std::string_vi
   constexpr size_t kAhead = 16;
   std::string payload;
   for (uint16_t group = 0; group < kKeyGroups; ++group) {
-    if (begin[group] == begin[group + 1]) continue;
+    const bool has_missing = missing_ > 0 && key_group(hash64(kMissingKey)).value == group;
+    if (begin[group] == begin[group + 1] && !has_missing) continue;
     payload.clear();
     {
       EntryWriter writer(&payload);
+      if (has_missing) writer.add(kMissingKey, [&](char* to) { return CountFold::put(missing_, to); });
       for (size_t i = begin[group]; i < begin[group + 1]; ++i) {
         if (i + kAhead < slots.size()) __builtin_prefetch(&table_.slot(slots[i + kAhead]));
         const auto& slot = table_.slot(slots[i]);
@@ -118,17 +136,17 @@ void KeyFolder<Fold>::snapshot(const std::function<void(KeyGroup, std::string_vi
 std::unique_ptr<Folder> make_key_folder(const AggregateSpec& spec) {
   switch (spec.fold) {
     case AggregateSpec::Fold::kCount:
-      return std::make_unique<KeyFolder<CountFold>>();
+      return std::make_unique<KeyFolder<CountFold>>(spec);
     case AggregateSpec::Fold::kDistinct:
-      return std::make_unique<KeyFolder<SetFold>>();
+      return std::make_unique<KeyFolder<SetFold>>(spec);
     case AggregateSpec::Fold::kSum:
-      return std::make_unique<KeyFolder<SumFold>>();
+      return std::make_unique<KeyFolder<SumFold>>(spec);
     case AggregateSpec::Fold::kAverage:
-      return std::make_unique<KeyFolder<AverageFold>>();
+      return std::make_unique<KeyFolder<AverageFold>>(spec);
     case AggregateSpec::Fold::kMin:
-      return std::make_unique<KeyFolder<MinFold>>();
+      return std::make_unique<KeyFolder<MinFold>>(spec);
     case AggregateSpec::Fold::kMax:
-      return std::make_unique<KeyFolder<MaxFold>>();
+      return std::make_unique<KeyFolder<MaxFold>>(spec);
     case AggregateSpec::Fold::kTop:
       break;
   }

@@ -4,6 +4,8 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/table/cell_number.h"
+#include "engine/table/cells.h"
 
 namespace rs {
 namespace {
@@ -111,19 +113,22 @@ bool csv_field(std::string_view line, uint32_t column, std::string* scratch, std
 }  // namespace
 
 FieldReader::FieldReader(const FieldSpec& spec) : spec_(spec) {
-  if (spec.kind == FieldSpec::Kind::kJson) json_.emplace(spec.path);
+  if (spec.kind == FieldSpec::Kind::kJson)
+    json_.emplace(spec.path, spec.former_rules ? JsonField::Use::kFormerField : JsonField::Use::kField);
+  if (spec.kind == FieldSpec::Kind::kColumns) columns_.emplace(spec.columns, spec.dialect, kResultDialect);
 }
 
 bool FieldReader::read(std::string_view line, std::string_view* value) {
+  const auto without_cr = [&] { return line.substr(0, line.size() - (line.ends_with('\r') && !spec_.former_rules)); };
   switch (spec_.kind) {
     case FieldSpec::Kind::kLine:
       *value = line;
       return true;
     case FieldSpec::Kind::kAwk:
-      *value = awk_field(line, spec_.column);
+      *value = awk_field(without_cr(), spec_.column);
       return true;
     case FieldSpec::Kind::kTsv:
-      *value = tsv_field(line, spec_.column);
+      *value = tsv_field(without_cr(), spec_.column);
       return true;
     case FieldSpec::Kind::kCsv:
       return csv_field(line, spec_.column, &scratch_, value);
@@ -132,26 +137,46 @@ bool FieldReader::read(std::string_view line, std::string_view* value) {
       if (found) *value = *found;
       return found.has_value();
     }
+    case FieldSpec::Kind::kCell: {
+      CellReader reader(line, spec_.dialect);
+      uint32_t left = spec_.column;
+      while (left > 0 && reader.next(&scratch_, value)) --left;
+      if (left > 0) *value = {};
+      return !reader.broken();
+    }
+    case FieldSpec::Kind::kColumns:
+      return columns_->read(line, value);
     case FieldSpec::Kind::kWords:
       break;
   }
   RS_CHECK(false, "words are many: for_each_word");
 }
 
-namespace {
-ErrorDetails tuple_of(std::string_view line) {
-  std::string shown(line.substr(0, kShownBytes));
-  if (shown.size() < line.size()) shown += "...";
-  return {{"tuple", shown}};
+aggregate::NumberFault FieldReader::number(std::string_view value, aggregate::Decimal* out) const {
+  using aggregate::NumberFault;
+  const NumberFault fault = spec_.kind == FieldSpec::Kind::kCell ? parse_cell_number(value, spec_.mark, out)
+                                                                 : aggregate::parse_decimal(value, out);
+  if (fault == NumberFault::kNone || spec_.former_rules) return fault;
+  if (value.ends_with('\r')) value.remove_suffix(1);
+  return fault == NumberFault::kEmpty || without_spaces(value) == "-" ? NumberFault::kMissing : fault;
 }
-}  // namespace
+
+std::string shown_line(std::string_view line) {
+  return std::string(line.substr(0, kShownBytes)) + (line.size() > kShownBytes ? "..." : "");
+}
 
 Status broken_csv(std::string_view line) {
-  return make_error(ErrorId::kBrokenCsv, "a quoted field is open at the end of the line", tuple_of(line));
+  return make_error(ErrorId::kBrokenCsv, "a quoted field is open at the end of the line",
+                    {{"tuple", shown_line(line)}, {"next", "the source csv:FILE reads records that span lines"}});
+}
+
+Status broken_json(const JsonField& field, std::string_view line) {
+  return make_error(ErrorId::kBrokenJson, "no value to read in a line of JSON: " + field.fault(),
+                    {{"tuple", shown_line(line)}});
 }
 
 Status FieldReader::broken(std::string_view line) const {
-  if (!json_) return broken_csv(line);
-  return make_error(ErrorId::kBrokenJson, "no value to read in a line of JSON: " + json_->fault(), tuple_of(line));
+  if (columns_) return columns_->broken(line);
+  return json_ ? broken_json(*json_, line) : broken_csv(line);
 }
 }  // namespace rs

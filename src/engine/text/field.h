@@ -6,6 +6,8 @@
 
 #include "base/status.h"
 #include "engine/aggregate.h"
+#include "engine/aggregate/decimal.h"
+#include "engine/table/column_reader.h"
 #include "engine/text/buffer.h"
 #include "engine/text/json_field.h"
 
@@ -42,11 +44,16 @@ class FieldReader {
   // lies in the line, or in this reader until the next call.
   bool read(std::string_view line, std::string_view* value);
   Status broken(std::string_view line) const;  // kInvalidArgument, with the beginning of the line
+  // A blank line among records of JSON is no record.
+  bool skips(std::string_view line) const { return json_ && !spec_.former_rules && is_blank_line(line); }
+  // Reads a value of this field as a number. kMissing: it is empty or `-`.
+  aggregate::NumberFault number(std::string_view value, aggregate::Decimal* out) const;
 
  private:
   const FieldSpec spec_;
   std::string scratch_;
   std::optional<JsonField> json_;
+  std::optional<ColumnReader> columns_;
 };
 
 // Does `part` lie in `whole`, byte by byte?
@@ -55,5 +62,7 @@ inline bool lies_in(std::string_view part, std::string_view whole) {
   return before(whole.data(), part.data()) && before(part.data() + part.size(), whole.data() + whole.size());
 }
 
+std::string shown_line(std::string_view line);  // Its beginning, for an error.
 Status broken_csv(std::string_view line);
+Status broken_json(const JsonField& field, std::string_view line);
 }  // namespace rs

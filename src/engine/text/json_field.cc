@@ -9,28 +9,29 @@
 namespace rs {
 namespace {
 constexpr size_t kMostDepth = 1000;  // of objects and arrays in each other
-constexpr std::string_view kBlanks = " \t\r";
 
 using JsonText = boost::json::string_view;
 using JsonError = boost::json::error_code;
 
 }  // namespace
 
-// What the parser calls. Of the containers that are open, the first `on_path_` lie on the path: the step behind each
-// says which of its values goes on.
+// What the parser calls. It keeps a Level for each open container that lies on the path.
 class JsonPathFinder {
  public:
   static constexpr size_t max_object_size = -1, max_array_size = -1, max_key_size = -1, max_string_size = -1;
 
-  explicit JsonPathFinder(const JsonPath& path) : path_(path), index_(path.size()) {}
+  JsonPathFinder(const JsonPath& path, bool dotted_keys) : path_(path), dotted_keys_(dotted_keys) {}
 
   std::string value;
   bool is_container = false;  // the path ends at an object or an array
+  bool is_records = false;    // The line is an array of objects, and the path begins with a name.
 
   bool on_document_begin(JsonError&) {
     value.clear();
-    depth_ = on_path_ = 0;
-    is_container = key_matches_ = in_scalar_ = false;
+    key_.clear();
+    levels_.clear();
+    depth_ = 0;
+    is_container = is_records = has_nested_ = in_scalar_ = false;
     return true;
   }
   bool on_document_end(JsonError&) { return true; }
@@ -41,9 +42,15 @@ class JsonPathFinder {
   bool on_key_part(JsonText part, size_t, JsonError&) { return key_.append(part.data(), part.size()), true; }
   bool on_key(JsonText rest, size_t, JsonError&) {
     key_.append(rest.data(), rest.size());
-    key_matches_ = depth_ == on_path_ && path_[depth_ - 1].index < 0 && path_[depth_ - 1].name == key_;
+    if (depth_ == levels_.size()) {
+      key_steps_ = steps_of_key(levels_.back().steps);
+      key_dotted_ = levels_.back().dotted || key_steps_ > 1;
+      if (key_steps_ == 1 && !key_dotted_ && has_nested_) {  // Of equal keys the last one counts.
+        value.clear();
+        is_container = has_nested_ = false;
+      }
+    }
     key_.clear();
-    if (key_matches_) value.clear(), is_container = false;  // of equal keys the last one counts
     return true;
   }
   bool on_string_part(JsonText part, size_t, JsonError&) { return scalar(part, false); }
@@ -60,36 +67,68 @@ class JsonPathFinder {
  private:
   static constexpr int64_t kNoArray = -1;
 
-  // A value begins: do the steps up to here lead to it?
-  bool reached() {
-    if (depth_ != on_path_) return false;
-    if (depth_ == 0) return true;
-    RS_CHECK(depth_ <= index_.size(), "the path enters no more than it has steps");
-    int64_t& index = index_[depth_ - 1];
-    return index == kNoArray ? std::exchange(key_matches_, false) : path_[depth_ - 1].index == index++;
+  struct Level {
+    size_t steps = 0;          // Of the path, which lead to this value.
+    bool dotted = false;       // A key on the way stood for several steps.
+    int64_t index = kNoArray;  // Of an array: the elements that were seen.
+  };
+
+  // How many steps of the path, from `first` on, the key names; 0 if it is another key.
+  size_t steps_of_key(size_t first) const {
+    std::string_view rest = key_;
+    for (size_t step = first; step < path_.size() && path_[step].index < 0 && rest.starts_with(path_[step].name);
+         ++step) {
+      rest.remove_prefix(path_[step].name.size());
+      if (rest.empty()) return step + 1 - first;
+      if (rest[0] != '.' || !dotted_keys_) break;
+      rest.remove_prefix(1);
+    }
+    return 0;
+  }
+  // A value begins. Returns how far the path leads to it, or none if it lies beside the path.
+  std::optional<Level> reached() {
+    if (depth_ != levels_.size()) return std::nullopt;
+    if (depth_ == 0) return Level{};
+    Level& around = levels_.back();
+    RS_CHECK(around.steps < path_.size(), "the path goes on within this container");
+    const bool by_key = around.index == kNoArray;
+    const size_t steps = by_key ? key_steps_ : path_[around.steps].index == around.index++;
+    if (steps == 0) return std::nullopt;
+    return Level{around.steps + steps, by_key ? key_dotted_ : around.dotted};
+  }
+  // Returns whether the value that begins at `level` replaces the answer so far.
+  bool take(const std::optional<Level>& level) {
+    if (!level || level->steps < path_.size() || (level->dotted && has_nested_)) return false;
+    has_nested_ = !level->dotted;
+    is_container = false;
+    value.clear();
+    return true;
   }
   bool enter(int64_t index) {
-    const bool here = reached();
-    if (here && depth_ == path_.size()) is_container = true;
+    is_records |= depth_ == 1 && index == kNoArray && levels_[0].index != kNoArray && path_[0].index < 0;
+    const std::optional<Level> level = reached();
+    if (take(level)) is_container = true;
     ++depth_;
-    if (here && depth_ <= path_.size()) index_[depth_ - 1] = index, on_path_ = depth_;
+    if (level && level->steps < path_.size()) levels_.push_back({level->steps, level->dotted, index});
     return true;
   }
   bool leave() {
-    RS_CHECK(depth_ > 0 && on_path_ <= depth_, "what closes was open");
-    if (on_path_ == depth_--) --on_path_;
+    RS_CHECK(depth_ > 0 && levels_.size() <= depth_, "what closes was open");
+    if (levels_.size() == depth_--) levels_.pop_back();
     return true;
   }
   bool scalar(JsonText part, bool ends) {
-    if (!std::exchange(in_scalar_, !ends)) taken_ = reached() && depth_ == path_.size();
+    if (!std::exchange(in_scalar_, !ends)) taken_ = take(reached());
     if (taken_) value.append(part.data(), part.size());
     return true;
   }
 
   const JsonPath path_;
-  std::vector<int64_t> index_;  // of the containers on the path: elements seen, or kNoArray
-  size_t depth_ = 0, on_path_ = 0;
-  bool key_matches_ = false, in_scalar_ = false, taken_ = false;
+  const bool dotted_keys_;
+  std::vector<Level> levels_;
+  size_t depth_ = 0, key_steps_ = 0;
+  bool has_nested_ = false;  // The answer so far was found without a dotted key.
+  bool key_dotted_ = false, in_scalar_ = false, taken_ = false;
   std::string key_;
 };
 
@@ -120,7 +159,26 @@ bool take_step(std::string_view* text, JsonStep* step) {
   text->remove_prefix(end + quoted);
   return true;
 }
+
+bool collect_names(const boost::json::object& object, const std::string& prefix, std::set<std::string>* names) {
+  constexpr size_t kMostNames = 10'000, kLongestName = 1000;
+  for (const auto& entry : object) {
+    const std::string name = prefix + std::string(entry.key());
+    if (names->size() >= kMostNames || name.size() > kLongestName) return false;
+    if (!entry.value().is_object())
+      names->insert(name);
+    else if (!collect_names(entry.value().get_object(), name + ".", names))
+      return false;
+  }
+  return true;
+}
 }  // namespace
+
+bool collect_json_names(std::string_view record, std::set<std::string>* names) {
+  JsonError error;
+  const boost::json::value value = boost::json::parse(JsonText(record.data(), record.size()), error, {}, options());
+  return !error && value.is_object() && collect_names(value.get_object(), "", names);
+}
 
 std::optional<JsonPath> parse_json_path(std::string_view text) {
   JsonPath path;
@@ -133,17 +191,18 @@ std::optional<JsonPath> parse_json_path(std::string_view text) {
 
 class JsonField::Parser : public boost::json::basic_parser<JsonPathFinder> {
  public:
-  explicit Parser(const JsonPath& path) : basic_parser(options(), path) {}
+  Parser(const JsonPath& path, bool dotted_keys) : basic_parser(options(), path, dotted_keys) {}
 };
 
-JsonField::JsonField(const JsonPath& path) : parser_(std::make_unique<Parser>(path)) {
+JsonField::JsonField(const JsonPath& path, Use use)
+    : parser_(std::make_unique<Parser>(path, use != Use::kFormerField)), use_(use) {
   RS_CHECK(!path.empty(), "a path leads somewhere");
 }
 JsonField::~JsonField() = default;
 
 std::optional<std::string_view> JsonField::read(std::string_view line) {
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
-  if (line.find_first_not_of(kBlanks) == line.npos) return std::string_view();  // an empty line has no fields
+  if (is_blank_line(line)) return std::string_view();  // an empty line has no fields
   RS_CHECK(line.find('\n') == line.npos, "one line is read");
   parser_->reset();
   JsonError error;
@@ -155,8 +214,11 @@ std::optional<std::string_view> JsonField::read(std::string_view line) {
     fault_ = "something follows the value";
   else if (parser_->handler().is_container)
     fault_ = "the path ends at an object or an array";
+  else if (parser_->handler().is_records && use_ != Use::kFormerField)
+    fault_ = "it is an array of records, which the source json:FILE reads";
   if (!fault_.empty()) return std::nullopt;
   std::string& value = parser_->handler().value;
+  if (use_ == Use::kCell) std::replace(value.begin(), value.end(), '\n', kCellBreak);
   if (value.find('\n') != value.npos) value = boost::json::serialize(JsonText(value));
   return value;
 }

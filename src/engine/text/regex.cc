@@ -5,9 +5,9 @@
 #include <string>
 
 namespace rs {
-Regex::Regex(std::string_view expression, Prefer prefer) {
+Regex::Regex(std::string_view expression, Prefer prefer, Unit unit) {
   re2::RE2::Options options;
-  options.set_encoding(re2::RE2::Options::EncodingLatin1);  // bytes
+  if (unit == Unit::kBytes) options.set_encoding(re2::RE2::Options::EncodingLatin1);
   options.set_log_errors(false);
   options.set_longest_match(prefer == Prefer::kLongest);
   re_ = std::make_unique<re2::RE2>("(?m:" + std::string(expression) + ")", options);

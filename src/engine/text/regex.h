@@ -10,8 +10,9 @@ class RE2;
 namespace rs {
 class Regex {
  public:
-  enum class Prefer { kFirst, kLongest };  // among the matches that begin leftmost: perl's choice, or POSIX's
-  explicit Regex(std::string_view expression, Prefer prefer);
+  enum class Prefer { kFirst, kLongest };   // among the matches that begin leftmost: perl's choice, or POSIX's
+  enum class Unit { kBytes, kCharacters };  // What a dot matches; characters are those of UTF-8.
+  Regex(std::string_view expression, Prefer prefer, Unit unit = Unit::kBytes);
   ~Regex();
   Regex(Regex&&) noexcept;
   bool ok() const;  // false: too big, or not RE2's syntax

@@ -56,6 +56,10 @@ struct Maker {
   std::unique_ptr<Operator> operator()(const ReplacePattern& replace) const { return make_replace_pattern(replace); }
   std::unique_ptr<Operator> operator()(const Cut& cut) const { return make_cut(cut); }
   std::unique_ptr<Operator> operator()(const Transform& transform) const { return make_transform(transform); }
+  std::unique_ptr<Operator> operator()(const Where& where) const { return make_where(where); }
+  std::unique_ptr<Operator> operator()(const Select& select) const { return make_select(select); }
+  std::unique_ptr<Operator> operator()(const ReadRows& spec) const { return make_read_rows(spec); }
+  std::unique_ptr<Operator> operator()(const WriteRows& spec) const { return make_write_rows(spec); }
   std::unique_ptr<Operator> operator()(const AggregateSpec&) const {
     RS_CHECK(false, "an aggregate keeps state: see make_combiner and make_folder");
   }

@@ -20,6 +20,10 @@ std::unique_ptr<Operator> make_replace(const Replace& replace);
 std::unique_ptr<Operator> make_replace_pattern(const ReplacePattern& replace);
 std::unique_ptr<Operator> make_cut(const Cut& cut);
 std::unique_ptr<Operator> make_transform(const Transform& transform);
+std::unique_ptr<Operator> make_where(const Where& where);
+std::unique_ptr<Operator> make_select(const Select& select);
+std::unique_ptr<Operator> make_read_rows(const ReadRows& spec);
+std::unique_ptr<Operator> make_write_rows(const WriteRows& spec);
 
 // Calls f(text) -> Status for pieces of complete lines, small enough that what is made of one fits into memory.
 template <class F>

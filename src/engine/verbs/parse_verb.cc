@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/error.h"
+#include "engine/table/where.h"
 #include "engine/text/json_field.h"
 #include "engine/verbs/programs.h"
 #include "engine/verbs/verbs.h"
@@ -33,7 +34,8 @@ StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) 
   }
   if (!parse_column(text.substr(field.kind == FieldSpec::Kind::kAwk ? 0 : 4), &field.column))
     return wrong_use(verb, "`" + std::string(text) + "` is no field",
-                     verb + " 3 (as awk counts), " + verb + " csv:4, " + verb + " tsv:2, " + verb + " json:.user");
+                     verb + " 3 (as awk counts), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
+                         " json:.user; the sources csv: and json: name their columns");
   return field;
 }
 
@@ -52,6 +54,18 @@ Parsed parse_by(Argv argv) {
   const StatusOr<FieldSpec> key = parse_field(argv[0], argv[1]);
   if (!key.ok()) return key.status();
   return Verb(By{*key});
+}
+
+Parsed parse_where(Argv argv) {
+  StatusOr<Where> where = parse_condition(argv, [&](std::string_view name) { return parse_field(argv[0], name); });
+  if (!where.ok()) return where.status();
+  return Verb(*std::move(where));
+}
+
+// Behind a table the planner resolves it (plan/table/columns.h).
+Parsed parse_select(Argv argv) {
+  return wrong_use(argv[0], "it keeps columns of a table, and these are lines",
+                   "csv:FILE | select city,amount; lines have cut and transform");
 }
 
 Parsed parse_transform(Argv argv) {
@@ -116,6 +130,8 @@ constexpr Row kVerbs[] = {
     {"replace", parse_replace},
     {"cut", parse_cut},
     {"sort", parse_sort},
+    {"where", parse_where},
+    {"select", parse_select},
     {"top", parse_top},
     {"transform", parse_transform},
     {"count", parse_keys<AggregateSpec::Fold::kCount>},

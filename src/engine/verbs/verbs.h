@@ -41,8 +41,35 @@ struct Cut {
 struct Transform {
   std::vector<uint32_t> columns;
 };  // CSV columns, 1-based, in the order of the output
+struct Where {
+  enum class Comparison { kEqual, kUnequal, kLess, kAtMost, kGreater, kAtLeast, kMatches };
+  FieldSpec field;
+  Comparison comparison = Comparison::kEqual;
+  std::string value;
+  bool numeric = false;  // Else texts are compared, byte by byte.
+};
+struct Select {
+  std::vector<TableColumn> columns;
+  CsvDialect dialect;  // Of the rows that it reads and writes.
+};
 
-using Verb = std::variant<Identity, Words, By, Grep, Replace, ReplacePattern, Cut, Transform, AggregateSpec>;
+// Nobody types these two: the planner puts them behind the source and before the sink of a table.
+struct ReadRows {
+  std::vector<std::string> names;  // Of the columns; JSON has none.
+  CsvDialect dialect;
+  Encoding encoding = Encoding::kAuto;
+  bool ragged = false;            // Rows may have any number of cells.
+  std::vector<uint64_t> offsets;  // For each file the byte at which its rows begin.
+};
+struct WriteRows {
+  CsvDialect dialect;  // Of the rows that it reads.
+  char separator = ',';
+  bool guards_formulas = true;
+};
+
+// The order is part of a stored plan.
+using Verb = std::variant<Identity, Words, By, Grep, Replace, ReplacePattern, Cut, Transform, AggregateSpec, Where,
+                          Select, ReadRows, WriteRows>;
 
 // Where a verb has a program's name or a program's pattern and it is not sure that we answer exactly like the
 // program, the program stands in: as an external operator, with LC_ALL=C in its environment.

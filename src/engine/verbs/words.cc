@@ -1,6 +1,8 @@
 // words and by: what makes keys.
 #include <cstring>
 
+#include <deque>
+
 #include "base/check.h"
 #include "engine/text/field.h"
 #include "engine/verbs/operators.h"
@@ -49,12 +51,12 @@ class ByOperator final : public Operator {
 
   Status process(const Batch& in, Emitter& out) override {
     keys_.clear();
-    unquoted_.clear();
-    unquoted_.reserve(in.text.size());  // never more: the keys point into it
+    copies_.resize(1);
+    copies_[0].clear();
     Status status;
     const bool all = selection_.keep(in, [&](std::string_view line) {
       std::string_view key;
-      if (!status.ok()) return false;
+      if (!status.ok() || key_.skips(line)) return false;
       if (!key_.read(line, &key)) return status = out.refuse(line, key_.broken(line)), false;
       keys_.push_back(lies_in(key, line) ? key : kept(key));
       return true;
@@ -66,15 +68,18 @@ class ByOperator final : public Operator {
 
  private:
   std::string_view kept(std::string_view key) {
-    RS_CHECK(unquoted_.size() + key.size() <= unquoted_.capacity(), "an unquoted value is shorter than its line");
-    const size_t at = unquoted_.size();
-    unquoted_.append(key);
-    return std::string_view(unquoted_).substr(at);
+    constexpr size_t kBlockBytes = size_t{64} << 10;
+    if (!copies_.back().empty() && copies_.back().capacity() - copies_.back().size() < key.size())
+      copies_.emplace_back();
+    std::string& block = copies_.back();
+    if (block.empty()) block.reserve(kBlockBytes);
+    const size_t at = block.size();
+    return std::string_view(block.append(key)).substr(at);
   }
 
   FieldReader key_;
   Selection selection_;
-  std::string unquoted_;
+  std::deque<std::string> copies_;  // Keys that don't stand in their lines, in blocks that never move.
   std::vector<std::string_view> keys_;
 };
 }  // namespace

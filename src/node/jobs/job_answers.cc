@@ -99,6 +99,7 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.tuples_out = record.totals.tuples_out;
   info.bytes_in = record.totals.bytes_in;
   info.duplicates_rejected = record.totals.duplicates_rejected;
+  info.missing_numbers = record.totals.missing_numbers;
   return info;
 }
 

@@ -1,11 +1,18 @@
 #include "node/jobs/node_question.h"
 
+#include <algorithm>
+
 #include "base/fields.h"
 
 namespace rs {
 namespace {
 constexpr char kQuestionFormat = 1;
+constexpr char kLongAnswerFormat = 2;  // For each job its missing numbers follow; written only if one has some.
+
+bool needs_long_format(const NodeAnswer& answer) {
+  return std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.missing_numbers > 0; });
 }
+}  // namespace
 
 template <class Fields>
 void fields_of(JobInfo& job, Fields& f) {
@@ -32,11 +39,22 @@ void fields_of(NodeAnswer& answer, Fields& f) {
 }
 
 std::string encode(const NodeQuestion& question) { return kQuestionFormat + write_fields(question); }
-std::string encode(const NodeAnswer& answer) { return kQuestionFormat + write_fields(answer); }
+std::string encode(const NodeAnswer& answer) {
+  if (!needs_long_format(answer)) return kQuestionFormat + write_fields(answer);
+  std::string bytes = kLongAnswerFormat + write_fields(answer);
+  for (const JobInfo& job : answer.answer.jobs) put_varint(&bytes, job.missing_numbers);
+  return bytes;
+}
 bool decode(std::string_view bytes, NodeQuestion* question) {
   return !bytes.empty() && bytes.front() == kQuestionFormat && read_fields(bytes.substr(1), question);
 }
 bool decode(std::string_view bytes, NodeAnswer* answer) {
-  return !bytes.empty() && bytes.front() == kQuestionFormat && read_fields(bytes.substr(1), answer);
+  ByteReader in(bytes);
+  const char format = in.fixed<char>();
+  StructReader reader(&in);
+  reader(*answer);
+  if (format == kLongAnswerFormat)
+    for (JobInfo& job : answer->answer.jobs) reader(job.missing_numbers);
+  return reader.ok() && in.done() && format == (needs_long_format(*answer) ? kLongAnswerFormat : kQuestionFormat);
 }
 }  // namespace rs

@@ -57,6 +57,11 @@ void Submission::begin() {
     return finish(
         make_error(ErrorId::kBadScheme, "a job on the cluster reads and writes files of the cluster",
                    {{"next", "hydfs:NAME | ... > hydfs:NAME; rainstorm submit uploads a local file itself"}}));
+  if (parsed_.source.format != TableFormat::kNone) {
+    StatusOr<SourceTable> table = table_of(parsed_.source.format, parsed_.source.options);
+    if (!table.ok()) return finish(table.status());
+    parsed_.source.table = *std::move(table);
+  }
   reserve();
 }
 

@@ -1,0 +1,41 @@
+// Any bytes as a table, packed or not: it is refused, or its rows go through the verbs of tables without a crash.
+#include <cstdint>
+
+#include "base/check.h"
+#include "engine/file_view.h"
+#include "engine/packed_file.h"
+#include "engine/source_pipeline.h"
+#include "engine/table/record_view.h"
+#include "plan/plan.h"
+#include "plan/table/recognize.h"
+
+namespace {
+struct Discard : rs::ChunkSink {
+  void made(size_t, rs::Chunk) override {}
+};
+
+void try_job(const char* line, rs::TableSample sample) {
+  rs::JobSpec job = rs::parse_job(line).value();
+  const auto table = rs::recognize_table(job, 1, [&](size_t) { return sample; });
+  if (!table.ok()) return;
+  job.source.table = *table;
+  const auto plan = rs::plan_job(job, {}, {.quarantine = "/refused"});
+  if (!plan.ok()) return;
+  rs::RecordScanner(table->files[0]).rewrite(sample.text);
+  Discard chunks;
+  rs::SourcePipeline pipeline(plan->segments[0], plan->segments[0].tasks[0], &chunks);
+  pipeline.begin(rs::Epoch(1), {});
+  pipeline.lines(0, 0, sample.text + "\n").IgnoreError();
+  pipeline.end_split();
+}
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const auto text = rs::as_text(std::make_unique<rs::RewoundFile>(nullptr, std::string(data, data + size), true), "in");
+  const auto sample = rs::take_sample(*text, "in", 8192);
+  if (!sample.ok()) return 0;
+  for (const char* line : {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-", "csv:- ragged=true | by a,1 | sum 2",
+                           "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"})
+    try_job(line, *sample);
+  return 0;
+}

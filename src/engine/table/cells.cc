@@ -1,0 +1,92 @@
+#include "engine/table/cells.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "engine/text/utf8_bytes.h"
+
+namespace rs {
+namespace {
+// Bytes 0x80 to 0x9f of Windows-1252; all others are their own code points.
+constexpr std::u16string_view kWindowsLetters = u"€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
+static_assert(kWindowsLetters.size() == 32);
+
+void put_quoted(std::string_view value, char quote, std::string* out) {
+  RS_CHECK(quote != '\0', "the dialect has quotes");
+  *out += quote;
+  for (const char c : value) out->append(c == quote ? 2 : 1, c);
+  *out += quote;
+}
+
+bool is_formula(std::string_view value) {
+  value.remove_prefix(std::min(value.find_first_not_of("\t\r\v"), value.size()));
+  if (value.size() < 2) return false;
+  if (value[0] != '+' && value[0] != '-') return value[0] == '=' || value[0] == '@';
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  for (size_t i = 1; i < value.size(); ++i) {  // A signed number, however it is spelled, is none.
+    const char c = value[i], before = value[i - 1];
+    const bool exponent = ((c | 32) == 'e' && is_digit(before)) || ((c == '+' || c == '-') && (before | 32) == 'e');
+    if (!is_digit(c) && !exponent && (c & 0x80) == 0 && std::string_view(".,' %$").find(c) == value.npos) return true;
+  }
+  return false;
+}
+}  // namespace
+
+bool CellReader::quoted(const char* begin, std::string* scratch, std::string_view* value) {
+  const char quote = dialect_.quote;
+  const char* at = std::find(begin, end_, quote);
+  *value = {begin, at};
+  for (bool first = true; end_ - at >= 2 && at[1] == quote; first = false) {  // A doubled quote stands for one.
+    if (first) scratch->assign(*value);
+    begin = at + 1;
+    at = std::find(at + 2, end_, quote);
+    *value = scratch->append(begin, at);
+  }
+  const bool closed = at != end_;
+  at += closed;
+  while (at != end_ && *at == ' ') ++at;
+  broken_ = !closed || (at != end_ && *at != dialect_.separator);
+  more_ = !broken_ && at != end_;
+  at_ = at + more_;
+  return !broken_;
+}
+
+std::vector<std::string> split_cells(std::string_view row, CsvDialect dialect) {
+  std::vector<std::string> cells;
+  CellReader reader(row, dialect);
+  std::string scratch;
+  for (std::string_view cell; reader.next(&scratch, &cell);) cells.emplace_back(cell);
+  if (reader.broken()) cells.clear();
+  return cells;
+}
+
+bool needs_quotes(std::string_view value, CsvDialect dialect) {
+  if (value.empty() || dialect.quote == '\0') return false;
+  return value.front() == dialect.quote || value.front() == ' ' || value.back() == ' ' ||
+         value.find(dialect.separator) != value.npos;
+}
+
+void put_cell(std::string_view value, CsvDialect dialect, std::string* out) {
+  if (needs_quotes(value, dialect)) return put_quoted(value, dialect.quote, out);
+  *out += value;
+}
+
+void put_file_cell(std::string_view value, char separator, bool guard, std::string* out) {
+  if (guard && is_formula(value)) return put_file_cell(std::string("'").append(value), separator, false, out);
+  if (std::ranges::any_of(value, [](char c) { return c == '"' || c == '\r' || c == kCellBreak; }))
+    return put_quoted(value, '"', out);
+  put_cell(value, {separator}, out);
+}
+
+void put_as_utf8(std::string_view row, Encoding encoding, std::string* out) {
+  if (encoding == Encoding::kUtf8 || (encoding == Encoding::kAuto && is_utf8(row))) {
+    *out += row;
+    return;
+  }
+  for (const char c : row) {
+    const auto byte = static_cast<uint8_t>(c);
+    char bytes[4];
+    out->append(bytes, write_utf8(byte >= 0x80 && byte < 0xa0 ? kWindowsLetters[byte - 0x80] : byte, bytes));
+  }
+}
+}  // namespace rs

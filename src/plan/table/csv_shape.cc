@@ -1,0 +1,262 @@
+#include "plan/table/csv_shape.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/table/cell_number.h"
+#include "engine/table/cells.h"
+#include "engine/table/record_view.h"
+#include "engine/text/field.h"
+#include "engine/text/scan.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kSeparators = ",;\t|";
+constexpr size_t kMostTitleRows = 50;
+
+struct SampleRow {
+  std::vector<std::string> cells;  // None if its quotes are broken.
+  size_t used = 0;                 // Cells up to the last one that is not empty.
+  uint64_t line = 0, begin = 0, end = 0;
+};
+
+// The sample as it looks with one separator.
+struct Reading {
+  RecordLayout layout;
+  std::vector<SampleRow> rows;  // Without blank ones.
+  size_t width = 0;             // The commonest number of cells.
+  size_t first = 0;             // The header, or the first row of data if there is none.
+  size_t named = 0;             // How many of the job's names stand in that row.
+  double even = 0;              // The share of rows from there on that have that width.
+  auto rank() const { return std::tuple(named, width > 1 && even >= 0.5, even); }
+};
+
+bool reads_as(const std::string& cell, DecimalMark mark) {
+  aggregate::Decimal number;
+  return parse_cell_number(cell, mark, &number) == aggregate::NumberFault::kNone;
+}
+bool is_numeric(const std::string& cell) {
+  return reads_as(cell, DecimalMark::kPoint) || reads_as(cell, DecimalMark::kComma);
+}
+
+std::string as_name(const std::string& cell) {
+  return std::string(without_spaces(absl::StrReplaceAll(cell, {{"\r", ""}, {"\v", " "}, {"\u00a0", " "}})));
+}
+
+class ShapeFinder {
+ public:
+  ShapeFinder(const TableSample& sample, const TableOptions& options, const std::vector<std::string>& wanted)
+      : sample_(sample), options_(options), wanted_(wanted) {}
+
+  StatusOr<CsvShape> find() {
+    skip_preamble();
+    const StatusOr<Reading> reading = best_reading();
+    if (!reading.ok()) return reading.status();
+    const StatusOr<bool> header = has_header(*reading);
+    if (!header.ok()) return header.status();
+    const SampleRow& first = reading->rows[reading->first];
+    if (!*header && reading->first > 0)
+      return unclear(
+          absl::StrCat("line ", reading->rows[0].line, " has ", reading->rows[0].used, " cells and most rows have ",
+                       reading->width, ", so it may be a title, the header or data"),
+          "header=N, or header=none; a number with a comma needs quotes between commas");
+    CsvShape shape{reading->layout, *header ? first.line : 0, reading->first > 0, names(*reading, *header)};
+    shape.layout.offset = *header ? first.end : first.begin;
+    RS_CHECK(!shape.names.empty(), "a table has a column");
+    RS_CHECK(shape.layout.offset <= sample_.text.size(), "the rows begin within the sample");
+    shape.marks.resize(shape.names.size());
+    for (const SampleRow& row : std::span(reading->rows).subspan(reading->first + *header)) {
+      for (size_t i = 0; i < std::min(row.cells.size(), shape.marks.size()); ++i) {
+        const bool point = reads_as(row.cells[i], DecimalMark::kPoint),
+                   comma = reads_as(row.cells[i], DecimalMark::kComma);
+        shape.marks[i].point |= point && !comma;
+        shape.marks[i].comma |= comma && !point;
+      }
+    }
+    return shape;
+  }
+
+ private:
+  Status unclear(const std::string& what, const std::string& options) const {
+    return make_error(ErrorId::kTableUnclear, sample_.name + ": " + what, {{"next", "say it: csv:FILE " + options}});
+  }
+
+  // Steps over the byte-order mark, Excel's line `sep=;`, and the lines above a header whose place is given.
+  void skip_preamble() {
+    const std::string_view text = sample_.text;
+    const size_t cr = text.find('\r');
+    start_.cr_ends_rows = cr < text.find('\n') && text.find("\r\n") == text.npos;
+    start_.offset = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
+    const std::string_view rest = text.substr(start_.offset);
+    const bool declares =
+        rest.starts_with("sep=") && rest.find_first_of("\r\n") == 5 && kSeparators.find(rest[4]) != text.npos;
+    if (declares && !options_.separator) options_.separator = rest[4];
+    const uint64_t line = std::max<uint64_t>(options_.header.value_or(1), declares ? 2 : 1);
+    for (; first_line_ < line && start_.offset < text.size(); ++first_line_)
+      start_.offset = std::min(text.find(start_.cr_ends_rows ? '\r' : '\n', start_.offset), text.size() - 1) + 1;
+  }
+
+  std::vector<SampleRow> rows_of(const RecordLayout& layout) const {
+    std::string text = sample_.text;
+    RecordScanner(layout).rewrite(text);
+    std::vector<SampleRow> rows;
+    uint64_t line = first_line_;
+    for (size_t begin = layout.offset, end = 0; begin < text.size(); begin = end) {
+      end = line_end(text, begin);
+      if (text[end - 1] != '\n' && !sample_.whole) break;
+      std::string record;
+      put_as_utf8(std::string_view(text).substr(begin, end - begin), options_.encoding, &record);
+      record.erase(record.find_last_not_of("\r\n") + 1);
+      SampleRow row{split_cells(record, layout.dialect), 0, line, begin, end};
+      line += 1 + std::ranges::count(record, kCellBreak);
+      row.used = row.cells.size();
+      while (row.used > 0 && row.cells[row.used - 1].empty()) --row.used;
+      if (!is_blank_line(record) && (row.used > 0 || row.cells.empty())) rows.push_back(std::move(row));
+    }
+    return rows;
+  }
+
+  size_t names_in(const SampleRow& row) const {
+    if (!options_.columns.empty()) return 0;
+    return std::ranges::count_if(wanted_, [&](const std::string& name) {
+      return std::ranges::any_of(row.cells,
+                                 [&](const std::string& cell) { return absl::EqualsIgnoreCase(as_name(cell), name); });
+    });
+  }
+
+  // The row with most of the job's names, or else the first one that is no title. A title is a comment, or is narrower
+  // than the table; if separators pad it to the full width, it fills half of the cells at most.
+  size_t first_row(const Reading& reading) const {
+    if (options_.header || !options_.columns.empty()) return 0;
+    const std::span rows = std::span(reading.rows).first(std::min(reading.rows.size(), kMostTitleRows + 1));
+    size_t used = 0;
+    for (const SampleRow& row : rows)
+      if (row.cells.size() == reading.width) used = std::max(used, row.used);
+    const auto is_title = [&](const SampleRow& row) {
+      if (row.cells.size() == reading.width) return row.used * 2 <= used;
+      return row.used < used || row.cells.empty() || row.cells[0].starts_with('#');
+    };
+    // A row of data may hold a name too, so the search ends at the first numbers below a possible header.
+    size_t best = 0;
+    const auto rank = [&](size_t row) { return std::pair(names_in(rows[row]), !is_title(rows[row])); };
+    for (size_t row = 1, full = 0; row < rows.size(); ++row) {
+      full += !is_title(rows[row - 1]);
+      if (full > 0 && std::ranges::any_of(rows[row].cells, is_numeric)) break;
+      if (rank(row) > rank(best)) best = row;
+    }
+    return best;
+  }
+
+  Reading read(CsvDialect dialect) const {
+    Reading reading{start_};
+    reading.layout.dialect = dialect;
+    reading.rows = rows_of(reading.layout);
+    std::map<size_t, size_t> widths;
+    for (const SampleRow& row : reading.rows) {  // Of equally common widths the last one wins: titles come first.
+      const size_t width = row.cells.size();
+      if (width > 0 && ++widths[width] >= widths[reading.width]) reading.width = width;
+    }
+    if (reading.width == 0) return reading;
+    reading.first = first_row(reading);
+    RS_CHECK(reading.first < reading.rows.size(), "the table has a first row");
+    reading.named = names_in(reading.rows[reading.first]);
+    const std::span table = std::span(reading.rows).subspan(reading.first);
+    if (table[0].cells.size() == 1 && reading.named > 0) reading.width = 1;
+    const auto even =
+        std::ranges::count_if(table, [&](const SampleRow& row) { return row.cells.size() == reading.width; });
+    reading.even = static_cast<double>(even) / static_cast<double>(table.size());
+    return reading;
+  }
+
+  // True if the commas of the table stand only within its numbers, and so separate nothing.
+  static bool explains_commas(const Reading& reading) {
+    return std::ranges::all_of(reading.rows, [](const SampleRow& row) {
+      return std::ranges::all_of(
+          row.cells, [](const std::string& cell) { return cell.find(',') == cell.npos || is_numeric(cell); });
+    });
+  }
+
+  StatusOr<Reading> best_reading() const {
+    std::vector<Reading> readings;
+    for (const char separator : options_.separator ? std::string_view(&*options_.separator, 1) : kSeparators) {
+      Reading reading = read({separator, options_.quote.value_or('"')});
+      if (reading.width == 0 || reading.rows[reading.first].cells.empty()) continue;
+      const auto in_single = [](const std::string& cell) {
+        return cell.size() > 1 && cell[0] == '\'' && cell.back() == '\'';
+      };
+      if (!options_.quote && std::ranges::all_of(reading.rows[reading.first].cells, in_single))
+        reading = read({separator, '\''});
+      if (reading.width > 0 && !reading.rows[reading.first].cells.empty()) readings.push_back(std::move(reading));
+    }
+    if (readings.empty())
+      return unclear(absl::StrCat("no header with sound quotes stands in its first ", kSampleBytes >> 10, " KiB"),
+                     "header=N, or quote=none");
+    // Of equal readings the one that takes less for a title is better.
+    const auto rank = [](const Reading& each) { return std::pair(each.rank(), ~each.rows[each.first].begin); };
+    std::ranges::stable_sort(readings, std::greater(), rank);
+    if (readings.size() == 1 || rank(readings[0]) != rank(readings[1]) || readings[0].width == 1)
+      return std::move(readings[0]);
+    if (readings[0].layout.dialect.separator == ',' && explains_commas(readings[1])) return std::move(readings[1]);
+    const std::string one = separator_name(readings[0].layout.dialect.separator),
+                      other = separator_name(readings[1].layout.dialect.separator);
+    return unclear("both " + one + " and " + other + " could be its separator",
+                   "separator=" + one + ", or separator=" + other);
+  }
+
+  // A first row without numbers is the header. One with numbers is data, unless it has a text above numbers too.
+  StatusOr<bool> has_header(const Reading& reading) const {
+    if (options_.header || !options_.columns.empty()) return options_.header.value_or(0) > 0;
+    const SampleRow& first = reading.rows[reading.first];
+    if (reading.named > 0 || std::ranges::none_of(first.cells, is_numeric)) return true;
+    const std::span below = std::span(reading.rows).subspan(reading.first + 1);
+    bool text_above_numbers = false;
+    std::vector<int> numbers;  // -1 stands for one that is no small integer.
+    for (size_t i = 0; i < first.cells.size(); ++i) {
+      const std::string& cell = first.cells[i];
+      const auto has_number = [&](const SampleRow& row) { return i < row.cells.size() && is_numeric(row.cells[i]); };
+      if (int number = 0; is_numeric(cell))
+        numbers.push_back(cell.size() <= 4 && absl::SimpleAtoi(cell, &number) ? number : -1);
+      else if (!cell.empty() && cell != "-" && !below.empty())
+        text_above_numbers |= std::ranges::all_of(below, has_number);
+    }
+    const bool years = std::ranges::all_of(numbers, [](int number) { return number >= 1800 && number <= 2200; });
+    const bool counts = numbers.size() > 1 &&
+                        std::ranges::adjacent_find(numbers, [](int a, int b) { return b != a + 1; }) == numbers.end();
+    if (!text_above_numbers && !years && !counts) return false;
+    return unclear(absl::StrCat("line ", first.line, " has numbers, and may be the header or data"),
+                   absl::StrCat("header=", first.line, ", or header=none"));
+  }
+
+  std::vector<std::string> names(const Reading& reading, bool header) const {
+    std::vector<std::string> names = options_.columns;
+    if (!names.empty()) return names;
+    const SampleRow& first = reading.rows[reading.first];
+    for (const std::string& cell : first.cells)
+      names.push_back(header ? as_name(cell) : std::to_string(names.size() + 1));
+    // Some programs end the rows with a separator, or the header, and not both.
+    const bool only_padding_differs =
+        std::ranges::all_of(std::span(reading.rows).subspan(reading.first),
+                            [&](const SampleRow& row) { return row.used <= std::min(first.used, reading.width); });
+    if (only_padding_differs) names.resize(reading.width);
+    return names;
+  }
+
+  const TableSample& sample_;
+  TableOptions options_;
+  const std::vector<std::string>& wanted_;
+  RecordLayout start_{RecordLayout::Kind::kCsv};  // Its offset is where the search for the header begins.
+  uint64_t first_line_ = 1;                       // The number of the line there.
+};
+}  // namespace
+
+StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
+                                  const std::vector<std::string>& wanted) {
+  return ShapeFinder(sample, options, wanted).find();
+}
+}  // namespace rs

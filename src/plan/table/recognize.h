@@ -1,0 +1,29 @@
+// Finds out from the beginning of its files how a table is written (docs/tables.md). The same bytes and the same job
+// always give the same answer, so a state need not keep it.
+#pragma once
+#include <functional>
+#include <string>
+
+#include "io/file.h"
+#include "plan/job.h"
+
+namespace rs {
+constexpr size_t kSampleBytes = size_t{256} << 10;
+
+struct TableSample {
+  std::string name;      // Of the file, for messages.
+  std::string text;      // Its beginning, unpacked.
+  bool whole = false;    // Nothing follows.
+  bool utf16 = false;    // What it was before.
+  std::string end = {};  // The last bytes of a longer file, if they are cheap to get.
+};
+
+// Reads up to kSampleBytes of a text that ends at `size` at the latest. Unless `patient`, a stream that pauses for
+// half a second behind its second line has given enough.
+StatusOr<TableSample> take_sample(io::File& text, std::string name, uint64_t size = UINT64_MAX, bool patient = true);
+StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Directory& directory);
+
+// Asks for the samples of `files` files in turn. kTableUnclear names what can't be told, and the option that says it.
+StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files,
+                                      const std::function<StatusOr<TableSample>(size_t)>& sample);
+}  // namespace rs
