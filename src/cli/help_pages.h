@@ -69,21 +69,22 @@ command goes on where it was.
 inline constexpr HelpPage kPipelinePage = {"pipeline", "how a job is written",
                                            R"(SOURCE | STAGE | ... > SINK
 
-  source  file:PATH   a file or a pattern (* ? [..]); several are read in turn:
-                      file:a.txt file:b.txt
+  source  file:PATH   a file or a pattern (* ? [..], ** for all folders below);
+                      several are read in turn: file:a.txt file:b.txt
           dir:PATH    the files of a folder, without sub-folders and dot files
           tail:PATH   a log that grows, or a pattern; several may be given, and
                       files that appear later join. Rotation is followed
                       (docs/logs.md)
+          csv:PATH    a table; also json:PATH (rainstorm help tables)
           stdin:      the default; - is the same
           hydfs:NAME  a file of a cluster; as a sink too (rainstorm help submit)
   stage   a verb (rainstorm help verbs) or any program with its arguments
           4x STAGE    as four tasks
           exec NAME   the program NAME, where a verb has the same name
-  sink    file:PATH, or stdout: (the default; - is the same)
+  sink    file:PATH, csv:PATH, or stdout: (the default; - is the same)
 
-.gz and .zst files are recognized by their first bytes and unpacked; one task
-reads them in turn.
+gzip, zstd and UTF-16 are recognized by their first bytes and decoded; one task
+reads such files in turn. A byte-order mark is dropped.
 
 Words are quoted as in a shell: 'literal', "literal but for \" \\ \$ \`", and a
 backslash before one character. No shell is started: outside quotes
@@ -107,7 +108,7 @@ rainstorm run job.yaml               run it; the command line overrides options
 
   apiVersion: rainstorm/v1
   name: errors-by-path             # may be left out
-  source: { file: "logs/*.log" }   # or dir, tail; or a list; default: stdin
+  source: { file: "logs/*.log" }   # or dir, tail, csv, json; default: stdin
   stages:
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
       parallel: 4
@@ -129,6 +130,8 @@ inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
   cut OPTIONS          as LC_ALL=C cut
   transform csv:1,3    these columns of CSV, quoted where needed; a missing one
                        is empty
+  where F=VALUE        lines whose field F compares so: = != < <= > >= ~
+  select A,B           these columns of a table (rainstorm help tables)
   words                each word becomes a line, and its key
   by F                 the key: 3 is awk's field 3; csv:4, tsv:2, json:.user.id
   count                lines for each key
@@ -139,16 +142,41 @@ inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
                        tab, greatest first
   sort [OPTIONS]       as LC_ALL=C sort; not with --state
 
-Without `by` or `words` before it, the whole line is the key. For one total of
-all lines, use a field that no line has as the key, and filter the header out:
-
-  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:999 | sum csv:5'
+Without `by` or `words` before it, the whole line is the key. A number that is
+empty, `-` or null is left out and counted.
 
 Results by key are lines KEY<tab>VALUE; distinct prints only the keys. Other
 options of grep and cut run the real program, and the plan says so
 (rainstorm run -n). Reserved: lines csv json tee window join lookup sql.
 
-  rainstorm run 'file:sales.csv | grep -v ^date, | by csv:2 | sum csv:5 | top 5'
+  rainstorm run 'file:access.log | where 9=200 | by 7 | sum 10 | top 5'
+)"};
+
+inline constexpr HelpPage kTablesPage = {"tables", "CSV and JSON, by the names of their columns",
+                                         R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as spreadsheets save them
+json:PATH                    JSON Lines, or an array of objects
+
+PATH may be a pattern, - for standard input, or hydfs:NAME with submit.
+
+  where "a > 1"    = != < <= > >= with a number or a text; ~ with a pattern
+  select a,b       keep these columns
+  by a,b           the key for count, distinct, sum c, avg c, min c, max c;
+                   without it they give one number for the whole table
+  > csv:PATH       write a header and the rows; - is standard output
+
+--plan shows what csv: recognized. These options say it instead:
+
+  separator=comma|semicolon|tab|pipe   decimal=point|comma
+  header=LINE|none                     columns=a,b,c
+  encoding=utf-8|windows-1252          quote=double|single|none
+  ragged=true                          take rows with more or fewer cells
+
+The sink takes separator= too. It puts ' before a text that a spreadsheet would
+run as a formula, unless formulas=keep follows it.
+
+  rainstorm run 'csv:sales.csv | by city | sum amount'
+  rainstorm run 'csv:sales.csv | where "amount > 100" | select city > csv:b.csv'
+  rainstorm run 'json:log.jsonl | where status=500 | by path | count | top 10'
 )"};
 
 inline constexpr HelpPage kStatePage = {"state", "list, show, remove the states of jobs",

@@ -412,6 +412,7 @@ class EmbeddedRun {
                         .quarantine = record_.quarantine,
                         .packed = record_.packed,
                         .overwrite = options_.overwrite};
+    options.former_text_rules = record_.former_text_rules;
     options.job_id = record_.job_id;
     options.sink_is_stream = site_.sink_is_stream;
     StatusOr<JobPlan> plan = plan_job(state_ ? fixed_ : site_.job, record_.files, options);

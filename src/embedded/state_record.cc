@@ -6,7 +6,8 @@
 namespace rs {
 namespace {
 constexpr uint32_t kMaxCores = 1u << 16;
-constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32;
+constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
+                  kTextRules = 64;
 
 std::string sealed(const std::string& body) {
   std::string bytes(kRecordMark);
@@ -33,7 +34,8 @@ std::string encode(const StateJob& record) {
   put_varint(&body, record.cores);
   body.push_back(static_cast<char>((record.emit_changes ? kEmitChanges : 0) | (record.no_chain ? kNoChain : 0) |
                                    (record.final_values ? kFinalValues : 0) | (record.packed ? kPackedInput : 0) |
-                                   (record.quarantine.empty() ? 0 : kQuarantines) | (record.layout > 0 ? kLayout : 0)));
+                                   (record.quarantine.empty() ? 0 : kQuarantines) | (record.layout > 0 ? kLayout : 0) |
+                                   (record.former_text_rules ? 0 : kTextRules)));
   if (!record.quarantine.empty()) {
     put_string(&body, record.quarantine);
     put_varint(&body, record.max_line_bytes);
@@ -82,10 +84,12 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
   if (cores == 0 || cores > kMaxCores) return std::nullopt;
   record.cores = static_cast<uint32_t>(cores);
   const auto flags = in.fixed<uint8_t>();
-  if (flags > (kEmitChanges | kNoChain | kFinalValues | kPackedInput | kQuarantines | kLayout)) return std::nullopt;
+  if (flags > (kEmitChanges | kNoChain | kFinalValues | kPackedInput | kQuarantines | kLayout | kTextRules))
+    return std::nullopt;
   record.emit_changes = (flags & kEmitChanges) != 0;
   record.no_chain = (flags & kNoChain) != 0;
   record.final_values = (flags & kFinalValues) != 0;
+  record.former_text_rules = (flags & kTextRules) == 0;
   record.packed = (flags & kPackedInput) != 0;
   if ((flags & kQuarantines) != 0) {
     record.quarantine = in.string();

@@ -34,6 +34,11 @@ constexpr uint64_t kClusterSplits = 8;             // for each source, if they a
 constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
 constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
 
+void use_former_rules(Verb* verb) {
+  if (auto* by = std::get_if<By>(verb)) by->key.former_rules = true;
+  if (auto* fold = std::get_if<AggregateSpec>(verb)) fold->key.former_rules = fold->field.former_rules = true;
+}
+
 class Planner {
  public:
   Planner(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options,
@@ -124,6 +129,7 @@ class Planner {
 
   void start_segment(SourcePolicy::Input input, uint32_t sources) {
     graph_ = {};
+    graph_.former_text_rules = options_.former_text_rules;
     graph_.job_id = options_.job_id;
     graph_.policy.input = input;
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
@@ -171,7 +177,8 @@ class Planner {
       planned().note = stand_in->why;
       return program(stage, stand_in->argv[0] == "sort" ? bounded(stand_in->argv) : stand_in->argv, true);
     }
-    const Verb& verb = std::get<Verb>(*parsed);
+    Verb& verb = std::get<Verb>(*parsed);
+    if (options_.former_text_rules) use_former_rules(&verb);
     planned().kind = "verb";
     if (const auto* aggregate = std::get_if<AggregateSpec>(&verb)) return this->aggregate(stage, *aggregate);
     return stateless(stage, verb);

@@ -22,8 +22,9 @@ struct PlanOptions {
   std::string quarantine;  // a file for what stages refuse; empty: it ends the job
   bool packed = false;     // some files are compressed: one task reads them all, in turn
   uint64_t job_id = 0;
-  bool overwrite = false;       // SinkSpecPhysical
-  bool sink_is_stream = false;  // stdout, or a path that is no regular file
+  bool overwrite = false;          // SinkSpecPhysical
+  bool sink_is_stream = false;     // stdout, or a path that is no regular file
+  bool former_text_rules = false;  // Graph
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
