@@ -12,6 +12,9 @@
 namespace rs {
 namespace {
 constexpr uint32_t kMostTasks = 1024;  // of a stage, as at submission
+// A process costs its node four descriptors, and a channel is a connection that every start has to log in.
+constexpr size_t kMostProcessesPerNode = 64, kMostChannelsPerNode = 1024;
+constexpr size_t kMostProcesses = 1024;  // the record, one value of the meta store, lists them all
 
 // A job's tasks by group, and who shares a process with whom.
 struct Shape {
@@ -44,9 +47,10 @@ struct Shape {
 
 Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uint32_t> group, uint32_t tasks) {
   const auto refused = [](std::string_view why) {
-    return make_error(
-        ErrorId::kBadParallel, std::string(why),
-        {{"next", "rainstorm tasks JOB lists the stages; stop the job and submit it again with other numbers"}});
+    return make_error(ErrorId::kBadParallel, std::string(why),
+                      {{"next",
+                        "rainstorm tasks JOB lists the stages; a stage that runs inside another one gets tasks of its "
+                        "own if it is submitted with a range: 1-16x grep"}});
   };
   if (tasks == 0 || tasks > kMostTasks) return refused(absl::StrCat("a stage has 1 to ", kMostTasks, " tasks"));
   if (!group) return refused("the job has no such stage");
@@ -55,11 +59,33 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   if (task.kind == TaskKind::kSink) return refused("one task brings the output in order");
   if (task.fold && task.fold->fold == AggregateSpec::Fold::kTop) return refused("top is one task");
   if (task.fold && task.fold->is_total()) return refused("a total is one task");
-  for (const TaskSpec& sender : job.graph.tasks)
-    for (const OutputSpec& output : sender.outputs)
-      if (shape.receiver(job.graph, output) == *group && output.routing == Routing::kOne)
-        return refused("the stage was submitted as one task, and its lines have no key to spread them by");
   return Ok();
+}
+
+// Do the lines that a group sends carry keys? `by` sets them, and an aggregate or a program drops them.
+bool sends_keys(const Graph& graph, const Shape& shape, uint32_t group) {
+  const TaskSpec& task = graph.tasks[shape.groups[group].first];
+  for (const OperatorSpec& step : task.chain)
+    if (std::holds_alternative<By>(step.verb)) return true;
+  return task.kind == TaskKind::kTransparent && sends_keys(graph, shape, group - 1);
+}
+
+// A stage that was planned as one task got everything. Now it gets the routing that the planner gives several.
+void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
+  const Routing classic = sends_keys(job->graph, shape, group - 1) ? Routing::kHash : Routing::kSpread;
+  for (TaskSpec& sender : job->graph.tasks)
+    for (OutputSpec& output : sender.outputs)
+      if (output.routing == Routing::kOne && shape.receiver(job->graph, output) == group)
+        output.routing = job->classic ? classic : Routing::kRotate;
+}
+
+// Sink i writes output i. A part file that no sink had is looked up anew, since it may have been removed meanwhile.
+void add_part_files(const Shape::Group& sinks, uint32_t before, std::string_view folder, SubmittedJob* job) {
+  job->outputs.resize(std::max<size_t>(job->outputs.size(), sinks.size));
+  for (uint32_t i = before; i < sinks.size; ++i) {
+    job->outputs[i] = {.name = absl::StrCat(std::string(folder), "part-", absl::Dec(i + 1, absl::kZeroPad5))};
+    job->graph.tasks[sinks.first + i].sink->path = job->outputs[i].name;
+  }
 }
 
 // Connects each task with all of the group that its output leads to, or with the one that shares its process.
@@ -69,7 +95,7 @@ void connect(const SubmittedJob& before, const Shape& old, const Shape& now, Gra
     const std::vector<OutputSpec>& like = before.graph.tasks[old.groups[group].first].outputs;
     for (size_t o = 0; o < like.size(); ++o) {
       const uint32_t to = old.receiver(before.graph, like[o]);
-      const bool is_paired = old.groups[to].host == old.groups[group].host;
+      const bool is_paired = now.groups[to].host == now.groups[group].host;
       for (uint32_t i = is_paired ? number : 0; i < (is_paired ? number + 1 : now.groups[to].size); ++i) {
         const ChannelId channel(static_cast<uint32_t>(graph->channels.size()));
         const TaskId receiver(now.groups[to].first + i);
@@ -91,10 +117,14 @@ std::vector<uint32_t> group_sizes(const Graph& graph) {
   return sizes;
 }
 
-StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint32_t tasks) {
-  const Shape old(job);
+StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint32_t tasks, std::string_view output) {
+  Shape old(job);
   const std::optional<uint32_t> changed = old.of_stage(stage);
   RS_RETURN_IF_ERROR(can_change(job, old, changed, tasks));
+  // One last task shares its process with the sink. Behind several, the sink moves out and keeps the file in order.
+  Shape::Group& sinks = old.groups.back();
+  if (sinks.host == *changed && sinks.size == 1 && tasks > 1 && !job.classic && !output.ends_with('/'))
+    sinks.host = static_cast<uint32_t>(old.groups.size() - 1);
   SubmittedJob next = job;
   next.former = group_sizes(job.graph);
   next.graph.tasks.clear();
@@ -108,16 +138,32 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
     if (group.host == g) next.processes.resize(next.processes.size() + size);
     for (uint32_t i = 0; i < size; ++i) {
       next.processes[first_process[group.host] + i].emplace_back(static_cast<uint32_t>(next.graph.tasks.size()));
-      // Those that write files of their own share the files that are there.
       TaskSpec& task = next.graph.tasks.emplace_back(job.graph.tasks[group.first + i % group.size]);
       task.name = absl::StrCat(task.name.substr(0, task.name.rfind('.')), ".", i);
       task.in.clear();
-      for (OutputSpec& output : task.outputs) output.channels.clear();
+      for (OutputSpec& sent : task.outputs) sent.channels.clear();
     }
   }
-  connect(job, old, Shape(next), &next.graph);
+  const Shape now(next);
+  connect(job, old, now, &next.graph);
+  if (tasks > 1) spread_over(now, *changed, &next);
+  if (output.ends_with('/')) add_part_files(now.groups.back(), sinks.size, output, &next);
   RS_CHECK(is_sound(next.graph) && next.graph.sources == job.graph.sources, "a layout is a job that can run");
   return next;
+}
+
+Status check_layout_size(const SubmittedJob& next, const SubmittedJob& before, size_t nodes) {
+  const auto check = [nodes](const char* what, size_t wanted, size_t present, size_t most) {
+    if (wanted <= std::max(present, most)) return Ok();
+    return make_error(ErrorId::kBadParallel,
+                      absl::StrCat("the job would have ", wanted, " ", what, "; on ", nodes,
+                                   nodes == 1 ? " node" : " nodes", " it can grow to ", most),
+                      {{"next", "ask for fewer tasks"}});
+  };
+  RS_RETURN_IF_ERROR(check("tasks", next.processes.size(), before.processes.size(),
+                           std::min(kMostProcesses, nodes * kMostProcessesPerNode)));
+  return check("channels between its tasks", next.graph.channels.size(), before.graph.channels.size(),
+               nodes * kMostChannelsPerNode);
 }
 
 FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behind) {

@@ -36,7 +36,8 @@ struct SubmittedJob {
   // task is in one process.
   std::vector<std::vector<TaskId>> processes;
   std::vector<ShippedProgram> programs;
-  std::vector<JobOutput> outputs;  // each sink writes the one that has its path
+  // Each sink writes the one that has its path. Part files stand in the order of their sinks, and outlive them.
+  std::vector<JobOutput> outputs;
   // The sizes of its groups of tasks (layout.h) in the layout before this one. Empty: it is the first.
   std::vector<uint32_t> former;
 };

@@ -80,7 +80,7 @@ class TestCluster final : public io::Loop {
   }
   // Asks for another number of tasks. The job gets it as soon as its leader's rules allow.
   void change(uint32_t stage, uint32_t tasks) {
-    next_ = with_tasks(job_, stage, tasks).value();
+    next_ = with_tasks(job_, stage, tasks, record.output).value();
     EXPECT_TRUE(change_layout(&record, {{1, record.layout + 1}, static_cast<uint32_t>(next_.processes.size())}));
     spread();
   }

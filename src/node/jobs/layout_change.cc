@@ -35,28 +35,37 @@ void LayoutChange::begin() {
   const bool goes_on = seen_.next.has_value();
   const Uuid spec = goes_on ? seen_.next->spec : seen_.spec;
   const std::string name = spec_name(seen_.id, seen_.layout + (goes_on ? 1 : 0), spec);
-  reading_ = std::make_unique<WholeFile>(host_.deps().files, name, spec, [this, goes_on](auto bytes) {
+  reading_ = std::make_unique<WholeFile>(host_.deps().files, name, spec, [this](auto bytes) {
     const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
-    if (!job.ok()) return finish(job.status());
-    StatusOr<SubmittedJob> next = *job;
-    for (const auto& [stage, tasks] : sizes_)
-      if (next.ok()) next = with_tasks(*next, stage, tasks);
-    if (!next.ok()) return finish(next.status());
-    next->former = goes_on ? job->former : group_sizes(job->graph);  // what never ran has no logs
-    write(*next);
+    if (const Status status = job.ok() ? plan(*job) : job.status(); !status.ok()) return finish(status);
+    outputs_.emplace(host_.deps().files, &planned_, [this](const Status& status) {
+      if (!status.ok()) return finish(status);
+      write();
+    });
   });
 }
 
-void LayoutChange::write(const SubmittedJob& next) {
+Status LayoutChange::plan(const SubmittedJob& job) {
+  planned_ = job;
+  for (const auto& [stage, tasks] : sizes_) {
+    StatusOr<SubmittedJob> next = with_tasks(planned_, stage, tasks, seen_.output);
+    if (!next.ok()) return next.status();
+    planned_ = *std::move(next);
+  }
+  planned_.former = seen_.next ? job.former : group_sizes(job.graph);  // a layout that never ran has no logs
+  return check_layout_size(planned_, job, host_.living().size());
+}
+
+void LayoutChange::write() {
   io::Random& random = host_.deps().random;
-  next_ = {random_uuid(random.next(), random.next()), static_cast<uint32_t>(next.processes.size())};
+  next_ = {random_uuid(random.next(), random.next()), static_cast<uint32_t>(planned_.processes.size())};
   hydfs::WriterOptions options{
       .name = spec_name(seen_.id, seen_.layout + 1, next_.spec), .file = next_.spec, .creates = true};
   options.writer = random_uuid(random.next(), random.next());
   writer_.emplace(&host_.deps().files.fs.caller(), options, [this] {
     if (writer_ && !writer_->status().ok()) finish(writer_->status());
   });
-  writer_->append({std::make_shared<const std::string>(encode_job(next))}, "",
+  writer_->append({std::make_shared<const std::string>(encode_job(planned_))}, "",
                   [this](const StatusOr<hydfs::Written>& written) {
                     if (written.ok()) ask();
                   });

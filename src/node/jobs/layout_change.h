@@ -12,6 +12,7 @@
 #include "api/job_service.h"
 #include "hydfs/writer.h"
 #include "node/jobs/job_host.h"
+#include "node/jobs/job_outputs.h"
 
 namespace rs {
 class LayoutChange {
@@ -23,7 +24,8 @@ class LayoutChange {
 
  private:
   void begin();
-  void write(const SubmittedJob& next);
+  Status plan(const SubmittedJob& job);
+  void write();
   void ask();
   void give_up();
   void finish(StatusOr<JobAnswer> answer);
@@ -34,8 +36,10 @@ class LayoutChange {
   const Done done_;
   files::Calls calls_;
   JobRecord seen_;  // what the next layout was made from
+  SubmittedJob planned_;
   NextLayout next_;
   std::unique_ptr<WholeFile> reading_;
+  std::optional<JobOutputs> outputs_;
   std::optional<hydfs::Writer> writer_;
   io::MetaCall committing_;
 };

@@ -206,13 +206,17 @@ bool Submission::scale(const std::vector<PlannedStage>& stages) {
     const StageSpec& stage = parsed_.stages[i];
     if (!stages[i].chained) ++number;
     if (stage.parallel_most == 0) continue;
-    const Status can_change = with_tasks(job_, number, stage.parallel_most).status();
+    const Status can_change = with_tasks(job_, number, stage.parallel_most, record_.output).status();
     if (can_change.ok()) {
       scaling.ranges.push_back({number, request_.classic ? 1 : stage.parallel, stage.parallel_most});
     } else if (!request_.classic) {
       finish(can_change);
       return false;
     }
+  }
+  if (const Status fits = fit_ranges(&scaling.ranges); !fits.ok()) {
+    finish(fits);
+    return false;
   }
   if (!scaling.ranges.empty()) record_.scaling = std::move(scaling);
   if (record_.scaling || (!request_.marks && !request_.dry_run)) return true;
@@ -221,49 +225,28 @@ bool Submission::scale(const std::vector<PlannedStage>& stages) {
   return false;
 }
 
+// The largest layout that the ranges allow has to fit the cluster. Nobody typed those of the classic command, so they
+// are halved until it does.
+Status Submission::fit_ranges(std::vector<Scaling::Range>* ranges) const {
+  for (;;) {
+    SubmittedJob largest = job_;
+    for (const Scaling::Range& range : *ranges)
+      largest = with_tasks(largest, range.stage, range.most, record_.output).value();
+    Status fits = check_layout_size(largest, job_, host_.living().size());
+    if (fits.ok() || !request_.classic) return fits;
+    for (Scaling::Range& range : *ranges) range.most = (range.most + 1) / 2;
+  }
+}
+
 void Submission::find_outputs() {
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].sink && output_of(job_, TaskId(task)) == nullptr)
       job_.outputs.push_back({.name = job_.graph.tasks[task].sink->path});
-  for (const JobOutput& output : job_.outputs)
-    for (const InputFile& input : inputs_)
-      if (input.path == output.name)
-        return finish(make_error(ErrorId::kOutputIsInput,
-                                 absl::StrCat(input.path, " would be read while it is written"),
-                                 {{"next", "write to another file"}}));
-  outputs_to_find_ = job_.outputs.size();
-  RS_CHECK(outputs_to_find_ > 0, "each job has a sink");
-  for (size_t i = 0; i < job_.outputs.size() && !finished_; ++i) {
-    look(job_.outputs[i].name, [this, i](const std::optional<hydfs::FileFact>& file) {
-      if (!file) return make_output(&job_.outputs[i]);
-      job_.outputs[i].file = file->id;
-      job_.outputs[i].begin = file->size;
-      found_output();
-    });
-  }
-}
-
-void Submission::make_output(JobOutput* output) {
-  RS_CHECK(output->file == Uuid(), "an output is made once");
-  io::Random& random = host_.deps().random;
-  output->file = random_uuid(random.next(), random.next());
-  hydfs::WriterOptions options{.name = output->name, .file = output->file, .ensures = true};
-  options.writer = random_uuid(random.next(), random.next());
-  const size_t place = output_writers_.size();
-  output_writers_.push_back(std::make_unique<hydfs::Writer>(&files().fs.caller(), options, [this, place] {
-    const bool failed = place < output_writers_.size() && !output_writers_[place]->status().ok();
-    if (failed) finish(output_writers_[place]->status());
-  }));
-  output_writers_.back()->open([this](const StatusOr<hydfs::Opened>& opened) {
-    if (opened.ok()) found_output();
+  outputs_.emplace(files(), &job_, [this](const Status& status) {
+    if (!status.ok()) return finish(status);
+    if (job_.outputs.size() == 1) record_.output_begin = job_.outputs[0].begin;
+    write_spec();
   });
-}
-
-void Submission::found_output() {
-  RS_CHECK(outputs_to_find_ > 0, "each is found once");
-  if (--outputs_to_find_ > 0 || finished_) return;
-  if (job_.outputs.size() == 1) record_.output_begin = job_.outputs[0].begin;
-  write_spec();
 }
 
 void Submission::write_spec() {

@@ -11,6 +11,7 @@
 
 #include "hydfs/writer.h"
 #include "node/jobs/job_host.h"
+#include "node/jobs/job_outputs.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
 
@@ -32,9 +33,8 @@ class Submission {
   void look_up_program();
   void plan();
   bool scale(const std::vector<PlannedStage>& stages);
+  Status fit_ranges(std::vector<Scaling::Range>* ranges) const;
   void find_outputs();
-  void make_output(JobOutput* output);
-  void found_output();
   void write_spec();
   void write_record();
   void prepare(const std::string& name);
@@ -54,8 +54,7 @@ class Submission {
   size_t next_input_ = 0, next_program_ = 0;
   std::unique_ptr<FileOperation> listing_;
   std::vector<FileInfo> listed_;
-  size_t outputs_to_find_ = 0;
-  std::vector<std::unique_ptr<hydfs::Writer>> output_writers_;
+  std::optional<JobOutputs> outputs_;
   std::optional<hydfs::Writer> spec_writer_;
   io::MetaCall committing_;  // the last one
   bool reserving_ = false, finished_ = false;

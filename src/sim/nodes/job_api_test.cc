@@ -1,9 +1,10 @@
-// What people ask of jobs, over whole simulated nodes: to stop, and to write into a folder.
+// What people ask of jobs, over whole simulated nodes: to stop, to rescale, and to write into a folder.
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/nodes/test_nodes.h"
 
@@ -34,6 +35,23 @@ class JobApiTest : public NodesTest {
     const std::string id = done({.kind = JobOrder::Kind::kSubmit, .request = request}).id;
     while (done({.job = id}).tuples_out < 150 && !HasFailure()) pass(100 * kMillisecond);
     return id;
+  }
+  // A stage without keys that is submitted as one task, and goes to 16 and back. Returns its input.
+  std::string grow_and_shrink(const std::string& output) {
+    std::string lines;
+    for (int i = 1'000; i < 2'000; ++i) absl::StrAppend(&lines, i, "\n");
+    EXPECT_TRUE(begin_jobs(lines));
+    const JobRequest request{.text = "hydfs:in | 2x identity | 1x identity > hydfs:" + output, .rate = 200};
+    const std::string id = done({.kind = JobOrder::Kind::kSubmit, .request = request}).id;
+    for (const uint32_t tasks : {16u, 1u}) {
+      pass(2 * kSecond);
+      done({.kind = JobOrder::Kind::kRescale, .job = id, .sizes = {{2, tasks}}});
+    }
+    EXPECT_TRUE(eventually(1, [&](NodeCore& core) {
+      const JobRecord& record = core.jobs().jobs().find(id)->record;
+      return record.state == JobState::kFinished && record.layout == 3;
+    }));
+    return lines;
   }
   uint64_t lines_out() {
     const std::string output = read(0, "out");
@@ -66,6 +84,24 @@ TEST_F(JobApiTest, DrainedItHasWrittenAllThatItTookIn) {
   EXPECT_EQ(drained.tuples_in, drained.tuples_out);
   EXPECT_EQ(lines_out(), drained.tuples_out);
   EXPECT_LT(drained.tuples_out, 10'000u);
+}
+
+TEST_F(JobApiTest, AFileKeepsItsOrderWhileOneTaskBecomesSixteen) {
+  const std::string input = grow_and_shrink("out");
+  EXPECT_EQ(read(0, "out"), input);
+}
+
+TEST_F(JobApiTest, EachAddedTaskGetsAPartFileOfItsOwn) {
+  const std::string input = grow_and_shrink("out/");
+  std::vector<std::string> all;
+  for (int part = 1; part <= 16; ++part) {
+    const std::string content = read(0, absl::StrCat("out/part-", absl::Dec(part, absl::kZeroPad5)));
+    const std::vector<std::string> lines = absl::StrSplit(content, '\n', absl::SkipEmpty());
+    EXPECT_TRUE(!lines.empty() && std::is_sorted(lines.begin(), lines.end())) << part;
+    all.insert(all.end(), lines.begin(), lines.end());
+  }
+  std::sort(all.begin(), all.end());
+  EXPECT_EQ(absl::StrJoin(all, "\n") + "\n", input);
 }
 
 TEST_F(JobApiTest, AFolderGetsAFileFromEachTask) {

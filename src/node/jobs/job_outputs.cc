@@ -1,0 +1,71 @@
+#include "node/jobs/job_outputs.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "hydfs/name.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kOutputPatienceMs = 15'000;
+
+Status check_output_names(const SubmittedJob& job) {
+  for (const JobOutput& output : job.outputs) {
+    RS_RETURN_IF_ERROR(hydfs::check_name(output.name));
+    for (const InputFile& input : job.graph.files)
+      if (input.path == output.name)
+        return make_error(ErrorId::kOutputIsInput, absl::StrCat(input.path, " would be read while it is written"),
+                          {{"next", "write to another file"}});
+  }
+  return Ok();
+}
+}  // namespace
+
+JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
+    : files_(files), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
+  RS_CHECK(!job->outputs.empty(), "each job has a sink");
+  if (const Status status = check_output_names(*job); !status.ok()) {
+    finish(status);
+    return;
+  }
+  for (JobOutput& output : job->outputs)
+    if (output.file == Uuid()) look_up(&output);
+  found();
+}
+
+void JobOutputs::look_up(JobOutput* output) {
+  ++pending_;
+  calls_.call({0, hydfs::group_of(output->name), hydfs::LookAsk{output->name, true, "", std::nullopt, false}},
+              [this, output](const StatusOr<hydfs::Reply>& reply) {
+                if (!reply.ok()) return finish(reply.status());
+                if (reply->kind != hydfs::Reply::Kind::kFiles || reply->files.empty()) return create(output);
+                output->file = reply->files.front().id;
+                output->begin = reply->files.front().size;
+                found();
+              });
+}
+
+void JobOutputs::create(JobOutput* output) {
+  output->file = random_uuid(files_.random.next(), files_.random.next());
+  hydfs::WriterOptions options{.name = output->name, .file = output->file, .ensures = true};
+  options.writer = random_uuid(files_.random.next(), files_.random.next());
+  const size_t place = writers_.size();
+  writers_.push_back(std::make_unique<hydfs::Writer>(&files_.fs.caller(), options, [this, place] {
+    if (place < writers_.size() && !writers_[place]->status().ok()) finish(writers_[place]->status());
+  }));
+  writers_.back()->open([this](const StatusOr<hydfs::Opened>& opened) {
+    if (opened.ok()) found();
+  });
+}
+
+void JobOutputs::found() {
+  RS_CHECK(pending_ > 0, "each output is found once");
+  if (--pending_ == 0) finish(Ok());
+}
+
+void JobOutputs::finish(const Status& status) {
+  if (const Done done = std::exchange(done_, nullptr)) done(status);
+}
+}  // namespace rs

@@ -1,0 +1,33 @@
+// Finds the output files of a job in HyDFS, and creates the missing ones. Tasks open outputs by id and never create
+// them, so this comes before a spec is written: at submission, and for the new part files of a layout.
+#pragma once
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "control/submitted_job.h"
+#include "hydfs/writer.h"
+#include "node/files/deps.h"
+
+namespace rs {
+class JobOutputs {
+ public:
+  using Done = std::function<void(const Status&)>;
+  // Fills in the id and the size of each output of *job that has no id yet. `done` is called once, perhaps before the
+  // constructor returns. `files` and `job` must outlive this.
+  JobOutputs(const files::Deps& files, SubmittedJob* job, Done done);
+
+ private:
+  void look_up(JobOutput* output);
+  void create(JobOutput* output);
+  void found();
+  void finish(const Status& status);
+
+  const files::Deps& files_;
+  Done done_;  // null once it was called
+  files::Calls calls_;
+  size_t pending_ = 1;  // the constructor counts as one
+  std::vector<std::unique_ptr<hydfs::Writer>> writers_;
+};
+}  // namespace rs
