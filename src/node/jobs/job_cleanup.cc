@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "base/variants.h"
 #include "control/layout.h"
 #include "control/submitted_job.h"
 #include "hydfs/name.h"
@@ -84,7 +85,8 @@ class JobCleanup::Removal {
     for (uint32_t id = 0; id < job->graph.tasks.size() && has_ended(record_.state); ++id) {
       const TaskKind kind = job->graph.tasks[id].kind;
       if (kind == TaskKind::kSource || kind == TaskKind::kDurable) remove_log(*job, TaskId(id));
-      if (kind == TaskKind::kSink) end_session(*job, TaskId(id), TaskId(id));
+      if (kind == TaskKind::kSink && !broken(Variant::kCleanedWithoutFence))
+        end_session(*job, *output_of(*job, TaskId(id)), TaskId(id));
     }
     for (size_t i = 0; i < job->inputs.size() && has_ended(record_.state); ++i) {
       const std::string& name = job->graph.files[i].path;
@@ -95,14 +97,15 @@ class JobCleanup::Removal {
     one_less();
   }
 
-  // The sources go on with their logs. A stage has the kind that it had.
+  // The sources go on with their logs. A stage has the kind that it had. Sinks share one output, or have one each.
   void remove_former(const SubmittedJob& job) {
     uint32_t first = 0;
     for (const uint32_t size : group_sizes(job.graph)) {
       const TaskKind kind = job.graph.tasks[first].kind;
-      for (const TaskId task : former_stage(job, TaskId(first), Epoch(1)).logs) {
-        if (kind == TaskKind::kDurable) remove_log(job, task);
-        if (kind == TaskKind::kSink) end_session(job, TaskId(first), task);
+      const std::vector<TaskId> tasks = former_stage(job, TaskId(first), Epoch(1)).logs;
+      for (size_t i = 0; i < tasks.size(); ++i) {
+        if (kind == TaskKind::kDurable) remove_log(job, tasks[i]);
+        if (kind == TaskKind::kSink) end_session(job, job.outputs[i % job.outputs.size()], tasks[i]);
       }
       first += size;
     }
@@ -128,8 +131,7 @@ class JobCleanup::Removal {
   }
 
   // Of an output that stays. One that was removed meanwhile has no sessions any more.
-  void end_session(const SubmittedJob& job, TaskId like, TaskId task) {
-    const JobOutput& output = *output_of(job, like);
+  void end_session(const SubmittedJob& job, const JobOutput& output, TaskId task) {
     ++left_;
     hydfs::WriterOptions options{.name = output.name, .file = output.file};
     options.writer = sink_writer(job, record_.layout, task);
@@ -230,14 +232,15 @@ void JobCleanup::remove_former(const KnownJob& job, const Leader& leader) {
     former_.erase(record.id);
     return;
   }
-  const auto found = former_.find(record.id);
-  if (found == former_.end()) {
-    if (has_loaded(record, leader.reports(record)))
-      former_[record.id].removal = std::make_unique<Removal>(files_, record, false);
-    return;
-  }
-  if (found->second.removal->phase() == Removal::Phase::kWorks || found->second.told == job.revision) return;
-  found->second.told = job.revision;
+  Former& former = former_[record.id];
+  // A node that lags may see the next change without ever seeing the end of this one.
+  if (former.layout != record.layout) former = {.layout = record.layout};
+  if (!former.removal && has_loaded(record, leader.reports(record)))
+    former.removal = std::make_unique<Removal>(files_, record, false);
+  if (!former.removal || former.removal->phase() == Removal::Phase::kWorks) return;
+  if (former.told == job.revision && files_.clock.now_ns() < former.retry_ns) return;
+  former.told = job.revision;
+  former.retry_ns = files_.clock.now_ns() + kSecond;
   JobRecord next = record;
   next.loads_from = {};
   commit_(swap_record(next, job.revision));

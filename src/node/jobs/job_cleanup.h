@@ -34,7 +34,9 @@ class JobCleanup {
   std::map<std::string, std::unique_ptr<Removal>> under_way_;  // of ended jobs
   struct Former {
     std::unique_ptr<Removal> removal;
-    io::Revision told;  // of the record that was to be told
+    uint32_t layout = 0;   // the one that took over
+    io::Revision told;     // of the record that was last asked to drop JobRecord::loads_from
+    int64_t retry_ns = 0;  // when to ask again, should the meta store have lost that
   };
   std::map<std::string, Former> former_;  // layouts of running jobs
   // Jobs of which the record stays for now, and those with which this leader has nothing more to do.

@@ -266,7 +266,7 @@ Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const Sub
   if (!task_links_.is_open(order.job, known.record.layout)) {
     task_links_.close(order.job);  // processes of another layout are not wanted any more
     told_.erase(order.job);
-    RS_RETURN_IF_ERROR(task_links_.open(job, known.record.layout, node));
+    RS_RETURN_IF_ERROR(task_links_.open(job, known.record, node));
   }
   RS_RETURN_IF_ERROR(deps_.directory.make(absl::StrCat(options_.log_root, "/jobs/", order.job)));
   const std::string& task = job->graph.tasks[job->processes[order.process.value][0].value].name;

@@ -1,15 +1,17 @@
 #include "node/jobs/task_links.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/log.h"
 
 namespace rs {
-Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, uint32_t layout, const io::Endpoint& at) {
+Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobRecord& record, const io::Endpoint& at) {
   const std::string id = submitted->id;
   RS_CHECK(!jobs_.contains(id), "a job is opened once");
-  Job job{.job = std::move(submitted), .layout = layout};
+  Job job{.job = std::move(submitted), .layout = record.layout};
+  for (const Assignment& process : record.processes) job.oldest = std::min(job.oldest, process.incarnation);
   job.network = deps_.network(*job.job);
   RS_CHECK(job.network != nullptr, "each job has a network, with a key of its own");
   const StatusOr<io::Endpoint> listens = job.network->listen(at);
@@ -61,7 +63,8 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
   Line& line = found->second;
   StatusOr<NodeMessage> message = decode_message(std::move(frame));
   auto* report = message.ok() ? std::get_if<TaskReport>(&*message) : nullptr;
-  if (report != nullptr && report->report.job == job->job->id && report->report.incarnation.value > 0) {
+  // A process of a former layout may dial late. Its task ids would open the logs and outputs of other tasks.
+  if (report != nullptr && report->report.job == job->job->id && report->report.incarnation >= job->oldest) {
     if (!line.stores) {
       const TaskStores::Options options{*job->job, job->layout, report->report.incarnation};
       line.stores = std::make_unique<TaskStores>(
@@ -72,7 +75,7 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
     return reports->push_back(std::move(report->report));
   }
   if (message.ok() && report == nullptr && line.stores && line.stores->handle(*std::move(message))) return;
-  log_event(LogLevel::kWarn, "connection ended: a task breaks the protocol", {{"job", job->job->id}});
+  log_event(LogLevel::kWarn, "connection ended: a task was replaced, or breaks the protocol", {{"job", job->job->id}});
   job->network->close(connection);
   job->lines.erase(found);
 }

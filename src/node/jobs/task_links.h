@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "io/network.h"
 #include "node/jobs/task_stores.h"
@@ -23,8 +24,8 @@ class TaskLinks {
   };
   explicit TaskLinks(Deps deps) : deps_(std::move(deps)) {}
 
-  // Processes of this job and layout may dial from now on.
-  Status open(std::shared_ptr<const SubmittedJob> job, uint32_t layout, const io::Endpoint& at);
+  // Processes that the record names, and their successors, may dial from now on.
+  Status open(std::shared_ptr<const SubmittedJob> job, const JobRecord& record, const io::Endpoint& at);
   bool is_open(const std::string& job) const { return jobs_.contains(job); }
   bool is_open(const std::string& job, uint32_t layout) const { return is_open(job) && jobs_.at(job).layout == layout; }
   void close(const std::string& job);
@@ -42,6 +43,7 @@ class TaskLinks {
   struct Job {
     std::shared_ptr<const SubmittedJob> job;  // shared with who starts its processes
     uint32_t layout = 0;
+    Incarnation oldest{UINT64_MAX};  // that may dial
     std::unique_ptr<io::Network> network;
     std::map<io::ConnectionId, Line> lines;
     Peers peers;

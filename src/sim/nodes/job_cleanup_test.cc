@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/broken.h"
 #include "base/time.h"
 #include "node/jobs/job_cleanup.h"
 #include "node/jobs/job_files.h"
@@ -74,19 +75,45 @@ class JobCleanupTest : public testing::Test {
     return all;
   }
 
-  // One leader's work for so long.
-  void clean_for(int64_t ns) {
+  // A sink appends once before the clean-up, and once after it.
+  std::string output_with_zombie() {
+    std::string token;
+    const std::unique_ptr<Sink> sink = stores.open(TaskId(2), Incarnation(2), output.name, &token, [] {});
+    EXPECT_TRUE(fs.run([&] { return sink->status().ok(); }));
+    sink->append("1", {std::make_shared<const std::string>("of the job\n")});
+    EXPECT_TRUE(fs.run([&] { return sink->committed() == 1; }));
+    clean_for(5 * kSecond);
+    sink->append("2", {std::make_shared<const std::string>("ghost\n")});
+    EXPECT_TRUE(fs.run([&] { return sink->committed() == 2 || !sink->status().ok(); }));
+    return fs.read(output.name).value();
+  }
+
+  // The job runs in its second layout, and all its processes have reported their state.
+  void change_layout_and_load() {
+    record.state = JobState::kRunning;
+    record.layout = 2;
+    record.loads_from = record.spec;
+    for (uint32_t i = 0; i < 2; ++i)
+      reports.hear({1, 1}, {.processes = {{.job = "j7", .process = ProcessId(i), .incarnation = Incarnation(i + 1)}}},
+                   0);
+  }
+
+  // One leader's work for so long. `between` may change the record.
+  void clean_for(
+      int64_t ns, const std::function<void()>& between = [] {}) {
     KnownJobs jobs;
-    ASSERT_TRUE(jobs.take(JobUpdate{.record = encode_record(record),
-                                    .revision = io::Revision(++revision),
-                                    .endpoints = std::vector<std::string>(record.processes.size())}));
     FileLife& node = fs.cluster.life(leader);
     const files::Deps deps{node.files(), fs.world.clock, fs.random, fs.deps->view, fs.deps->news};
     std::unique_ptr<JobCleanup> cleanup;
-    node.command([&](auto&) { cleanup = std::make_unique<JobCleanup>(deps, [this](const auto&) { ++forgotten; }); });
+    node.command([&](auto&) { cleanup = std::make_unique<JobCleanup>(deps, [this](const auto&) { ++commits; }); });
     const int64_t end_ns = fs.world.clock.now_ns() + ns;
     while (fs.world.clock.now_ns() < end_ns) {
-      node.command([&](auto&) { cleanup->step(jobs, Leader(io::Revision(1))); });
+      between();
+      if (jobs.find(record.id) == nullptr || jobs.find(record.id)->record != record)
+        jobs.take(JobUpdate{.record = encode_record(record),
+                            .revision = io::Revision(++revision),
+                            .endpoints = std::vector<std::string>(record.processes.size())});
+      node.command([&](auto&) { cleanup->step(jobs, reports); });
       fs.run_for(std::min(end_ns - fs.world.clock.now_ns(), 10 * kMillisecond));
     }
     bool over = false;
@@ -101,11 +128,12 @@ class JobCleanupTest : public testing::Test {
   const JobOutput output{.name = "out", .file = make("out", "")};
   TestTaskStores stores{&fs, output};
   JobRecord record;
+  Leader reports{io::Revision(1)};
   LogContents contents[2];
   std::vector<std::unique_ptr<Log>> logs;
   uint64_t revision = 0;
   size_t leader = fs.client;  // its node
-  int forgotten = 0;
+  int commits = 0;
 };
 
 const std::vector<std::string> kThatStays = {"in", "out"};
@@ -118,20 +146,30 @@ TEST_F(JobCleanupTest, OnlyTheOutputStaysAndNoZombieWritesAgain) {
   logs[0]->append("ghost");
   EXPECT_TRUE(fs.run([this] { return !logs[0]->status().ok(); }));
   EXPECT_EQ(names(), kThatStays);
-  EXPECT_EQ(forgotten, 0) << "people can ask for the job for a week";
+  EXPECT_EQ(commits, 0) << "people can ask for the job for a week";
 }
 
-TEST_F(JobCleanupTest, NoZombieWritesToTheOutputThatStays) {
-  std::string token;
-  const std::unique_ptr<Sink> sink = stores.open(TaskId(2), Incarnation(2), output.name, &token, [] {});
-  ASSERT_TRUE(fs.run([&] { return sink->status().ok(); }));
-  sink->append("1", {std::make_shared<const std::string>("of the job\n")});
-  ASSERT_TRUE(fs.run([&] { return sink->committed() == 1; }));
+TEST_F(JobCleanupTest, NoZombieWritesToTheOutputThatStays) { EXPECT_EQ(output_with_zombie(), "of the job\n"); }
+
+TEST_F(JobCleanupTest, TheVariantWithoutAFenceLetsAZombieWrite) {
+  const Broken broken(Variant::kCleanedWithoutFence);
+  EXPECT_EQ(output_with_zombie(), "of the job\nghost\n");
+}
+
+TEST_F(JobCleanupTest, TheEndOfAChangeIsWrittenAgainIfTheMetaStoreLosesIt) {
+  change_layout_and_load();
   clean_for(5 * kSecond);
-  sink->append("2", {std::make_shared<const std::string>("ghost\n")});
-  EXPECT_TRUE(fs.run([&] { return sink->committed() == 2 || !sink->status().ok(); }));
-  EXPECT_FALSE(sink->status().ok()) << "its session has ended";
-  EXPECT_EQ(fs.read(output.name), "of the job\n");
+  EXPECT_GT(commits, 1);
+}
+
+TEST_F(JobCleanupTest, ALeaderThatMissedTheEndOfAChangeWaitsForTheTasksOfTheNext) {
+  change_layout_and_load();
+  clean_for(5 * kSecond, [this] {
+    if (commits == 0 || record.layout == 3) return;
+    record.layout = 3;
+    record.begins_behind = Epoch(9);
+  });
+  EXPECT_EQ(commits, 1);
 }
 
 // Their node stands still while they begin their logs, and goes on when nothing of the job is left.
@@ -165,7 +203,7 @@ TEST_F(JobCleanupTest, TheNextLeaderFinishesWhatWasBegun) {
 TEST_F(JobCleanupTest, ARecordGoesAfterAWeek) {
   record.ended_wall_ns -= 8 * 24 * 3600 * kSecond;
   clean_for(5 * kSecond);
-  EXPECT_EQ(forgotten, 1);
+  EXPECT_EQ(commits, 1);
   EXPECT_EQ(names(), kThatStays);
 }
 }  // namespace
