@@ -58,8 +58,8 @@ class FlinkEngine:
         jars = os.listdir(folder) if os.path.isdir(folder) else []
         return next((jar[len("flink-clients-"):-4] for jar in jars if jar.startswith("flink-clients-")), "")
 
-    def argv(self, place, arguments):
-        return ["java", *OPENS, "-cp", "peers/flink/target/contest.jar:peers/flink/lib/*", "rainstorm.Contest",
+    def argv(self, place, arguments, main="Contest"):
+        return ["java", *OPENS, "-cp", "peers/flink/target/contest.jar:peers/flink/lib/*", f"rainstorm.{main}",
                 *arguments]
 
 
