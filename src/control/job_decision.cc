@@ -51,6 +51,7 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   ProcessCounts others = facts.running;
   for (const Assignment& process : std::exchange(next.processes, {})) --others[process.node];
   assign_processes(&next, next.next->processes, facts.living, std::move(others));
+  if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
   next.next.reset();
   return next;
 }

@@ -72,6 +72,7 @@ bool sends_keys(const Graph& graph, const Shape& shape, uint32_t group) {
 
 // A stage that was planned as one task got everything. Now it gets the routing that the planner gives several.
 void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
+  RS_CHECK(group > 0, "the sources keep their size");
   const Routing classic = sends_keys(job->graph, shape, group - 1) ? Routing::kHash : Routing::kSpread;
   for (TaskSpec& sender : job->graph.tasks)
     for (OutputSpec& output : sender.outputs)
@@ -81,6 +82,7 @@ void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
 
 // Sink i writes output i. A part file that no sink had is looked up anew, since it may have been removed meanwhile.
 void add_part_files(const Shape::Group& sinks, uint32_t before, std::string_view folder, SubmittedJob* job) {
+  RS_CHECK(job->graph.tasks[sinks.first].sink, "the last group of a job are its sinks");
   job->outputs.resize(std::max<size_t>(job->outputs.size(), sinks.size));
   for (uint32_t i = before; i < sinks.size; ++i) {
     job->outputs[i] = {.name = absl::StrCat(std::string(folder), "part-", absl::Dec(i + 1, absl::kZeroPad5))};

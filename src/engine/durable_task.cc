@@ -34,13 +34,14 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
                         : make_program_work(spec(), &chain_, world.children, world.clock)) {}
 
 Status DurableTask::recover(LogContents&& contents) {
+  const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();
   StatusOr<TaskHistory> history = read_history(std::move(contents));
   if (!history.ok()) return history.status();
   InboxState state;
   const bool is_empty = !history->snapshot && history->epochs.empty();
   if (is_empty && world_.former.last.value > 0) {
-    RS_RETURN_IF_ERROR(take_over());
-    state.last = world_.former.last;
+    if (!skips_former) RS_RETURN_IF_ERROR(take_over());
+    if (!broken(Variant::kPositionsFromZero)) state.last = world_.former.last;
   }
   if (auto& snapshot = history->snapshot) {
     state = snapshot->record.inbox;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "base/broken.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/task_rig.h"
@@ -42,6 +43,20 @@ class FormerStateTest : public TaskRig {
     sync();
     acknowledge(1, number);
     return text_sent(1);
+  }
+  // The keys that keep their count if a new task dies when one record of its first snapshot is durable.
+  std::string kept_after_half_a_snapshot() {
+    begin({});
+    std::string lines = kLetters;
+    for (int i = 0; i < 1'500; ++i) absl::StrAppend(&lines, i, std::string(1000, '-'), "\n");
+    count(1, lines);
+    leave_log(TaskId(10));
+    begin({.last = Epoch(1), .logs = {TaskId(10)}});
+    EXPECT_GT(records(), 1u);
+    sync_next();
+    begin(former_);
+    sync();
+    return all(count(2), "2");
   }
   static std::string all(const std::string& said, const std::string& number) {  // the keys that have this number
     std::string keys;
@@ -83,6 +98,13 @@ TEST_F(FormerStateTest, ATaskHasNothingBeforeItsFirstSnapshotIsDurable) {
   EXPECT_EQ(acknowledged(0), 1u);
   begin({.last = Epoch(1), .logs = {TaskId(99)}});  // the old log is gone, and nobody asks for it
   EXPECT_EQ(all(count(2), "2"), "abcdefgh");
+}
+
+TEST_F(FormerStateTest, HalfASnapshotCountsForNothing) { EXPECT_EQ(kept_after_half_a_snapshot(), "abcdefgh"); }
+
+TEST_F(FormerStateTest, TheVariantThatTrustsHalfASnapshotLosesCounts) {
+  const Broken broken(Variant::kHalfASnapshotCounts);
+  EXPECT_EQ(kept_after_half_a_snapshot(), "");
 }
 
 TEST_F(FormerStateTest, ALargeStateIsFoldedInManySteps) {

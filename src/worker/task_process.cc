@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "base/variants.h"
 #include "control/layout.h"
 #include "engine/task.h"
 #include "worker/channels.h"
@@ -202,7 +203,7 @@ void TaskProcess::Parts::task_finished(TaskId task) {
 // Nothing is taken in any more. Where the input has ended meanwhile the job ends, and needs no other layout.
 void TaskProcess::Parts::task_drained(TaskId task) {
   const Outbox& outbox = member(task).task->outbox();
-  if (outbox.final_epoch().value == 0) stopped_behind_ = outbox.acknowledged();
+  if (outbox.final_epoch().value == 0 || broken(Variant::kRescaleBehindTheEnd)) stopped_behind_ = outbox.acknowledged();
   told_ns_ = 0;
 }
 
@@ -265,13 +266,13 @@ void TaskProcess::Parts::see(const Peers& peers) {
 // It ends when the record does not name it any more. An older record says nothing new.
 void TaskProcess::Parts::see(const JobRecord& record) {
   const uint32_t self = start_.process.value;
-  const bool replaced =
-      record.layout > layout_ || (record.layout == layout_ && record.processes[self].incarnation > start_.incarnation);
+  const bool replaced = (record.layout > layout_ && !broken(Variant::kSourcesGoOn)) ||
+                        (record.layout == layout_ && record.processes[self].incarnation > start_.incarnation);
   if (replaced || has_ended(record.state)) {
     log_event(LogLevel::kInfo, replaced ? "a newer incarnation takes over" : "the job has ended", {{"job", record.id}});
     return end(Ok(), deps_.clock->now_ns());
   }
-  if (record.layout < layout_) return;
+  if (record.layout != layout_) return;
   RS_CHECK(record.processes.size() == job_.processes.size(), "a layout has one number of processes");
   for (size_t process = 0; process < job_.processes.size(); ++process) {
     const Incarnation incarnation = record.processes[process].incarnation;

@@ -293,6 +293,16 @@ TEST(TaskProcess, OneThatIsReplacedBeforeItStartsEndsAtOnce) {
   EXPECT_EQ(difference(kFilter, cluster, inputs), "");
 }
 
+TEST(TaskProcess, DoesNotStartWithARecordOlderThanItself) {
+  const std::vector<TestInput> inputs = some_words(1, 100);
+  const SubmittedJob job = test_job(kFilter, inputs);
+  const TestCluster cluster(1, job, inputs);
+  const TaskStart start{.job = encode_job(job),
+                        .record = encode_record(cluster.record),
+                        .incarnation = Incarnation(cluster.record.minted + 1)};
+  EXPECT_FALSE(TaskProcess::make(start, {}).ok());
+}
+
 TEST(TaskProcess, ItEndsQuietlyWhenItIsNotWantedAnyMore) {
   const std::vector<TestInput> inputs = some_words(1, 1'000'000);
   const auto ends_well = [&](const std::function<void(TestCluster&)>& act) {

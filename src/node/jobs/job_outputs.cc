@@ -48,6 +48,7 @@ void JobOutputs::look_up(JobOutput* output) {
 }
 
 void JobOutputs::create(JobOutput* output) {
+  RS_CHECK(output->file == Uuid(), "an output is created once");
   output->file = random_uuid(files_.random.next(), files_.random.next());
   hydfs::WriterOptions options{.name = output->name, .file = output->file, .ensures = true};
   options.writer = random_uuid(files_.random.next(), files_.random.next());

@@ -12,6 +12,7 @@ Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobR
   RS_CHECK(!jobs_.contains(id), "a job is opened once");
   Job job{.job = std::move(submitted), .layout = record.layout};
   for (const Assignment& process : record.processes) job.oldest = std::min(job.oldest, process.incarnation);
+  RS_CHECK(job.oldest.value > 0, "0 stands for a process that has not reported yet");
   job.network = deps_.network(*job.job);
   RS_CHECK(job.network != nullptr, "each job has a network, with a key of its own");
   const StatusOr<io::Endpoint> listens = job.network->listen(at);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "hydfs/name.h"
 
 namespace rs {
@@ -25,6 +26,7 @@ std::string place_of(const SubmittedJob& job, uint32_t layout, TaskId task) {
 }  // namespace
 
 std::string log_name(const SubmittedJob& job, uint32_t layout, TaskId task) {
+  if (broken(Variant::kLogNamedByTaskNumber)) layout = is_former(job, task) ? 2 : 1;
   return absl::StrCat(std::string(kJobFolder), job.id, "/log/", place_of(job, layout, task));
 }
 
@@ -42,7 +44,8 @@ class TaskStores::TaskLog {
         is_former_(is_former(stores.options_.job, task)),
         chain_(stores.deps_,
                {log_name(stores.options_.job, stores.options_.layout, task),
-                is_former_ ? kReaderOfFormer : stores.options_.incarnation, stores.options_.segment_bytes},
+                is_former_ && !broken(Variant::kOldLogOpenedByEach) ? kReaderOfFormer : stores.options_.incarnation,
+                stores.options_.segment_bytes},
                {[this](LogContents found, uint64_t end) { hand_over(std::move(found), end); },
                 [this](uint64_t end) {
                   stores_.say_(LogDurable{task_, end});

@@ -50,18 +50,15 @@ void JobClients::request(JobOrder order) {
 }
 
 bool JobClients::stop(bool drain) {
-  Reader* const reader = some_running();
-  if (reader == nullptr) return false;
-  reader->stopped = true;
-  request({.kind = JobOrder::Kind::kStop, .job = reader->id, .drain = drain});
-  return true;
+  const Reader* const reader = some_running();
+  return reader != nullptr && stop(reader->id, drain);
 }
 
-bool JobClients::rescale() {
-  const Reader* const reader = some_running();
-  if (reader == nullptr) return false;
-  const auto stage = static_cast<uint32_t>(random_.between(1, 3)), tasks = static_cast<uint32_t>(random_.between(1, 4));
-  request({.kind = JobOrder::Kind::kRescale, .job = reader->id, .sizes = {{stage, tasks}}});
+bool JobClients::stop(const std::string& job, bool drain) {
+  const auto reader = readers_.find(job);
+  if (reader == readers_.end() || reader->second.ended) return false;
+  reader->second.stopped = true;
+  request({.kind = JobOrder::Kind::kStop, .job = job, .drain = drain});
   return true;
 }
 

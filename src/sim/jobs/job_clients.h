@@ -24,8 +24,9 @@ class JobClients {
   void store(const InputText& input) { inputs_.push_back({input}); }
   bool stored() const;
   void submit(RandomJob job, int64_t in_ns);
-  bool stop(bool drain);          // some job that runs; false: there is none
-  bool rescale();                 // some stage of one
+  bool stop(bool drain);  // some job that runs; false: there is none
+  bool stop(const std::string& job, bool drain);
+  void request(JobOrder order);   // at some node; it may be refused
   std::string waits_for() const;  // empty: all jobs have ended, and their outputs were read
 
   void serve(size_t node, NodeCore& core);
@@ -74,7 +75,6 @@ class JobClients {
   void look_for_files(Reader* reader, NodeCore& core);
   void see(const JobRecord& record);
   Reader* some_running();
-  void request(JobOrder order);
   size_t some_node() { return random_.below(cluster_.size()); }
   void wake(size_t node);
 

@@ -15,7 +15,13 @@
 //   replace        the record names a successor of a process that is well
 //   late_signals   a node's SIGKILL takes up to five seconds
 //   stop, drain    somebody wants no more of a job
-//   rescale        somebody wants another number of tasks in a stage; some can't have it
+//
+// or the job changes its layout (change_faults.cc):
+//
+//   rescale        somebody wants other numbers of tasks in one or two stages
+//   storm          eight times within a second and a half
+//   in_recovery    just when a task has been killed
+//   in_change      and a ChangeFault hits the next change that reaches a certain ChangeStep
 //
 // and so it goes with what they rely on:
 //
@@ -29,6 +35,7 @@
 //   crash_leader   the same for the one that leads
 //   split          one node does not hear the others
 #pragma once
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -36,11 +43,17 @@
 #include <string>
 #include <utility>
 
+#include "sim/jobs/change_steps.h"
 #include "sim/jobs/job_clients.h"
 #include "sim/nodes/node_cluster.h"
 #include "sim/weather.h"
 
 namespace rs::sim {
+// A task is an old one up to ChangeStep::kStart, and a new one from there on.
+enum class ChangeFault { kTask, kSource, kAllTasks, kLeader, kZombie, kNextChange, kEndOfInput };
+constexpr std::array<const char*, 7> kChangeFaults = {"task dies", "source dies", "all tasks die", "leader dies",
+                                                      "zombie",    "next change", "input ends"};
+
 class JobFaults final : public TaskObserver {
  public:
   JobFaults(const Weather& workload, io::SimWorld* world, NodeCluster* cluster, JobClients* clients)
@@ -51,6 +64,7 @@ class JobFaults final : public TaskObserver {
         random_(world->seed, "job faults") {}
   void begin(int64_t weather_ns);
   void mend();
+  ChangeSteps& steps() { return steps_; }  // the caller shows it all tasks and records
   const std::map<std::string, uint64_t>& counts() const { return counts_; }  // that took place
 
   void says(const TaskLife& life, io::ConnectionId connection, const io::Frame& frame) override;
@@ -77,7 +91,10 @@ class JobFaults final : public TaskObserver {
   bool late_signals();
   bool stop() { return clients_.stop(false); }
   bool drain() { return clients_.stop(true); }
-  bool rescale() { return clients_.rescale(); }
+  bool rescale();
+  bool storm();
+  bool in_recovery();
+  bool in_change();
   bool lag();
   bool cut_off();
   bool estrange();
@@ -88,6 +105,12 @@ class JobFaults final : public TaskObserver {
   bool crash_leader();
   bool split();
 
+  std::optional<std::string> changeable_job();
+  void change(const std::string& job);
+  void reached(const std::string& job, ChangeStep step, ProcessId process);
+  bool hit(const std::string& job, ChangeFault fault, ProcessId process);
+  ProcessId some_process(const std::string& job, bool source);
+  bool kill_process(const std::string& job, ProcessId process);
   std::optional<size_t> leader();
   bool crash_node(size_t node);
   size_t some_node() { return random_.below(cluster_.size()); }
@@ -104,6 +127,8 @@ class JobFaults final : public TaskObserver {
   std::map<std::string, uint64_t> own_failures_;  // by job
   std::set<std::pair<bool, uint16_t>> frames_;    // that tasks said, or heard (true), so far
   std::multiset<std::pair<bool, uint16_t>> awaited_;
+  ChangeSteps steps_{[this](const auto&... step) { reached(step...); }};
+  std::multimap<ChangeStep, ChangeFault> aimed_;
   size_t awaits_finished_ = 0;
   int64_t usual_signal_ns_ = 0;
   std::set<Uuid> lagging_;

@@ -82,6 +82,9 @@ void JobWatch::hears(const TaskLife& life, const io::NetEvent& event) {
     return;
   }
   StatusOr<NodeMessage> message = decode_message(received->frame);
+  const auto* refused = message.ok() ? std::get_if<StoreFailed>(&*message) : nullptr;
+  if (refused != nullptr && refused->code == absl::StatusCode::kFailedPrecondition && is_current(life))
+    verdict_.breach(Invariant::kReason, absl::StrCat("a process is fenced that nobody replaced: ", refused->why));
   auto* records = message.ok() ? std::get_if<LogRecords>(&*message) : nullptr;
   if (records == nullptr) return;
   Log& log = process.logs.try_emplace(records->task, Log{{}, CommitWatch(records->task, &verdict_)}).first->second;

@@ -52,6 +52,7 @@ class JobsRun {
     Outcome out = outcome_so_far(verdict_, &world_, finished_);
     out.counts = watch_.counts();
     for (const auto& [name, n] : faults_.counts()) out.counts["fault " + name] = n;
+    out.counts.insert(faults_.steps().counts().begin(), faults_.steps().counts().end());
     out.counts["jobs"] = clients_.submitted();
     return out;
   }
@@ -64,7 +65,7 @@ class JobsRun {
   void make_cluster() {
     cluster_.serve = [this](size_t node, NodeCore& core) { clients_.serve(node, core); };
     cluster_.dies = [this](size_t node) { clients_.dies(node); };
-    cluster_.tasks().observers = {&watch_, &faults_};
+    cluster_.tasks().observers = {&watch_, &faults_.steps(), &faults_};
     cluster_.tasks().most_signal_ns = static_cast<int64_t>(knob("signal_ms")) * kMillisecond;
     const uint64_t epoch_bytes = knob("epoch_bytes");
     const auto window_epochs = static_cast<uint32_t>(knob("window_epochs"));
@@ -135,6 +136,7 @@ class JobsRun {
     world_.scheduler.post(end_ns, [] {});
     while (world_.clock.now_ns() < end_ns && !over()) {
       world_.scheduler.step();
+      faults_.steps().look(cluster_.meta().table());
       if (world_.clock.now_ns() < next_look_ns) continue;
       next_look_ns = world_.clock.now_ns() + kLookNs;
       clients_.look();

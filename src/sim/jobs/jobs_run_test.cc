@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "sim/jobs/job_faults.h"
 
 namespace rs::sim {
 namespace {
@@ -28,6 +29,36 @@ TEST(JobsRun, EachFaultHappensAndTheJobEnds) {
     }
     EXPECT_GT(happened, 0u) << name;
   }
+}
+
+// Runs seeds from *seed on until one has counted `what`, and stays at that one.
+void expect_survived(const Weather& workload, const std::string& what, uint64_t* seed) {
+  for (const uint64_t end = *seed + 40; *seed < end; ++*seed) {
+    Outcome outcome = run_jobs(workload, *seed);
+    ASSERT_TRUE(outcome.finished) << what << ", seed " << *seed << ": " << outcome.breach->detail;
+    if (outcome.counts[what] > 0) return;
+  }
+  ADD_FAILURE() << "never happened: " << what;
+}
+
+TEST(JobsRun, EachFaultHitsEachStepOfAChange) {
+  uint64_t seed = 1;
+  for (size_t step = 0; step < kChangeSteps.size(); ++step)
+    for (size_t fault = 0; fault < kChangeFaults.size(); ++fault)
+      expect_survived(
+          small(absl::StrCat("fault in_change = 2\nknob change_step = ", step, "\nknob change_fault = ", fault, "\n")),
+          absl::StrCat("fault ", kChangeFaults[fault], " at ", kChangeSteps[step]), &seed);
+}
+
+TEST(JobsRun, StormsMeetOtherChangesSeveralSourcesAndTheEndOfTheInput) {
+  const Weather storms =
+      parse_jobs_workload("storms",
+                          "fault storm = 3\nknob jobs = 1\nknob seconds = 0\nknob epoch_bytes = 60\nknob lines = 300\n")
+          .value();
+  uint64_t seed = 1;
+  for (const char* what :
+       {"changes asked for during a change", "changes with several sources", "inputs that ended during a change"})
+    expect_survived(storms, what, &seed);
 }
 }  // namespace
 }  // namespace rs::sim
