@@ -3,8 +3,8 @@
 #include "base/variants.h"
 
 namespace rs {
-struct Broken {
-  explicit Broken(Variant variant) { broken_variant = variant; }
-  ~Broken() { broken_variant = Variant::kNone; }
+struct ScopedVariant {
+  explicit ScopedVariant(Variant variant) { broken_variant = variant; }
+  ~ScopedVariant() { broken_variant = Variant::kNone; }
 };
 }  // namespace rs

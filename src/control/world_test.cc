@@ -173,7 +173,7 @@ TEST(ControlWorld, BrokenRulesAreCaught) {
        {Variant::kAssignedNotRunning, Variant::kRecordByWatchAlone, Variant::kReportWithoutIncarnation,
         Variant::kKeyByMembership, Variant::kLeaderWithoutStore, Variant::kDrainedByPacerAlone,
         Variant::kDeletedAfterFirst}) {
-    const Broken broken(variant);
+    const ScopedVariant broken(variant);
     std::string breach;
     for (uint64_t seed = 1; breach.empty() && seed <= 200; ++seed) breach = Trouble(seed).run();
     EXPECT_NE(breach, "") << "variant " << static_cast<int>(variant);

@@ -103,7 +103,7 @@ TEST_F(FormerStateTest, ATaskHasNothingBeforeItsFirstSnapshotIsDurable) {
 TEST_F(FormerStateTest, HalfASnapshotCountsForNothing) { EXPECT_EQ(kept_after_half_a_snapshot(), "abcdefgh"); }
 
 TEST_F(FormerStateTest, TheVariantThatTrustsHalfASnapshotLosesCounts) {
-  const Broken broken(Variant::kHalfASnapshotCounts);
+  const ScopedVariant broken(Variant::kHalfASnapshotCounts);
   EXPECT_EQ(kept_after_half_a_snapshot(), "");
 }
 

@@ -248,7 +248,7 @@ std::optional<Answer> read_at_the_old_primary() {
 
 TEST(Replica, AReadAsksThePendingLearnerToo) {
   EXPECT_FALSE(read_at_the_old_primary());
-  const Broken variant(Variant::kHydfsLearnerNotAsked);
+  const ScopedVariant variant(Variant::kHydfsLearnerNotAsked);
   EXPECT_TRUE(read_at_the_old_primary());
 }
 }  // namespace

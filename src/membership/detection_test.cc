@@ -152,7 +152,7 @@ TEST(SuspicionInACluster, IsRefutedByAHigherNumber) {
 }
 
 TEST(SuspicionInACluster, BrokenARefutationWithoutAHigherNumberIsNone) {
-  const Broken broken(Variant::kRefutedWithoutNumber);
+  const ScopedVariant broken(Variant::kRefutedWithoutNumber);
   EXPECT_FALSE(refutes(1));
 }
 
@@ -173,7 +173,7 @@ TEST(SuspicionInACluster, OfALoneAccuserLastsTheWholeTime) {
 }
 
 TEST(SuspicionInACluster, BrokenALoneAccuserConfirmsEarly) {
-  const Broken broken(Variant::kLoneAccuser);
+  const ScopedVariant broken(Variant::kLoneAccuser);
   EXPECT_LT(lone_accusers_patience(), Timing().suspicion_long_ns);
 }
 

@@ -35,7 +35,7 @@ TEST(Heal, HalvesMeetAgainAfterMinutes) {
 TEST(Heal, AlsoWhereATenthIsLost) { EXPECT_TRUE(heals({}, 0.1, 300 * kSecond, 60 * kSecond)); }
 
 TEST(Heal, BrokenTheForgottenNeverMeetAgain) {
-  const Broken broken(Variant::kDeadForgotten);
+  const ScopedVariant broken(Variant::kDeadForgotten);
   VirtualCluster cluster(10);
   cluster.boot_all({0});
   cluster.run(5 * kSecond);

@@ -219,7 +219,7 @@ bool comes_back_with_a_new_id() {
 TEST(Death, WhoHearsOfItsOwnComesBackWithANewId) { EXPECT_TRUE(comes_back_with_a_new_id()); }
 
 TEST(Death, BrokenItGoesOnUnderTheOldId) {
-  const Broken broken(Variant::kGenerationNotRaised);
+  const ScopedVariant broken(Variant::kGenerationNotRaised);
   EXPECT_FALSE(comes_back_with_a_new_id());
 }
 

@@ -189,7 +189,7 @@ TEST_F(RosterTest, IsBounded) {
 }
 
 TEST_F(RosterTest, BrokenTheDeadAreForgottenAtOnce) {
-  const Broken broken(Variant::kDeadForgotten);
+  const ScopedVariant broken(Variant::kDeadForgotten);
   learn(member(1, 1));
   roster_.end(kNow, member(1, 1).id.tag(), State::kFailed);
   EXPECT_EQ(roster_.forget(kNow).size(), 1u);

@@ -90,7 +90,7 @@ bool the_absent_learn_it() {
 TEST(Switch, NodesThatWereAwayLearnIt) { EXPECT_TRUE(the_absent_learn_it()); }
 
 TEST(Switch, BrokenTheAbsentMissIt) {
-  const Broken broken(Variant::kSwitchMissesAbsent);
+  const ScopedVariant broken(Variant::kSwitchMissesAbsent);
   EXPECT_FALSE(the_absent_learn_it());
 }
 

@@ -45,7 +45,7 @@ TEST(Suspicion, TimeInWhichNobodyWasHeardDoesNotCount) {
 }
 
 TEST(Suspicion, BrokenALoneAccuserConfirmsEarly) {
-  const Broken broken(Variant::kLoneAccuser);
+  const ScopedVariant broken(Variant::kLoneAccuser);
   EXPECT_LT(Suspicion(0, kA).deadline_ns(kTiming, 9), 1000);
 }
 }  // namespace

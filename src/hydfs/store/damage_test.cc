@@ -117,7 +117,7 @@ TEST_F(Damage, OneBitOfEachByteOfEachFile) {
 }
 
 TEST_F(Damage, IsCaughtWhenABadRecordIsReadAsTheEnd) {
-  const Broken variant(Variant::kHydfsBadIsEnd);
+  const ScopedVariant variant(Variant::kHydfsBadIsEnd);
   Rig whole;
   Model model;
   build(&whole, &model);

@@ -284,7 +284,7 @@ TEST(StoreChaos, WhatIsDurableIsFoundAndNothingElseIsMadeUp) {
 class StoreVariant : public testing::TestWithParam<Variant> {};
 
 TEST_P(StoreVariant, IsCaught) {
-  const Broken variant(GetParam());
+  const ScopedVariant variant(GetParam());
   Totals totals;
   std::optional<std::string> caught;
   for (uint64_t seed = 1; seed <= 1000 && !caught; ++seed) caught = Chaos(seed, &totals).run();

@@ -241,7 +241,7 @@ TEST(Store, CloseWritesWhatWaits) {
 
 TEST(Store, AFailedSyncIsFinal) {
   for (const bool broken : {false, true}) {
-    const Broken variant(broken ? Variant::kHydfsFsyncTrusted : Variant::kNone);
+    const ScopedVariant variant(broken ? Variant::kHydfsFsyncTrusted : Variant::kNone);
     Rig rig;
     ASSERT_TRUE(rig.boot().ok());
     rig.store->set_row(GroupId(1), row_of(1));

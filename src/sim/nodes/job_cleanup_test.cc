@@ -152,7 +152,7 @@ TEST_F(JobCleanupTest, OnlyTheOutputStaysAndNoZombieWritesAgain) {
 TEST_F(JobCleanupTest, NoZombieWritesToTheOutputThatStays) { EXPECT_EQ(output_with_zombie(), "of the job\n"); }
 
 TEST_F(JobCleanupTest, TheVariantWithoutAFenceLetsAZombieWrite) {
-  const Broken broken(Variant::kCleanedWithoutFence);
+  const ScopedVariant broken(Variant::kCleanedWithoutFence);
   EXPECT_EQ(output_with_zombie(), "of the job\nghost\n");
 }
 
