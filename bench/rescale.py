@@ -111,8 +111,8 @@ def stepping(cluster: RunningCluster, name: str, job: str, before: int, short: b
 def step(options: argparse.Namespace) -> Iterator[str]:
     """From four times the load to the right size"""
     before = STEP_RATE * (1 if options.short else STEP_S)
-    policies = (("by marks, `1-16x identity`", ["--autoscale", f"{LOW}-{HIGH}"], "identity"),
-                ("by busy tasks, `1-16x` of a program that takes 4 ms for a line", [],
+    policies = (("by marks, `1-16x identity`", ("--autoscale", f"{LOW}-{HIGH}"), "identity"),
+                ("by busy tasks, `1-16x` of a program that takes 4 ms for a line", (),
                  "perl -ne 'select(undef, undef, undef, 0.004); print'"))
     with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster, ThreadPoolExecutor() as pool:
         flink = build_flink(place)
@@ -182,10 +182,10 @@ INTRODUCTION = """\
 Written by `{command}` on {date}; commit {commit}, load {load} on {cores} cores when it began. All nodes and tasks are
 processes of one machine.
 
-Flink's adaptive scheduler runs in one JVM, generates its input, and keeps its state on the heap and one copy of its checkpoints on
-the local disk. Its waiting times are set to zero. It commits output with a checkpoint each second, so about 1,000 ms of its gap in
-committed output are there without any change. It applies the size that it is given and does not look at the load: that is the job
-of Flink's separate autoscaler, which was not measured.
+Flink's adaptive scheduler runs in one JVM, generates its input, and keeps its state on the heap and one copy of its
+checkpoints on the local disk. Its waiting times are set to zero. It commits output with a checkpoint each second, so about
+1,000 ms of its gap in committed output are there without any change. It applies the size that it is given and does not look
+at the load: that is the job of Flink's separate autoscaler, which was not measured.
 """
 
 
