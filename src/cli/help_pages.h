@@ -95,7 +95,8 @@ Without `by` and `words` the order of the input is kept, byte for byte as by
 1 MiB (--max-line): a longer one fails the job, and is never cut.
 
 A program is one process for the whole stream, as in a pipe; with --state or 4x
-it runs batch by batch and must treat each line by itself.
+it runs batch by batch and must treat each line by itself. Its first lines are
+run again, with RAINSTORM_TRIAL=1, to check that.
 
   rainstorm run 'file:wiki.txt | ./tokenize.py | sort | uniq -c > file:freq.txt'
   zcat access.log.gz | rainstorm run 'words | count | top 20'
@@ -125,6 +126,7 @@ at-least-once. Editors check the form with docs/api/job.schema.json.
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
                                         R"(  identity             what comes in goes out
   grep [OPTIONS] RE    as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f
+                       (-i also ignores the case of UTF-8 letters)
   replace A B          each A by B, literally
   replace -E RE B      as LC_ALL=C sed -E s///g
   cut OPTIONS          as LC_ALL=C cut
