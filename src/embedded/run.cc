@@ -24,6 +24,7 @@
 #include "io/real/signals.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
+#include "plan/table/columns.h"
 #include "plan/table/recognize.h"
 
 namespace rs {
@@ -376,7 +377,12 @@ class EmbeddedRun {
     const SourceSpec& source = site_.job.source;
     if (source.format == TableFormat::kNone || source.kind != SourceSpec::Kind::kStdin || !site_.files.empty())
       return Ok();
-    StatusOr<TableSample> sample = take_sample(*stdin_, "standard input", UINT64_MAX, options_.state.has_value());
+    const bool answers_at_end =
+        site_.job.sink.kind == SinkSpec::Kind::kFile ||
+        (!options_.emit_changes && std::ranges::any_of(site_.job.stages, [](const StageSpec& stage) {
+          return takes_columns(stage.argv[0]) && stage.argv[0] != "where" && stage.argv[0] != "select";
+        }));
+    StatusOr<TableSample> sample = take_sample(*stdin_, "standard input", UINT64_MAX, answers_at_end);
     StatusOr<SourceTable> table = recognize_table(site_.job, 1, [&](size_t) { return sample; });
     if (!table.ok()) return table.status();
     table_ = *std::move(table);

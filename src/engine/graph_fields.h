@@ -67,7 +67,8 @@ void fields_of(Select& select, Fields& f) {
 }
 template <class Fields>
 void fields_of(ReadRows& rows, Fields& f) {
-  f(rows.names, rows.dialect, choice(rows.encoding, Encoding::kWindows1252), rows.ragged, rows.offsets);
+  f(rows.names, rows.dialect, choice(rows.encoding, Encoding::kWindows1252), rows.ragged, rows.offsets, rows.has_header,
+    rows.only_checks);
 }
 template <class Fields>
 void fields_of(WriteRows& rows, Fields& f) {

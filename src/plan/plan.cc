@@ -64,6 +64,7 @@ class Planner {
       plan_.stages.push_back({.text = job_.stages[index_].text});
       const size_t segments = plan_.segments.size();
       RS_RETURN_IF_ERROR(stage(job_.stages[index_]));
+      if (table_.checks.contains(index_)) append(table_.checks.at(index_));
       if (plan_.segments.size() > segments) continue;  // a program between two of them
       for (TaskId id : group_) task(id).stages.push_back(job_.stages[index_].text);
     }

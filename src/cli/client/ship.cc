@@ -55,7 +55,11 @@ class Shipping {
     if (job.sink.csv && job.sink.kind == SinkSpec::Kind::kHydfs) {  // The job appends behind its header.
       RS_CHECK(!table->outline.header.empty(), "the columns of the sink are known");
       LocalInput header = LocalInput::of(table->outline.header);
-      RS_RETURN_IF_ERROR(send(job.sink.path, &header));
+      const Status made = send(job.sink.path, &header);
+      if (error_id(made) == ErrorId::kFileExists)
+        return make_error(ErrorId::kFileExists, "hydfs:" + job.sink.path + " exists, and csv: makes a new file",
+                          {{"next", "name another, or remove it with rainstorm fs rm"}});
+      RS_RETURN_IF_ERROR(made);
       shipped_.uploads.push_back(job.sink.path);
     }
     JobSpec there = job;

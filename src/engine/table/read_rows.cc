@@ -12,9 +12,15 @@ namespace {
 class ReadRowsOperator final : public Operator {
  public:
   explicit ReadRowsOperator(const ReadRows& spec)
-      : names_(spec.names), dialect_(spec.dialect), encoding_(spec.encoding), ragged_(spec.ragged) {}
+      : names_(spec.names),
+        dialect_(spec.dialect),
+        encoding_(spec.encoding),
+        ragged_(spec.ragged),
+        has_header_(spec.has_header),
+        only_checks_(spec.only_checks) {}
 
   Status process(const Batch& in, Emitter& out) override {
+    if (only_checks_) return pass(in, out);
     RS_CHECK(!in.keyed, "rows come straight from the source");
     if (std::ranges::all_of(in.runs, [&](Run run) { return is_clean(text_of(in, run)); })) return pass(in, out);
     // Whether a row is copied must not depend on its neighbours: SourcePipeline tells refused lines apart by that.
@@ -56,9 +62,8 @@ class ReadRowsOperator final : public Operator {
   Status pass(const Batch& rows, Emitter& out) {
     Status status;
     selection_.keep(rows, [&](std::string_view row) {
-      if (names_.empty()) return !is_blank_line(row);
-      if (is_plain(row)) return true;
-      const StatusOr<bool> is_data = examine(row);
+      if (!names_.empty() && is_plain(row)) return true;
+      const StatusOr<bool> is_data = names_.empty() ? examine_json(row) : examine(row);
       if (!is_data.ok() && status.ok()) status = out.refuse(row, is_data.status());
       return is_data.value_or(false);
     });
@@ -75,26 +80,36 @@ class ReadRowsOperator final : public Operator {
            kernels_.count(row.data(), row.size(), dialect_.separator) + 1 == names_.size();
   }
 
+  // Only its ends are looked at here; whoever reads a column parses all of it.
+  static StatusOr<bool> examine_json(std::string_view line) {
+    if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
+    if (is_blank_line(line)) return false;
+    if (line[line.find_first_not_of(" \t")] == '{' && line[line.find_last_not_of(" \t")] == '}') return true;
+    return make_error(ErrorId::kBrokenJson, "a record is no whole object of JSON",
+                      {{"tuple", shown_line(line)}, {"next", "--on-error quarantine:FILE keeps such lines aside"}});
+  }
+
   StatusOr<bool> examine(std::string_view row) {
-    if (is_blank_line(row)) return false;
+    if (is_blank_line(row)) return only_checks_;
     CellReader reader(row.substr(row.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0), dialect_);
     size_t cells = 0;
-    bool blank = true, header = true;
+    bool blank = !only_checks_ && names_.size() > 1, header = has_header_;
     for (std::string_view cell; reader.next(&scratch_, &cell); ++cells) {
       blank = blank && cell.empty();
       header = header && cells < names_.size() && cell == names_[cells];
     }
     if (reader.broken())
-      return make_error(
-          ErrorId::kBrokenCsv, "a cell begins with a quote, and does not end with one",
-          {{"tuple", shown_line(row)},
-           {"next", "a quote within quotes is written twice; if quotes are just text: csv:FILE quote=none"}});
+      return make_error(ErrorId::kBrokenCsv, "a cell begins with a quote, and does not end with one",
+                        {{"tuple", shown_line(row)},
+                         {"next",
+                          "a quote within quotes is written twice; if quotes are just text: csv:FILE quote=none; "
+                          "for a table in HyDFS: rainstorm explain RS1030"}});
     if (blank || (header && cells > 1 && cells == names_.size())) return false;
     if (cells == names_.size() || ragged_) return true;
     return make_error(
         ErrorId::kRowWidth,
-        absl::StrCat("a row has ", cells, cells == 1 ? " cell" : " cells", ", and the table has ", names_.size(),
-                     names_.size() == 1 ? " column" : " columns"),
+        absl::StrCat(only_checks_ ? "behind replace or sed " : "", "a row has ", cells, cells == 1 ? " cell" : " cells",
+                     ", and the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
         {{"tuple", shown_line(row)},
          {"next", absl::StrCat(cells > names_.size() ? "a cell that holds the separator needs quotes; " : "",
                                "csv:FILE ragged=true takes such rows, --on-error quarantine:FILE keeps them aside")}});
@@ -103,7 +118,7 @@ class ReadRowsOperator final : public Operator {
   const std::vector<std::string> names_;
   const CsvDialect dialect_;
   const Encoding encoding_;
-  const bool ragged_;
+  const bool ragged_, has_header_, only_checks_;
   const TextKernels& kernels_ = kernels();
   Selection selection_;
   std::vector<Run> clean_;  // Rows that wait to be passed on as they are,

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "base/check.h"
+#include "base/error.h"
 #include "engine/file_view.h"
 
 namespace rs {
@@ -35,6 +36,8 @@ class RecordView final : public FileView {
     if (marks_.size() > kMostMarks) marks_.pop_front();
     StatusOr<io::ReadResult> got = file_->read(scanner_.offset(), to);
     if (got.ok()) scanner_.rewrite(to.first(got->size));
+    if (got.ok() && got->kind == io::ReadResult::Kind::kEof && scanner_.in_array())
+      return make_error(ErrorId::kBrokenJson, "the input begins an array, and does not end it");
     return got;
   }
 

@@ -46,7 +46,7 @@ TEST(RecordView, ReadsInAnyOrderGiveTheSameBytes) {
     for (int i = 0; i < 100; ++i) {
       const size_t at = random.below(text.size() + 1), size = 1 + random.below(20);
       std::string piece(size, '\0');
-      piece.resize(view->read(at, piece)->size);
+      piece.resize(view->read(at, piece).value_or(io::ReadResult{}).size);
       ASSERT_EQ(piece, text.substr(at, size)) << "seed " << seed;
     }
   }

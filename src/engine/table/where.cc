@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "engine/aggregate/faults.h"
 #include "engine/table/cell_number.h"
 #include "engine/table/cells.h"
@@ -32,6 +33,14 @@ bool unquote(std::string_view* text) {
 
 bool orders(Comparison comparison) { return comparison >= Comparison::kLess && comparison <= Comparison::kAtLeast; }
 
+bool spells_number(std::string_view text) {
+  aggregate::Decimal number;
+  const aggregate::NumberFault fault = parse_cell_number(text, DecimalMark::kAuto, &number);
+  return fault == aggregate::NumberFault::kNone || fault == aggregate::NumberFault::kAmbiguous;
+}
+
+bool is_iso_date(std::string_view text) { return text.find_first_not_of("0123456789") == 4 && text[4] == '-'; }
+
 // Refuses values that would silently be compared as text though something else was meant.
 Status read_value(std::string_view value, Where* where) {
   const bool quoted = unquote(&value);
@@ -41,16 +50,17 @@ Status read_value(std::string_view value, Where* where) {
     return wrong_use("where", "`" + where->value + "` is no regular expression", "where \"path ~ ^/api/(v1|v2)\"");
   }
   if (quoted) return Ok();
-  if (Regex("(?i)^[=<>]|( and | or |&&|\\|\\|).*[=<>~]", Regex::Prefer::kFirst).matches(value))
-    return wrong_use("where", "it takes one comparison", "where a=1 | where b=2; for \"or\": where \"a ~ ^(1|2)$\"");
+  if (Regex("(?i)^[=<>]| or | \\w+[=<>~]|( and |&&|\\|\\|).*[=<>~]", Regex::Prefer::kFirst).matches(value))
+    return wrong_use("where", "it takes one comparison",
+                     "where a=1 | where b=2; for \"or\": where \"a ~ ^(1|2)$\"; "
+                     "for a text with such words: where \"a = 'x or y'\"");
   aggregate::Decimal number;
   const bool is_code = value.size() > 1 && value[0] == '0' && value[1] != '.' && !orders(where->comparison);
   const bool is_number = aggregate::parse_decimal(value, &number) == aggregate::NumberFault::kNone;
   where->numeric = is_number && !is_code;
-  const aggregate::NumberFault spelled = parse_cell_number(value, DecimalMark::kAuto, &number);
-  const bool spells_number = spelled == aggregate::NumberFault::kNone || spelled == aggregate::NumberFault::kAmbiguous;
-  if (orders(where->comparison) && !is_number && (spells_number || value.empty()))
-    return wrong_use("where", "it takes a number with a decimal point and no thousands separator, or a text",
+  if ((orders(where->comparison) || value.find(',') != value.npos) && !is_number &&
+      (spells_number(value) || value.empty()))
+    return wrong_use("where", "it takes a number with a decimal point and no thousands separator, or a text in ' '",
                      "where \"amount > 1234.5\"");
   return Ok();
 }
@@ -84,14 +94,27 @@ class WhereOperator final : public Operator {
     if (!field_.read(line, &cell)) return field_.broken(line);
     if (pattern_) return pattern_->matches(cell);
     const bool ordering = orders(where_.comparison);
-    if (!where_.numeric) return !(ordering && cell.empty()) && fits(cell.compare(where_.value));
+    if (!where_.numeric) return ordering ? orders_text(cell, line) : fits(cell.compare(where_.value));
     aggregate::Decimal number;
     const NumberFault fault = field_.number(cell, &number);
     if (fault == NumberFault::kNone) return fits(aggregate::compare_value(number, number_));
     if (fault == NumberFault::kMissing) return false;
+    if (!ordering && fault == NumberFault::kTooLong) return fits(1);
     // A text is unequal to every number. A number with the other decimal mark is no such text.
     if (!ordering && parse_cell_number(cell, DecimalMark::kAuto, &number) == NumberFault::kNotANumber) return fits(1);
     return aggregate::not_a_number(cell, fault, line, where_.field.kind == FieldSpec::Kind::kCell);
+  }
+
+  // The order of bytes says nothing between an ISO date and another form of date, or between a text and a number.
+  StatusOr<bool> orders_text(std::string_view cell, std::string_view line) const {
+    if (cell.empty() || cell == "-") return false;
+    const bool other_date = is_iso_date(where_.value) && !is_iso_date(cell);
+    if (!other_date && (!spells_number(cell) || spells_number(where_.value))) return fits(cell.compare(where_.value));
+    return make_error(
+        ErrorId::kNotANumber,
+        "`where` can't order " + shown_line(cell) + " and " + where_.value +
+            (other_date ? ": only one is a date of the form YYYY-MM-DD" : ": one is a number, the other a text"),
+        {{"tuple", shown_line(line)}, {"next", "compare with a value of the column's kind, or search with ~"}});
   }
 
   bool fits(int order) const {
@@ -130,6 +153,9 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
   StatusOr<FieldSpec> field = find(name);
   if (!field.ok()) return field.status();
   where.field = *std::move(field);
+  if (where.field.kind == FieldSpec::Kind::kJson && where.value == "null" && text.ends_with("null") &&
+      where.comparison != Comparison::kMatches)
+    where.value.clear();
   return where;
 }
 

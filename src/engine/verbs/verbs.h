@@ -60,6 +60,8 @@ struct ReadRows {
   Encoding encoding = Encoding::kAuto;
   bool ragged = false;            // Rows may have any number of cells.
   std::vector<uint64_t> offsets;  // For each file the byte at which its rows begin.
+  bool has_header = false;        // Rows that repeat the names are dropped.
+  bool only_checks = false;       // Behind a stage that edits rows as text: nothing is converted or dropped.
 };
 struct WriteRows {
   CsvDialect dialect;  // Of the rows that it reads.

@@ -53,7 +53,8 @@ class ColumnResolver {
   void begin(const SourceTable& table) {
     rows_ = table;
     stages_.notes = table.notes;
-    stages_.read = {.dialect = table.dialect, .encoding = table.encoding, .ragged = table.ragged};
+    stages_.read = {
+        .dialect = table.dialect, .encoding = table.encoding, .ragged = table.ragged, .has_header = table.has_header};
     if (table.format == TableFormat::kCsv) stages_.read->names = table.names;
     for (const RecordLayout& file : table.files) stages_.read->offsets.push_back(file.offset);
   }
@@ -74,13 +75,24 @@ class ColumnResolver {
       return verb.status();
     }
     if (is_verb && name == "top" && !ranked_)
-      return wrong_use(name, "it ranks the results of keys", "by city | sum amount | top 10");
-    if (!is_verb || name == "top") keys_.clear();
+      return wrong_use(name, "it ranks the results of keys, by their last column", "by city | sum amount | top 10");
+    if (!is_verb || name == "top") key_lost_at_ = stage.text;
+    if (rows_.format == TableFormat::kCsv && (name == "replace" || name == "sed")) check_behind(stage);
+    if (stage.text == "sed 1d" || stage.text == "tail -n +2")
+      stages_.notes.push_back("the header is gone already, so `" + stage.text + "` drops a row of data");
     if (std::ranges::count(kKeepColumns, name) == 0 || (name == "grep" && !is_verb)) {
       rows_.format = TableFormat::kNone;
       lost_at_ = stage.text;
     }
     return Ok();
+  }
+
+  // A stage that edits rows as text may change their width, or what their points and commas mean.
+  void check_behind(const StageSpec& stage) {
+    stages_.checks[stages_.verbs.size() - 1] = {
+        .names = rows_.names, .dialect = rows_.dialect, .ragged = rows_.ragged, .only_checks = true};
+    const auto has = [&](char c) { return stage.text.find(c) != std::string::npos; };
+    if (has(',') && has('.')) std::ranges::fill(rows_.decimals, DecimalMark::kAuto);
   }
 
   std::string similar_name(const std::string& name) const {
@@ -188,8 +200,10 @@ class ColumnResolver {
     const FieldSpec key = key_of(*columns);
     if (argv[0] == "by") {
       keys_ = *columns;
+      key_lost_at_.clear();
       return Verb(By{key});
     }
+    ranked_ &= columns->size() > 1 && columns->back().place.number == rows_.names.size();
     become(*columns, key.dialect);
     return Verb(Select{key.columns, key.dialect});
   }
@@ -205,6 +219,9 @@ class ColumnResolver {
     if (has_number && columns->size() > 1) return wrong_use(verb, "it takes one column", verb + " amount");
     if (!has_number && !columns->empty() && !keys_.empty())
       return wrong_use(verb, "its column would be the key, and `by` has named one", "by city,product | " + verb);
+    if (!keys_.empty() && !key_lost_at_.empty())
+      return wrong_use(verb, "the key of `by` does not pass `" + key_lost_at_ + "`",
+                       key_lost_at_ + " | by COLUMN | " + verb);
     if (has_number) spec.field = field_of(columns->front());
     std::vector<Column> result = std::exchange(keys_, {});
     if (result.empty()) {
@@ -248,6 +265,7 @@ class ColumnResolver {
   SourceTable rows_{.format = TableFormat::kNone};  // What the next stage gets.
   std::vector<Column> keys_;                        // What the last `by` named.
   std::string lost_at_;                             // The stage behind which lines are no rows any more.
+  std::string key_lost_at_;                         // The stage behind which rows don't have that key any more.
   bool aggregated_ = false;
   bool ranked_ = false;  // Rows are keys with a number, as `top` needs them.
 };
@@ -271,6 +289,7 @@ std::vector<std::string> names_in_job(const JobSpec& job) {
       continue;
     }
     for (const std::string& word : Argv(stage.argv).subspan(1)) std::ranges::for_each(listed_names(word), add);
+    if (stage.argv[0] != "by" && stage.argv[0] != "select" && stage.argv[0] != "distinct") break;
   }
   return names;
 }

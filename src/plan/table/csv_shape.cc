@@ -61,12 +61,17 @@ class ShapeFinder {
     const StatusOr<bool> header = has_header(*reading);
     if (!header.ok()) return header.status();
     const SampleRow& first = reading->rows[reading->first];
-    if (!*header && reading->first > 0)
+    const bool sure = reading->named > 0 || has_text_above_numbers(*reading);
+    const SampleRow* const above = reading->first > 0 ? &first - 1 : nullptr;
+    if (quotes_may_be_text(*reading))
+      return unclear("quotes hold line breaks, and the rows fit without quotes too", "quote=double, or quote=none");
+    if (above != nullptr && (!*header || (!sure && above->cells.size() > 1 && above->end == first.begin)))
       return unclear(
           absl::StrCat("line ", reading->rows[0].line, " has ", reading->rows[0].used, " cells and most rows have ",
                        reading->width, ", so it may be a title, the header or data"),
           "header=N, or header=none; a number with a comma needs quotes between commas");
     CsvShape shape{reading->layout, *header ? first.line : 0, reading->first > 0, names(*reading, *header)};
+    shape.header_is_sure = sure;
     shape.layout.offset = *header ? first.end : first.begin;
     RS_CHECK(!shape.names.empty(), "a table has a column");
     RS_CHECK(shape.layout.offset <= sample_.text.size(), "the rows begin within the sample");
@@ -90,8 +95,9 @@ class ShapeFinder {
   // Steps over the byte-order mark, Excel's line `sep=;`, and the lines above a header whose place is given.
   void skip_preamble() {
     const std::string_view text = sample_.text;
-    const size_t cr = text.find('\r');
-    start_.cr_ends_rows = cr < text.find('\n') && text.find("\r\n") == text.npos;
+    size_t lone_crs = 0;
+    for (size_t at = 0; at < text.size(); ++at) lone_crs += text[at] == '\r' && !text.substr(at).starts_with("\r\n");
+    start_.cr_ends_rows = lone_crs > count_newlines(text);
     start_.offset = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
     const std::string_view rest = text.substr(start_.offset);
     const bool declares =
@@ -142,12 +148,15 @@ class ShapeFinder {
       if (row.cells.size() == reading.width) return row.used * 2 <= used;
       return row.used < used || row.cells.empty() || row.cells[0].starts_with('#');
     };
-    // A row of data may hold a name too, so the search ends at the first numbers below a possible header.
+    // A row of data may hold a name too. So from the first numbers on, only a row of texts can win, by the first names.
     size_t best = 0;
     const auto rank = [&](size_t row) { return std::pair(names_in(rows[row]), !is_title(rows[row])); };
-    for (size_t row = 1, full = 0; row < rows.size(); ++row) {
-      full += !is_title(rows[row - 1]);
-      if (full > 0 && std::ranges::any_of(rows[row].cells, is_numeric)) break;
+    bool below_full_row = false, in_data = false;
+    for (size_t row = 1; row < rows.size(); ++row) {
+      const bool has_numbers = std::ranges::any_of(rows[row].cells, is_numeric);
+      below_full_row |= !is_title(rows[row - 1]);
+      in_data |= below_full_row && has_numbers;
+      if (in_data && (has_numbers || rank(best).first > 0)) continue;
       if (rank(row) > rank(best)) best = row;
     }
     return best;
@@ -209,26 +218,43 @@ class ShapeFinder {
                    "separator=" + one + ", or separator=" + other);
   }
 
-  // A first row without numbers is the header. One with numbers is data, unless it has a text above numbers too.
+  // Many programs write tabs without any quoting; two stray quotes then look like a cell of several lines.
+  bool quotes_may_be_text(const Reading& reading) const {
+    if (options_.quote || reading.layout.dialect.separator != '\t' || reading.width == 1) return false;
+    const Reading bare = read({'\t', '\0'});
+    return bare.rows.size() > reading.rows.size() && bare.even == 1 && bare.width == reading.width &&
+           bare.first == reading.first;
+  }
+
+  static bool has_text_above_numbers(const Reading& reading) {
+    const std::vector<std::string>& first = reading.rows[reading.first].cells;
+    const std::span below = std::span(reading.rows).subspan(reading.first + 1);
+    for (size_t i = 0; i < first.size(); ++i) {
+      const auto has_number = [&](const SampleRow& row) { return i < row.cells.size() && is_numeric(row.cells[i]); };
+      const auto has_text = [&](const SampleRow& row) {
+        return i < row.cells.size() && !row.cells[i].empty() && row.cells[i] != "-" && !has_number(row);
+      };
+      if (has_text(reading.rows[reading.first]) && std::ranges::none_of(below, has_text) &&
+          std::ranges::any_of(below, has_number))
+        return true;
+    }
+    return false;
+  }
+
+  // A first row without numbers is the header. One with numbers is data, unless they are years or count up, or it has a
+  // text above numbers too.
   StatusOr<bool> has_header(const Reading& reading) const {
     if (options_.header || !options_.columns.empty()) return options_.header.value_or(0) > 0;
     const SampleRow& first = reading.rows[reading.first];
     if (reading.named > 0 || std::ranges::none_of(first.cells, is_numeric)) return true;
-    const std::span below = std::span(reading.rows).subspan(reading.first + 1);
-    bool text_above_numbers = false;
     std::vector<int> numbers;  // -1 stands for one that is no small integer.
-    for (size_t i = 0; i < first.cells.size(); ++i) {
-      const std::string& cell = first.cells[i];
-      const auto has_number = [&](const SampleRow& row) { return i < row.cells.size() && is_numeric(row.cells[i]); };
+    for (const std::string& cell : first.cells)
       if (int number = 0; is_numeric(cell))
         numbers.push_back(cell.size() <= 4 && absl::SimpleAtoi(cell, &number) ? number : -1);
-      else if (!cell.empty() && cell != "-" && !below.empty())
-        text_above_numbers |= std::ranges::all_of(below, has_number);
-    }
     const bool years = std::ranges::all_of(numbers, [](int number) { return number >= 1800 && number <= 2200; });
     const bool counts = numbers.size() > 1 &&
                         std::ranges::adjacent_find(numbers, [](int a, int b) { return b != a + 1; }) == numbers.end();
-    if (!text_above_numbers && !years && !counts) return false;
+    if (!has_text_above_numbers(reading) && !years && !counts) return false;
     return unclear(absl::StrCat("line ", first.line, " has numbers, and may be the header or data"),
                    absl::StrCat("header=", first.line, ", or header=none"));
   }

@@ -17,6 +17,7 @@ struct CsvShape {
   bool has_title = false;
   std::vector<std::string> names;  // Not empty.
   std::vector<MarksSeen> marks;    // One for each name.
+  bool header_is_sure = false;     // The job uses one of its names, or one stands above a column of numbers.
 };
 StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
                                   const std::vector<std::string>& wanted);

@@ -38,7 +38,9 @@ StatusOr<SourceTable> recognize_json(size_t files, const Samples& samples) {
     text.erase(0, text.find_first_not_of(" \t\r\n", mark_bytes(text)));
     const bool array = text.starts_with('[');
     const std::string_view first = without_spaces(std::string_view(text).substr(0, text.find_first_of("\r\n")));
-    const bool spans_lines = text.starts_with('{') && (!first.ends_with('}') || text.find('\n') == text.npos);
+    const bool torn_line = text.compare(line_end(text, 0), 2, "{\"") == 0;  // A new record follows an open one.
+    const bool spans_lines =
+        text.starts_with('{') && !torn_line && (!first.ends_with('}') || text.find('\n') == text.npos);
     table.files.push_back({array || spans_lines ? RecordLayout::Kind::kJson : RecordLayout::Kind::kLines});
     if (file == 0)
       table.description = absl::StrCat(array         ? "a JSON array"
@@ -47,7 +49,8 @@ StatusOr<SourceTable> recognize_json(size_t files, const Samples& samples) {
                                        " in ", encoding_text(*sample, Encoding::kAuto));
     RecordScanner scanner(table.files.back());
     scanner.rewrite(text);
-    if (sample->whole && scanner.in_array())
+    const size_t last = sample->end.find_last_not_of(" \t\r\n");
+    if (scanner.in_array() && (sample->whole || (last != text.npos && sample->end[last] != ']')))
       return make_error(ErrorId::kBrokenJson, sample->name + " begins an array, and does not end it");
     table.has_all_names &= sample->whole;
     for_each_line(text, [&](std::string_view line) {
@@ -91,6 +94,9 @@ void describe(const TableSample& sample, const CsvShape& shape, const TableOptio
   if (shape.has_title)
     table->notes.push_back(
         absl::StrCat(sample.name, " has its header in line ", shape.header_line, "; what stands above is left out"));
+  if (shape.header_line > 0 && !shape.header_is_sure)
+    table->notes.push_back(absl::StrCat("line ", shape.header_line, " of ", sample.name, " is taken as the header (",
+                                        names_text(shape.names), "); if it is none, say header=N or header=none"));
   if (shape.header_line == 0 && options.columns.empty())
     table->notes.push_back(sample.name + " has no header; its columns are called 1, 2 and so on");
 }
@@ -138,6 +144,7 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
                             " seems to end with a row of totals, which counts as data unless a `where` leaves it out");
     if (table.names.empty()) {
       table.names = shape->names;
+      table.has_header = shape->header_line > 0;
       table.dialect = shape->layout.dialect;
       seen.resize(table.names.size());
       describe(*sample, *shape, *options, &table);

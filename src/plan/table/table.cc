@@ -112,9 +112,13 @@ TableWords words_of(const SourceTable& table) {
   const auto column = [](std::string* out, const std::string& name) { put_cell(name, {}, out); };
   const auto mark = [](std::string* out, DecimalMark each) { *out += name_in(kMarkNames, each); };
   const auto offset = [](std::string* out, const RecordLayout& file) { *out += std::to_string(file.offset); };
-  return {{"separator", separator_name(table.dialect.separator)}, {"quote", name_in(kQuoteNames, table.dialect.quote)},
-          {"encoding", name_in(kEncodingNames, table.encoding)},  {"ragged", name_in(kTruthNames, table.ragged)},
-          {"columns", absl::StrJoin(table.names, ",", column)},   {"decimal", absl::StrJoin(table.decimals, ",", mark)},
+  return {{"separator", separator_name(table.dialect.separator)},
+          {"quote", name_in(kQuoteNames, table.dialect.quote)},
+          {"encoding", name_in(kEncodingNames, table.encoding)},
+          {"ragged", name_in(kTruthNames, table.ragged)},
+          {"header", table.has_header ? "1" : "none"},
+          {"columns", absl::StrJoin(table.names, ",", column)},
+          {"decimal", absl::StrJoin(table.decimals, ",", mark)},
           {"offset", absl::StrJoin(table.files, ",", offset)}};
 }
 
@@ -129,6 +133,7 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
   SourceTable table{.dialect = {*options->separator, options->quote.value_or('"')},
                     .encoding = options->encoding,
                     .ragged = options->ragged,
+                    .has_header = options->header > 0u,
                     .names = options->columns,
                     .decimals = options->decimals};
   table.decimals.resize(table.names.size(), options->decimals.size() == 1 ? options->decimals[0] : DecimalMark::kAuto);

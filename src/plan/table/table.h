@@ -31,7 +31,7 @@ struct SourceTable {
   TableFormat format = TableFormat::kCsv;
   CsvDialect dialect;
   Encoding encoding = Encoding::kAuto;
-  bool ragged = false;
+  bool ragged = false, has_header = false;
   std::vector<std::string> names;     // Of JSON: the paths that the first records have, joined by dots.
   bool has_all_names = true;          // False if later records of JSON may have others.
   std::vector<DecimalMark> decimals;  // Of CSV: one for each column.
