@@ -70,7 +70,10 @@ static void note_old(int fd, off_t offset, size_t length) {
   size_t there = offset < info.st_size ? (size_t)(info.st_size - offset) : 0;
   if (there > length) there = length;
   char* old = malloc(there + 1);
+  const int flags = fcntl(fd, F_GETFL);
+  fcntl(fd, F_SETFL, flags & ~O_DIRECT);  // This read is not aligned.
   if (there > 0 && pread(fd, old, there, offset) != (ssize_t)there) abort();
+  fcntl(fd, F_SETFL, flags);
   note(old, there, "W %lu %ld %zu %zu %ld\n", info.st_ino, offset, length, there, info.st_size);
   free(old);
 }

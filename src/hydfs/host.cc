@@ -376,7 +376,9 @@ void Host::load(GroupId group, LogIndex index, Loaded loaded) {
 void Host::write(GroupId group, Cell* cell, Write write) {
   WriteId id;
   if (auto* entry = std::get_if<WriteEntry>(&write)) {
-    const bool read_here = cell->replica.leads();  // readers ask the primary, and so do members that are behind
+    // Readers ask the primary. A huge upload would push all else out of its page cache, so only its beginning stays.
+    constexpr uint32_t kCachedParts = 256;
+    const bool read_here = cell->replica.leads() && entry->entry.head.part < kCachedParts;
     cache_.put(group, entry->entry.head.at, entry->entry.payload);
     operations_.received(group, entry->entry.head, &cell->replica, deps_.clock.now_ns());
     id = deps_.store.append(group, std::move(entry->entry), read_here);

@@ -36,8 +36,9 @@ class File {
   virtual StatusOr<ReadResult> read(uint64_t offset, std::span<char> to) = 0;  // streams ignore the offset
   virtual void await_data(int64_t) {}  // after kWait: until read() may have something, at most so many ms
   virtual Status fdatasync() = 0;
-  // What is durable between these offsets is not read soon: the system need not keep it in memory. A hint.
-  virtual void drop_cached(uint64_t /*from*/, uint64_t /*to*/) {}
+  // Like pwrite(), for bytes that are not read soon: a long write bypasses the page cache and waits for the disk. It is
+  // still not durable before fdatasync().
+  virtual Status pwrite_uncached(uint64_t offset, std::string_view bytes) { return pwrite(offset, bytes); }
   virtual Status preallocate(uint64_t size) = 0;  // reserves space, keeps size(); a hint: "not supported" is OK
   virtual StatusOr<uint64_t> size() = 0;
   virtual StatusOr<int64_t> lock(

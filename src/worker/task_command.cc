@@ -52,6 +52,7 @@ class TaskCommand final : public io::Loop {
       children_ = *std::move(guardian);
     }
     if (!start->log.empty()) RS_RETURN_IF_ERROR(open_log({start->log, kLogFileBytes, kOlderLogFiles}, LogLevel::kInfo));
+    io::tune_allocator(size_t{32} << 20);
     io::NetworkOptions options = task_network(*job, *start);
     options.wake = [this] { runner_->wake(this); };
     network_ = io::real_network(std::move(options), random_.get());

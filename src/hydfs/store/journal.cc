@@ -121,9 +121,8 @@ Status Journal::append(GroupId group, const Entry& entry, bool read_here) {
   record.group = group;
   record.entry = entry.head;
   RS_CHECK(entry.payload->size() == entry.head.length, "a payload is as long as its head says");
-  auto put = writer_.put(std::move(record), entry.payload);
+  auto put = writer_.put(std::move(record), entry.payload, read_here);
   if (!put.ok()) return put.status();
-  if (!read_here) writer_.drop_when_synced(put->offset, put->end());
   table_.put(group, first, last, slot_of(put->record, writer_.segment(), put->offset));
   return Ok();
 }

@@ -81,7 +81,7 @@ Status SegmentWriter::flush() {
   return Ok();
 }
 
-StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload) {
+StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload, bool read_soon) {
   const Place place{options_.store, segment_, end_};
   record.number = next_number_;
   record.synced = mark_ = synced_;
@@ -102,7 +102,7 @@ StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload) 
       RS_RETURN_IF_ERROR(file_->pwrite(end_, payload->substr(0, payload->size() / 2)));
       failpoint("hydfs.mid-write");
     }
-    RS_RETURN_IF_ERROR(file_->pwrite(end_, *payload));
+    RS_RETURN_IF_ERROR(read_soon ? file_->pwrite(end_, *payload) : file_->pwrite_uncached(end_, *payload));
     end_ += payload->size();
   }
   buffer_.resize(buffer_.size() + (padded(end_) - end_));
@@ -120,13 +120,7 @@ Status SegmentWriter::sync() {
   RS_RETURN_IF_ERROR(sync_file(file_.get()));
   failpoint("hydfs.after-sync");
   synced_ = end_;
-  for (const auto& [from, to] : std::exchange(dropped_, {})) file_->drop_cached(from, to);
   return Ok();
-}
-
-void SegmentWriter::drop_when_synced(uint64_t from, uint64_t to) {
-  RS_CHECK(from < to && to <= end_, "what was written");
-  if (to - from > kCopiedPayloadBytes) dropped_.emplace_back(from, to);
 }
 
 Status SegmentWriter::put_mark() {

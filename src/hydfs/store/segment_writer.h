@@ -29,9 +29,8 @@ class SegmentWriter {
   Status begin(uint64_t segment, uint64_t next_number);
   Status sync_birth();  // file and name
   // Takes the next numbers. The payload is written before put returns or copied.
-  StatusOr<FoundRecord> put(Record record, const Payload& payload);
-  // Long records leave the system's memory as soon as they are durable.
-  void drop_when_synced(uint64_t from, uint64_t to);
+  // Unless it is `read_soon`, a long one bypasses the page cache.
+  StatusOr<FoundRecord> put(Record record, const Payload& payload, bool read_soon = true);
   // Whether the disk has promised room for so many bytes more. Where none can be promised it is taken to be there.
   StatusOr<bool> make_room(uint64_t bytes);
   uint64_t room() const { return reserved_ > end_ ? reserved_ - end_ : 0; }  // that was promised
@@ -60,9 +59,8 @@ class SegmentWriter {
   uint64_t records_end_ = 0;  // marks behind the last record left aside
   uint64_t synced_ = 0, reserved_ = 0;
   uint64_t zeros_end_ = 0;
-  uint64_t mark_ = 0;                                   // what the last record or mark said was synced
-  std::string buffer_;                                  // the bytes before end_ that the file has not got yet
-  std::vector<std::pair<uint64_t, uint64_t>> dropped_;  // from, to: when they are synced
+  uint64_t mark_ = 0;   // what the last record or mark said was synced
+  std::string buffer_;  // the bytes before end_ that the file has not got yet
   IndexBuilder index_;
 };
 }  // namespace rs::hydfs::store

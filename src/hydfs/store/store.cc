@@ -67,14 +67,16 @@ class Store::Impl {
     full_ = !*room;
     store::Turn turn = full_ ? queue_.take_reads() : queue_.take({options_.group_bytes, asked});
     if (!turn.changes.empty()) RS_RETURN_IF_ERROR(change(turn.changes));
+    const int64_t put_begin_ns = deps_.clock->now_ns();
     RS_RETURN_IF_ERROR(put(turn.records));
+    const int64_t put_ns = deps_.clock->now_ns() - put_begin_ns;
     if (broken(Variant::kHydfsAckBeforeSync)) say_durable(turn);
     const StatusOr<bool> unclean = cleaner_.has_work();
     if (!unclean.ok()) return unclean.status();
     busy_ = *unclean;
     if (busy_ && !turn.closed) RS_RETURN_IF_ERROR(cleaner_.carry(kCarriedBytes, &events_));
     if (!reads_.empty()) RS_RETURN_IF_ERROR(answer_reads());
-    if (!journal_->is_synced()) RS_RETURN_IF_ERROR(sync());
+    if (!journal_->is_synced()) RS_RETURN_IF_ERROR(sync(put_ns));
     if (!broken(Variant::kHydfsAckBeforeSync)) say_durable(turn);
     publish();  // whoever waits for that need not wait for what follows
     if (std::exchange(new_hole_, false)) RS_RETURN_IF_ERROR(journal_->write_superblock());
@@ -114,11 +116,12 @@ class Store::Impl {
     return Ok();
   }
 
-  Status sync() {
+  // The time of the writes counts too: those that bypass the page cache have waited for the disk already.
+  Status sync(int64_t put_ns) {
     const int64_t begin_ns = deps_.clock->now_ns();
     RS_RETURN_IF_ERROR(journal_->sync());
     synced_ns_ = deps_.clock->now_ns();
-    syncs_ns_[syncs_++ % syncs_ns_.size()] = synced_ns_ - begin_ns;
+    syncs_ns_[syncs_++ % syncs_ns_.size()] = put_ns + synced_ns_ - begin_ns;
     return Ok();
   }
 

@@ -43,6 +43,22 @@ class FileTest : public testing::Test {
   ScratchFolder scratch_;
 };
 
+TEST_F(FileTest, UncachedWritesOfAnyPlaceAndLengthAreReadBack) {
+  std::string wanted(1 << 20, '\0');
+  auto file = open(scratch_ / "log", OpenMode::kCreate);
+  ASSERT_TRUE(file->append(wanted).ok());  // The cache holds what is overwritten.
+  size_t offset = 0;
+  for (const size_t size : {262'144, 7, 300'001, 1 << 20, 3'000'000}) {
+    wanted.resize(std::max(wanted.size(), offset + size));
+    for (size_t at = offset; at < offset + size; ++at) wanted[at] = static_cast<char>(at % 251);
+    ASSERT_TRUE(file->pwrite_uncached(offset, std::string_view(wanted).substr(offset, size)).ok());
+    offset += size;
+    ASSERT_TRUE(read_at(*file, 0, wanted.size() + 1) == wanted) << size;
+  }
+  ASSERT_TRUE(file->append("end").ok());
+  EXPECT_EQ(read_at(*file, offset, 9), "end");
+}
+
 TEST_F(FileTest, AppendGoesOnAtTheEndOfAnExistingFile) {
   ScratchFolder::write(scratch_ / "log", "one ");
   auto file = open(scratch_ / "log", OpenMode::kCreate);

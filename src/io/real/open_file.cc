@@ -10,6 +10,7 @@
 #include <climits>
 
 #include "base/check.h"
+#include "io/pages.h"
 #include "io/real/os_error.h"
 #include "io/real/real.h"
 
@@ -18,6 +19,14 @@ namespace {
 constexpr std::string_view kPidMark = "pid ";
 constexpr int64_t kUnknownHolder = -1;
 constexpr uint64_t kWriteBackBytes = 4u << 20;
+constexpr size_t kBlockBytes = 4096;  // O_DIRECT wants memory, offset and length in multiples of this.
+constexpr size_t kLeastDirectBytes = size_t{192} << 10;  // A shorter write is not worth a wait for the disk.
+constexpr size_t kDirectBufferBytes = size_t{2} << 20;   // One huge page.
+
+struct DirectBuffer {
+  char* const bytes = static_cast<char*>(allocate_pages(kDirectBufferBytes));
+  ~DirectBuffer() { release_pages(bytes, kDirectBufferBytes); }
+};
 
 ReadResult read_result(ssize_t n) {
   RS_CHECK(n >= 0, "errors were answered before");
@@ -102,8 +111,31 @@ Status OpenFile::fdatasync() {
   return os_error(errno, "fdatasync", path_);
 }
 
-void OpenFile::drop_cached(uint64_t from, uint64_t to) {
-  ::posix_fadvise(fd_.get(), static_cast<off_t>(from), static_cast<off_t>(to - from), POSIX_FADV_DONTNEED);
+// Whole blocks go straight to the disk, and both ends through the cache, so no page is written both ways.
+Status OpenFile::pwrite_uncached(uint64_t offset, std::string_view bytes) {
+  if (access_ != Access::kByOffset || bytes.size() < kLeastDirectBytes) return pwrite(offset, bytes);
+  const size_t head = (kBlockBytes - offset % kBlockBytes) % kBlockBytes;
+  RS_RETURN_IF_ERROR(pwrite(offset, bytes.substr(0, head)));
+  const size_t blocks = std::min((bytes.size() - head) / kBlockBytes * kBlockBytes, kDirectBufferBytes);
+  const StatusOr<size_t> written = write_direct(offset + head, bytes.substr(head, blocks));
+  if (!written.ok()) return written.status();
+  return pwrite(offset + head + *written, bytes.substr(head + *written));
+}
+
+// Returns how many bytes were written; none if the file system takes no such writes.
+StatusOr<size_t> OpenFile::write_direct(uint64_t offset, std::string_view blocks) {
+  RS_CHECK(offset % kBlockBytes == 0 && blocks.size() % kBlockBytes == 0, "whole blocks");
+  RS_CHECK(blocks.size() <= kDirectBufferBytes, "they fit into the buffer");
+  const int flags = ::fcntl(fd_.get(), F_GETFL);
+  if (flags < 0 || ::fcntl(fd_.get(), F_SETFL, flags | O_DIRECT) != 0) return 0;
+  thread_local const DirectBuffer buffer;
+  blocks.copy(buffer.bytes, blocks.size());
+  const ssize_t n =
+      uninterrupted([&] { return ::pwrite(fd_.get(), buffer.bytes, blocks.size(), static_cast<off_t>(offset)); });
+  const int error = errno;
+  if (::fcntl(fd_.get(), F_SETFL, flags) != 0) return os_error(errno, "fcntl", path_);
+  if (n < 0 && error != EINVAL) return os_error(error, "write", path_);
+  return static_cast<size_t>(std::max<ssize_t>(n, 0));
 }
 
 Status OpenFile::preallocate(uint64_t size) {

@@ -23,7 +23,7 @@ class OpenFile final : public File {
   StatusOr<ReadResult> read(uint64_t offset, std::span<char> to) override;
   void await_data(int64_t ms) override;
   Status fdatasync() override;
-  void drop_cached(uint64_t from, uint64_t to) override;
+  Status pwrite_uncached(uint64_t offset, std::string_view bytes) override;
   Status preallocate(uint64_t size) override;
   StatusOr<uint64_t> size() override;
   StatusOr<int64_t> lock(std::string_view note) override;
@@ -33,6 +33,7 @@ class OpenFile final : public File {
   int descriptor() const { return fd_.get(); }  // stays the file's; only skip_hole() moves its offset
 
  private:
+  StatusOr<size_t> write_direct(uint64_t offset, std::string_view blocks);
   void start_write_back(uint64_t end);
   StatusOr<ReadResult> read_in_order(std::span<char> to);
   int64_t noted_holder();
