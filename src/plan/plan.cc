@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/chunk.h"
+#include "engine/verbs/programs.h"
 #include "engine/verbs/verbs.h"
 #include "plan/beyond_line.h"
 #include "plan/table/columns.h"
@@ -276,7 +277,7 @@ class Planner {
 
   Status program(const StageSpec& stage, const std::vector<std::string>& argv, bool stands_in) {
     ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
-    if (stands_in) spec.env.push_back("LC_ALL=C");
+    if (stands_in) spec.env.push_back("LC_ALL=" + stand_in_locale(argv));
     spec.spills = stands_in && argv[0] == "sort";
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (name == "grep" || name == "egrep" || name == "fgrep" || name == "zgrep" || name == "rg") spec.ok_exits = {0, 1};

@@ -1,9 +1,12 @@
 #include "engine/text/pattern.h"
 
+#include <algorithm>
+#include <bit>
 #include <charconv>
 
 #include "base/check.h"
 #include "engine/text/byte_set.h"
+#include "engine/text/regex.h"
 
 namespace rs {
 namespace {
@@ -30,10 +33,40 @@ struct Repeat {
 
 using Maybe = std::optional<Part>;  // nullopt: only the program itself knows
 
+// Opens a group in which RE2 ignores case. No expression for bytes has one, so stored plans need no other mark.
+constexpr char kAnyCase[] = "(?i:";
+
+bool is_ascii(char c) { return static_cast<uint8_t>(c) < 0x80; }
+
+// Spells a valid bracket expression, given without its outer brackets, as a set of characters in any case.
+std::string character_set(std::string_view text) {
+  std::string set = std::string(kAnyCase) + "[";
+  if (text.starts_with('^')) {
+    set += "^\\n";
+    text.remove_prefix(1);
+  }
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (text.substr(at).starts_with("[:")) {
+      const std::string_view name = text.substr(at, text.find(":]", at) + 2 - at);
+      at += name.size() - 1;
+      // These two must not match a line's end.
+      set += name == "[:space:]" ? " \\t\\v\\f\\r" : name == "[:cntrl:]" ? "\\x00-\\t\\v-\\x1f\\x7f" : name;
+      if (name == "[:alpha:]" || name == "[:alnum:]" || name == "[:upper:]" || name == "[:lower:]") set += "\\pL";
+      if (name == "[:print:]" || name == "[:graph:]") set += "\\xa0-\\x{10ffff}";
+    } else if (!is_ascii(c) || (c == '-' && at > 0 && at + 1 < text.size())) {
+      set += c;
+    } else {
+      set += spelled(byte_range(static_cast<uint8_t>(c), static_cast<uint8_t>(c)));
+    }
+  }
+  return set + "])";
+}
+
 class Parser {
  public:
   Parser(std::string_view text, bool extended, bool ignore_case)
-      : rest_(text), extended_(extended), ignore_case_(ignore_case) {}
+      : rest_(text), extended_(extended), ignore_case_(ignore_case), utf8_(ignore_case && has_unicode_case(text)) {}
 
   std::optional<Pattern> parse() {
     Maybe all = alternatives(0);
@@ -160,12 +193,13 @@ class Parser {
     if (at_operator('(')) return group(depth);
     const char c = rest_.front();
     if (c == '\\') return escape();
+    if (utf8_ && !is_ascii(c)) return character();
     rest_.remove_prefix(1);
     switch (c) {
       case '[':
         return bracket();
       case '.':
-        return one_of(~ByteSet());
+        return one_of(~ByteSet(), ".");
       case '^':
         if (!extended_ && !first) return byte(c);
         // In a basic pattern a `*` here would be a plain star, in an extended one it means nothing good.
@@ -190,7 +224,15 @@ class Parser {
     const std::optional<ByteSet> set = parse_bracket(&rest_, ignore_case_);
     if (!set) return std::nullopt;
     pattern_.backslash_in_set |= before.substr(0, before.size() - rest_.size()).find('\\') != std::string_view::npos;
-    return one_of(*set);
+    return one_of(*set, character_set(before.substr(0, before.size() - rest_.size() - 1)));
+  }
+
+  Part character() {
+    const auto size = static_cast<size_t>(std::countl_one(static_cast<uint8_t>(rest_.front())));
+    RS_CHECK(size >= 2 && size <= rest_.size(), "has_unicode_case accepts only UTF-8");
+    const std::string bytes(rest_.substr(0, size));
+    rest_.remove_prefix(size);
+    return {.expression = kAnyCase + bytes + ")", .nullable = false, .exact = false};
   }
 
   Maybe group(int depth) {
@@ -212,13 +254,13 @@ class Parser {
     rest_.remove_prefix(2);
     switch (c) {
       case 'w':
-        return one_of(word_set());
+        return one_of(word_set(), "[\\pL\\p{Nd}_]");
       case 'W':
-        return one_of(~word_set());
+        return one_of(~word_set(), kNoWordCharacter);
       case 's':
         return one_of(space_set());
       case 'S':
-        return one_of(~space_set());
+        return one_of(~space_set(), "[^[:space:]]");
       case 'b':
       case '<':
       case '>':
@@ -264,6 +306,13 @@ class Parser {
     return part;
   }
 
+  // `characters` spells the same set for UTF-8.
+  Part one_of(const ByteSet& set, std::string_view characters) {
+    Part part = one_of(set);
+    if (utf8_) part.expression = characters;
+    return part;
+  }
+
   Part line_border(std::string_view expression) {
     pattern_.anchored = true;
     return border(expression);
@@ -280,14 +329,33 @@ class Parser {
   }
 
   std::string_view rest_;
-  const bool extended_, ignore_case_;
+  const bool extended_, ignore_case_, utf8_;
   Pattern pattern_;
 };
+
+std::string as_basic_pattern(std::string_view fixed) {
+  std::string basic;
+  for (const char c : fixed) {
+    if (std::string_view(".*[^$\\").find(c) != std::string_view::npos) basic += '\\';
+    basic += c;
+  }
+  return basic;
+}
 }  // namespace
+
+bool has_unicode_case(std::string_view text) {
+  if (std::all_of(text.begin(), text.end(), is_ascii)) return false;
+  static const Regex kCased(R"((?s)\A.*(?:[^\P{Lu}A-Z]|[^\P{Ll}a-z]|\p{Lt}).*\z)", Regex::Prefer::kFirst,
+                            Regex::Unit::kCharacters);
+  return kCased.matches(text);
+}
+
+bool matches_characters(const Pattern& pattern) { return pattern.expression.find(kAnyCase) != std::string::npos; }
 
 std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case) {
   RS_CHECK(text.find('\n') == std::string_view::npos, "a pattern is one line");
   if (syntax != Syntax::kFixed) return Parser(text, syntax == Syntax::kExtended, ignore_case).parse();
+  if (ignore_case && has_unicode_case(text)) return Parser(as_basic_pattern(text), false, true).parse();
   Pattern pattern;
   for (char c : text) {
     const ByteSet set = byte_range(static_cast<uint8_t>(c), static_cast<uint8_t>(c));

@@ -1,5 +1,6 @@
 // Patterns of `LC_ALL=C grep` and `sed -E`, read into RE2's spelling. What is not surely the same there is not
 // read at all: back references, unusual repetitions, locale classes, escapes that differ between programs.
+// A pattern that ignores the case of a letter outside ASCII matches UTF-8 characters; all others match bytes.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -23,4 +24,10 @@ struct Pattern {
 
 // nullopt: only the program itself knows. `text` holds no '\n'.
 std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case);
+
+// True if `text` is UTF-8 and holds an upper or lower case letter outside ASCII.
+bool has_unicode_case(std::string_view text);
+// True if the expression is meant for Regex::Unit::kCharacters.
+bool matches_characters(const Pattern& pattern);
+constexpr char kNoWordCharacter[] = "[^\\pL\\p{Nd}_\\n]";
 }  // namespace rs

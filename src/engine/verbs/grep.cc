@@ -16,10 +16,11 @@ constexpr size_t kMaxScans = 8;  // more patterns than this are searched as one 
 
 // -x and -w as part of the expression. For -w it is enough that some match stands between bytes of no word: the
 // patterns for which grep's own search order makes a difference are not read (parse_verb).
-std::string in_context(const std::string& expression, const Grep& grep) {
+std::string in_context(const Pattern& pattern, const Grep& grep) {
+  const std::string& expression = pattern.expression;
   if (grep.line) return "^(?:" + expression + ")$";
   if (!grep.word) return expression;
-  const std::string other = spelled(~word_set());
+  const std::string other = matches_characters(pattern) ? kNoWordCharacter : spelled(~word_set());
   return "(?:^|" + other + ")(?:" + expression + ")(?:$|" + other + ")";
 }
 
@@ -32,7 +33,8 @@ class LineFinder {
     if (everything_) return;
     if (!pattern.literal.empty()) literal_.emplace(pattern.literal, pattern.ignore_case);
     if (pattern.is_literal && !in_lines) return;
-    regex_.emplace(in_context(pattern.expression, grep), Regex::Prefer::kFirst);
+    regex_.emplace(in_context(pattern, grep), Regex::Prefer::kFirst,
+                   matches_characters(pattern) ? Regex::Unit::kCharacters : Regex::Unit::kBytes);
   }
   bool ok() const { return !regex_ || regex_->ok(); }
 
@@ -89,12 +91,14 @@ Pattern united(const std::vector<Pattern>& patterns) {
 
 std::vector<LineFinder> finders_of(const Grep& grep) {
   const auto has_literal = [](const Pattern& pattern) { return !pattern.literal.empty(); };
-  const bool one_by_one =
-      grep.patterns.size() == 1 ||
-      (grep.patterns.size() <= kMaxScans && std::all_of(grep.patterns.begin(), grep.patterns.end(), has_literal));
+  std::vector<Pattern> by_encoding[2];  // One expression can't match both bytes and characters.
+  for (const Pattern& pattern : grep.patterns) by_encoding[matches_characters(pattern)].push_back(pattern);
   std::vector<LineFinder> finders;
-  for (const Pattern& pattern : one_by_one ? grep.patterns : std::vector<Pattern>{united(grep.patterns)}) {
-    finders.emplace_back(pattern, grep);
+  for (const std::vector<Pattern>& patterns : by_encoding) {
+    const bool one_by_one = patterns.size() == 1 || (patterns.size() <= kMaxScans &&
+                                                     std::all_of(patterns.begin(), patterns.end(), has_literal));
+    for (const Pattern& pattern : one_by_one ? patterns : std::vector<Pattern>{united(patterns)})
+      finders.emplace_back(pattern, grep);
   }
   return finders;
 }

@@ -69,6 +69,42 @@ TEST(Grep, SelectsLines) {
   EXPECT_EQ(grep({"grep", "dog\nThe"}, text), "The cat\ndog CAT\n");
 }
 
+TEST(Grep, IgnoresCaseOutsideAscii) {
+  const std::string text = "\xff ÉTÉ\nete\nКот\nкотёл\nΟΔΟΣ\nGRÖẞE.*\n";
+  EXPECT_EQ(grep({"grep", "-i", "été"}, text), "\xff ÉTÉ\n");
+  EXPECT_EQ(grep({"grep", "été"}, text), "");
+  EXPECT_EQ(grep({"grep", "-iw", "КОТ"}, text), "Кот\n");
+  EXPECT_EQ(grep({"grep", "-ix", "[а-я]*"}, text), "Кот\n");
+  EXPECT_EQ(grep({"grep", "-i", "οδος"}, text), "ΟΔΟΣ\n");
+  EXPECT_EQ(grep({"grep", "-iF", "-e", "größe.*", "-e", "к.т"}, text), "GRÖẞE.*\n");
+  EXPECT_EQ(grep({"grep", "-i", "-e", "Ё", "-e", "\xff", "-e", "é\xc3"}, text), "\xff ÉTÉ\nкотёл\n");
+  for (const char* bytes : {"science", "東京 →", "\xe9t\xe9"})
+    EXPECT_TRUE(parse_pattern(bytes, Syntax::kBasic, true)->is_literal) << "keeps the fast search: " << bytes;
+}
+
+TEST(Grep, IgnoresCaseLikeGrepInUtf8) {
+  const Argv letters = {"é", "É", "я", "Я", "a", "A", " ", "-", "→", "1", "\n", "\n"};
+  const Argv atoms = {"é",    "Я", "a", "→", ".", "\\w", "\\W", "\\S", "[Éa-]", "[^я]", "[[:alpha:]]", "[[:space:]1]",
+                      "(я|A)"};
+  const Argv repeats = {"", "", "", "*", "+", "?", "{2}"};
+  Dice dice(11);
+  const auto any = [&](const Argv& words) { return words[dice() % words.size()]; };
+  for (size_t round = 0; round < rounds(150) && !HasFailure(); ++round) {
+    std::string pattern = "É", text;
+    for (size_t n = dice() % 4; n > 0; --n) {
+      std::string part = any(atoms);
+      part += any(repeats);
+      pattern.insert(dice() % 2 ? 0 : pattern.size(), part);
+    }
+    for (int i = 0; i < 1000; ++i) text += any(letters);
+    text += '\n';
+    const std::string options = any({"-iE", "-iEv", "-iEw", "-iEx"});
+    EXPECT_EQ(grep({"grep", options, pattern}, text),
+              run_program({"env", "LC_ALL=C.UTF-8", "grep", options, pattern}, text))
+        << options << " " << pattern;
+  }
+}
+
 TEST(Grep, EmitsNoCopyAndJoinsNeighbours) {
   class Check final : public Emitter {
    public:

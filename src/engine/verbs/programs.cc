@@ -61,6 +61,15 @@ StatusOr<bool> add_patterns(std::string_view text, const Options& options, Grep*
 }
 }  // namespace
 
+std::string stand_in_locale(Argv argv) {
+  const auto ignores_case = [](std::string_view word) {
+    if (word.starts_with("--")) return word.starts_with("--ig");
+    return word.starts_with('-') && word.substr(0, word.find_first_of("ef")).find('i') != word.npos;
+  };
+  const bool folds = argv[0] == "grep" && std::any_of(argv.begin(), argv.end(), ignores_case);
+  return folds && std::any_of(argv.begin(), argv.end(), has_unicode_case) ? "C.UTF-8" : "C";
+}
+
 StatusOr<ParsedVerb> parse_grep(Argv argv) {
   const auto run_grep = [&](std::string why) { return stand_in({"grep", "-a"}, argv.subspan(1), std::move(why)); };
   Options options = read_options(argv.subspan(1), "aivFEGwxe:");

@@ -17,4 +17,7 @@ StatusOr<ParsedVerb> parse_sort(std::span<const std::string> argv);
 
 // RS1020, with a line that shows how the verb is written.
 Status wrong_use(const std::string& verb, std::string_view what, std::string_view form);
+
+// The value of LC_ALL for a program that stands in for a verb.
+std::string stand_in_locale(std::span<const std::string> argv);
 }  // namespace rs
