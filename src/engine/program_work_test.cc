@@ -37,7 +37,8 @@ class ProgramWorkTest : public testing::Test {
     program({"flaky"});
   }
   void give(uint64_t epoch, uint64_t split, const std::string& text) {
-    work_->chunk(make_chunk(Epoch(epoch), {TaskId(0), split, 0}, PayloadKind::kLines, text, 1));
+    work_->chunk(make_chunk(Epoch(epoch), {TaskId(0), split, 0}, PayloadKind::kLines, text,
+                            static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n'))));
   }
   // Until the epoch is done, the time going on as the work asks for it.
   Status run(uint64_t epoch, bool final = false) {
@@ -69,7 +70,8 @@ class ProgramWorkTest : public testing::Test {
 };
 
 TEST_F(ProgramWorkTest, EachEpochIsOneProcessAndTheNextOneIsStartedAlready) {
-  program({"count"});
+  children_.add("cat", io::standard_programs().at("count"));  // Under this name it is not checked.
+  program({"cat"});
   give(1, 0, "a\nb\n");
   EXPECT_EQ(ran(1), "2\n");
   give(2, 1, "c\n");
@@ -78,6 +80,21 @@ TEST_F(ProgramWorkTest, EachEpochIsOneProcessAndTheNextOneIsStartedAlready) {
   give(3, 2, "d\n");
   EXPECT_EQ(ran(3, true), "1\n");
   EXPECT_EQ(children_.counts().started, 3u) << "behind the final epoch there is none";
+}
+
+TEST_F(ProgramWorkTest, TheFirstBatchIsCheckedAndThenTheFirstLongOne) {
+  program({"upper"});
+  uint64_t epoch = 0;
+  const auto is_checked = [&](size_t lines) {
+    const uint64_t before = children_.counts().ended;
+    give(++epoch, 0, std::string(lines, '\n'));
+    EXPECT_EQ(ran(epoch), std::string(lines, '\n')) << "the output of trials goes nowhere";
+    return children_.counts().ended > before + 1;
+  };
+  EXPECT_TRUE(is_checked(1));
+  EXPECT_FALSE(is_checked(99));
+  EXPECT_TRUE(is_checked(100));
+  EXPECT_FALSE(is_checked(1000));
 }
 
 TEST_F(ProgramWorkTest, AnEmptyEpochStartsNothing) {
@@ -132,7 +149,7 @@ TEST_F(ProgramWorkTest, AnyBytesComeBackAndTheLastLineEnds) {
   });
   program({"open"});
   give(2, 0, "x\n");
-  EXPECT_EQ(ran(2), "no line end\n");
+  EXPECT_EQ(ran(2, true), "no line end\n");
 }
 
 TEST_F(ProgramWorkTest, MuchOutputLeavesInBatchesThatEndWithALine) {
@@ -206,9 +223,10 @@ TEST_F(ProgramWorkTest, WhichExitsAreGood) {
 
 TEST_F(ProgramWorkTest, AProgramThatReadsOnlyApartIsFineAndIsSaid) {
   children_.faults().pipe_bytes = 4;
-  program({"head", "1"});
+  children_.add("cut", io::standard_programs().at("head"));  // Under this name it is not checked.
+  program({"cut", "1"});
   give(1, 0, "a\nb\nc\nd\ne\nf\ng\nh\n");
-  EXPECT_EQ(ran(1), "a\n");
+  EXPECT_EQ(ran(1, true), "a\n");
   EXPECT_EQ(work_->counts().unread, 1u);
   EXPECT_EQ(work_->counts().retries, 0u);
 }

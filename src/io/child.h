@@ -38,7 +38,9 @@ class Child {  // destroyed while running = killed with its process group
   virtual ChildExit exit() = 0;                                // after kEof of stdout, ask until exited
   virtual void kill() = 0;                                     // SIGKILL to its process group
   virtual std::string stderr_tail() = 0;                       // its last words, for an error that shows them
-  virtual uint64_t position() { return 0; }                    // how far it has read its stdin_file
+  // From now on its stderr is shown only when it is destroyed, and not at all if stderr_tail() was called.
+  virtual void defer_stderr() {}
+  virtual uint64_t position() { return 0; }  // how far it has read its stdin_file
 };
 
 class Children {

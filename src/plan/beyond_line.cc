@@ -19,7 +19,11 @@ std::string awk_words(std::string_view program) {
   std::string words = " ";
   auto skip_to = [&](size_t at, char end) {
     for (++at; at < program.size() && program[at] != end; ++at) {
-      if (program[at] == '\\') ++at;
+      if (program[at] == '\\') {
+        ++at;
+      } else if (end == '/' && program[at] == '[') {  // A slash in brackets does not end a pattern.
+        at = std::min(program.find(']', at + 2), program.size());
+      }
     }
     return at + 1;
   };
@@ -33,6 +37,7 @@ std::string awk_words(std::string_view program) {
     } else if (c == '/' && !in_name(before) && before != ')' && before != ']') {  // behind a value it divides
       at = skip_to(at, '/');
     } else if (std::isspace(static_cast<unsigned char>(c))) {
+      if (c == '\n') words += "; ";
       ++at;
     } else {
       size_t end = at + 1;
@@ -57,16 +62,38 @@ bool awk_program_looks(std::string_view program) {
   return has(block, " print ") || has(block, " printf ");
 }
 
+// Outside of all brackets a comma can only join the two patterns of a range.
+bool has_awk_range(std::string_view program) {
+  int depth = 0;
+  for (const char c : awk_words(program)) {
+    if (c == '(' || c == '[' || c == '{') ++depth;
+    if (c == ')' || c == ']' || c == '}') --depth;
+    if (c == ',' && depth == 0) return true;
+  }
+  return false;
+}
+
 bool awk_looks(const Argv& argv) {
+  static const std::set<std::string_view> kWithValue = {"-F", "-v", "-f", "-W", "--assign", "--field-separator"};
   for (size_t i = 1; i < argv.size(); ++i) {
-    const bool takes_next = argv[i] == "-F" || argv[i] == "-v" || argv[i] == "-f";
-    if (takes_next) {
+    const std::string& word = argv[i];
+    if (kWithValue.contains(word)) {
       ++i;
-    } else if (!argv[i].starts_with("-F") && !argv[i].starts_with("-v") && awk_program_looks(argv[i])) {
-      return true;
+    } else if (!word.starts_with("-F") && !word.starts_with("-v")) {
+      const std::string_view behind_name(std::find_if_not(word.begin(), word.end(), in_name), word.end());
+      const bool assigns = behind_name.starts_with('=') && !behind_name.starts_with("==");  // as in OFS=,
+      if (awk_program_looks(word) || (!assigns && !word.starts_with('-') && has_awk_range(word))) return true;
     }
   }
   return false;
+}
+
+// Options that number lines or squeeze empty ones. Long options may be abbreviated.
+bool cat_looks(const Argv& argv) {
+  return std::any_of(argv.begin() + 1, std::find(argv.begin() + 1, argv.end(), "--"), [](const std::string& word) {
+    if (word.starts_with("--")) return word.starts_with("--n") || word.starts_with("--sq");
+    return word.starts_with('-') && word.find_first_of("nbs") != word.npos;
+  });
 }
 
 // Behind `script[at]`, the sign that ends a pattern: its next bare appearance and one more.
@@ -157,30 +184,20 @@ bool xargs_looks(const Argv& argv) {
   });
 }
 
-// The command behind the words that only say how it shall run; empty: none of these, or nothing behind them.
-Argv without_wrapper(const Argv& argv, std::string_view name) {
-  static const std::set<std::string_view> kWrappers = {"env",      "nice",  "stdbuf", "timeout", "busybox",
-                                                       "command",  "nohup", "time",   "ionice",  "setsid",
-                                                       "unbuffer", "chrt",  "exec"};
-  if (!kWrappers.contains(name)) return {};
-  size_t at = 1;
-  const auto is_setting = [&](const std::string& word) {
-    const bool number = !word.empty() && std::isdigit(static_cast<unsigned char>(word[0]));
-    return word.starts_with('-') || word.find('=') != word.npos || number;
-  };
-  while (at < argv.size() && is_setting(argv[at])) ++at;
-  return Argv(argv.begin() + static_cast<std::ptrdiff_t>(at), argv.end());
-}
-
 // A shell's script: any of its commands, each taken to end at a sign of the shell.
 bool script_looks(const Argv& argv) {
   for (size_t i = 1; i + 1 < argv.size(); ++i) {
     if (!argv[i].starts_with('-') || !argv[i].ends_with('c')) continue;
     Argv command;
     std::string word;
+    char quote = 0;
     for (const char c : argv[i + 1] + ";") {
+      if (quote ? c == quote : c == '"' || c == '\'') {
+        quote = quote ? '\0' : c;
+        continue;
+      }
       const bool sign = std::string_view("|;&()\n").find(c) != std::string_view::npos;
-      if (!sign && c != ' ' && c != '\t') {
+      if (quote || (!sign && c != ' ' && c != '\t')) {
         word += c;
         continue;
       }
@@ -214,27 +231,38 @@ bool grep_looks(const Argv& argv) {
 }
 }  // namespace
 
-bool looks_beyond_a_line(const Argv& argv) {
+Argv without_wrappers(const Argv& argv) {
   RS_CHECK(!argv.empty(), "a stage has a name");
+  static const std::set<std::string> kWrappers = {"env",  "nice",   "stdbuf", "timeout",  "busybox", "command", "nohup",
+                                                  "time", "ionice", "setsid", "unbuffer", "chrt",    "exec"};
+  if (!kWrappers.contains(argv[0].substr(argv[0].rfind('/') + 1))) return argv;
+  const auto command = std::find_if_not(argv.begin() + 1, argv.end(), [](const std::string& word) {
+    const bool number = !word.empty() && std::isdigit(static_cast<unsigned char>(word[0]));
+    return word.starts_with('-') || word.find('=') != word.npos || number;
+  });
+  return command == argv.end() ? argv : without_wrappers(Argv(command, argv.end()));
+}
+
+bool looks_beyond_a_line(const Argv& command) {
+  const Argv argv = without_wrappers(command);
   static const std::set<std::string> kNames = {
       "sort",  "uniq",   "wc",  "head",  "tail",   "tac",    "nl",      "shuf",      "comm",      "join",     "paste",
       "split", "csplit", "sum", "cksum", "md5sum", "b2sum",  "sha1sum", "sha256sum", "sha512sum", "datamash", "tsort",
       "pr",    "fmt",    "od",  "xxd",   "base64", "column", "zip",     "gzip",      "zstd"};
   const std::string name = argv[0].substr(argv[0].rfind('/') + 1);
   if (kNames.contains(name)) return true;
-  if (name == "awk" || name == "mawk" || name == "gawk") return awk_looks(argv);
+  if (name == "awk" || name == "mawk" || name == "gawk" || name == "nawk") return awk_looks(argv);
   if (name == "sed" || name == "gsed") return sed_looks(argv);
   if (name == "tr") return tr_looks(argv);
   if (name == "jq") return jq_looks(argv);
   if (name == "xargs") return xargs_looks(argv);
   if (name == "sh" || name == "bash" || name == "dash") return script_looks(argv);
-  if (const Argv inner = without_wrapper(argv, name); !inner.empty()) return looks_beyond_a_line(inner);
   if (name == "cut")
     return std::any_of(argv.begin() + 1, argv.end(), [](const std::string& word) {
       return word.starts_with("--z") ||
              (word.starts_with('-') && word.substr(0, word.find_first_of("bcdf")).ends_with('z'));
     });
-  if (name == "cat") return argv.size() > 1 && (argv[1] == "-n" || argv[1] == "-b" || argv[1] == "-s");
+  if (name == "cat") return cat_looks(argv);
   return (name == "grep" || name == "egrep" || name == "fgrep") && grep_looks(argv);
 }
 }  // namespace rs

@@ -36,6 +36,22 @@ TEST(BeyondLine, AwkIsReadWordByWord) {
     EXPECT_FALSE(looks(line)) << line;
 }
 
+TEST(BeyondLine, AwkRanges) {
+  for (const char* line : {"awk /a/,/b/", "awk -F, '$1 == \"a\", $1 == \"b\" { print $2, $3 }'", "nawk 'NF==1,0'",
+                           "awk '{ x = 1 } /[/(]/,/}/'", "sh -c \"cat | awk '/a b/, /c|d/'\""})
+    EXPECT_TRUE(looks(line)) << line;
+  for (const char* line :
+       {"awk /a,b/", "awk '/[/,]/'", "awk 'NF\n/a,b/'", "awk 'index($0, \",\")'", "awk 'a[$1,$2]'", "awk -F , 1 OFS=,",
+        "gawk --field-separator=, 1", "awk 'function f(a, b) { return a } f(1)'", "sh -c \"awk '{ print a, b }'\""})
+    EXPECT_FALSE(looks(line)) << line;
+}
+
+TEST(BeyondLine, CatThatNumbersOrSqueezes) {
+  for (const char* line : {"cat -An", "cat -v -b", "cat - -s", "cat --number", "cat --squeeze"})
+    EXPECT_TRUE(looks(line)) << line;
+  for (const char* line : {"cat -A", "cat --show-ends", "cat -", "cat -- -n"}) EXPECT_FALSE(looks(line)) << line;
+}
+
 TEST(BeyondLine, SedScriptsThatSpeakOfOtherLines) {
   for (const char* line : {"sed 1d", "sed '$d'", "sed -n 5p", "sed 3q", "sed -n '2,4p'", "sed '1!G;h;$!d'",
                            "sed -e s/a/b/ -e 1d", "sed =", "sed 's/x/y/;2d'", "sed '/a/,/b/d'", "sed N",

@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "io/real/find_program.h"
 #include "io/real/open_file.h"
 #include "io/real/os_error.h"
 #include "io/real/real.h"
@@ -34,6 +35,7 @@ class GuardedChild final : public Child {
   ChildExit exit() override;
   void kill() override;
   std::string stderr_tail() override { return stderr_.take_tail(); }
+  void defer_stderr() override { stderr_.defer(); }
   uint64_t position() override;
 
  private:
@@ -158,9 +160,7 @@ Status await_exec(int report, const std::string& program) {
   if (size < sizeof(ExecFailure)) return absl::UnavailableError("start " + program + ": the guardian process failed");
   ExecFailure failure;
   std::memcpy(&failure, bytes + size - sizeof failure, sizeof failure);
-  if (failure.error == ENOENT && failure.file_exists) {
-    return absl::NotFoundError("start " + program + ": the interpreter that its #! line names does not exist");
-  }
+  if (failure.error == ENOENT && failure.file_exists) return missing_interpreter(program);
   if (failure.error == ENOEXEC) {
     return absl::PermissionDeniedError("start " + program +
                                        ": a script needs a first line like #!/bin/sh, and this has none");

@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "io/real/find_program.h"
 
 namespace rs::io {
 namespace {
@@ -43,7 +43,6 @@ void confine(const OperatorLimits& limits, pid_t guardian) {
 // execvp would hand a script without #! to a shell; nothing here is ever run by a shell.
 void exec_in_path(const StartOrder& order) {
   const std::vector<char*> argv = exec_words(order.argv);
-  const std::string& name = order.argv.front();
   ExecFailure failure{ENOENT, 0};
   const auto attempt = [&](const std::string& file) {
     ::execve(file.c_str(), argv.data(), environ);
@@ -53,14 +52,8 @@ void exec_in_path(const StartOrder& order) {
     if (!absent || ::access(file.c_str(), F_OK) == 0) failure.file_exists = 1;
     return absent || error == EACCES;  // the next folder may have a better one
   };
-  if (name.find('/') != std::string::npos) {
-    attempt(name);
-  } else if (!name.empty()) {
-    const char* path = std::getenv("PATH");
-    const std::vector<std::string> folders = absl::StrSplit(path ? path : "/usr/bin:/bin", ':');
-    for (const std::string& folder : folders) {
-      if (!attempt((folder.empty() ? "." : folder) + "/" + name)) break;
-    }
+  for (const std::string& file : program_candidates(order.argv.front())) {
+    if (!attempt(file)) break;
   }
   report_failure(order, failure);
 }

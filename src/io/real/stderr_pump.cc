@@ -6,6 +6,7 @@ namespace rs::io {
 namespace {
 constexpr size_t kPipeBytes = 64 << 10;  // what a usual pipe holds
 constexpr size_t kChunkBytes = 16 << 10;
+constexpr size_t kDeferredBytes = 1 << 20;
 constexpr int64_t kHoldNs = 100'000'000;  // from a program's last words to its end
 }  // namespace
 
@@ -17,7 +18,7 @@ StderrPump::StderrPump(Descriptor from, Descriptor to, size_t tail_bytes)
 StderrPump::~StderrPump() { show(held_.size()); }
 
 void StderrPump::pump(int64_t now_ns) {
-  if (now_ns - held_since_ns_ >= kHoldNs) show(held_.size());
+  if (!deferred_ && now_ns - held_since_ns_ >= kHoldNs) show(held_.size());
   const bool first = held_.empty();
   if (move_some() && first) held_since_ns_ = now_ns;
 }
@@ -39,10 +40,10 @@ void StderrPump::show(size_t bytes) {
   held_.erase(0, bytes);
 }
 
-// Never more than a tail, which begins with a line if it can.
+// When too much is held, all but a tail is shown. The tail begins with a line if it can.
 void StderrPump::hold(std::string_view bytes) {
   held_.append(bytes);
-  if (held_.size() <= tail_bytes_) return;
+  if (held_.size() <= (deferred_ ? kDeferredBytes : tail_bytes_)) return;
   const size_t more = held_.size() - tail_bytes_;
   const size_t line = held_.find('\n', more - 1);
   show(line == std::string::npos ? more : line + 1);

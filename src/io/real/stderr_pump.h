@@ -15,9 +15,10 @@ class StderrPump {
   StderrPump(Descriptor from, Descriptor to, size_t tail_bytes);
   ~StderrPump();
 
-  void pump(int64_t now_ns);  // one read at most
-  void drain();               // all that is in the pipe now
-  std::string take_tail();    // whoever takes it shows it
+  void pump(int64_t now_ns);          // one read at most
+  void drain();                       // all that is in the pipe now
+  std::string take_tail();            // whoever takes it shows it
+  void defer() { deferred_ = true; }  // holds up to 1 MiB until the end
 
  private:
   bool move_some();  // false: nothing there now
@@ -29,6 +30,7 @@ class StderrPump {
   const size_t tail_bytes_;
   std::string tail_;  // up to twice tail_bytes_, so that cutting costs little for each byte
   std::string held_;  // the end of what was said, not shown yet
+  bool deferred_ = false;
   int64_t held_since_ns_ = 0;
 };
 }  // namespace rs::io
