@@ -10,7 +10,7 @@ namespace rs {
 namespace {
 constexpr double kSmoothSeconds = 2;
 
-std::string time_left(double seconds) {
+std::string whole_seconds(double seconds) {
   return seconds < 59.5 ? grouped(static_cast<uint64_t>(std::llround(seconds))) + " s" : duration_text(seconds);
 }
 
@@ -38,6 +38,9 @@ std::string ProgressLine::text(const Progress& now) {
   RS_CHECK(bytes_per_second_ >= 0, "bytes are not given back");
   std::string line;
   const auto done = static_cast<double>(now.bytes_done), total = static_cast<double>(now.bytes_total);
+  const std::string tuples = tuples_ ? "  " + grouped(now.tuples_in) + " → " + grouped(now.tuples_out) + " tuples" : "";
+  if (!now.waits_for.empty())
+    return bytes_text(done) + " read, waiting for " + now.waits_for + "  " + whole_seconds(now.seconds) + tuples;
   if (now.bytes_total > 0)
     line = grouped(static_cast<uint64_t>(std::min(100.0, 100 * done / total))) + " %  " + bytes_text(done) + " of " +
            bytes_text(total);
@@ -45,9 +48,8 @@ std::string ProgressLine::text(const Progress& now) {
     line = bytes_text(done);
   line += "  " + bytes_text(bytes_per_second_) + "/s";
   if (now.bytes_total > now.bytes_done && bytes_per_second_ > 0)
-    line += "  ETA " + time_left((total - done) / bytes_per_second_);
-  if (!tuples_) return line;
-  return line + "  " + grouped(now.tuples_in) + " → " + grouped(now.tuples_out) + " tuples";
+    line += "  ETA " + whole_seconds((total - done) / bytes_per_second_);
+  return line + tuples;
 }
 
 void ProgressLine::show(const Progress& now) {

@@ -25,6 +25,12 @@ TEST(ProgressLine, SaysWhatIsDoneAndWhatIsLeft) {
   EXPECT_EQ(line.text({1'000'000'000, 1'000'000'000, 9, 9, 4}), "100 %  1.00 GB of 1.00 GB  350 MB/s  9 → 9 tuples");
 }
 
+TEST(ProgressLine, NamesTheStageThatStillWorks) {
+  Screen screen("xterm");
+  EXPECT_EQ(ProgressLine(screen.console).text({5'000'000, 5'000'000, 7, 0, 12, "sort"}),
+            "5.00 MB read, waiting for sort  12 s  7 → 0 tuples");
+}
+
 TEST(ProgressLine, UnknownSizeHasNoTimeLeft) {
   Screen screen("xterm");
   ProgressLine line(screen.console);

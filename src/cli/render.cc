@@ -110,9 +110,15 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
   const ThisRun part(report);
   std::string text = report.end == RunEnd::kStopped ? stopped_text(options, report) + ": " : "";
   text += count_of(report.tuples_in, "tuple", "tuples") + " in, " + grouped(report.tuples_out) + " out";
-  if (report.tuples_before > 0) text += " since the first start; this run: " + grouped(part.tuples) + " in";
-  text += ", " + duration_text(report.seconds) + ", " + count_text(part.rate) + " tuples/s, ";
-  text += bytes_text(per_second(part.bytes, report.seconds)) + "/s";
+  if (report.tuples_before > 0) text += " since the first start; this run";
+  if (report.tuples_before > 0 && part.tuples == 0) {
+    text += report.end == RunEnd::kFinished ? " finished the work on input read earlier, " : " read nothing new, ";
+    text += duration_text(report.seconds);
+  } else {
+    if (report.tuples_before > 0) text += ": " + grouped(part.tuples) + " in";
+    text += ", " + duration_text(report.seconds) + ", " + count_text(part.rate) + " tuples/s, ";
+    text += bytes_text(per_second(part.bytes, report.seconds)) + "/s";
+  }
   for (const auto& [name, number] : {std::pair<const char*, uint64_t>{"retries", report.retries},
                                      {"duplicates rejected", report.duplicates_rejected},
                                      {"quarantined", report.quarantined}})

@@ -77,6 +77,14 @@ TEST(Render, EndLineSaysWhatIsOne) {
   EXPECT_EQ(end_line({}, one), "1 tuple in, 1 out, 4 ms, 250 tuples/s, 500 B/s, retries 1\n");
 }
 
+TEST(Render, AResumedRunThatReadNothingHasNoRate) {
+  RunReport resumed{.tuples_in = 5, .tuples_out = 2, .tuples_before = 5, .seconds = 0.056};
+  EXPECT_EQ(end_line({}, resumed),
+            "5 tuples in, 2 out since the first start; this run finished the work on input read earlier, 56 ms\n");
+  resumed.end = RunEnd::kStopped;
+  EXPECT_TRUE(end_line({}, resumed).ends_with("; this run read nothing new, 56 ms\n"));
+}
+
 TEST(Render, AResumedRunTellsItsOwnPart) {
   RunOptions options;
   RunReport resumed = report(RunEnd::kFinished);

@@ -38,7 +38,8 @@ struct Progress {
   uint64_t bytes_done = 0;
   uint64_t bytes_total = 0;  // 0: unknown
   uint64_t tuples_in = 0, tuples_out = 0;
-  double seconds = 0;  // since the start of this process's part
+  double seconds = 0;          // since the start of this process's part
+  std::string waits_for = {};  // Once all input is read: the stage that still works.
 };
 
 // Called from one thread, never after run_job returned. Either may be empty.

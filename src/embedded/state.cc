@@ -12,6 +12,7 @@ namespace {
 StatusOr<StateInfo> look(const std::string& folder, const std::string& name, io::Directory* directory) {
   StatusOr<std::optional<StateJob>> job = read_job_record(folder, directory);
   if (!job.ok()) return state_refused(folder, job.status());
+  if (!*job && is_unused_state(folder, directory)) return StateInfo{.name = name, .folder = folder, .status = "empty"};
   if (!*job)
     return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder), {{"next", "rainstorm state ls"}});
   StateInfo info{.name = name, .folder = folder, .line = (*job)->line, .identity = (*job)->identity};
@@ -56,7 +57,7 @@ StatusOr<StateInfo> read_state(const std::string& folder) {
 Status remove_state(const std::string& folder) {
   std::unique_ptr<io::Directory> directory = io::real_directory();
   const Status found = directory->stat(folder + "/job").status();
-  if (!found.ok()) {
+  if (!found.ok() && !is_unused_state(folder, directory.get())) {
     if (found.code() == absl::StatusCode::kPermissionDenied) return state_refused(folder, found);
     return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder), {{"next", "rainstorm state ls"}});
   }
@@ -65,7 +66,7 @@ Status remove_state(const std::string& folder) {
   const StatusOr<std::optional<StateJob>> record = (*state)->job();
   if (record.ok() && *record) remove_kept_result(**record, directory.get());
   RS_RETURN_IF_ERROR((*state)->clear());
-  RS_RETURN_IF_ERROR(directory->remove(folder + "/lock"));
+  RS_RETURN_IF_ERROR((*state)->remove_lock());
   directory->remove(folder).IgnoreError();  // it may hold other things
   return Ok();
 }

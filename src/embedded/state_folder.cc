@@ -1,5 +1,7 @@
 #include "embedded/state_folder.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "io/durable_file.h"
@@ -106,6 +108,23 @@ StatusOr<std::optional<FinishedRecord>> read_finished_record(const std::string& 
   return load(folder + kFinished, decode_finished, directory);
 }
 
+bool holds_job(const std::string& folder, io::Directory* directory) {
+  return !absl::IsNotFound(directory->stat(folder + kJob).status()) ||
+         !absl::IsNotFound(directory->stat(folder + kDiscarded).status());
+}
+
+bool is_unused_state(const std::string& folder, io::Directory* directory) {
+  const StatusOr<std::vector<std::string>> names = directory->list(folder);
+  if (!names.ok() || !directory->stat(folder + kLock).ok()) return false;
+  // A journal without any record may be a node's, which has a lock too.
+  const bool was_discarded = directory->stat(folder + kDiscarded).ok();
+  return std::all_of(names->begin(), names->end(), [&](const std::string& name) {
+    const std::string file = "/" + name;
+    return file == kLock || file == kDiscarded || file == absl::StrCat(kJob, ".new") ||
+           (was_discarded && is_left_over(file));
+  });
+}
+
 StatusOr<int64_t> holder_of(const std::string& folder, io::Directory* directory) {
   StatusOr<std::unique_ptr<io::File>> file = directory->open(folder + kLock, io::OpenMode::kReadWrite);
   if (file.status().code() == absl::StatusCode::kNotFound) return 0;
@@ -131,6 +150,8 @@ StatusOr<std::optional<OutputRecord>> StateFolder::output(OutputFile which) {
 Status StateFolder::save_output(OutputFile which, const OutputRecord& record) {
   return replace_durably(path_, name_of(which), encode(record), directory_);
 }
+
+Status StateFolder::remove_lock() { return directory_->remove(path_ + kLock); }
 
 Status StateFolder::give_up() {
   if (!directory_->stat(path_ + kJob).ok()) return Ok();

@@ -31,7 +31,8 @@ class StateFolder {
   // removed, which is not this folder's part; the rest goes. A start that finds `discarded` goes on there.
   Status give_up();
   StatusOr<std::optional<StateJob>> discarded();  // nullopt: nothing was given up. kStateDamaged
-  Status clear();  // removes what is a state's, not the lock: first of all `job`, last of all `discarded`
+  Status clear();        // removes what is a state's, not the lock: first of all `job`, last of all `discarded`
+  Status remove_lock();  // Must come last: another process may take the folder at once.
   const std::string& path() const { return path_; }
 
  private:
@@ -48,5 +49,9 @@ Status state_refused(const std::string& folder, const Status& why);
 // For those that only look (`state ls`): no lock is taken.
 StatusOr<std::optional<StateJob>> read_job_record(const std::string& folder, io::Directory* directory);
 StatusOr<std::optional<FinishedRecord>> read_finished_record(const std::string& folder, io::Directory* directory);
+// False only if the folder surely has no job's record, not even one that --fresh has begun to discard.
+bool holds_job(const std::string& folder, io::Directory* directory);
+// True if a start ended before it recorded its job: the folder has a lock, and otherwise only files of a state.
+bool is_unused_state(const std::string& folder, io::Directory* directory);
 StatusOr<int64_t> holder_of(const std::string& folder, io::Directory* directory);  // pid; 0: nobody
 }  // namespace rs
