@@ -12,6 +12,7 @@ namespace rs {
 namespace {
 constexpr int64_t kProgressNs = 200'000'000;
 constexpr int64_t kSignalNs = 50'000'000;
+constexpr int64_t kQuietStopNs = 500'000'000;  // Programs that end within this time need no note.
 }  // namespace
 
 class EmbeddedJob::Segment : public Transport, public JobEvents {
@@ -74,7 +75,7 @@ Status EmbeddedJob::start() {
   started_ns_ = world_.clock->now_ns();
   next_progress_ns_ = started_ns_ + kProgressNs;
   for (const ProgramSpec& spec : plan_.programs) {
-    StatusOr<std::unique_ptr<ProgramPipe>> program = ProgramPipe::start(spec, world_.children);
+    StatusOr<std::unique_ptr<ProgramPipe>> program = ProgramPipe::start(spec, world_.children, world_.line_by_line);
     if (!program.ok()) return program.status();
     programs_.push_back(*std::move(program));
   }
@@ -110,7 +111,7 @@ io::Wake EmbeddedJob::step() {
   }
   tell_losses();
   int64_t now = world_.clock->now_ns();
-  if (!stopping_ && grace_until_ns_ != 0 && now >= grace_until_ns_) stop_all();
+  if (!stopping_ && grace_until_ns_ != 0) check_grace(now);
   if (stopping_) return {io::Wake::Kind::kDone};
   if (now >= next_progress_ns_) {
     if (watch_.progress) watch_.progress(progress());
@@ -140,7 +141,7 @@ void EmbeddedJob::take(const JobEvent& event) {
                 segment.graph().tasks[event.task.value].sink->mode == SinkMode::kStream;
   if (stream && event.why.code() == absl::StatusCode::kUnavailable) {
     if (event.segment < programs_.size()) return end_segment(event.segment);  // it wants no more: its exit code decides
-    end_ = RunEnd::kReaderGone;
+    if (signals_seen_ == 0) end_ = RunEnd::kReaderGone;                       // Ctrl-C ends our reader too.
     return stop_all();
   }
   fail(event.why);
@@ -200,13 +201,24 @@ void EmbeddedJob::check_signals() {
   bool second = signals_seen_ > 0 || signals > 1;
   signals_seen_ = signals;
   end_ = RunEnd::kStopped;
-  if (second || !options_.state) return stop_all();
-  grace_until_ns_ = world_.clock->now_ns() + options_.grace_ms * 1'000'000;
-  segments_[0]->tell(segments_[0]->graph().sources[0], Drain{});
-  if (watch_.note) {
-    watch_.note(absl::StrCat("stopping: finishing the open epoch, at most ",
-                             static_cast<double>(options_.grace_ms) / 1000, " s; Ctrl-C again leaves at once"));
+  if (second || (!options_.state && !world_.signal_ends_input)) return stop_all();
+  const int64_t now_ns = world_.clock->now_ns();
+  grace_until_ns_ = now_ns + options_.grace_ms * 1'000'000;
+  tell_stopping_ns_ = options_.state ? now_ns : now_ns + kQuietStopNs;
+  segments_[0]->tell(segments_[0]->graph().sources[0], Drain{.for_good = !options_.state});
+}
+
+void EmbeddedJob::check_grace(int64_t now_ns) {
+  if (now_ns >= tell_stopping_ns_ && watch_.note) {
+    tell_stopping_ns_ = INT64_MAX;
+    watch_.note(
+        absl::StrCat("stopping: ", options_.state ? "finishing the open epoch" : "waiting for " + working_stage(),
+                     ", at most ", static_cast<double>(options_.grace_ms) / 1000, " s; Ctrl-C again leaves at once"));
   }
+  if (now_ns < grace_until_ns_) return;
+  if (!options_.state)
+    notes_.push_back(working_stage() + " did not finish within --grace; lines that it held are lost");
+  stop_all();
 }
 
 // States grow with the number of keys, and nothing else bounds them.
@@ -272,7 +284,23 @@ Progress EmbeddedJob::progress() const {
     for (const InputFile& file : plan_.segments[0].files) progress.bytes_total += file.at_start.size;
   }
   progress.seconds = static_cast<double>((ended_ns_ ? ended_ns_ : world_.clock->now_ns()) - started_ns_) * 1e-9;
+  const bool all_read = progress.bytes_total > 0 && progress.bytes_done >= progress.bytes_total;
+  if (all_read || segments_[0]->finished.contains(plan_.segments[0].sources[0])) progress.waits_for = working_stage();
   return progress;
+}
+
+// Names the first program or aggregate that has not finished.
+std::string EmbeddedJob::working_stage() const {
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    const Segment& segment = *segments_[i];
+    for (const auto& task : segment.tasks()) {
+      if (segment.ended || segment.finished.contains(task->id())) continue;
+      const TaskSpec& spec = segment.graph().tasks[task->id().value];
+      if (spec.kind == TaskKind::kSource && i > 0) return plan_.programs[i - 1].argv[0];
+      if (spec.kind == TaskKind::kDurable) return spec.name.substr(0, spec.name.rfind('.'));
+    }
+  }
+  return "the output";
 }
 
 std::vector<TaskProfile> EmbeddedJob::profile(double seconds) const {

@@ -22,9 +22,11 @@ struct EmbeddedWorld {
   std::function<void()> close_logs;  // tasks may still run: they append in vain
   io::File* stream_in = nullptr;
   io::File* stream_out = nullptr;
-  uint64_t start_number = 1;     // rises with each start of a state
-  bool drains = false;           // takes nothing in, and ends when all that it has begun has settled
-  std::function<int()> signals;  // how many INT or TERM came so far
+  uint64_t start_number = 1;       // rises with each start of a state
+  bool drains = false;             // takes nothing in, and ends when all that it has begun has settled
+  bool line_by_line = false;       // Whole-stream programs are told not to buffer.
+  bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
+  std::function<int()> signals;    // how many INT or TERM came so far
 };
 
 class EmbeddedJob : public io::Loop, Incarnations {
@@ -43,6 +45,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void take(const JobEvent& event);
   void fail(const Status& why);
   void check_signals();
+  void check_grace(int64_t now_ns);
   void check_memory();
   bool has_settled() const;
   void tell_losses();
@@ -50,6 +53,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void stop_all();
   void end_segment(size_t segment);
   Progress progress() const;
+  std::string working_stage() const;
   std::vector<TaskProfile> profile(double seconds) const;
   bool all_finished() const;
 
@@ -65,6 +69,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::vector<std::string> notes_;
   RunEnd end_ = RunEnd::kFinished;
   bool stopping_ = false, drained_ = false, settled_ = false;
+  int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
   uint64_t lost_ = 0;  // files of a tail, as far as people know
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;

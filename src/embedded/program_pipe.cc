@@ -1,5 +1,6 @@
 #include "embedded/program_pipe.h"
 
+#include "embedded/line_buffering.h"
 #include "engine/program_error.h"
 #include "io/real/shared_child.h"
 #include "io/real/signals.h"
@@ -58,8 +59,10 @@ class ProgramPipe::Output : public Stream {
   io::Child* child_;
 };
 
-StatusOr<std::unique_ptr<ProgramPipe>> ProgramPipe::start(const ProgramSpec& spec, io::Children* children) {
-  StatusOr<std::unique_ptr<io::Child>> child = children->start({.argv = spec.argv, .env = spec.env});
+StatusOr<std::unique_ptr<ProgramPipe>> ProgramPipe::start(const ProgramSpec& spec, io::Children* children,
+                                                          bool line_by_line) {
+  const io::ChildSpec command{.argv = spec.argv, .env = spec.env};
+  StatusOr<std::unique_ptr<io::Child>> child = children->start(line_by_line ? line_buffered(command) : command);
   if (!child.ok()) return program_not_started(spec, child.status());
   return std::unique_ptr<ProgramPipe>(new ProgramPipe(spec, io::share_child(*std::move(child))));
 }

@@ -11,7 +11,8 @@
 namespace rs {
 class ProgramPipe {
  public:
-  static StatusOr<std::unique_ptr<ProgramPipe>> start(const ProgramSpec& spec, io::Children* children);
+  static StatusOr<std::unique_ptr<ProgramPipe>> start(const ProgramSpec& spec, io::Children* children,
+                                                      bool line_by_line = false);
   ~ProgramPipe();
   io::File* input();  // append waits while the pipe is full; kUnavailable: it reads no more
   io::File* output();

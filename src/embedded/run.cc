@@ -17,11 +17,14 @@
 #include "engine/file_view.h"
 #include "engine/file_writer.h"
 #include "engine/packed_file.h"
+#include "engine/program_error.h"
 #include "engine/table/record_view.h"
 #include "io/path.h"
+#include "io/real/find_program.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "io/surroundings.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/table/columns.h"
@@ -34,6 +37,34 @@ constexpr int kOutputTries = 200;  // 10 ms apart
 RunOptions with_memory(RunOptions options) {
   if (options.memory_bytes == 0) options.memory_bytes = io::memory_size() / 4;
   return options;
+}
+
+std::vector<ProgramSpec> all_programs(const JobPlan& plan) {
+  std::vector<ProgramSpec> programs = plan.programs;
+  for (const Graph& segment : plan.segments) {
+    for (const TaskSpec& task : segment.tasks) {
+      if (task.program && begins_group(task)) programs.push_back(*task.program);
+    }
+  }
+  return programs;
+}
+
+Status check_programs_exist(const JobPlan& plan) {
+  for (const ProgramSpec& program : all_programs(plan)) {
+    const Status found = io::find_program(program.argv[0]).status();
+    if (!found.ok()) return program_not_started(program, found);
+  }
+  return Ok();
+}
+
+// True if sort or an aggregate holds the result back until the input ends.
+bool answers_at_the_end(const JobPlan& plan) {
+  for (const Graph& segment : plan.segments) {
+    for (const TaskSpec& task : segment.tasks) {
+      if (task.fold && !task.emit_changes) return true;
+    }
+  }
+  return std::any_of(plan.programs.begin(), plan.programs.end(), [](const auto& program) { return program.spills; });
 }
 
 // One run, in the order in which things are looked at (run_site.h) and taken. Nothing is written before everything was
@@ -80,11 +111,7 @@ class EmbeddedRun {
   StatusOr<Plan> describe() {
     RS_RETURN_IF_ERROR(site_.look());
     RS_RETURN_IF_ERROR(recognize_stream());
-    RS_RETURN_IF_ERROR(site_.missing);
-    record_.files = site_.files;
-    record_.packed = site_.packed;
-    record_.quarantine = site_.quarantine;
-    RS_RETURN_IF_ERROR(plan());
+    RS_RETURN_IF_ERROR(plan_as_new());
     Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
     plan.delivery = options_.state         ? absl::StrCat("exactly once, state in ", *options_.state)
                     : site_.sink_is_stream ? "as in a pipe: what is written stays, though the job fails later"
@@ -109,6 +136,16 @@ class EmbeddedRun {
   }
 
  private:
+  // Plans the job as a first start would, and touches nothing.
+  Status plan_as_new() {
+    RS_RETURN_IF_ERROR(site_.missing);
+    record_.files = site_.files;
+    record_.packed = site_.packed;
+    record_.quarantine = site_.quarantine;
+    RS_RETURN_IF_ERROR(plan());
+    return check_programs_exist(plan_);
+  }
+
   // A state belongs to one job, so what helps against a bad line is no use to one that has begun.
   Status with_way_out(const Status& status) const {
     constexpr ErrorId kOfTuples[] = {ErrorId::kNotANumber, ErrorId::kBrokenCsv, ErrorId::kBrokenJson,
@@ -169,11 +206,23 @@ class EmbeddedRun {
     rs::fix_parallelism(recorded, io::core_count(), &fixed_);
   }
 
+  // A job that is refused neither leaves a new state behind nor discards an old one.
   Status open_state() {
+    if (options_.fresh) RS_RETURN_IF_ERROR(plan_as_new());
+    const bool folder_existed = directory_->stat(*options_.state).ok();
     StatusOr<std::unique_ptr<StateFolder>> state =
         StateFolder::lock(*options_.state, random_->next(), directory_.get());
     if (!state.ok()) return state.status();
     state_ = *std::move(state);
+    const Status status = resume_or_record_job();
+    if (!status.ok() && !holds_job(state_->path(), directory_.get())) {
+      state_->remove_lock().IgnoreError();
+      if (!folder_existed) directory_->remove(state_->path()).IgnoreError();
+    }
+    return status;
+  }
+
+  Status resume_or_record_job() {
     RS_RETURN_IF_ERROR(take_output());
     if (options_.fresh) RS_RETURN_IF_ERROR(give_up());
     StatusOr<std::optional<StateJob>> record = state_->job();
@@ -215,7 +264,8 @@ class EmbeddedRun {
                .no_chain = options_.no_chain,
                .packed = site_.packed,
                .files = site_.files};
-    RS_RETURN_IF_ERROR(plan());  // a job that can't be planned leaves no state
+    RS_RETURN_IF_ERROR(plan());
+    RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
     RS_RETURN_IF_ERROR(remove_foreign_output());
     return state_->save_job(record_);
@@ -429,7 +479,7 @@ class EmbeddedRun {
 
   StatusOr<RunReport> execute() {
     std::unique_ptr<io::Children> children;
-    if (uses_programs()) {
+    if (!all_programs(plan_).empty()) {
       const bool sorts =
           std::any_of(plan_.programs.begin(), plan_.programs.end(), [](const auto& program) { return program.spills; });
       if (sorts) RS_RETURN_IF_ERROR(directory_->make(sort_folder_));
@@ -450,6 +500,7 @@ class EmbeddedRun {
                         .signals = io::caught_signals};
     world.stream_in = stdin_.get();
     world.stream_out = stdout_.get();
+    set_up_live_programs(&world);
     std::unique_ptr<io::File> device;
     if (site_.sink_is_stream && site_.job.sink.kind == SinkSpec::Kind::kFile) {
       StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
@@ -500,11 +551,16 @@ class EmbeddedRun {
     return report;
   }
 
-  bool uses_programs() const {
-    return !plan_.programs.empty() || std::any_of(plan_.segments.begin(), plan_.segments.end(), [](const Graph& graph) {
-      return std::any_of(graph.tasks.begin(), graph.tasks.end(),
-                         [](const TaskSpec& task) { return task.program.has_value(); });
-    });
+  // A write for each line is slow, so programs keep their buffers unless somebody may be waiting for single lines.
+  void set_up_live_programs(EmbeddedWorld* world) const {
+    if (!site_.sink_is_stream || all_programs(plan_).empty()) return;
+    const bool follows = site_.job.source.unbounded(), paced = options_.rate > 0;
+    const bool piped = site_.job.source.kind == SourceSpec::Kind::kStdin && !io::stdin_file();
+    if (!follows && (!(paced || piped) || answers_at_the_end(plan_))) return;
+    world->signal_ends_input = true;
+    if (plan_.programs.empty()) return;
+    const bool watched = io::look_around().value_or(io::Surroundings{}).stdout_is_terminal;
+    world->line_by_line = follows || paced || watched || !io::stdin_comes_in_bulk();
   }
 
   std::string source_text() const {

@@ -1,9 +1,11 @@
 #include "io/real/signals.h"
 
 #include <malloc.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -64,6 +66,17 @@ int interrupts_so_far() {
 void nap_ns(int64_t ns) {
   struct timespec left = {ns / 1'000'000'000, ns % 1'000'000'000};
   while (::nanosleep(&left, &left) != 0 && errno == EINTR) continue;
+}
+
+bool stdin_comes_in_bulk() {
+  constexpr int kBulkBytes = 32 << 10, kWaitMs = 100;
+  for (int waited_ms = 0; waited_ms < kWaitMs; ++waited_ms) {
+    int bytes = 0;
+    if (::ioctl(STDIN_FILENO, FIONREAD, &bytes) != 0 || bytes >= kBulkBytes) return true;
+    pollfd closed{STDIN_FILENO, POLLRDHUP, 0};
+    if (::poll(&closed, 1, 1) > 0) return true;
+  }
+  return false;
 }
 
 int64_t own_pid() { return ::getpid(); }
