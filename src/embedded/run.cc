@@ -557,6 +557,7 @@ class EmbeddedRun {
     const bool follows = site_.job.source.unbounded(), paced = options_.rate > 0;
     const bool piped = site_.job.source.kind == SourceSpec::Kind::kStdin && !io::stdin_file();
     if (!follows && (!(paced || piped) || answers_at_the_end(plan_))) return;
+    RS_CHECK(!state_, "a signal must not end the input of a job that can be resumed");
     world->signal_ends_input = true;
     if (plan_.programs.empty()) return;
     const bool watched = io::look_around().value_or(io::Surroundings{}).stdout_is_terminal;

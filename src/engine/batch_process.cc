@@ -5,6 +5,7 @@
 namespace rs {
 StatusOr<bool> BatchProcess::pump(int64_t now_ns, std::span<char> buffer, std::string* output, io::Wake* wake) {
   constexpr int64_t kPipeNapNs = 1'000'000;  // after a pipe had nothing to give or no room
+  RS_CHECK(!buffer.empty(), "a read without room would look like the end of the output");
   bool moved = false;
   RS_RETURN_IF_ERROR(write(&moved));
   StatusOr<io::ReadResult> got = child_->read(buffer);

@@ -97,6 +97,7 @@ void BorderCheck::cut_sample(int64_t whole_ns) {
   borders.insert(sample_.size());
   size_t begin = 0;
   for (const size_t end : borders) {
+    RS_CHECK(end > begin && sample_[end - 1] == '\n', "a piece is one or more whole lines");
     pieces_.push_back(std::string_view(sample_).substr(begin, end - begin));
     begin = end;
   }
@@ -147,6 +148,7 @@ StatusOr<bool> BorderCheck::judge_whole(int64_t now_ns) {
 }
 
 bool BorderCheck::judge_pieces() {
+  RS_CHECK(whole_output_.has_value(), "the whole sample runs first");
   std::string output = std::exchange(output_, {});
   if (output == *whole_output_ || (pieces_output_ && output != *pieces_output_)) return true;
   pieces_output_ = std::move(output);
