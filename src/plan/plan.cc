@@ -104,6 +104,7 @@ class Planner {
   }
 
   StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
+    if (options_.former_text_rules && stage.argv[0] == "grep") return parse_grep_folding(stage.argv, true);
     const std::optional<Verb>& resolved = table_.verbs[&stage - job_.stages.data()];
     return resolved ? ParsedVerb(*resolved) : parse_verb(stage.argv);
   }
@@ -277,7 +278,7 @@ class Planner {
 
   Status program(const StageSpec& stage, const std::vector<std::string>& argv, bool stands_in) {
     ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
-    if (stands_in) spec.env.push_back("LC_ALL=" + stand_in_locale(argv));
+    if (stands_in) spec.env.push_back("LC_ALL=" + (options_.former_text_rules ? "C" : stand_in_locale(argv)));
     spec.spills = stands_in && argv[0] == "sort";
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (name == "grep" || name == "egrep" || name == "fgrep" || name == "zgrep" || name == "rg") spec.ok_exits = {0, 1};

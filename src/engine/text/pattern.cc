@@ -65,8 +65,8 @@ std::string character_set(std::string_view text) {
 
 class Parser {
  public:
-  Parser(std::string_view text, bool extended, bool ignore_case)
-      : rest_(text), extended_(extended), ignore_case_(ignore_case), utf8_(ignore_case && has_unicode_case(text)) {}
+  Parser(std::string_view text, bool extended, bool ignore_case, bool utf8)
+      : rest_(text), extended_(extended), ignore_case_(ignore_case), utf8_(utf8) {}
 
   std::optional<Pattern> parse() {
     Maybe all = alternatives(0);
@@ -129,7 +129,7 @@ class Parser {
   // \< is \b where a byte of a word follows for sure, \> where one stands before.
   bool at_border(char c) const { return rest_.size() > 1 && rest_[0] == '\\' && rest_[1] == c; }
   bool word_follows() {
-    Parser ahead(rest_, extended_, ignore_case_);
+    Parser ahead(rest_, extended_, ignore_case_, utf8_);
     if (at_end()) return false;
     const Maybe part = ahead.repeated_atom(kMaxDepth, false);
     return part && part->one_byte && !part->nullable && (part->set & ~word_set()).none();
@@ -352,10 +352,11 @@ bool has_unicode_case(std::string_view text) {
 
 bool matches_characters(const Pattern& pattern) { return pattern.expression.find(kAnyCase) != std::string::npos; }
 
-std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case) {
+std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case, bool ascii_only) {
   RS_CHECK(text.find('\n') == std::string_view::npos, "a pattern is one line");
-  if (syntax != Syntax::kFixed) return Parser(text, syntax == Syntax::kExtended, ignore_case).parse();
-  if (ignore_case && has_unicode_case(text)) return Parser(as_basic_pattern(text), false, true).parse();
+  const bool utf8 = ignore_case && !ascii_only && has_unicode_case(text);
+  if (syntax != Syntax::kFixed) return Parser(text, syntax == Syntax::kExtended, ignore_case, utf8).parse();
+  if (utf8) return Parser(as_basic_pattern(text), false, true, true).parse();
   Pattern pattern;
   for (char c : text) {
     const ByteSet set = byte_range(static_cast<uint8_t>(c), static_cast<uint8_t>(c));

@@ -22,8 +22,8 @@ struct Pattern {
   bool backslash_in_set = false;
 };
 
-// nullopt: only the program itself knows. `text` holds no '\n'.
-std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case);
+// nullopt: only the program itself knows. `text` holds no '\n'. ascii_only: other letters keep their case.
+std::optional<Pattern> parse_pattern(std::string_view text, Syntax syntax, bool ignore_case, bool ascii_only = false);
 
 // True if `text` is UTF-8 and holds an upper or lower case letter outside ASCII.
 bool has_unicode_case(std::string_view text);

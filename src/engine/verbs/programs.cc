@@ -40,11 +40,12 @@ Status check_pattern(const std::string& verb, std::string_view pattern, Dialect 
 }
 
 // Reads the patterns, one a line, in `text`. False: grep itself must do it.
-StatusOr<bool> add_patterns(std::string_view text, const Options& options, Grep* grep) {
+StatusOr<bool> add_patterns(std::string_view text, const Options& options, bool ascii_only, Grep* grep) {
   bool built_in = true;
   for (;;) {
     const size_t end = std::min(text.find('\n'), text.size());
-    const std::optional<Pattern> pattern = parse_pattern(text.substr(0, end), syntax_of(options), options.has('i'));
+    const std::optional<Pattern> pattern =
+        parse_pattern(text.substr(0, end), syntax_of(options), options.has('i'), ascii_only);
     if (!pattern) {
       RS_RETURN_IF_ERROR(check_pattern("grep", text.substr(0, end), dialect_of(syntax_of(options)), "grep -F"));
       built_in = false;
@@ -70,7 +71,9 @@ std::string stand_in_locale(Argv argv) {
   return folds && std::any_of(argv.begin(), argv.end(), has_unicode_case) ? "C.UTF-8" : "C";
 }
 
-StatusOr<ParsedVerb> parse_grep(Argv argv) {
+StatusOr<ParsedVerb> parse_grep(Argv argv) { return parse_grep_folding(argv, false); }
+
+StatusOr<ParsedVerb> parse_grep_folding(Argv argv, bool ascii_only) {
   const auto run_grep = [&](std::string why) { return stand_in({"grep", "-a"}, argv.subspan(1), std::move(why)); };
   Options options = read_options(argv.subspan(1), "aivFEGwxe:");
   if (options.unknown == "-z" || options.unknown.starts_with("--null-")) return wrong_end("grep");
@@ -96,7 +99,7 @@ StatusOr<ParsedVerb> parse_grep(Argv argv) {
   Grep grep{.invert = options.has('v'), .word = options.has('w'), .line = options.has('x')};
   bool built_in = true;
   for (const std::string& text : texts) {
-    const StatusOr<bool> added = add_patterns(text, options, &grep);
+    const StatusOr<bool> added = add_patterns(text, options, ascii_only, &grep);
     if (!added.ok()) return added.status();
     built_in &= *added;
   }

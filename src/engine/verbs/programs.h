@@ -18,6 +18,9 @@ StatusOr<ParsedVerb> parse_sort(std::span<const std::string> argv);
 // RS1020, with a line that shows how the verb is written.
 Status wrong_use(const std::string& verb, std::string_view what, std::string_view form);
 
+// As parse_grep. ascii_only: -i leaves other letters alone, as it did when older states began.
+StatusOr<ParsedVerb> parse_grep_folding(std::span<const std::string> argv, bool ascii_only);
+
 // The value of LC_ALL for a program that stands in for a verb.
 std::string stand_in_locale(std::span<const std::string> argv);
 }  // namespace rs
