@@ -47,6 +47,9 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     const bool ends = tasks_[task.value]->outbox().final_epoch().value > 0;
     if (!ends || !job_->world_.drains) put({JobEvent::Kind::kDrained, index_, task, {}});
   }
+  void task_noted(TaskId task, const std::string& text) override {
+    put({JobEvent::Kind::kNoted, index_, task, {}, text});
+  }
   void task_failed(TaskId task, Status why) override { put({JobEvent::Kind::kFailed, index_, task, std::move(why)}); }
 
   const Graph& graph() const { return *graph_; }
@@ -109,7 +112,6 @@ io::Wake EmbeddedJob::step() {
     settled_ = true;
     stop_all();
   }
-  tell_losses();
   int64_t now = world_.clock->now_ns();
   if (!stopping_ && grace_until_ns_ != 0) check_grace(now);
   if (stopping_) return {io::Wake::Kind::kDone};
@@ -131,6 +133,9 @@ void EmbeddedJob::take(const JobEvent& event) {
       if (all_finished()) finish();
       return;
     }
+    case JobEvent::Kind::kNoted:
+      if (watch_.note) watch_.note(event.note);
+      return;
     case JobEvent::Kind::kDrained:  // of a job with a state, which has one segment
       drained_ = true;
       return world_.drains && signals_seen_ == 0 ? void() : stop_all();
@@ -244,18 +249,6 @@ void EmbeddedJob::check_memory() {
                   {{"where", greatest},
                    {"next", absl::StrCat("a larger --memory", options_.state ? ": the same command goes on" : "",
                                          "; or less to hold: filter before, or name a smaller field")}}));
-}
-
-// At once: somebody may still have the lines, and the job may run for weeks.
-void EmbeddedJob::tell_losses() {
-  uint64_t lost = 0;
-  for (const auto& task : segments_.front()->tasks()) lost += task->counters().lost.get();
-  if (lost == lost_) return;
-  lost_ = lost;
-  if (watch_.note)
-    watch_.note(
-        plan_.segments[0].files[0].path +
-        " was cut, removed or is damaged, and no copy of it was found: lines that were not read by then are lost");
 }
 
 void EmbeddedJob::stop_all() {

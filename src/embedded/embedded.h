@@ -48,7 +48,6 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void check_grace(int64_t now_ns);
   void check_memory();
   bool has_settled() const;
-  void tell_losses();
   void finish();
   void stop_all();
   void end_segment(size_t segment);
@@ -71,7 +70,6 @@ class EmbeddedJob : public io::Loop, Incarnations {
   bool stopping_ = false, drained_ = false, settled_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
-  uint64_t lost_ = 0;  // files of a tail, as far as people know
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;
 };
 }  // namespace rs

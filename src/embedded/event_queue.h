@@ -1,6 +1,7 @@
 // What tasks tell the controller of an embedded job; put by their threads, taken by its own.
 #pragma once
 #include <mutex>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -8,11 +9,12 @@
 
 namespace rs {
 struct JobEvent {
-  enum class Kind { kFinished, kDrained, kFailed };
+  enum class Kind { kFinished, kDrained, kFailed, kNoted };
   Kind kind = Kind::kFinished;
   size_t segment = 0;
   TaskId task;
   Status why;
+  std::string note;
 };
 
 class EventQueue {

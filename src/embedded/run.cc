@@ -16,6 +16,7 @@
 #include "embedded/state_folder.h"
 #include "engine/file_view.h"
 #include "engine/file_writer.h"
+#include "engine/input_digest.h"
 #include "engine/packed_file.h"
 #include "engine/program_error.h"
 #include "engine/table/record_view.h"
@@ -244,6 +245,7 @@ class EmbeddedRun {
       if (has_next) next_ = fixed_;
       plan_as_recorded(*recorded);
       RS_RETURN_IF_ERROR(check_same_options());
+      if (!site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
       RS_RETURN_IF_ERROR(check_same_stdin());
       note_growth();
       StatusOr<std::optional<FinishedRecord>> finished = state_->finished();
@@ -267,6 +269,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
+    if (!site_.job.source.unbounded()) RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
     RS_RETURN_IF_ERROR(remove_foreign_output());
     return state_->save_job(record_);
   }
@@ -404,9 +407,11 @@ class EmbeddedRun {
   }
 
   void note_growth() {
-    if (watch_.note && !site_.missing.ok() && site_.job.source.kind == SourceSpec::Kind::kTail)
-      watch_.note(site_.job.source.paths[0].text +
-                  " is not there; what is left of it is read, and the next one awaited");
+    if (site_.job.source.unbounded()) {
+      if (watch_.note && error_id(site_.missing) == ErrorId::kNoInput)
+        watch_.note(report_of(site_.missing).message + "; what is left of it is read, and the next one awaited");
+      return;
+    }
     const bool listed = site_.job.source.kind != SourceSpec::Kind::kStdin;
     if (watch_.note && listed && site_.files.size() > record_.files.size()) {
       watch_.note(absl::StrCat("there are ", site_.files.size(), " input files now; the ", record_.files.size(),
@@ -414,8 +419,7 @@ class EmbeddedRun {
     }
     for (const InputFile& file : record_.files) {
       StatusOr<io::FileStat> now = directory_->stat(file.path);
-      if (watch_.note && now.ok() && now->size > file.at_start.size &&
-          site_.job.source.kind != SourceSpec::Kind::kTail) {
+      if (watch_.note && now.ok() && now->size > file.at_start.size) {
         watch_.note(absl::StrCat(file.path, " has grown since the job first started; it is read to the ",
                                  file.at_start.size, " bytes it had then"));
       }
@@ -474,6 +478,7 @@ class EmbeddedRun {
     StatusOr<JobPlan> plan = plan_job(state_ ? fixed_ : site_.job, record_.files, options);
     if (!plan.ok()) return plan.status();
     plan_ = *std::move(plan);
+    plan_.segments[0].find_logs = site_.log_finder();
     return check_further_quarantines();
   }
 

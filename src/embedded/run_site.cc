@@ -1,10 +1,12 @@
 #include "embedded/run_site.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "embedded/check.h"
 #include "engine/packed_file.h"
-#include "engine/tail_files.h"
+#include "engine/tail/tail.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "plan/output.h"
@@ -45,6 +47,15 @@ Status RunSite::look_at_inputs() {
     packed |= input.packed;
   }
   return Ok();
+}
+
+LogFinder RunSite::log_finder() const {
+  if (!job.source.unbounded() || std::ranges::none_of(job.source.paths, &PathPattern::glob)) return nullptr;
+  return [source = job.source, folder = options_.working_directory](io::Directory& directory) {
+    std::vector<std::string> paths = list_logs(source, directory);
+    for (std::string& path : paths) path = absolute_path(path, folder);
+    return paths;
+  };
 }
 
 Status RunSite::check_temp_folder() const {

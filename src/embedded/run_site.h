@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "embedded/run.h"
-#include "engine/split.h"
+#include "engine/graph.h"
 #include "plan/inputs.h"
 
 namespace rs {
@@ -17,6 +17,7 @@ class RunSite {
   void look_again();                                       // at what may have come until the locks were taken
   Status check_quarantine(const std::string& path) const;  // can it hold refused lines?
   std::string absolute(const std::string& path) const;
+  LogFinder log_finder() const;  // Null unless the job follows a pattern.
 
   // Filled by look(); who removes an output notes it here.
   JobSpec job;  // the output's path is absolute, and what stands in pattern files is a part of it

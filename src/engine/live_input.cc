@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/variants.h"
 #include "engine/chunk.h"
+#include "engine/tail/tail.h"
 #include "engine/text/scan.h"
 
 namespace rs {
@@ -29,12 +29,12 @@ SplitReader::Kind reader_kind(SourcePolicy::Input input) {
   return input == SourcePolicy::Input::kPacked ? SplitReader::Kind::kPacked : SplitReader::Kind::kWhole;
 }
 
-LiveInput::LiveInput(const Graph& graph, io::Directory* directory, io::File* stream, TailFiles* tail, Inputs* inputs)
+LiveInput::LiveInput(const Graph& graph, io::Directory* directory, io::File* stream, Tail* tail, Inputs* inputs)
     : graph_(graph),
       stream_(stream),
       tail_(tail),
       inputs_(inputs),
-      reader_(&graph.files, directory, reader_kind(graph.policy.input), graph.read_line_bytes, tail) {
+      reader_(&graph.files, directory, reader_kind(graph.policy.input), graph.read_line_bytes) {
   RS_CHECK((graph.policy.input == SourcePolicy::Input::kTail) == (tail != nullptr),
            "a tail has files that come and go");
 }
@@ -42,10 +42,10 @@ LiveInput::LiveInput(const Graph& graph, io::Directory* directory, io::File* str
 // The end of a dealt split is nominal: the line that holds its last byte belongs to it.
 Status LiveInput::seek_behind(const Split& split) {
   if (graph_.policy.input == SourcePolicy::Input::kStream) return Ok();  // it comes again from its start
-  if (graph_.policy.input == SourcePolicy::Input::kTail && broken(Variant::kTailFromStart)) return Ok();
+  if (tail_) return Ok();                                                // It has restored its own positions.
   file_ = split.file;
   offset_ = split.end;
-  if (tail_ || inputs_) return Ok();  // there a rate is for good, and every recorded piece ends with a line
+  if (inputs_) return Ok();  // there a rate is for good, and every recorded piece ends with a line
   const uint64_t limit = graph_.files[file_].at_start.size;
   if (graph_.policy.input != SourcePolicy::Input::kFiles || offset_ == 0 || offset_ >= limit) return Ok();
   StatusOr<std::string_view> tail = reader_.block(file_, offset_ - 1, limit, true);
@@ -77,7 +77,7 @@ StatusOr<LiveInput::Piece> LiveInput::next(int64_t now_ns, uint64_t up_to) {
     return wait(now_ns, std::max(started_ns_ + static_cast<int64_t>(std::ceil(next)), now_ns + kNapNs / 2));
   }
   bool stream = graph_.policy.input == SourcePolicy::Input::kStream;
-  StatusOr<std::string_view> text = stream ? read_stream() : tail_ ? read_tail(now_ns) : read_file();
+  StatusOr<std::string_view> text = stream ? read_stream() : tail_ ? tail_->peek() : read_file();
   if (!text.ok()) return text.status();
   if (text->empty()) {
     if (ended_) return Piece{.kind = Piece::Kind::kEnd};
@@ -87,6 +87,10 @@ StatusOr<LiveInput::Piece> LiveInput::next(int64_t now_ns, uint64_t up_to) {
   std::string_view lines = first_lines(text->substr(0, std::min<uint64_t>(text->size(), up_to - offset_)), most);
   waits_ = graph_.policy.rate > 0;
   if (graph_.policy.rate > 0 && !again) taken_ += count_newlines(lines);
+  if (tail_) {
+    const Split split = tail_->consume(lines);
+    return Piece{Piece::Kind::kLines, lines, split.file, split.begin, split.end};
+  }
   Piece piece{.kind = Piece::Kind::kLines, .lines = lines, .file = file_, .begin = offset_};
   const uint64_t bytes = std::min<uint64_t>(lines.size(), size_ - offset_);  // without a '\n' that was missing
   offset_ += bytes;
@@ -126,33 +130,6 @@ StatusOr<std::string_view> LiveInput::read_stream() {
   if (whole_ == 0 && held_ > graph_.read_line_bytes && !ended_)  // else what stands before it comes first
     return line_too_long(absl::StrCat(graph_.stream, ", byte ", offset_), graph_.read_line_bytes);
   return std::string_view(buffer_.data(), whole_);
-}
-
-StatusOr<std::string_view> LiveInput::read_tail(int64_t now_ns) {
-  while (true) {
-    const StatusOr<TailFiles::Reach> reach = tail_->reach(file_, offset_, now_ns);
-    if (!reach.ok()) return reach.status();
-    if (reach->where != where_) reader_.reopen(), where_ = reach->where;
-    if (reach->bytes > offset_) {
-      size_ = reach->bytes;
-      StatusOr<std::string_view> text =
-          reader_.block(file_, offset_, size_, reach->over || broken(Variant::kTailHalfLine));
-      if (!text.ok()) return text;
-      if (!text->empty()) {
-        const StatusOr<bool> sound = tail_->holds(file_, where_, std::min(offset_ + text->size(), size_));
-        if (!sound.ok()) return sound.status();
-        return *sound ? *text : std::string_view();
-      }
-    }
-    if (!reach->over) return std::string_view();
-    const StatusOr<bool> found = tail_->advance(file_, offset_);
-    if (!found.ok()) return found.status();
-    if (!*found) return std::string_view();
-    lost_ += reach->where.empty();
-    ++file_;
-    offset_ = 0;
-    reader_.reopen();
-  }
 }
 
 // By windows, of which the next one is asked for before it is needed.

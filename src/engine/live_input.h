@@ -10,6 +10,8 @@
 #include "engine/transport.h"
 
 namespace rs {
+class Tail;
+
 // How the files of an input are read.
 SplitReader::Kind reader_kind(SourcePolicy::Input input);
 
@@ -24,13 +26,11 @@ class LiveInput {
     int64_t wake_ns = 0;  // kWait: not before
   };
 
-  LiveInput(const Graph& graph, io::Directory* directory, io::File* stream, TailFiles* tail = nullptr,
+  LiveInput(const Graph& graph, io::Directory* directory, io::File* stream, Tail* tail = nullptr,
             Inputs* inputs = nullptr);
   Status seek_behind(const Split& split);  // goes on after what is recorded
   // Ends at `up_to` at the latest, which is a line end.
   StatusOr<Piece> next(int64_t now_ns, uint64_t up_to = UINT64_MAX);
-  // Files of a tail that were cut or removed before they were known to be read, or that can't be.
-  uint64_t lost() const { return lost_ + (tail_ ? tail_->unreadable() : 0); }
   bool waits() const { return waits_; }  // for input or for the rate: epochs close early (E1)
 
  private:
@@ -38,16 +38,13 @@ class LiveInput {
   StatusOr<std::string_view> read_stream();
   StatusOr<std::string_view> read_file();
   bool at_hand();
-  StatusOr<std::string_view> read_tail(int64_t now_ns);
   Piece wait(int64_t now_ns, int64_t wake_ns);
 
   const Graph& graph_;
   io::File* stream_;
-  TailFiles* tail_;
+  Tail* tail_;
   Inputs* const inputs_;  // null: files can be read at any time
   SplitReader reader_;
-  std::string where_;  // of a tail: the path of the present file
-  uint64_t lost_ = 0;
   std::string buffer_;     // of a stream
   size_t held_ = 0;        // bytes of it that were read and are of use
   size_t whole_ = 0;       // of those, up to the last line end

@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "engine/chunk.h"
 #include "engine/pack.h"
+#include "engine/tail/tail.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 
@@ -25,10 +26,11 @@ class LiveInputTest : public testing::Test {
   void open(Input input, double rate = 0) {
     graph_.policy.input = input;
     graph_.policy.rate = rate;
-    if (input == Input::kTail) tail_.emplace(graph_.files[0], process_.directory.get());
+    if (input == Input::kTail) tail_.emplace(graph_, std::vector<LoggedSource>(), process_.directory.get(), nullptr);
     live_.emplace(graph_, process_.directory.get(), &stream_, tail_ ? &*tail_ : nullptr);
   }
   LiveInput::Piece next(uint64_t up_to = UINT64_MAX) {
+    EXPECT_TRUE(!tail_ || tail_->look(now_, 0).ok());
     StatusOr<LiveInput::Piece> piece = live_->next(now_, up_to);
     EXPECT_TRUE(piece.ok()) << piece.status();
     return piece.value_or(LiveInput::Piece{});
@@ -44,19 +46,6 @@ class LiveInputTest : public testing::Test {
       EXPECT_EQ(piece.lines.back(), '\n') << "whole lines only";
       text += piece.lines;
     }
-  }
-  // Follows a log that was read to its end a second ago.
-  void follow(const std::string& path, const std::string& content) {
-    world_.disk.put(path, content);
-    graph_.files.push_back({path, process_.directory->stat(path).value()});
-    open(Input::kTail);
-    EXPECT_EQ(take(), content);
-    world_.clock.spend(kSecond);
-  }
-  std::string take_in_turn() {  // one file after the other, each when it has been quiet
-    std::string all;
-    for (int i = 0; i < 6; ++i, now_ += 2 * kSecond) all += take();
-    return all;
   }
   std::string take_until_error() {
     std::string text;
@@ -83,7 +72,7 @@ class LiveInputTest : public testing::Test {
   io::SimProcess process_;
   io::SimStream stream_{&world_.processes, process_.id, io::SimRandom(1, "stdin")};
   Graph graph_;
-  std::optional<TailFiles> tail_;
+  std::optional<Tail> tail_;
   std::optional<LiveInput> live_;
   int64_t now_ = 5 * kSecond;  // not when the job began
   int64_t wake_ = 0;
@@ -156,150 +145,6 @@ TEST_F(LiveInputTest, ATailWaitsForTheEndOfALine) {
   EXPECT_FALSE(end_) << "a tail has no end";
 }
 
-TEST_F(LiveInputTest, ATailThatIsRenamedIsReadToItsEndBeforeTheNext) {
-  file("one\ntwo\n");
-  open(Input::kTail);
-  EXPECT_EQ(take(), "one\ntwo\n");
-  world_.disk.append("/in0", "three\n");
-  world_.disk.move("/in0", "/in0.1");
-  EXPECT_EQ(take(), "three\n") << "nobody has made a new one yet";
-  world_.disk.put("/in0", "new\n");
-  EXPECT_EQ(take(), "");
-  world_.disk.append("/in0.1", "late\nhalf");
-  EXPECT_EQ(take(), "late\n") << "its writer had it still open";
-  now_ += kSecond / 2;
-  EXPECT_EQ(take(), "");
-  now_ += kSecond;
-  EXPECT_EQ(take(), "half\nnew\n");
-  EXPECT_EQ(live_->lost(), 0u);
-}
-
-TEST_F(LiveInputTest, ATailKnowsItsRotatedFilesByTheirNames) {
-  const std::string first(100, 'a');
-  follow("/app.log", first + "\n");
-  world_.disk.put("/app.log.20261221", first + "\n");  // somebody's copy
-  world_.disk.move("/app.log", "/app.2.log");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.1.log", "between\n");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app-20261222.log.gz", gzipped("packed\n"));
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log", "now\n");
-  EXPECT_EQ(take_in_turn(), "between\npacked\nnow\n");
-}
-
-TEST_F(LiveInputTest, ATailLeavesTheLogsOfOthersAlone) {
-  const std::string first(100, 'a');
-  follow("/app.log", first + "1\n");
-  world_.disk.put("/app.8081.log", "of a second server\n");
-  world_.disk.put("/app.log.3.gz", gzipped("damaged").substr(0, 12));
-  world_.disk.put("/app.log.9.zst", zstd_streamed("of a week that takes 1 GiB to unpack\n", 30));
-  world_.disk.move("/app.log", "/app.log.2");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log.1", first + "2\n");  // as long as the one before, and no copy
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log", "now\n");
-  EXPECT_EQ(take_in_turn(), first + "2\nnow\n");
-  EXPECT_EQ(live_->lost(), 2u) << "nobody knows what stood in two of them";
-}
-
-// Does one thing more each time that somebody asks it, from a given time on.
-class Busy : public io::Directory {
- public:
-  explicit Busy(io::Directory* folder) : folder_(*folder) {}
-  void start(int from, std::vector<std::function<void()>> acts) { from_ = from, acts_ = std::move(acts); }
-  size_t left() const { return acts_.size() - done_; }
-
- private:
-  io::Directory& now() {
-    if (from_-- <= 0 && left() > 0) acts_[done_++]();
-    return folder_;
-  }
-  StatusOr<std::unique_ptr<io::File>> open_like(const std::string& path, io::OpenMode mode,
-                                                const std::string& like) override {
-    return now().open_like(path, mode, like);
-  }
-  StatusOr<std::vector<std::string>> list(const std::string& path) override { return now().list(path); }
-  StatusOr<io::FileStat> stat(const std::string& path) override { return now().stat(path); }
-  Status make(const std::string& path) override { return now().make(path); }
-  Status rename(const std::string& from, const std::string& to) override { return now().rename(from, to); }
-  Status remove(const std::string& path) override { return now().remove(path); }
-  Status sync(const std::string& path) override { return now().sync(path); }
-
-  io::Directory& folder_;
-  int from_ = 0;
-  std::vector<std::function<void()>> acts_;
-  size_t done_ = 0;
-};
-
-// The job is one rotation behind.
-TEST_F(LiveInputTest, ATailStandsARotationAtAnyMoment) {
-  io::Directory& folder = *process_.directory;
-  const std::string head = "a line that is long enough for everybody to tell one log from all the others, number ";
-  const auto log = [&](int i) { return head + std::to_string(i) + "\n" + std::to_string(i) + "\n"; };
-  const auto move = [&](const char* from, const char* to) {
-    return [=, &folder] { EXPECT_TRUE(folder.rename(from, to).ok()); };
-  };
-  const auto age = [&] { world_.clock.spend(kSecond); };
-  for (int from = 0;; ++from) {
-    const std::vector<std::string> names = folder.list("/").value();
-    for (const std::string& name : names) EXPECT_TRUE(folder.remove("/" + name).ok());
-    graph_.files.clear();
-    now_ = 5 * kSecond;
-    file(log(1));
-    for (const char* old : {"/in0.3.gz", "/in0.2.gz"}) world_.disk.put(old, gzipped(log(0))), age();
-    world_.disk.put("/in0", log(1));
-    graph_.files[0].at_start = folder.stat("/in0").value();
-    Busy busy(&folder);
-    graph_.policy.input = Input::kTail;
-    tail_.emplace(graph_.files[0], &busy);
-    live_.emplace(graph_, &busy, &stream_, &*tail_);
-    std::string all(next(head.size() + 2).lines);
-    age();
-    world_.disk.move("/in0", "/in0.1");
-    world_.disk.put("/in0", log(2));
-    age();
-    busy.start(from, {move("/in0.3.gz", "/in0.4.gz"), move("/in0.2.gz", "/in0.3.gz"), move("/in0.1", "/in0.2"),
-                      move("/in0", "/in0.1"), [&] { world_.disk.put("/in0", log(3)); }});
-    all += take_in_turn();
-    if (busy.left() > 0) return;  // all was read before it began
-    all += take_in_turn();
-    ASSERT_EQ(all, log(1) + log(2) + log(3)) << "from call " << from;
-    ASSERT_EQ(live_->lost(), 0u) << "from call " << from;
-  }
-}
-
-TEST_F(LiveInputTest, ATailStandsACopyAndACutAtAnyMoment) {
-  const std::string old = "old " + std::string(90, 'x') + "\n1\n2\n", now = "new " + std::string(300, 'y') + "\n3\n4\n";
-  const auto copy = [&] { world_.disk.put("/in0.1", old); };
-  const auto cut = [&] { world_.disk.truncate("/in0", 0); };
-  const auto fill = [&] { world_.disk.append("/in0", now); };
-  const auto all_at_once = [&] { copy(), cut(), fill(); };
-  const std::vector<std::vector<std::function<void()>>> ways = {{copy, cut, fill}, {all_at_once}};
-  size_t left = 0;
-  for (int from = 0; left == 0; ++from) {
-    for (const auto& acts : ways) {
-      process_.directory->remove("/in0.1").IgnoreError();
-      graph_.files.clear();
-      now_ = 5 * kSecond;
-      file(old);
-      EXPECT_TRUE(note_head(&graph_.files[0], process_.directory.get()).ok());
-      world_.clock.spend(kSecond);
-      Busy busy(process_.directory.get());
-      busy.start(from, acts);
-      graph_.policy.input = Input::kTail;
-      tail_.emplace(graph_.files[0], &busy);
-      live_.emplace(graph_, &busy, &stream_, &*tail_);
-      std::string all = take_in_turn();
-      left = busy.left();
-      if (left > 0) break;  // all was read before it began
-      all += take_in_turn();
-      ASSERT_EQ(all, old + now) << "from call " << from;
-      ASSERT_EQ(live_->lost(), 0u) << "from call " << from;
-    }
-  }
-}
-
 // Each byte of a long line is looked at once.
 TEST_F(LiveInputTest, AStreamsLongLineComesWhole) {
   open(Input::kStream);
@@ -319,148 +164,6 @@ TEST_F(LiveInputTest, AStreamIsNotHeldForALineTooLong) {
   open(Input::kStream);
   stream_.feed("first\n" + std::string(2 * graph_.read_line_bytes, 'x'));
   EXPECT_EQ(take_until_error(), "first\n");
-}
-
-TEST_F(LiveInputTest, ATailThatIsCopiedAndCutLosesNothing) {
-  file("one\ntwo\n");
-  open(Input::kTail);
-  EXPECT_EQ(take(), "one\ntwo\n");
-  world_.disk.put("/in0.1", "one\ntwo\nunread\n");
-  world_.disk.truncate("/in0", 0);
-  EXPECT_EQ(take(), "unread\n");
-  world_.disk.append("/in0", "after\n");
-  now_ += 2 * kSecond;
-  EXPECT_EQ(take(), "after\n");
-  EXPECT_EQ(live_->lost(), 0u);
-  world_.disk.truncate("/in0", 0);
-  world_.disk.append("/in0", "x\n");
-  EXPECT_EQ(take(), "x\n");
-  EXPECT_EQ(live_->lost(), 1u) << "without a copy nobody knows";
-}
-
-TEST_F(LiveInputTest, ATailThatLagsReadsAllThatWasRotatedMeanwhile) {
-  const std::string header = "#Fields: a b\n";
-  file(header + "one\ntwo\n");
-  open(Input::kTail);
-  EXPECT_EQ(next(header.size()).lines, header);
-  for (const char* name : {"/in0.2", "/in0.1"}) {  // logs that begin alike
-    world_.disk.move("/in0", name);
-    world_.clock.spend(kSecond);
-    world_.disk.put("/in0", header + "behind " + name + "\n");
-    now_ += 2 * kSecond;
-    EXPECT_TRUE(tail_->reach(0, header.size(), now_).ok()) << "it is looked after while it waits for its rate";
-  }
-  const std::string second = world_.disk.contents("/in0.1");
-  world_.disk.put("/in0.1.gz", gzipped(second).substr(0, 20));  // it is being packed
-  EXPECT_EQ(take_in_turn(), "one\ntwo\n" + header + "behind /in0.2\n" + header + "behind /in0.1\n");
-  EXPECT_EQ(live_->lost(), 0u);
-}
-
-// Between two lives of a job; what is there now begins as the old one did.
-TEST_F(LiveInputTest, ATailThatWasCopiedAndCutWhileNobodyLookedIsReadFromItsCopy) {
-  for (const std::string before : {"", "time,msg\n"}) {
-    graph_.files.clear();
-    file(before);
-    open(Input::kTail);
-    EXPECT_EQ(take(), before);
-    const TailMark mark = tail_->mark(0);
-    world_.clock.spend(kSecond);
-    world_.disk.append("/in0", "1\n2\n");
-    world_.disk.put("/in0.1", before + "1\n2\n");
-    world_.disk.truncate("/in0", 0);
-    world_.disk.append("/in0", before + "3\n4\n5\n");
-    for (const bool backup : {false, true}) {
-      if (backup) world_.disk.put("/in0.1", before + "3\n");  // a copy of what is there is no rotation
-      open(Input::kTail);
-      tail_->restore(0, mark);
-      ASSERT_TRUE(live_->seek_behind({3, 0, 0, before.size()}).ok());
-      std::string all = take();
-      now_ += 2 * kSecond;
-      all += take();
-      EXPECT_EQ(all, backup ? "3\n4\n5\n" : "1\n2\n" + before + "3\n4\n5\n");
-    }
-  }
-}
-
-// Nobody knew a byte of it, and its name still leads to the same inode.
-TEST_F(LiveInputTest, ATailThatWasFilledCopiedAndCutDuringAPauseIsReadFromItsCopy) {
-  file("");
-  open(Input::kTail);
-  EXPECT_EQ(take(), "");
-  world_.clock.spend(kSecond);
-  world_.disk.append("/in0", "old\n");
-  world_.disk.put("/in0.1", "old\n");
-  world_.disk.truncate("/in0", 0);
-  world_.disk.append("/in0", "new\n");
-  now_ += 5 * kSecond;
-  EXPECT_EQ(take_in_turn(), "old\nnew\n");
-}
-
-TEST_F(LiveInputTest, ATailIsFoundAgainPackedUnderADate) {
-  const std::string first = std::string(100, 'a') + "\n";
-  follow("/app.log", first);
-  const TailMark mark = tail_->mark(0);
-  world_.disk.move("/app.log", "/app-20261218.log");
-  world_.disk.put("/app-20261218.log.gz", gzipped(first + "unread\n"));
-  EXPECT_TRUE(process_.directory->remove("/app-20261218.log").ok());
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log", "now\n");
-  open(Input::kTail);
-  tail_->restore(0, mark);
-  ASSERT_TRUE(live_->seek_behind({3, 0, 0, first.size()}).ok());
-  EXPECT_EQ(take_in_turn(), "unread\nnow\n");
-  EXPECT_EQ(live_->lost(), 0u);
-}
-
-TEST_F(LiveInputTest, WhatIsLeftIsReadThoughTheFileBeforeItIsGone) {
-  follow("/app.log", "one\n");
-  world_.disk.put("/app.log.2", "two\n");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log.1", "three\n");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/app.log", "four\n");
-  EXPECT_EQ(take_in_turn(), "two\nthree\nfour\n");
-  EXPECT_EQ(live_->lost(), 1u) << "nobody knows whether it had grown";
-}
-
-TEST_F(LiveInputTest, ATailThatLostALittleStopsTheJob) {
-  file(lines(100));
-  open(Input::kTail);
-  take();
-  world_.disk.truncate("/in0", 150);
-  world_.disk.append("/in0", "z");
-  EXPECT_EQ(error_id(live_->next(now_).status()), ErrorId::kInputChanged) << "as a power loss may leave it";
-}
-
-// What a state knows of it, after all moved on twice.
-TEST_F(LiveInputTest, ATailIsFoundAgainAfterItsNameHasGoneToOthers) {
-  file("one\ntwo\n");
-  open(Input::kTail);
-  EXPECT_EQ(take(), "one\ntwo\n");
-  const TailMark mark = tail_->mark(0);
-  world_.disk.append("/in0", "three\n");
-  world_.disk.move("/in0", "/in0.2");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/in0.1", gzipped("between\n"));
-  world_.disk.put("/in0.1.lock", "no log\n");
-  world_.clock.spend(kSecond);
-  world_.disk.put("/in0", "now\n");
-  open(Input::kTail);
-  tail_->restore(0, mark);
-  ASSERT_TRUE(live_->seek_behind({3, 0, 0, 4}).ok());
-  EXPECT_EQ(take(), "two\nthree\n");
-  now_ += 2 * kSecond;
-  EXPECT_EQ(take(), "between\nnow\n") << "a compressed one grows no more";
-  SplitReader again(&graph_.files, process_.directory.get(), SplitReader::Kind::kWhole, kDefaultLineLimitBytes,
-                    &*tail_);
-  std::string text;
-  const auto add = [&](std::string_view lines) { return text += lines, Ok(); };
-  EXPECT_TRUE(again.read({0, 0, 4, 14}, add).ok());
-  EXPECT_TRUE(again.read({0, 1, 0, 8}, add).ok());
-  EXPECT_EQ(text, "two\nthree\nbetween\n");
-  TailFiles nowhere({.path = "/in0"}, process_.directory.get());
-  nowhere.restore(0, {999, 8, 1});
-  EXPECT_EQ(error_id(nowhere.open(0).status()), ErrorId::kInputChanged);
 }
 
 TEST_F(LiveInputTest, AnIdleInputIsAskedLessOften) {
@@ -565,13 +268,6 @@ TEST_F(LiveInputTest, ItGoesOnBehindANominalEnd) {
     EXPECT_EQ(take(), rest.empty() ? "" : rest + "\n") << "behind byte " << end;
     EXPECT_TRUE(end_);
   }
-}
-
-TEST_F(LiveInputTest, ATailGoesOnWhereItWas) {
-  file("one\ntwo\n");
-  open(Input::kTail);
-  ASSERT_TRUE(live_->seek_behind({3, 0, 0, 4}).ok());
-  EXPECT_EQ(take(), "two\n");
 }
 
 // And each piece comes again, from its file's front.

@@ -21,7 +21,6 @@ struct TaskCounters {
   Counter tuples_before, bytes_before;  // of those, what earlier starts of a state's source did
   Counter written_before;               // the same of tuples_out, of its sink
   Counter settled;                      // the last epoch of which its log holds nothing that others may ask for
-  Counter lost;                         // files of a tail that were cut or removed before they were known to be read
   Counter state_keys, state_bytes;      // of an aggregate, as of its last epoch; bytes also of what a source adds up
   Counter missing_numbers;              // lines that an aggregate left out, in all starts
   Counter duplicates_rejected;          // replayed epochs that were compared and dropped (E7)

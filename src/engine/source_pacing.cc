@@ -11,7 +11,8 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kDealtAhead = 2;  // splits that a source has, with the one it works on
+constexpr uint64_t kDealtAhead = 2;             // splits that a source has, with the one it works on
+constexpr int64_t kStalledLookNs = 10'000'000;  // Logs are watched also while the job takes no lines.
 constexpr Epoch kForever{UINT64_MAX / 2};
 
 void earlier(io::Wake* wake, int64_t at_ns) {
@@ -58,6 +59,10 @@ void SourceTask::deal(int64_t now_ns) {
 
 Status SourceTask::pace_live(io::Wake* wake) {
   int64_t now = world_.clock->now_ns();
+  if (tail_ && !drain_ && !pacer_->input_done()) {
+    RS_RETURN_IF_ERROR(tail_->look(now, world_.clock->wall_ns()));
+    earlier(wake, now + kStalledLookNs);
+  }
   bool stalled = drain_ || pacer_->input_done() || outbox_.congested() || !outbox_.may_open(pacer_->open());
   if (!stalled && !pacer_->due(now, live_->waits(), false)) {
     StatusOr<LiveInput::Piece> piece = live_->next(now);
@@ -65,7 +70,7 @@ Status SourceTask::pace_live(io::Wake* wake) {
     if (piece->kind == LiveInput::Piece::Kind::kLines) {
       Epoch epoch = pacer_->open();
       Split split = pacer_->add(piece->file, piece->begin, piece->end, now);
-      if (graph_.files.empty()) stream_crc_ = crc32c(piece->lines, stream_crc_);
+      if (reads_stream()) stream_crc_ = crc32c(piece->lines, stream_crc_);
       stream_end_ = piece->end;
       RS_RETURN_IF_ERROR(process(epoch, split, piece->lines));
       wake->kind = io::Wake::Kind::kAgain;
@@ -89,7 +94,7 @@ Status SourceTask::pace_live(io::Wake* wake) {
 // A stream under --stdin=resend comes again from its start: what is recorded is skipped and compared, and kept where a
 // receiver may still ask for it. False: not all of it has come yet.
 StatusOr<bool> SourceTask::take_resent(io::Wake* wake) {
-  if (!live_ || !graph_.files.empty() || !pacer_->last_split() || stream_end_ >= pacer_->last_split()->end) return true;
+  if (!live_ || !reads_stream() || !pacer_->last_split() || stream_end_ >= pacer_->last_split()->end) return true;
   std::vector<Split> wanted;
   for (const auto& [epoch, logged] : recorded_) {
     const std::vector<Split>& splits = logged.record.shares[0].splits;
@@ -135,10 +140,7 @@ void SourceTask::close_epoch() {
   RS_CHECK(!recording_, "one record at a time");
   SourceRecord record = pacer_->close(world_.clock->wall_ns());
   record.stream_crc = stream_crc_;
-  for (const Split& split : tail_ ? record.shares[0].splits : std::vector<Split>())
-    if (record.tails.empty() || record.tails.back().first != split.file)
-      record.tails.emplace_back(split.file, tail_->mark(split.file));
-  if (live_) counters_.lost.set(live_->lost());
+  if (tail_) record.tail = tail_->close_epoch();
   SectionWriter writer(log_.get());
   writer.source(record);
   const Epoch epoch = record.epoch;

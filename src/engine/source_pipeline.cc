@@ -22,7 +22,10 @@ SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSi
   maker_.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
 }
 
-void SourcePipeline::begin(Epoch epoch, Origin origin) { maker_.begin(epoch, origin); }
+void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view input) {
+  input_ = input;
+  maker_.begin(epoch, origin);
+}
 
 void SourcePipeline::end_split() {
   maker_.flush_lines();
@@ -56,7 +59,6 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   if (skipped >= text.size()) return Ok();
   text.remove_prefix(skipped);
   offset += skipped;
-  file_ = file;
   offset_ = offset;
   text_ = text;
   refused_changed_ = false;
@@ -124,10 +126,7 @@ uint64_t SourcePipeline::offset_of(std::string_view line) const {
 }
 
 std::string SourcePipeline::place(uint64_t at) const {
-  const bool tail = graph_.policy.input == SourcePolicy::Input::kTail;
-  const std::string path =
-      graph_.files.empty() ? graph_.stream
-                           : absl::StrReplaceAll(graph_.files[tail ? 0 : file_].path, {{"\t", "\\t"}, {"\n", "\\n"}});
+  const std::string path = absl::StrReplaceAll(std::string(input_), {{"\t", "\\t"}, {"\n", "\\n"}});
   return absl::StrCat(path, " byte ", at);
 }
 }  // namespace rs

@@ -11,7 +11,7 @@ namespace rs {
 class SourcePipeline {
  public:
   SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink);
-  void begin(Epoch epoch, Origin origin);                               // a split
+  void begin(Epoch epoch, Origin origin, std::string_view input);       // a split, and the name of its input
   Status lines(uint32_t file, uint64_t offset, std::string_view text);  // whole ones of it, and where they stand
   void end_split();
   void end_epoch();
@@ -41,7 +41,7 @@ class SourcePipeline {
   Selection short_lines_;
 
   // The block that is being worked on.
-  uint32_t file_ = 0;
+  std::string_view input_;  // The name of its file or stream.
   uint64_t offset_ = 0;
   std::string_view text_;
   bool refused_changed_ = false;    // a line that a stage had changed

@@ -31,11 +31,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
                        std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
       pipeline_(graph, spec(), this),
-      tail_(graph.policy.input == SourcePolicy::Input::kTail
-                ? std::optional<TailFiles>(std::in_place, graph.files[0], world.directory)
-                : std::nullopt),
-      reader_(&graph.files, world.directory, reader_kind(graph.policy.input), graph.read_line_bytes,
-              tail_ ? &*tail_ : nullptr) {}
+      reader_(&graph.files, world.directory, reader_kind(graph.policy.input), graph.read_line_bytes) {}
 
 Status SourceTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
@@ -44,6 +40,9 @@ Status SourceTask::recover(LogContents&& contents) {
   if (is_pacer()) {
     pacer_.emplace(graph_.sources.size(), graph_.policy, SplitDealer(&graph_.files));
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});
+    if (graph_.policy.input == SourcePolicy::Input::kTail)
+      tail_.emplace(graph_, history->sources, world_.directory,
+                    [this](const std::string& text) { world_.events->task_noted(id_, text); });
     if (live) live_.emplace(graph_, world_.directory, world_.stream_in, tail_ ? &*tail_ : nullptr, world_.inputs);
   }
   Epoch base;
@@ -54,11 +53,11 @@ Status SourceTask::recover(LogContents&& contents) {
       return make_error(ErrorId::kStateDamaged, "an epoch is missing in the log of source " + spec().name);
     }
     if (pacer_) pacer_->restore(logged.record);
-    for (const auto& [file, mark] : logged.record.tails) tail_->restore(file, mark);
     last_recorded_ = epoch;
     recorded_.emplace(epoch, std::move(logged));
   }
   ended_ = last_recorded_;
+  if (tail_) RS_RETURN_IF_ERROR(tail_->look(world_.clock->now_ns(), world_.clock->wall_ns()));
   count_again(*history);
   if (live_ && pacer_->last_split()) RS_RETURN_IF_ERROR(live_->seek_behind(*pacer_->last_split()));
   outbox_.start(base, last_recorded_);
@@ -70,7 +69,7 @@ void SourceTask::count_again(const TaskHistory& history) {
   CountedRecord counted = history.counted.value_or(CountedRecord{});
   for (const auto& [epoch, logged] : recorded_) {
     // A stream is counted as it comes again; what comes over a network is not fetched for a number.
-    if (graph_.files.empty() || world_.inputs || epoch <= counted.epoch) continue;
+    if (reads_stream() || world_.inputs || epoch <= counted.epoch) continue;
     for (const Split& split : logged.record.shares[0].splits) {
       counted.bytes += split.end - split.begin;
       auto count = [&](std::string_view text) {
@@ -78,7 +77,8 @@ void SourceTask::count_again(const TaskHistory& history) {
         return Ok();
       };
       // Only people want the number: a file that is gone stops the job where its lines are needed, not here.
-      reader_.read(split, count).IgnoreError();
+      (tail_ ? count(tail_->read_again(logged.record, split, false).value_or("")) : reader_.read(split, count))
+          .IgnoreError();
     }
   }
   tuples_ended_ = counted.tuples;
@@ -99,6 +99,7 @@ void SourceTask::outbox_base(Epoch base) {
   bool all_known = !recorded_.empty() && last_recorded_ <= base;
   if (all_known && recorded_.at(last_recorded_).record.shares[0].final) outbox_.ended(last_recorded_);
   if (!is_pacer()) dial_pacer();
+  acknowledge_tail(base);
 }
 
 void SourceTask::made(size_t out, Chunk chunk) {
@@ -225,26 +226,32 @@ Status SourceTask::process(Epoch epoch, const Split& split, std::string_view liv
 
 Status SourceTask::make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text,
                         Counter* tuples) {
-  pipeline->begin(epoch, Origin{id_, split.number});
+  pipeline->begin(epoch, Origin{id_, split.number}, input_name(split));
   auto one = [&](std::string_view block) {
     tuples->add(count_newlines(block));
     return pipeline->lines(split.file, text.empty() ? reader_.block_offset() : split.begin, block);
   };
-  const Status read = text.empty() ? reader_.read(split, one) : one(text);
+  // A split of a tail has no text only if its file is gone.
+  const Status read = !text.empty() ? one(text) : tail_ ? Ok() : reader_.read(split, one);
   RS_RETURN_IF_ERROR(at_split(read, split, text, tuples->get(), pipeline->fault()));
   pipeline->end_split();
   return Ok();
+}
+
+const std::string& SourceTask::input_name(const Split& split) {
+  if (tail_) return tail_->name(split.file);
+  return reads_stream() ? graph_.stream : graph_.files[split.file].path;
 }
 
 // An error of a split that was read, told with its place.
 Status SourceTask::at_split(const Status& status, const Split& split, std::string_view text, uint64_t lines_read,
                             std::optional<uint64_t> line) {
   if (status.ok()) return status;
-  if (!graph_.files.empty()) {
+  if (!reads_stream()) {
+    if (line && tail_) return placed(status, tail_->place(split.file, *line));
     if (line && !world_.inputs) return placed(status, reader_.place(split.file, *line));
     if (line) return placed(status, absl::StrCat(graph_.files[split.file].path, ", byte ", *line));
-    return placed(status,
-                  absl::StrCat(graph_.files[tail_ ? 0 : split.file].path, ", bytes ", split.begin, " to ", split.end));
+    return placed(status, absl::StrCat(input_name(split), ", bytes ", split.begin, " to ", split.end));
   }
   if (!line) return placed(status, absl::StrCat("split ", split.number, " of ", graph_.stream));
   const uint64_t from_it_on = count_newlines(text.substr(*line - split.begin));
@@ -297,7 +304,7 @@ Status SourceTask::finish_epochs() {
 }
 
 Status SourceTask::check_inputs(const std::vector<Split>& splits) {
-  if (graph_.files.empty()) return Ok();
+  if (reads_stream() || tail_) return Ok();
   std::set<uint32_t> files;
   for (const Split& split : splits) files.insert(split.file);
   for (uint32_t file : files) RS_RETURN_IF_ERROR(reader_.unchanged(file));
@@ -312,8 +319,9 @@ Status SourceTask::make_again(Epoch epoch) {
   Counter tuples;
   const std::vector<Split>& splits = logged->second.record.shares[0].splits;
   for (const Split& split : splits) {
-    RS_CHECK(!graph_.files.empty() || resent_.contains(split.number), "the receivers of a stream die with its source");
-    const std::string_view text = graph_.files.empty() ? resent_.at(split.number) : std::string_view();
+    RS_CHECK(!reads_stream() || resent_.contains(split.number), "the receivers of a stream die with its source");
+    RS_ASSIGN_OR_RETURN(followed, tail_ ? tail_->read_again(logged->second.record, split, true) : std::string());
+    const std::string_view text = reads_stream() ? resent_.at(split.number) : followed;
     RS_RETURN_IF_ERROR(make(&again, epoch, split, text, &tuples));
   }
   for (const Split& run : joined(splits)) release(run);
@@ -325,12 +333,29 @@ Status SourceTask::make_again(Epoch epoch) {
 
 void SourceTask::outbox_acknowledged(Epoch) { trim(); }
 
+void SourceTask::acknowledge_tail(Epoch epoch) {
+  const auto logged = recorded_.find(epoch);
+  if (!tail_ || logged == recorded_.end()) return;
+  for (const Split& split : logged->second.record.shares[0].splits) tail_->acknowledged(split);
+}
+
+// The positions of a tail stand in the last durable record that has all logs, and in those behind it.
+Epoch SourceTask::oldest_needed() const {
+  for (auto logged = recorded_.rbegin(); logged != recorded_.rend(); ++logged) {
+    const std::optional<TailRecord>& tail = logged->second.record.tail;
+    if (logged->first <= last_recorded_ && (!tail || tail->whole)) return logged->first;
+  }
+  return last_recorded_;
+}
+
 // E9. The last durable record stays: it says where the input goes on, and one that is on its way may be lost though the
 // trim is not. So does the last durable count.
 void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);
-  while (!recorded_.empty() && recorded_.begin()->first <= gone && recorded_.begin()->first < last_recorded_) {
+  acknowledge_tail(gone);
+  const Epoch needed = oldest_needed();
+  while (!recorded_.empty() && recorded_.begin()->first <= gone && recorded_.begin()->first < needed) {
     const std::vector<Split>& splits = recorded_.begin()->second.record.shares[0].splits;
     for (const Split& split : splits) resent_.erase(split.number);
     if (world_.inputs)  // its input may have been fetched to make the epoch again

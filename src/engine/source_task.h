@@ -10,6 +10,7 @@
 #include "engine/pacer.h"
 #include "engine/source_pipeline.h"
 #include "engine/split_reader.h"
+#include "engine/tail/tail.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
 
@@ -69,7 +70,7 @@ class SourceTask : public Task, ChunkSink {
   void source_message(const Message& message);
   Status work_split();
   Status process(Epoch epoch, const Split& split, std::string_view live_lines);
-  // `text`: of the split, if it came by a stream; else it is read. `tuples` counts its lines.
+  // `text`: of the split, if it came by a stream or a tail; else it is read. `tuples` counts its lines.
   Status make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text, Counter* tuples);
   Status at_split(const Status& status, const Split& split, std::string_view text, uint64_t lines_read,
                   std::optional<uint64_t> line);
@@ -80,11 +81,15 @@ class SourceTask : public Task, ChunkSink {
   Status check_inputs(const std::vector<Split>& splits);
   void count_again(const TaskHistory& history);
   bool is_pacer() const { return graph_.sources[0] == id_; }
+  bool reads_stream() const { return graph_.files.empty() && !tail_; }
+  const std::string& input_name(const Split& split);
+  void acknowledge_tail(Epoch epoch);
+  Epoch oldest_needed() const;
   void report_drained();
   void trim();
 
   SourcePipeline pipeline_;
-  std::optional<TailFiles> tail_;
+  std::optional<Tail> tail_;
   SplitReader reader_;
   std::optional<Pacer> pacer_;
   std::optional<LiveInput> live_;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "engine/chunk.h"
 #include "engine/table/record_view.h"
 #include "engine/text/scan.h"
@@ -26,24 +27,15 @@ Status line_too_long(const std::string& place, size_t most) {
 }
 
 SplitReader::SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind,
-                         size_t max_line_bytes, TailFiles* tail)
+                         size_t max_line_bytes)
     : files_(files),
       directory_(directory),
       kind_(kind),
       max_line_bytes_(max_line_bytes),
-      tail_(tail),
       buffer_(kReadBytes + 1, '\0') {}
 
 Status SplitReader::open(uint32_t file) {
   if (open_ && open_index_ == file) return Ok();
-  if (tail_) {
-    StatusOr<TailFiles::Opened> opened = tail_->open(file);
-    if (!opened.ok()) return opened.status();
-    open_ = std::move(opened->file);
-    packing_ = opened->packing;
-    open_index_ = file;
-    return Ok();
-  }
   RS_CHECK(file < files_->size(), "a split is of a known file");
   StatusOr<std::unique_ptr<io::File>> opened = directory_->open((*files_)[file].path, io::OpenMode::kRead);
   if (absl::IsNotFound(opened.status())) return changed((*files_)[file], "is gone");
@@ -61,7 +53,6 @@ Status SplitReader::open(uint32_t file) {
 }
 
 StatusOr<uint64_t> SplitReader::size(uint32_t file) {
-  RS_CHECK(!tail_, "a file that grows has no end yet");
   RS_RETURN_IF_ERROR(open(file));
   return packing_ == Packing::kNone ? (*files_)[file].at_start.size : kUnknown;
 }
@@ -84,11 +75,10 @@ StatusOr<size_t> SplitReader::fill(uint64_t offset, size_t at, size_t most) {
 }
 
 Status SplitReader::read(const Split& split, const std::function<Status(std::string_view lines)>& lines) {
-  if (tail_) reopen();
   RS_RETURN_IF_ERROR(open(split.file));
   // Of a compressed file all splits end with a line, or where a '\n' was missing.
   const bool packed = packing_ != Packing::kNone;
-  const uint64_t limit = packed || tail_ ? split.end : std::max((*files_)[split.file].at_start.size, split.end);
+  const uint64_t limit = packed ? split.end : std::max((*files_)[split.file].at_start.size, split.end);
   bool skipping = split.begin > 0;                    // up to the end of the line that an earlier split has
   uint64_t start = split.begin - (skipping ? 1 : 0);  // file offset of buffer_[0]
   size_t held = 0;
@@ -150,7 +140,6 @@ StatusOr<std::string_view> SplitReader::block(uint32_t file, uint64_t offset, ui
 }
 
 Status SplitReader::unchanged(uint32_t file) {
-  if (tail_) return Ok();
   const InputFile& input = (*files_)[file];
   StatusOr<io::FileStat> now = directory_->stat(input.path);
   const char* why = nullptr;
@@ -164,13 +153,21 @@ Status SplitReader::unchanged(uint32_t file) {
   } else if (now->size == input.at_start.size && now->mtime_ns != input.at_start.mtime_ns) {
     why = "was written to";
   }
-  return why ? changed(input, why) : Ok();
+  if (!why) return Ok();
+  const bool sampled = input.head_bytes > 0 && input.head_bytes < input.at_start.size;  // See input_digest.h.
+  const int64_t time_ns = input.at_start.mtime_ns;
+  if (!sampled || !now.ok() || now->size != input.at_start.size || now->mtime_ns == time_ns) return changed(input, why);
+  return make_error(
+      ErrorId::kInputChanged,
+      absl::StrCat(input.path, " ", why, " since the job started, and the state has only samples of it"),
+      {{"next", absl::StrCat("if it is an identical copy, give it its time back: touch -d @", time_ns / kSecond, ".",
+                             absl::Dec(time_ns % kSecond, absl::kZeroPad9), " FILE; else start again with --fresh")}});
 }
 
 std::string SplitReader::place(uint32_t file, uint64_t offset) {
   uint64_t line = 1;
   counts_lines_ = true;
-  reopen();
+  open_.reset();
   if (!open(file).ok()) return absl::StrCat(name(file), ", byte ", offset);
   for (uint64_t at = 0; at < offset;) {
     StatusOr<size_t> got = fill(at, 0, std::min<uint64_t>(kReadBytes, offset - at));

@@ -10,7 +10,6 @@
 #include "engine/chunk.h"
 #include "engine/packed_file.h"
 #include "engine/split.h"
-#include "engine/tail_files.h"
 #include "io/file.h"
 
 namespace rs {
@@ -25,7 +24,7 @@ class SplitReader {
     kPacked,  // so do these, and some are compressed: all that follows speaks of their text
   };
   SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind = Kind::kWhole,
-              size_t max_line_bytes = kDefaultLineLimitBytes, TailFiles* tail = nullptr);
+              size_t max_line_bytes = kDefaultLineLimitBytes);
   // Calls `lines` with blocks of complete lines, valid during the call.
   Status read(const Split& split, const std::function<Status(std::string_view lines)>& lines);
   uint64_t block_offset() const { return block_offset_; }  // of what `lines` is called with
@@ -33,10 +32,8 @@ class SplitReader {
   // whole line there yet, or a compressed file ends there. `at_end`: there is nothing behind `limit`, so the last line
   // may lack its '\n'.
   StatusOr<std::string_view> block(uint32_t file, uint64_t offset, uint64_t limit, bool at_end);
-  void reopen() { open_.reset(); }                    // what is read next may be elsewhere by now
   std::string place(uint32_t file, uint64_t offset);  // path:line. Ends the reading: it needs the buffer
-  // Before each commit: fails if the file is another one, shorter, or of the same size with another mtime. Files of a
-  // tail are found wherever they are.
+  // Before each commit: fails if the file is another one, shorter, or of the same size with another mtime.
   Status unchanged(uint32_t file);
   // Where a file that stays as it is ends; that of a compressed one is found only by reading.
   StatusOr<uint64_t> size(uint32_t file);
@@ -44,7 +41,7 @@ class SplitReader {
 
  private:
   Status open(uint32_t file);
-  const std::string& name(uint32_t file) const { return (*files_)[tail_ ? 0 : file].path; }
+  const std::string& name(uint32_t file) const { return (*files_)[file].path; }
   Status shorter(uint32_t file) const;
   StatusOr<size_t> fill(uint64_t offset, size_t at, size_t most);
   Status too_long(uint32_t file, uint64_t offset);
@@ -53,7 +50,6 @@ class SplitReader {
   io::Directory* directory_;
   const Kind kind_;
   const size_t max_line_bytes_;
-  TailFiles* const tail_;  // null: files that stay
   uint64_t block_offset_ = 0;
   std::unique_ptr<io::File> open_;
   uint32_t open_index_ = 0;

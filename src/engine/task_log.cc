@@ -91,13 +91,15 @@ std::string encode(const SourceRecord& record) {
     for (const Split& split : share.splits) encode_split(split, &out);
   }
   put_fixed<uint32_t>(&out, record.stream_crc);
-  put_varint(&out, record.tails.size());
-  for (const auto& [file, mark] : record.tails) {
-    for (const uint64_t number : {uint64_t{file}, mark.inode, uint64_t{mark.head_bytes}}) put_varint(&out, number);
+  put_varint(&out, record.former_marks.size());
+  for (const TailMark& mark : record.former_marks) {
+    for (const uint64_t number : {uint64_t{mark.number}, mark.inode, uint64_t{mark.head_bytes}})
+      put_varint(&out, number);
     put_fixed<uint32_t>(&out, mark.head_crc);
     put_fixed<uint32_t>(&out, mark.start_crc);
     put_fixed<int64_t>(&out, mark.mtime_ns);
   }
+  if (record.tail) encode_tail_record(*record.tail, &out);
   return out;
 }
 
@@ -116,13 +118,14 @@ SourceRecord get_source(ByteReader* in) {
   const uint64_t tails = in->varint();
   for (uint64_t t = 0; t < tails && in->ok(); ++t) {
     const auto file = static_cast<uint32_t>(in->varint());
-    TailMark mark{.inode = in->varint()};
+    TailMark mark{.number = file, .inode = in->varint()};
     mark.head_bytes = static_cast<uint32_t>(in->varint());
     mark.head_crc = in->fixed<uint32_t>();
     mark.start_crc = in->fixed<uint32_t>();
     mark.mtime_ns = in->fixed<int64_t>();
-    record.tails.emplace_back(file, mark);
+    record.former_marks.push_back(mark);
   }
+  if (in->ok() && !in->done()) record.tail = decode_tail_record(in);
   return record;
 }
 }  // namespace

@@ -13,7 +13,7 @@
 #include "engine/inbox.h"
 #include "engine/log.h"
 #include "engine/split.h"
-#include "engine/tail_files.h"
+#include "engine/tail/mark.h"
 
 namespace rs {
 enum class Section : uint8_t {
@@ -53,9 +53,10 @@ struct SourceShare {  // what one source task has of an epoch
 struct SourceRecord {
   Epoch epoch;
   int64_t time_ns = 0;
-  std::vector<SourceShare> shares;                   // the pacer's: for each source; else its own alone
-  std::vector<std::pair<uint32_t, TailMark>> tails;  // of a tail: by which its files, those of the splits, are found
-  uint32_t stream_crc = 0;                           // of a stream's bytes from its start to this epoch's end (CRC-32C)
+  std::vector<SourceShare> shares;  // the pacer's: for each source; else its own alone
+  std::optional<TailRecord> tail;
+  std::vector<TailMark> former_marks;  // What earlier versions recorded instead of `tail`.
+  uint32_t stream_crc = 0;             // of a stream's bytes from its start to this epoch's end (CRC-32C)
 };
 
 struct CountedRecord {  // of this source task, in all its lives

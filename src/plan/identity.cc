@@ -204,8 +204,9 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) {
   JobIdentity identity;
   const std::string scheme = source_scheme(job.source.kind);
+  const std::string glob = job.source.unbounded() ? "tail-glob:" : "glob:";
   for (const PathPattern& path : job.source.paths)
-    identity.sources.push_back((path.glob ? "glob:" : scheme) + absolute_path(path.text, working_directory));
+    identity.sources.push_back((path.glob ? glob : scheme) + absolute_path(path.text, working_directory));
   if (job.source.paths.empty()) identity.sources.push_back(scheme);
   if (job.source.format != TableFormat::kNone)
     identity.sources.push_back(table_text(job.source.format, job.source.options));

@@ -46,10 +46,12 @@ std::string without_backslashes(std::string_view component) {
 
 class Expansion {
  public:
-  explicit Expansion(io::Directory& files) : files_(files) {}
+  Expansion(io::Directory& files, bool follows) : files_(files), follows_(follows) {}
   Status file(const std::string& path);
   Status folder(const std::string& path);
   Status pattern(const std::string& text);
+  Status logs(const PathPattern& path);
+  StatusOr<std::vector<std::string>> matching(const std::string& text);
   std::vector<InputPath> take() { return std::move(found_); }
 
  private:
@@ -60,6 +62,7 @@ class Expansion {
   Status add(const std::string& path, const io::FileStat& stat);
 
   io::Directory& files_;
+  const bool follows_;  // The source is tail:.
   std::vector<InputPath> found_;
 };
 
@@ -122,7 +125,7 @@ Status Expansion::match(const std::string& folder, std::string_view component, s
   const auto names = files_.list(folder.empty() ? "." : folder);
   if (!names.ok()) {
     // A pattern speaks of what is there: a file where it wants a folder is no match, a refusal is an error.
-    if (absl::IsPermissionDenied(names.status())) return unread(names.status(), folder);
+    if (absl::IsPermissionDenied(names.status()) && !follows_) return unread(names.status(), folder);
     return Ok();
   }
   for (const std::string& name : *names)
@@ -133,7 +136,7 @@ Status Expansion::match(const std::string& folder, std::string_view component, s
 // Adds a folder and all below it, except hidden ones. One that links lead to more than once comes once.
 Status Expansion::descend(const std::string& folder, FolderIds* seen, std::vector<std::string>* out) {
   const auto stat = files_.stat(folder.empty() ? "." : folder);
-  if (absl::IsPermissionDenied(stat.status())) return unread(stat.status(), folder);
+  if (absl::IsPermissionDenied(stat.status()) && !follows_) return unread(stat.status(), folder);
   if (!stat.ok() || stat->type != Type::kDirectory || !seen->emplace(stat->device, stat->inode).second) return Ok();
   out->push_back(folder);
   std::vector<std::string> entries;
@@ -157,7 +160,7 @@ StatusOr<std::vector<std::string>> Expansion::step(const std::vector<std::string
   return out;
 }
 
-Status Expansion::pattern(const std::string& text) {
+StatusOr<std::vector<std::string>> Expansion::matching(const std::string& text) {
   std::vector<std::string> paths = {text.starts_with('/') ? "/" : ""};
   for (size_t begin = 0; begin < text.size();) {
     const size_t end = std::min(text.find('/', begin), text.size());
@@ -170,6 +173,28 @@ Status Expansion::pattern(const std::string& text) {
     paths = *std::move(next);
   }
   std::sort(paths.begin(), paths.end());
+  return paths;
+}
+
+// The running job reports the matches that it can't follow, as it does for those that appear later.
+Status Expansion::logs(const PathPattern& path) {
+  if (path.glob) {
+    RS_ASSIGN_OR_RETURN(paths, matching(path.text));
+    for (const std::string& one : paths)
+      if (file(one).ok() && found_.back().packed) found_.pop_back();
+    return Ok();
+  }
+  RS_RETURN_IF_ERROR(file(path.text));
+  if (!found_.back().packed) return Ok();
+  RS_ASSIGN_OR_RETURN(opened, files_.open(path.text, io::OpenMode::kRead));
+  RS_ASSIGN_OR_RETURN(packing, packing_of(*opened));
+  const char* const kind = packing == Packing::kUtf16 ? " is UTF-16" : " is compressed";
+  return make_error(ErrorId::kInputKind, quote_word(path.text) + kind + ", and tail: follows plain text",
+                    {{"next", "file:" + quote_word(path.text) + " reads all that is there now"}});
+}
+
+Status Expansion::pattern(const std::string& text) {
+  RS_ASSIGN_OR_RETURN(paths, matching(text));
   const size_t before = found_.size();
   for (const std::string& path : paths) {
     const auto stat = files_.stat(path);
@@ -185,20 +210,29 @@ Status Expansion::pattern(const std::string& text) {
 }  // namespace
 
 StatusOr<std::vector<InputPath>> expand_inputs(const SourceSpec& source, io::Directory& files) {
-  Expansion expansion(files);
+  Expansion expansion(files, source.unbounded());
   RS_CHECK(source.paths.empty() == (source.kind == SourceSpec::Kind::kStdin), "all sources but stdin have a path");
   for (const PathPattern& path : source.paths) {
     if (source.kind == SourceSpec::Kind::kDir)
       RS_RETURN_IF_ERROR(expansion.folder(path.text));
+    else if (source.unbounded())
+      RS_RETURN_IF_ERROR(expansion.logs(path));
     else if (path.glob)
       RS_RETURN_IF_ERROR(expansion.pattern(path.text));
     else
       RS_RETURN_IF_ERROR(expansion.file(path.text));
   }
-  std::vector<InputPath> found = expansion.take();
-  if (source.kind == SourceSpec::Kind::kTail && found[0].packed)
-    return make_error(ErrorId::kInputKind, quote_word(found[0].path) + " is compressed, and tail: follows text",
-                      {{"next", "file:" + quote_word(found[0].path) + " reads all that is there now"}});
-  return found;
+  return expansion.take();
+}
+
+std::vector<std::string> list_logs(const SourceSpec& source, io::Directory& files) {
+  RS_CHECK(source.unbounded(), "only tail: takes files that appear later");
+  Expansion expansion(files, true);
+  std::vector<std::string> all;
+  for (const PathPattern& path : source.paths) {
+    const auto paths = path.glob ? expansion.matching(path.text) : std::vector{path.text};
+    if (paths.ok()) all.insert(all.end(), paths->begin(), paths->end());
+  }
+  return all;
 }
 }  // namespace rs

@@ -164,11 +164,13 @@ class JobFileReader {
     if (scheme == "stdin") {
       words.push_back({.text = "stdin:"});
     } else if (value.IsScalar()) {
-      words.push_back(path_token(value, scheme, scheme != "dir" && scheme != "tail"));
+      // Job files from before tail: had patterns may name a log such as a[1].log.
+      const bool literal = scheme == "dir" || (scheme == "tail" && value.Scalar().find('*') == std::string::npos);
+      words.push_back(path_token(value, scheme, !literal));
     } else {
       for (size_t i = 0; value.IsSequence() && i < value.size(); ++i) {
         if (!value[i].IsScalar()) return fault(value[i].Mark(), "a path is a text", "file: [a.log, b.log]");
-        words.push_back(path_token(value[i], scheme, scheme != "dir" && scheme != "tail"));
+        words.push_back(path_token(value[i], scheme, scheme != "dir"));
       }
     }
     if (words.empty()) return fault(value.Mark(), "the source has no path", "file: \"logs/*.log\", or a list of paths");

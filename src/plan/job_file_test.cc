@@ -21,6 +21,8 @@ constexpr const char* kLines[] = {
     "file:logs/*.log 'file:a b.txt' | 4x grep -i ' 500 ' | by csv:7 | count > file:out.tsv",
     "file:'odd*name'[0-9].txt file:'q?' | words | sum json:.a > 'file:o p'",
     "dir:logs | ./enrich.py --fast | exec sort -k2 | 3x exec 4x a=b > file:out",
+    "tail:logs/*.log tail:x.log",
+    "tail:a[12].log",
     "tail:access.log | exec a:b 'it'\\''s' '' | top 3",
     "| words | grep -F -e '\t\"\\' -e true",
     "> file:copy",

@@ -137,7 +137,8 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   const auto add_options = [&text](const TableWords& words) {
     for (const auto& [name, given] : words) absl::StrAppend(&text, "  ", name, ": ", yaml_word(given), "\n");
   };
-  const std::string value = paths.empty() ? "true" : paths.size() == 1 ? yaml_word(paths[0]) : yaml_list(paths);
+  const bool single = paths.size() == 1 && !(job.source.unbounded() && paths[0].find_first_of(kActs) != kActs.npos);
+  const std::string value = paths.empty() ? "true" : single ? yaml_word(paths[0]) : yaml_list(paths);
   absl::StrAppend(&text, "  ", table ? format_text(job.source.format) : scheme_text(job.source.kind), ": ", value,
                   "\n");
   add_options(job.source.options);

@@ -183,10 +183,10 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   if (kind == kKinds.end()) return unknown_scheme(element.front(), scheme, true);
   job_.source.kind = kind->second;
   for (const Token& word : element) RS_RETURN_IF_ERROR(add_path(word, scheme));
-  const bool many = job_.source.kind == Kind::kFile || job_.source.kind == Kind::kHydfs;
+  const bool many = job_.source.kind != Kind::kDir && job_.source.kind != Kind::kStdin;
   if (element.size() > 1 && !many)
     return fail(ErrorId::kBadSource, element[1], std::string(scheme) + ": stands alone as the source",
-                "only file: and hydfs: may be given several times");
+                "only file:, tail: and hydfs: may be given several times");
   return Ok();
 }
 
@@ -205,8 +205,9 @@ Status JobParser::add_path(const Token& word, std::string_view scheme) {
   }
   if (path.text.empty())
     return fail(ErrorId::kBadSource, word, head + " has no path", "write it behind the colon, without a space");
-  if (path.glob && job_.source.kind != SourceSpec::Kind::kFile)
-    return fail(ErrorId::kBadSource, word, "patterns work in file: only", "quote it, if it is the name itself");
+  if (path.glob && job_.source.kind != SourceSpec::Kind::kFile && !job_.source.unbounded())
+    return fail(ErrorId::kBadSource, word, "patterns work in file: and tail: only",
+                "quote it, if it is the name itself");
   job_.source.paths.push_back(std::move(path));
   return Ok();
 }

@@ -170,7 +170,7 @@ TEST(ParseJob, SourceErrors) {
       {"file:a dir:b", ErrorId::kBadSource, 8, "quoted"},
       {"dir:a dir:b", ErrorId::kBadSource, 7, "only file:"},
       {"dir:a* | count", ErrorId::kBadSource, 1, "quote it"},
-      {"tail:a? | count", ErrorId::kBadSource, 1, "quote it"},
+      {"dir:a? | count", ErrorId::kBadSource, 1, "quote it"},
       {"stdin:a | count", ErrorId::kBadSource, 1, "file:a"},
   };
   expect_errors(rows);

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "engine/pack.h"
 
 namespace rs::sim {
 FaultInjector::FaultInjector(const Workload& workload, io::SimWorld* world, const Job& job, EngineHost* host,
@@ -15,7 +16,7 @@ FaultInjector::FaultInjector(const Workload& workload, io::SimWorld* world, cons
       host_(*host),
       outputs_(*outputs),
       random_(world->seed, "faults"),
-      to_come_(job.to_come) {
+      logs_(job.logs) {
   host->before_boot() = [this] { damage(); };
 }
 
@@ -41,6 +42,7 @@ void FaultInjector::plan(int64_t horizon_ns) {
   at_random("read_error", horizon_ns, &FaultInjector::read_error);
   at_random("grow", horizon_ns, &FaultInjector::grow);
   at_random("rotate", horizon_ns, &FaultInjector::rotate);
+  at_random("restore", horizon_ns, &FaultInjector::restore);
   at_random("drain", horizon_ns, &FaultInjector::drain);
   at_random("operator_error", horizon_ns, &FaultInjector::operator_error);
 }
@@ -186,36 +188,61 @@ void FaultInjector::read_error() {
   if (which < of_state) host_.crash_process();
 }
 
+FutureLog& FaultInjector::some_log() { return logs_[logs_.size() > 1 ? random_.below(logs_.size()) : 0]; }
+
+void FaultInjector::write_log(FutureLog* log, size_t bytes) {
+  if (!world_.disk.exists(log->path)) world_.disk.put(log->path, "");
+  world_.disk.append(log->path, log->to_come.substr(0, bytes));
+  log->to_come.erase(0, bytes);
+}
+
 void FaultInjector::grow() {
-  if (to_come_.empty()) return;
-  const size_t size = random_.between(1, to_come_.size());
-  world_.disk.append(job_.graph.files[0].path, to_come_.substr(0, size));
-  to_come_.erase(0, size);
+  if (logs_.empty()) return;
+  FutureLog& log = some_log();
+  const size_t most = workload_.input == "logs" ? log.to_come.size() / 4 : log.to_come.size();
+  if (most > 0) write_log(&log, random_.between(1, most));
 }
 
 // As logrotate does it: the older ones move on, then the present one is renamed, or copied and cut.
 void FaultInjector::rotate() {
-  const std::string& path = job_.graph.files[0].path;
+  FutureLog& log = some_log();
+  const std::string& path = log.path;
+  const bool varied = workload_.input == "logs";
+  if (varied && !log.to_come.empty()) write_log(&log, log.to_come.find('\n') + 1);
   const std::string bytes = world_.disk.contents(path);
   if (bytes.empty() || bytes.back() != '\n') return;  // writers end their line before they go on elsewhere
+  io::SimRandom habits(world_.seed, path);            // The same at each rotation of this log.
+  const bool olddir = varied && habits.coin(), compress = varied && habits.coin(), hole = varied && habits.coin();
+  const auto rotated = [&](uint64_t number) {
+    return absl::StrCat(olddir ? "/in/old" + path.substr(path.rfind('/')) : path, ".", number, compress ? ".gz" : "");
+  };
   uint64_t oldest = 1;
-  while (world_.disk.exists(absl::StrCat(path, ".", oldest))) ++oldest;
-  for (; oldest > 1; --oldest) world_.disk.move(absl::StrCat(path, ".", oldest - 1), absl::StrCat(path, ".", oldest));
+  while (world_.disk.exists(rotated(oldest))) ++oldest;
+  for (; oldest > 1; --oldest) world_.disk.move(rotated(oldest - 1), rotated(oldest));
   world_.clock.spend(1);  // a younger file has a later time
   if (random_.coin()) {
-    world_.disk.move(path, path + ".1");
+    world_.disk.move(path, rotated(1));
     world_.disk.put(path, "");
+    if (compress) world_.disk.put(rotated(1), gzipped(bytes));
   } else {
-    world_.disk.put(path + ".1", bytes);
+    world_.disk.put(rotated(1), compress ? gzipped(bytes) : bytes);
     world_.disk.truncate(path, 0);
+    if (hole) world_.disk.append(path, std::string(bytes.size(), '\0'));
   }
+}
+
+void FaultInjector::restore() {
+  const std::string& path = some_log().path;
+  host_.crash_process();
+  if (world_.disk.exists(path)) world_.disk.put(path, world_.disk.contents(path));
 }
 
 void FaultInjector::drain() { host_.drain(); }
 
 void FaultInjector::mend() {
   mended_ = true;
-  if (!to_come_.empty()) world_.disk.append(job_.graph.files[0].path, to_come_);
+  for (FutureLog& log : logs_)
+    if (!log.to_come.empty()) write_log(&log, log.to_come.size());
   world_.disk.set_capacity(UINT64_MAX);
   world_.disk.latency().factor = 1;
   world_.disk.faults() = {};

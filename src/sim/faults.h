@@ -20,6 +20,9 @@
 //                   other bytes
 //   read_error      the next read or stat of a source file or an output, or of the state when it is opened, fails, once
 //   grow            a tail grows by a piece, which ends anywhere in a line; what is left comes at the end
+//   rotate          a log is renamed, or copied and truncated; with `input = logs` also into another folder, with
+//                   compression, or leaving a hole of NULs
+//   restore         the job is killed, and a log is replaced by a copy of itself
 //   drain           somebody sends INT: the job leaves when what it took in is done, and is run again
 //   wall_jump       somebody sets the clock
 #pragma once
@@ -61,6 +64,9 @@ class FaultInjector {
   void read_error();
   void grow();
   void rotate();
+  void restore();
+  FutureLog& some_log();
+  void write_log(FutureLog* log, size_t bytes);
   void drain();
   TaskId some_task();
   std::vector<std::string> segments() const;
@@ -75,6 +81,6 @@ class FaultInjector {
   std::map<std::string, uint64_t> counts_;
   bool mended_ = false;
   uint64_t flips_due_ = 0;
-  std::string to_come_;  // of a tail
+  std::vector<FutureLog> logs_;
 };
 }  // namespace rs::sim

@@ -115,7 +115,8 @@ std::vector<Expected> compute_reference(const Workload& workload, const std::vec
     for (const std::string& file : stage.kind == StageSpec::Kind::kSource ? files : Lines()) {
       for (std::string& line : lines_of(file)) in.push_back(std::move(line));
     }
-    if (!keeps_order(stage)) expected.compare = std::max(expected.compare, Compare::kMultiset);
+    if (!keeps_order(stage) || (workload.input == "logs" && files.size() > 1))
+      expected.compare = std::max(expected.compare, Compare::kMultiset);
     if (stage.what == "changes") expected.compare = Compare::kRising;
     if (stage.what == "nondeterministic") expected.compare = Compare::kMarked;
     if (refused_alone) expected.compare = Compare::kRefused;

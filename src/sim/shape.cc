@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "engine/pack.h"
-#include "engine/tail_files.h"
+#include "engine/tail/tail.h"
 #include "engine/verbs/verbs.h"
 #include "sim/faulty_operators.h"
 
@@ -40,7 +40,7 @@ class Builder {
       : workload_(workload), world_(*world), random_(world->seed, "job") {}
 
   Job build() {
-    std::vector<std::string> files = make_input();
+    std::vector<std::string> files = workload_.input == "logs" ? make_logs() : make_input();
     make_policy();
     for (const StageSpec& stage : workload_.stages) add_tasks(stage);
     for (size_t s = 0; s < workload_.stages.size(); ++s) {
@@ -99,11 +99,38 @@ class Builder {
     std::vector<std::string> there = files;
     if (workload_.input == "tail") {
       there[0].resize(random_.below(there[0].size() + 1));
-      job_.to_come = files[0].substr(there[0].size());
+      job_.logs = {{"in/0", files[0].substr(there[0].size())}};
       files[0].resize(files[0].rfind('\n') + 1);  // nobody ends the last line
     }
     put_files(there);
     return files;
+  }
+
+  // Logs under the pattern /in/*. All but the first may appear later. Each line is unique, as with time stamps.
+  std::vector<std::string> make_logs() {
+    std::vector<std::string> texts(knob("files"));
+    io::SimProcess setup = world_.boot();
+    for (size_t f = 0; f < texts.size(); ++f) {
+      std::string& text = texts[f];
+      for (const uint64_t size = knob("bytes"); text.size() < size;)
+        absl::StrAppend(&text, text.size(), " of ", f, " ", make_line(false, 0), "\n");
+      const bool later = f > 0 && random_.coin();
+      const size_t there = later ? 0 : random_.below(text.size() / 4);
+      const FutureLog& log = job_.logs.emplace_back(FutureLog{absl::StrCat("/in/", f, ".log"), text.substr(there)});
+      if (later) continue;
+      world_.disk.put(log.path, text.substr(0, there));
+      job_.graph.files.push_back({log.path});
+      RS_CHECK(note_head(&job_.graph.files.back(), setup.directory.get()).ok(), "it was put there");
+    }
+    world_.crash(setup.id);
+    world_.disk.put("/in/old/anchor", "");
+    put_files({});
+    job_.graph.find_logs = [](io::Directory& directory) {
+      std::vector<std::string> paths = directory.list("/in").value_or(std::vector<std::string>());
+      for (std::string& path : paths) path.insert(0, "/in/");
+      return paths;
+    };
+    return texts;
   }
 
   // The other stream lacks a piece, or has one too much.
@@ -148,7 +175,7 @@ class Builder {
     policy.epoch_ns = static_cast<int64_t>(random_.between(200'000, 5'000'000));
     policy.rate = static_cast<double>(knob("rate"));
     if (workload_.input == "packed") policy.input = SourcePolicy::Input::kPacked;
-    if (workload_.input == "tail") policy.input = SourcePolicy::Input::kTail;
+    if (!job_.logs.empty()) policy.input = SourcePolicy::Input::kTail;
     if (workload_.input == "stream") policy.input = SourcePolicy::Input::kStream;
     policy.live_epoch_bytes = policy.epoch_bytes;
     policy.live_min_ns = static_cast<int64_t>(random_.between(10'000, 1'000'000));

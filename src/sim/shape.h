@@ -21,6 +21,11 @@ struct Output {
   std::optional<Expected> other = std::nullopt;   // of the other stream
 };
 
+struct FutureLog {
+  std::string path;
+  std::string to_come;  // What its writer will append.
+};
+
 struct Job {
   Graph graph;
   std::vector<Output> outputs;
@@ -30,7 +35,7 @@ struct Job {
       std::make_shared<uint64_t>(0);  // batches until a moody operator fails; 0: never
   bool keeps_state = true;            // else each start begins anew
   uint64_t total = 0;                 // lines of the input
-  std::string to_come;                // a tail: what its writer will append
+  std::vector<FutureLog> logs;        // of a tail
   std::string stream, other_stream;   // the other one is not what a state has begun with
   bool endless() const { return graph.policy.input == SourcePolicy::Input::kTail; }
 };

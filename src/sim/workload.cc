@@ -89,9 +89,9 @@ class Parser {
   }
 
   Status input(const std::vector<std::string>& words) {
-    constexpr std::array<std::string_view, 4> kInputs = {"files", "packed", "tail", "stream"};
+    constexpr std::array<std::string_view, 5> kInputs = {"files", "packed", "tail", "logs", "stream"};
     if (words.size() != 1 || std::find(kInputs.begin(), kInputs.end(), words[0]) == kInputs.end())
-      return absl::InvalidArgumentError("input = files, packed, tail or stream");
+      return absl::InvalidArgumentError("input = files, packed, tail, logs or stream");
     workload_.input = words[0];
     return Ok();
   }
@@ -118,9 +118,10 @@ class Parser {
 
 const std::vector<std::string>& fault_names() {
   static const std::vector<std::string> kNames = {
-      "task_crash", "zombie",    "process_crash", "crash_in_disk", "power_loss", "sync_error",  "full_disk",
-      "slow_disk",  "flip",      "break",         "ack_late",      "pause",      "child_crash", "child_hang",
-      "input",      "wall_jump", "grow",          "rotate",        "drain",      "read_error",  "operator_error"};
+      "task_crash",  "zombie",     "process_crash",  "crash_in_disk", "power_loss", "sync_error",
+      "full_disk",   "slow_disk",  "flip",           "break",         "ack_late",   "pause",
+      "child_crash", "child_hang", "input",          "wall_jump",     "grow",       "rotate",
+      "drain",       "read_error", "operator_error", "restore"};
   return kNames;
 }
 

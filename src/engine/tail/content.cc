@@ -1,0 +1,141 @@
+#include "engine/tail/content.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/hash.h"
+
+namespace rs {
+namespace {
+constexpr size_t kScanBytes = 64 << 10;
+
+StatusOr<std::optional<uint64_t>> scan_nuls(io::File& file, uint64_t offset) {
+  while (true) {
+    offset = file.skip_hole(offset);
+    RS_ASSIGN_OR_RETURN(bytes, read_range(file, offset, kScanBytes));
+    const size_t text = bytes.find_first_not_of('\0');
+    if (text != bytes.npos) return offset + text;
+    if (bytes.size() < kScanBytes) return std::nullopt;
+    offset += bytes.size();
+  }
+}
+
+// Calls `visit` with the CRC and the end of each whole line, up to about `limit`.
+template <class Visit>
+Status hash_lines(io::File& file, uint64_t offset, uint64_t limit, Visit visit) {
+  uint32_t crc = 0;
+  while (offset < limit) {
+    RS_ASSIGN_OR_RETURN(bytes, read_range(file, offset, kScanBytes));
+    if (bytes.empty()) break;
+    for (std::string_view rest = bytes; !rest.empty();) {
+      const std::string_view part = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
+      crc = crc32c(part, crc);
+      offset += part.size();
+      rest.remove_prefix(part.size());
+      if (part.back() == '\n') visit(std::exchange(crc, 0), offset);
+    }
+  }
+  return Ok();
+}
+}  // namespace
+
+StatusOr<size_t> read_into(io::File& file, uint64_t offset, std::span<char> to) {
+  size_t got = 0;
+  while (got < to.size()) {
+    RS_ASSIGN_OR_RETURN(read, file.read(offset + got, to.subspan(got)));
+    if (read.kind != io::ReadResult::Kind::kData) break;
+    got += read.size;
+  }
+  return got;
+}
+
+StatusOr<std::string> read_range(io::File& file, uint64_t offset, size_t most) {
+  std::string bytes(most, '\0');
+  RS_ASSIGN_OR_RETURN(got, read_into(file, offset, bytes));
+  bytes.resize(got);
+  return bytes;
+}
+
+// A writer that fills the NULs can overtake the scan, which then finds the middle of its text. A second scan finds the
+// beginning.
+StatusOr<std::optional<uint64_t>> skip_nuls(io::File& file, uint64_t offset) {
+  RS_ASSIGN_OR_RETURN(first, scan_nuls(file, offset));
+  if (!first || *first == offset) return first;
+  return scan_nuls(file, offset);
+}
+
+void extend_head(std::string_view bytes, TailMark* mark) {
+  RS_CHECK(bytes.size() <= kHeadBytes, "a head is bounded");
+  const std::string_view head = bytes.substr(0, bytes.find('\0'));
+  if (head.size() < mark->head_bytes) return;
+  mark->head_bytes = static_cast<uint32_t>(head.size());
+  mark->head_crc = crc32c(head);
+  mark->start_crc = head.size() < kStartBytes ? 0 : crc32c(head.substr(0, kStartBytes));
+}
+
+void advance(std::string_view lines, TailMark* mark) {
+  RS_CHECK(!lines.empty(), "a position moves forward");
+  mark->read += lines.size();
+  mark->size = std::max(mark->size, mark->read);
+  mark->anchor_bytes = static_cast<uint32_t>(std::min(lines.size(), kAnchorBytes));
+  mark->anchor_crc = crc32c(lines.substr(lines.size() - mark->anchor_bytes));
+  std::vector<uint32_t>& last = mark->last_lines;
+  const size_t older = last.size();
+  while (!lines.empty() && last.size() < older + kLastLines) {
+    const size_t begin = lines.substr(0, lines.size() - 1).rfind('\n') + 1;
+    last.insert(last.begin() + static_cast<ptrdiff_t>(older), crc32c(lines.substr(begin)));
+    lines = lines.substr(0, begin);
+  }
+  if (last.size() > kLastLines) last.erase(last.begin(), last.end() - kLastLines);
+}
+
+StatusOr<Likeness> compare_with_mark(io::File& file, const TailMark& mark, std::string* head) {
+  RS_CHECK(mark.head_bytes > 0, "a file without text can't be recognized");
+  RS_ASSIGN_OR_RETURN(bytes, read_range(file, mark.start, kHeadBytes));
+  if (head != nullptr) *head = bytes;
+  const std::string_view known = std::string_view(bytes).substr(0, mark.head_bytes);
+  if (known.size() < mark.head_bytes) {
+    const bool alike = known.size() >= kStartBytes && crc32c(known.substr(0, kStartBytes)) == mark.start_crc;
+    return alike ? Likeness::kShorter : Likeness::kOther;
+  }
+  if (crc32c(known) != mark.head_crc) return Likeness::kOther;
+  if (mark.read <= mark.start + mark.head_bytes) return Likeness::kSame;
+  const size_t wanted = std::max<size_t>(mark.anchor_bytes, 1);
+  RS_ASSIGN_OR_RETURN(anchor, read_range(file, mark.read - wanted, wanted));
+  if (anchor.size() < wanted) return Likeness::kShorter;
+  return mark.anchor_bytes == 0 || crc32c(anchor) == mark.anchor_crc ? Likeness::kSame : Likeness::kDiverged;
+}
+
+StatusOr<bool> contains_copy(io::File& file, io::File& copy, uint64_t offset) {
+  RS_ASSIGN_OR_RETURN(in_copy, read_range(copy, offset, kScanBytes));
+  RS_ASSIGN_OR_RETURN(in_file, read_range(file, offset, kScanBytes));
+  in_copy.resize(in_copy.find_last_not_of('\0') + 1);  // The file may have filled its NULs since.
+  return in_file.starts_with(in_copy) && copy.size().value_or(0) <= file.size().value_or(UINT64_MAX);
+}
+
+StatusOr<std::optional<uint64_t>> find_position(io::File& file, uint64_t start, const TailMark& mark) {
+  const std::vector<uint32_t>& last = mark.last_lines;
+  std::vector<uint64_t> counts(last.size()), ends(last.size());
+  std::vector<size_t> expected(last.size());  // Which line would extend the run that began with this one.
+  const uint64_t limit = start + 2 * (mark.read - mark.start) + kScanBytes;
+  RS_RETURN_IF_ERROR(hash_lines(file, start, limit, [&](uint32_t crc, uint64_t end) {
+    for (size_t i = 0; i < last.size(); ++i) {
+      const bool begins = crc == last[i];
+      const bool extends = counts[i] > 0 && expected[i] < last.size() && crc == last[expected[i]];
+      counts[i] += begins;
+      expected[i] = begins ? i + 1 : extends ? expected[i] + 1 : last.size();
+      if (begins || extends) ends[i] = end;
+    }
+  }));
+  uint64_t position = 0;
+  size_t found = 0;
+  for (size_t i = 0; i < last.size(); ++i) {
+    if (counts[i] != 1 || std::ranges::count(last, last[i]) != 1) continue;
+    if (ends[i] < position) return std::nullopt;
+    position = ends[i];
+    ++found;
+  }
+  if (found < 2 || 2 * found < last.size()) return std::nullopt;
+  return position;
+}
+}  // namespace rs
