@@ -70,9 +70,11 @@ void restore_former(const SourceRecord& record, LogMark* log) {
 }  // namespace
 
 Status note_head(InputFile* file, io::Directory* directory) {
-  RS_ASSIGN_OR_RETURN(opened, directory->open(file->path, io::OpenMode::kRead));
-  RS_ASSIGN_OR_RETURN(stat, opened->stat());
-  RS_ASSIGN_OR_RETURN(head, read_range(*opened, 0, kHeadBytes));
+  const StatusOr<std::unique_ptr<io::File>> opened = directory->open(file->path, io::OpenMode::kRead);
+  if (absl::IsNotFound(opened.status())) return Ok();  // It was rotated just now, and is found by its time.
+  RS_RETURN_IF_ERROR(opened.status());
+  RS_ASSIGN_OR_RETURN(stat, (*opened)->stat());
+  RS_ASSIGN_OR_RETURN(head, read_range(**opened, 0, kHeadBytes));
   TailMark mark;
   extend_head(head, &mark);
   *file = {file->path, stat, mark.head_bytes, mark.head_crc};

@@ -288,6 +288,16 @@ TEST(Tail, ACopyAndATruncationMayComeAtAnyMoment) {
   }
 }
 
+TEST(Tail, ALogMayBeRotatedWhileTheJobStarts) {
+  TailRig rig("one\n");
+  rig.graph.files = {{rig.log, rig.graph.files[0].at_start}};
+  rig.disk.move(rig.log, "/d/app.log.1");
+  EXPECT_TRUE(note_head(&rig.graph.files[0], &rig.busy).ok());
+  rig.put(rig.log, "two\n");
+  rig.restart();
+  EXPECT_EQ(rig.take(), "one\ntwo\n");
+}
+
 TEST(Tail, ALossIsReportedOnlyIfLinesWereUnread) {
   TailRig rig("one\n");
   rig.take();
