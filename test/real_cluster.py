@@ -48,7 +48,10 @@ class Writings:
 
     def wait(self):
         if select.select([self.fd], [], [], self.LOOK_AGAIN_S)[0]:
-            os.read(self.fd, 1 << 16)
+            try:
+                os.read(self.fd, 1 << 16)
+            except BlockingIOError:
+                pass  # Another thread has read the events.
 
 
 WRITINGS = Writings()
