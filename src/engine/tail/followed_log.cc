@@ -10,6 +10,11 @@
 
 namespace rs {
 namespace {
+// The first bytes of a first line don't tell a file from the next one, so they are not recorded.
+bool is_fragment(const FollowedFile& file) {
+  return file.head().size() < kStartBytes && file.head().find('\n') == std::string::npos;
+}
+
 // Both have the marked content. False if `copy` is the marked file, and `named` a new one that begins alike.
 StatusOr<bool> is_backup(const FoundFile& copy, io::File& named, const TailMark& mark) {
   return is_not_older(copy.stat.mtime_ns, mark.mtime_ns) ? contains_copy(named, *copy.text, mark.read) : true;
@@ -150,11 +155,11 @@ Status FollowedLog::refresh_files() {
     RS_RETURN_IF_ERROR(check_for_copy(*present_));
   looked_ns_ = context_.now_ns;
   for (FollowedFile& file : files_) {
-    const bool was_blank = file.is_blank();
+    const bool waited = file.is_blank() || (!file.queued && is_fragment(file));
     RS_ASSIGN_OR_RETURN(change, file.refresh(context_.now_ns));
     if (change == FollowedFile::Change::kNone) continue;
     changed = true;
-    queue_due_ |= was_blank || change == FollowedFile::Change::kOverwritten;
+    queue_due_ |= waited || change == FollowedFile::Change::kOverwritten;
     if (change != FollowedFile::Change::kOverwritten) continue;
     file.close();
     file.wanted = true;
@@ -276,7 +281,7 @@ Status FollowedLog::queue_files() {
     }
   }
   for (FollowedFile& file : files_) {
-    if (file.queued || file.is_blank()) continue;
+    if (file.queued || file.is_blank() || (&file == present_ && is_fragment(file))) continue;
     if (packing_of(file.head()) != Packing::kNone) {
       note_once(log_.name + " is not followed: it is UTF-16, compressed or binary, and tail: follows plain text");
       continue;

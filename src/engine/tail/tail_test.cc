@@ -298,6 +298,21 @@ TEST(Tail, ALogMayBeRotatedWhileTheJobStarts) {
   EXPECT_EQ(rig.take(), "one\ntwo\n");
 }
 
+TEST(Tail, AFileIsNotIdentifiedByAFragmentOfItsFirstLine) {
+  TailRig rig("one\n");
+  rig.disk.move(rig.log, "/d/app.log.3");
+  rig.put(rig.log, "t");
+  EXPECT_EQ(rig.take(), "one\n");
+  rig.put("/d/app.log.2", "two\n");
+  rig.rewrite("three\n");
+  rig.disk.move(rig.log, "/d/app.log.1");
+  rig.put(rig.log, "f");
+  rig.restart();
+  EXPECT_EQ(rig.take(), "two\nthree\n");
+  rig.disk.append(rig.log, "our\n");
+  EXPECT_EQ(rig.take(), "four\n");
+}
+
 TEST(Tail, ALossIsReportedOnlyIfLinesWereUnread) {
   TailRig rig("one\n");
   rig.take();
