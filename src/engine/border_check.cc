@@ -169,6 +169,6 @@ Status BorderCheck::refusal() const {
        {"cut", excerpt_at(cut, at)},
        {"next",
         "make it treat each line by itself, or use rainstorm run without --state and Nx: then it is one process for "
-        "the whole stream"}});
+        "the whole stream. A program that works on batches on purpose exits with 1 when RAINSTORM_TRIAL is set"}});
 }
 }  // namespace rs

@@ -31,7 +31,7 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
       maker_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &maker_),
       work_(spec().fold ? make_aggregate_work(spec(), &chain_)
-                        : make_program_work(spec(), &chain_, world.children, world.clock)) {}
+                        : make_program_work(spec(), &chain_, world.children, world.clock, !graph.former_text_rules)) {}
 
 Status DurableTask::recover(LogContents&& contents) {
   const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();

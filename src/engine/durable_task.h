@@ -31,7 +31,7 @@ class EpochWork {
 };
 std::unique_ptr<EpochWork> make_aggregate_work(const TaskSpec& spec, Chain* chain);
 std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                             io::Clock* clock);
+                                             io::Clock* clock, bool tries_borders = true);
 
 class DurableTask : public Task, ChunkSink {
  public:

@@ -23,9 +23,9 @@ bool is_judged_by_planner(const std::vector<std::string>& argv) {
 
 class ProgramWork : public EpochWork {
  public:
-  ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock)
+  ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock, bool tries_borders)
       : spec_(*spec.program), chain_(chain), children_(children), clock_(clock) {
-    if (is_judged_by_planner(spec_.argv)) check_from_lines_ = UINT64_MAX;
+    if (!tries_borders || is_judged_by_planner(spec_.argv)) check_from_lines_ = UINT64_MAX;
   }
   // A job that stops between tries has an error that quotes the program's last words, so they are dropped here.
   ~ProgramWork() override {
@@ -166,8 +166,8 @@ class ProgramWork : public EpochWork {
 }  // namespace
 
 std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                             io::Clock* clock) {
+                                             io::Clock* clock, bool tries_borders) {
   RS_CHECK(spec.program && !spec.program->argv.empty(), "a task that folds nothing runs a program");
-  return std::make_unique<ProgramWork>(spec, chain, children, clock);
+  return std::make_unique<ProgramWork>(spec, chain, children, clock, tries_borders);
 }
 }  // namespace rs
