@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "engine/tail/edits.h"
 
 namespace rs {
 namespace {
@@ -18,24 +19,6 @@ StatusOr<std::optional<uint64_t>> scan_nuls(io::File& file, uint64_t offset) {
     if (bytes.size() < kScanBytes) return std::nullopt;
     offset += bytes.size();
   }
-}
-
-// Calls `visit` with the CRC and the end of each whole line, up to about `limit`.
-template <class Visit>
-Status hash_lines(io::File& file, uint64_t offset, uint64_t limit, Visit visit) {
-  uint32_t crc = 0;
-  while (offset < limit) {
-    RS_ASSIGN_OR_RETURN(bytes, read_range(file, offset, kScanBytes));
-    if (bytes.empty()) break;
-    for (std::string_view rest = bytes; !rest.empty();) {
-      const std::string_view part = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
-      crc = crc32c(part, crc);
-      offset += part.size();
-      rest.remove_prefix(part.size());
-      if (part.back() == '\n') visit(std::exchange(crc, 0), offset);
-    }
-  }
-  return Ok();
 }
 }  // namespace
 
@@ -75,18 +58,11 @@ void extend_head(std::string_view bytes, TailMark* mark) {
 
 void advance(std::string_view lines, TailMark* mark) {
   RS_CHECK(!lines.empty(), "a position moves forward");
+  remember_lines(lines, mark->read - mark->start, &mark->last_lines);
   mark->read += lines.size();
   mark->size = std::max(mark->size, mark->read);
   mark->anchor_bytes = static_cast<uint32_t>(std::min(lines.size(), kAnchorBytes));
   mark->anchor_crc = crc32c(lines.substr(lines.size() - mark->anchor_bytes));
-  std::vector<uint32_t>& last = mark->last_lines;
-  const size_t older = last.size();
-  while (!lines.empty() && last.size() < older + kLastLines) {
-    const size_t begin = lines.substr(0, lines.size() - 1).rfind('\n') + 1;
-    last.insert(last.begin() + static_cast<ptrdiff_t>(older), crc32c(lines.substr(begin)));
-    lines = lines.substr(0, begin);
-  }
-  if (last.size() > kLastLines) last.erase(last.begin(), last.end() - kLastLines);
 }
 
 StatusOr<Likeness> compare_with_mark(io::File& file, const TailMark& mark, std::string* head) {
@@ -111,31 +87,5 @@ StatusOr<bool> contains_copy(io::File& file, io::File& copy, uint64_t offset) {
   RS_ASSIGN_OR_RETURN(in_file, read_range(file, offset, kScanBytes));
   in_copy.resize(in_copy.find_last_not_of('\0') + 1);  // The file may have filled its NULs since.
   return in_file.starts_with(in_copy) && copy.size().value_or(0) <= file.size().value_or(UINT64_MAX);
-}
-
-StatusOr<std::optional<uint64_t>> find_position(io::File& file, uint64_t start, const TailMark& mark) {
-  const std::vector<uint32_t>& last = mark.last_lines;
-  std::vector<uint64_t> counts(last.size()), ends(last.size());
-  std::vector<size_t> expected(last.size());  // Which line would extend the run that began with this one.
-  const uint64_t limit = start + 2 * (mark.read - mark.start) + kScanBytes;
-  RS_RETURN_IF_ERROR(hash_lines(file, start, limit, [&](uint32_t crc, uint64_t end) {
-    for (size_t i = 0; i < last.size(); ++i) {
-      const bool begins = crc == last[i];
-      const bool extends = counts[i] > 0 && expected[i] < last.size() && crc == last[expected[i]];
-      counts[i] += begins;
-      expected[i] = begins ? i + 1 : extends ? expected[i] + 1 : last.size();
-      if (begins || extends) ends[i] = end;
-    }
-  }));
-  uint64_t position = 0;
-  size_t found = 0;
-  for (size_t i = 0; i < last.size(); ++i) {
-    if (counts[i] != 1 || std::ranges::count(last, last[i]) != 1) continue;
-    if (ends[i] < position) return std::nullopt;
-    position = ends[i];
-    ++found;
-  }
-  if (found < 2 || 2 * found < last.size()) return std::nullopt;
-  return position;
 }
 }  // namespace rs

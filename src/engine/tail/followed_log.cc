@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "engine/packed_file.h"
+#include "engine/tail/closed_files.h"
 #include "engine/tail/content.h"
 #include "io/path.h"
 
@@ -19,11 +20,30 @@ bool is_fragment(const FollowedFile& file) {
 StatusOr<bool> is_backup(const FoundFile& copy, io::File& named, const TailMark& mark) {
   return is_not_older(copy.stat.mtime_ns, mark.mtime_ns) ? contains_copy(named, *copy.text, mark.read) : true;
 }
+
+// Whether `found` is a later file of the log, which began as a copy of `file` and has been read further.
+bool is_continuation(const FoundFile& found, const FollowedFile& file, const std::list<FollowedFile>& files) {
+  return std::ranges::any_of(files, [&](const FollowedFile& later) {
+    return later.mark.number > file.mark.number && later.mark.read > file.mark.read &&
+           compare_with_mark(*found.text, later.mark).value_or(Likeness::kOther) == Likeness::kSame;
+  });
+}
+
+// A name such as app.2.log may be that of another log. It has to fit the name that the last known file has got.
+bool fits_rotation(const FileAge& found, const FileAge& last) {
+  if (!found.name->inside) return true;
+  if (!last.name) return found.name->typical;
+  return last.name->inside && (found.name->typical || !last.name->typical || is_numbered_after(found, last));
+}
 }  // namespace
 
 FollowedLog::FollowedLog(LogMark mark, TailContext* context) : context_(*context), log_(std::move(mark)) {
   for (TailMark& known : std::exchange(log_.files, {})) {
     if (known.head_bytes == 0) continue;
+    if (known.number == kClosedFile) {
+      log_.files.push_back(std::move(known));
+      continue;
+    }
     FollowedFile& file = files_.emplace_back(std::move(known));
     file.queued = file.wanted = true;
   }
@@ -31,7 +51,7 @@ FollowedLog::FollowedLog(LogMark mark, TailContext* context) : context_(*context
 
 // Files that are not queued are left out. They are newer than the floor, so a restart finds them again.
 LogMark FollowedLog::mark() {
-  std::vector<TailMark> marks;
+  std::vector<TailMark> marks = log_.files;  // Those of closed files.
   for (FollowedFile& file : files_) {
     if (&file != present_) remember_path(file);
     if (file.queued) marks.push_back(file.mark);
@@ -92,9 +112,12 @@ Status FollowedLog::attach(FollowedFile& file, FoundFile found) {
   return file.attach(std::move(found), context_.now_ns);
 }
 
+// A continued file comes last, because its mark also fits its successor.
 Status FollowedLog::locate() {
   for (FollowedFile& file : files_)
-    if (file.wanted) RS_RETURN_IF_ERROR(locate(file));
+    if (file.wanted && file.mark.stage != TailMark::Stage::kContinued) RS_RETURN_IF_ERROR(locate(file));
+  for (auto file = files_.rbegin(); file != files_.rend(); ++file)
+    if (file->wanted) RS_RETURN_IF_ERROR(locate(*file));
   return Ok();
 }
 
@@ -111,8 +134,9 @@ Status FollowedLog::locate(FollowedFile& file) {
   const bool reused = named && std::ranges::any_of(files_, [&](const FollowedFile& other) {
                         return other.mark.number > file.mark.number && other.mark.inode == named->stat.inode;
                       });
+  const bool continued = file.mark.stage == TailMark::Stage::kContinued;
   const LogSearch::IsOpen is_taken = [&](const io::FileStat& stat) {
-    return context_.is_open(stat) || ((alike || reused) && is_same_inode(stat, named->stat));
+    return context_.is_open(stat) || ((alike || reused || (named && continued)) && is_same_inode(stat, named->stat));
   };
   LogSearch others(log_, context_.directory, is_taken);
   RS_ASSIGN_OR_RETURN(
@@ -121,6 +145,7 @@ Status FollowedLog::locate(FollowedFile& file) {
     RS_ASSIGN_OR_RETURN(backup, is_backup(*found, *named->text, file.mark));
     if (backup) found.reset();
   }
+  if (found && continued && is_continuation(*found, file, files_)) found.reset();
   if (found) return attach(file, *std::move(found));
   if (alike) {
     if (!in_place && file.mark.head_bytes >= kStartBytes) RS_RETURN_IF_ERROR(ignore_rotated());
@@ -239,12 +264,15 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
     RS_ASSIGN_OR_RETURN(likeness, compare_with_mark(*present_->text(), newest->mark));
     if (likeness == Likeness::kSame) RS_RETURN_IF_ERROR(ignore_rotated());
   }
-  std::string unreadable;
+  std::string unreadable, foreign;
   for (FoundFile& found : rotated) {
     const bool numbered_after = is_numbered_after(found.age(), last);
     const bool newer = is_written_after(found.age(), last) || (numbered_after && found.stat.mtime_ns > log_.floor_ns);
     if (!newer || !is_not_older(found.stat.mtime_ns, log_.floor_ns) || context_.is_open(found.stat)) continue;
-    if (found.name->inside && !(numbered_after && last.name->inside)) continue;
+    if (!fits_rotation(found.age(), last)) {
+      if (!last.name || found.name->typical) foreign = found.path;
+      continue;
+    }
     RS_ASSIGN_OR_RETURN(readable, folders.open(&found));
     if (!readable) {
       absl::StrAppend(&unreadable, unreadable.empty() ? "" : ", ", found.path);
@@ -253,8 +281,12 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
     FollowedFile file{TailMark{}};
     RS_RETURN_IF_ERROR(file.attach(std::move(found), context_.now_ns));
     RS_ASSIGN_OR_RETURN(known, file.is_blank() ? true : is_known(file));
-    if (!known) missed.push_back(std::move(file));
+    RS_ASSIGN_OR_RETURN(old,
+                        known ? true : resume_closed(file, last.name && !numbered_after, &log_, &context_, &files_));
+    if (!old) missed.push_back(std::move(file));
   }
+  if (!foreign.empty())
+    note_once(absl::StrCat(foreign, " counts as another log, not as a rotated file of ", log_.name));
   if (!unreadable.empty())
     note_once(absl::StrCat("lines of ", log_.name, " are lost: they were rotated into ", unreadable,
                            ", which can't be read"));

@@ -29,6 +29,7 @@ std::optional<RotatedName> rotated_name(std::string_view name, std::string_view 
   RS_CHECK(!log.empty(), "a log has a name");
   name = without_compression(name);
   if (name.size() <= log.size()) return std::nullopt;
+  if (name.starts_with(log) && name.substr(log.size()) == ".old") return RotatedName{.number = 1, .typical = true};
   if (name.starts_with(log)) return parse_number(name.substr(log.size()), false);
   const std::string_view stem = log.substr(0, log.rfind('.')), extension = log.substr(stem.size());
   if (stem.empty() || extension.find('/') != extension.npos || !name.starts_with(stem) || !name.ends_with(extension))

@@ -6,7 +6,9 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "engine/split_reader.h"
+#include "engine/tail/closed_files.h"
 #include "engine/tail/content.h"
+#include "engine/tail/edits.h"
 #include "engine/tail/followed_log.h"
 #include "io/path.h"
 
@@ -18,6 +20,15 @@ constexpr int64_t kLingerNs = 5 * kSecond;    // An old file stays open for late
 constexpr int64_t kAbandonNs = 60 * kSecond;  // The same if nothing shows that its writer has moved on.
 
 bool is_queued(const FollowedFile& file) { return file.queued; }
+
+// app.log.old may be a rotated file, or the backup that was made before an edit.
+bool may_be_backup(const FollowedFile& file) { return file.mark.path.ends_with(".old"); }
+
+// Whether `next` is so short that a program may have started again and printed its usual first lines.
+bool is_banner(const FollowedFile& next, const TailMark& before) {
+  const uint64_t bytes = next.mark.size - next.mark.start;
+  return bytes <= kHeadBytes && (4 * bytes <= before.read - before.start || next.head().find('\n') + 1 == bytes);
+}
 }  // namespace
 
 std::string FollowedLog::place(FollowedFile& file, uint64_t offset) const {
@@ -69,7 +80,7 @@ StatusOr<bool> FollowedLog::hand_over(FollowedFile& file, FollowedFile& next) {
   const bool quiet = file.text() ? is_quiet(file, file.is_copy() ? kRewriteNs : kQuietNs) : is_quiet(next, kRewriteNs);
   const bool overdue = context_.now_ns - next.queued_ns >= (file.text() ? 2 * kQuietNs : kQuietNs);
   if (!begun && !quiet && !overdue) return false;
-  RS_ASSIGN_OR_RETURN(independent, begun || !next.text() || file.is_copy() ? true : was_rotated(file));
+  RS_ASSIGN_OR_RETURN(independent, begun || !next.text() ? true : was_rotated(file));
   RS_ASSIGN_OR_RETURN(stage, independent ? FileStage::kSucceeded : compare_with_next(file, next));
   if (stage == FileStage::kCurrent) return false;
   if (stage == FileStage::kSucceeded && !file.text() && file.head().empty() && file.mark.size == file.mark.read)
@@ -85,7 +96,8 @@ StatusOr<bool> FollowedLog::hand_over(FollowedFile& file, FollowedFile& next) {
 // After a rotation the next file is new, even if it has the same lines. An editor's backup (app.log~) is no rotation.
 StatusOr<bool> FollowedLog::was_rotated(FollowedFile& file) {
   remember_path(file);
-  if (search().name_of(file.mark.path)) return true;
+  if (may_be_backup(file)) return false;
+  if (file.is_copy() || search().name_of(file.mark.path)) return true;
   if (file.text() && !file.is_deleted())
     return !file.mark.path.starts_with(log_.target) && file.mark.head_bytes < kStartBytes;
   RS_ASSIGN_OR_RETURN(copy, search().find_copy(file.mark));
@@ -102,11 +114,14 @@ StatusOr<FileStage> FollowedLog::compare_with_next(FollowedFile& file, FollowedF
                        (file.head().empty() || file.head().starts_with(head.substr(0, head.rfind('\n') + 1)));
   if (shorter && !is_quiet(next, kQuietNs) && context_.now_ns - next.queued_ns < kAbandonNs) return FileStage::kCurrent;
   std::optional<uint64_t> position;
+  bool ends_alike = false;
   if (likeness == Likeness::kSame) {
     position = file.mark.read;
   } else if (gone || file.mark.path.starts_with(log_.target)) {
     RS_ASSIGN_OR_RETURN(found, find_position(*next.text(), next.mark.start, file.mark));
-    position = found;
+    ends_alike = found.has_value();
+    RS_ASSIGN_OR_RETURN(edited, found ? has_samples(*next.text(), next.mark.start, *found, file.mark) : false);
+    if (edited) position = found;
   }
   RS_ASSIGN_OR_RETURN(intact, next.is_intact());
   if (!intact) return FileStage::kCurrent;
@@ -117,9 +132,14 @@ StatusOr<FileStage> FollowedLog::compare_with_next(FollowedFile& file, FollowedF
     next.mark.read = std::max(*position, next.mark.start);
     next.mark.size = std::max(next.mark.size, next.mark.read);
     next.mark.last_lines = file.mark.last_lines;
+    if (likeness != Likeness::kSame) RS_RETURN_IF_ERROR(resample(*next.text(), &next.mark));
     return FileStage::kContinued;
   }
-  if (shorter && next.mark.inode == file.mark.inode)
+  if (ends_alike) {
+    context_.note(log_.name + " has the lines last read, but not those before them; it is read from its start");
+    return FileStage::kSucceeded;
+  }
+  if (shorter && next.mark.inode == file.mark.inode && !is_banner(next, file.mark))
     return make_error(ErrorId::kInputChanged, log_.name + " became shorter than what was read of it",
                       {{"next", "bring the file back; or, with a state, begin anew with --fresh"}});
   if (shorter || (gone && likeness == Likeness::kDiverged))
@@ -148,6 +168,7 @@ void FollowedLog::close_finished() {
     RS_CHECK(&*file != present_, "the file that has the name stays open");
     log_.floor_ns = std::max(log_.floor_ns, file->mark.mtime_ns);
     changed = true;
+    if (file->mark.stage == FileStage::kSucceeded) remember_closed(file->mark, &log_);
     file = files_.erase(file);
   }
 }

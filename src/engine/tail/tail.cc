@@ -67,6 +67,22 @@ void restore_former(const SourceRecord& record, LogMark* log) {
     log->files.push_back(std::move(mark));
   }
 }
+
+Status explain_file_limit(const Status& status) {
+  if (!std::string(status.message()).ends_with("Too many open files")) return status;
+  return make_error(ErrorId::kIo, absl::StrCat("more logs are followed than files may be open: ", status.message()),
+                    {{"next", "raise the hard limit (ulimit -Hn), or move finished logs away; then run it again"}});
+}
+
+// The file that holds the splits of `file`: itself, or if it is gone, the copy that replaced it.
+FollowedFile& holder_of(FollowedFile& file, FollowedLog& log) {
+  if (file.text() || file.mark.stage != TailMark::Stage::kContinued) return file;
+  for (FollowedFile& later : log.files())
+    if (later.text() && later.mark.number > file.mark.number &&
+        compare_with_mark(*later.text(), file.mark).value_or(Likeness::kOther) == Likeness::kSame)
+      return later;
+  return file;
+}
 }  // namespace
 
 Status note_head(InputFile* file, io::Directory* directory) {
@@ -131,7 +147,7 @@ Status Tail::look(int64_t now_ns, int64_t wall_ns) {
   next_look_ns_ = now_ns + (std::ssize(logs_) - 1) * kLookNsPerLog;
   Status status = look_at_logs();
   if (status.ok() && graph_.find_logs && now_ns >= next_search_ns_) status = search_for_logs(wall_ns);
-  if (!status.ok()) return absl::IsUnavailable(status) ? Ok() : status;
+  if (!status.ok()) return absl::IsUnavailable(status) ? Ok() : explain_file_limit(status);
   for (auto& [name, log] : logs_) log.close_finished();
   return Ok();
 }
@@ -161,7 +177,6 @@ Status Tail::search_for_logs(int64_t wall_ns) {
   if (next_search_ns_ == 0 && logs_.empty() && paths.empty())
     context_.note("no file matches yet; logs are followed as they appear");
   next_search_ns_ = context_.now_ns + kSearchNs + std::ssize(paths) * kSearchNsPerPath;
-  if (searched_ns_ == 0) searched_ns_ = wall_ns;
   std::map<std::pair<uint64_t, uint64_t>, FollowedFile*> open;
   for (auto& [name, log] : logs_)
     for (FollowedFile& file : log.files())
@@ -181,7 +196,11 @@ Status Tail::search_for_logs(int64_t wall_ns) {
         return Ok();
       }
       const LogMark mark{.name = path, .floor_ns = searched_ns_};
-      RS_RETURN_IF_ERROR(logs_.try_emplace(path, mark, &context_).first->second.look());
+      FollowedLog& log = logs_.try_emplace(path, mark, &context_).first->second;
+      RS_RETURN_IF_ERROR(log.look());
+      // A job that has never seen a log has recorded no time, so no rotated file is known to be older than the job.
+      if (searched_ns_ == 0 && log.files().size() > 1)
+        context_.note(path + " appeared while the job was stopped; all its rotated files are read too");
     }
   }
   for (const auto& [inode, file] : open) file->matched = std::max(file->matched - 1, 0);
@@ -264,7 +283,7 @@ StatusOr<std::string> Tail::read_again(const SourceRecord& record, const Split& 
   StatusOr<std::string> lines = file->text() ? file->read_again(split.begin, split.end) : files_moved();
   for (int i = 0; i < kTries && absl::IsUnavailable(lines.status()); ++i) {
     const Status looked = look_at_logs();
-    lines = looked.ok() ? file->read_again(split.begin, split.end) : looked;
+    lines = looked.ok() ? holder_of(*file, *log).read_again(split.begin, split.end) : looked;
   }
   if (!lines.ok() || lines->size() >= split.end - split.begin || !needed) return lines;
   if (std::ranges::none_of(logs_, [](const auto& one) { return one.second.exists(); }))

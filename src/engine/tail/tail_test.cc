@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/pack.h"
+#include "engine/tail/closed_files.h"
 #include "io/sim/world.h"
 
 namespace rs {
@@ -17,6 +18,7 @@ class Busy : public io::Directory {
   explicit Busy(io::Directory* folder) : folder_(*folder) {}
   void start(int from, std::vector<std::function<void()>> acts) { from_ = from, acts_ = std::move(acts); }
   size_t left() const { return acts_.size() - done_; }
+  Status open_error;
 
  private:
   io::Directory& now() {
@@ -25,6 +27,7 @@ class Busy : public io::Directory {
   }
   StatusOr<std::unique_ptr<io::File>> open_like(const std::string& path, io::OpenMode mode,
                                                 const std::string& like) override {
+    RS_RETURN_IF_ERROR(open_error);
     return now().open_like(path, mode, like);
   }
   StatusOr<std::vector<std::string>> list(const std::string& path) override { return now().list(path); }
@@ -142,10 +145,10 @@ TEST(Tail, ARenamedFileIsReadToItsEndAndClosedWhenItIsQuiet) {
   EXPECT_EQ(rig.take(), "half\nnew\n");
   rig.disk.append("/d/app.log.1", "later\n");
   EXPECT_EQ(rig.take(6 * kSecond), "later\n");
-  EXPECT_EQ(rig.recorded()[0].files.size(), 2u);
+  EXPECT_EQ(rig.recorded()[0].files[0].number, 0u);
   rig.disk.append(rig.log, "more\n");
   EXPECT_EQ(rig.take(), "more\n");
-  EXPECT_EQ(rig.recorded()[0].files.size(), 1u);
+  EXPECT_EQ(rig.recorded()[0].files[0].number, kClosedFile);
 }
 
 TEST(Tail, AWriterThatNeverReopensDoesNotHoldUpTheNextFile) {
@@ -457,6 +460,135 @@ TEST(Tail, ASplitIsReadAgainWhereverItsFileIs) {
   EXPECT_EQ(rig.replay(0), "a file that was /d/app.log is not there any more");
   rig.put(rig.log, "");
   EXPECT_TRUE(rig.replay(0).starts_with("lines of /d/app.log are lost"));
+}
+
+TEST_P(TailChange, ALogThatWasReplacedByItsCopyIsRotated) {
+  TailRig rig(numbered(0, 9000));
+  rig.take();
+  rig.put(rig.log, numbered(0, 9002));
+  EXPECT_EQ(rig.take(), numbered(9000, 9002));
+  rig.put("/d/app.log.20261221", numbered(0, 9002));  // Somebody's copy.
+  rig.disk.move(rig.log, "/d/app.log.1");
+  rig.put(rig.log, "new\n");
+  EXPECT_EQ(after(rig), "new\n");
+  EXPECT_TRUE(rig.replay(0) == numbered(0, 9000));
+}
+
+TEST(Tail, AMirroredLogMayGetItsFirstInodeBack) {
+  TailRig rig(numbered(0, 9));
+  rig.take();
+  rig.disk.move(rig.log, "/d/spare");
+  rig.put(rig.log, numbered(0, 12));
+  EXPECT_EQ(rig.take(), numbered(9, 12));
+  rig.disk.append("/d/spare", numbered(9, 15));
+  rig.disk.move("/d/spare", rig.log);
+  rig.restart();
+  EXPECT_EQ(rig.take(), numbered(12, 15));
+}
+
+TEST_P(TailChange, ANewLogWithTheSameClosingLinesIsNoEdit) {
+  for (const int closing : {4, 30}) {
+    for (const int size : {2, 200}) {
+      const std::string footer = numbered(900, 900 + closing), second = numbered(400, 400 + size) + footer;
+      TailRig rig(numbered(0, 400) + footer);
+      rig.take();
+      rig.rewrite(second);
+      EXPECT_TRUE(after(rig).starts_with(second + "/d/app.log has the lines last read, but")) << closing << " " << size;
+    }
+  }
+}
+
+TEST_P(TailChange, ALogMayLoseItsFrontSeveralTimes) {
+  TailRig rig(numbered(0, 400));
+  rig.take();
+  int end = 400;
+  for (const int first : {280, 290, 350}) {
+    rig.put(rig.log, numbered(first, ++end));
+    EXPECT_TRUE(after(rig).starts_with(numbered(end - 1, end) + "/d/app.log was edited")) << first;
+  }
+}
+
+TEST(Tail, AnEmptyLogIsFilledAndRotatedWhileTheJobIsStopped) {
+  TailRig rig("");
+  rig.take();
+  rig.put("/d/app-2026-12-24.log", "one\n");
+  rig.put("/d/app.8081.log", "of a second server\n");
+  rig.put(rig.log, "two\n");
+  rig.restart();
+  EXPECT_EQ(rig.take(), "one\ntwo\n/d/app.8081.log counts as another log, not as a rotated file of /d/app.log\n");
+}
+
+TEST_P(TailChange, NumbersBeforeTheExtensionMayRiseOrFall) {
+  for (const auto& [first, second] :
+       {std::pair<std::string, std::string>{".1", ".2"}, {"-1", "-2"}, {".2026-12-24.10", ".2026-12-25.0"}}) {
+    TailRig rig("one\n");
+    rig.take();
+    rig.disk.move(rig.log, "/d/app" + first + ".log");
+    rig.put("/d/app" + second + ".log", "two\n");
+    rig.put(rig.log, "three\n");
+    EXPECT_EQ(after(rig), "two\nthree\n") << first;
+  }
+}
+
+TEST_P(TailChange, TheFirstLogOfAPatternIsRotatedUnseen) {
+  TailRig rig("");
+  rig.remove(rig.log);
+  rig.graph.files.clear();
+  rig.follow_folder();
+  rig.restart();
+  rig.take();
+  rig.put("/d/app.log.1", "one\n");
+  rig.put(rig.log, "two\n");
+  EXPECT_TRUE(after(rig).starts_with(GetParam() ? "one\ntwo\n/d/app.log appeared while" : "one\ntwo\n"));
+}
+
+TEST_P(TailChange, AClosedFileWithANewTimeIsNotReadAgainButItsTwinIs) {
+  for (const std::string way : {"packed", "late", "twin"}) {
+    TailRig rig("one\n");
+    rig.take();
+    rig.disk.move(rig.log, "/d/app.log.3");
+    rig.put(rig.log, "two\n");
+    rig.take(10 * kSecond);
+    rig.disk.append(rig.log, "three\n");
+    rig.take();
+    if (way == "packed") rig.put("/d/app.log.3.gz", gzipped("one\n"));
+    if (way == "twin") rig.put("/d/app.log.1", "one\n");
+    way == "late" ? rig.disk.append("/d/app.log.3", "late\n") : rig.remove("/d/app.log.3");
+    rig.disk.move(rig.log, "/d/app.log.2");
+    rig.put(rig.log, "new\n");
+    EXPECT_EQ(after(rig), way == "late" ? "late\nnew\n" : way == "twin" ? "one\nnew\n" : "new\n");
+    EXPECT_EQ(after(rig), "") << way;
+  }
+}
+
+TEST_P(TailChange, AProgramStartsAgainWithItsUsualFirstLines) {
+  for (const std::string& banner : {std::string(900, '=') + "\n", numbered(0, 5)}) {
+    TailRig rig(banner + numbered(5, 40));
+    rig.take();
+    rig.rewrite(banner);
+    EXPECT_TRUE(after(rig).starts_with(banner + "/d/app.log begins as before"));
+    EXPECT_TRUE(rig.failure.ok());
+  }
+}
+
+TEST_P(TailChange, ACopyNamedOldIsARotatedFileOrABackup) {
+  TailRig rig(numbered(0, 10));
+  rig.follow_folder();
+  rig.take();
+  for (const int at : {0, 20}) {
+    rig.put("/d/app.log.old", numbered(at, at + 20));
+    rig.rewrite(numbered(at + 20, at + 30));
+    EXPECT_EQ(after(rig), numbered(at + 10, at + 30));
+  }
+  rig.put("/d/app.log.old", numbered(40, 50));
+  rig.rewrite(numbered(41, 51));
+  EXPECT_TRUE(after(rig).starts_with(numbered(50, 51) + "/d/app.log was edited"));
+}
+
+TEST(Tail, TheLimitOfOpenFilesIsNamed) {
+  TailRig rig("one\n");
+  rig.busy.open_error = absl::InternalError("open /d/app.log: Too many open files");
+  EXPECT_TRUE(rig.take().starts_with("more logs are followed than files may be open"));
 }
 
 TEST(Tail, TheRecordOfAnEarlierVersionIsResumed) {
