@@ -1,6 +1,7 @@
 #include "engine/table/cells.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/check.h"
 #include "engine/text/utf8_bytes.h"
@@ -10,6 +11,16 @@ namespace {
 // Bytes 0x80 to 0x9f of Windows-1252; all others are their own code points.
 constexpr std::u16string_view kWindowsLetters = u"€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
 static_assert(kWindowsLetters.size() == 32);
+
+constexpr uint64_t kEachByte = 0x0101010101010101;
+static_assert(std::endian::native == std::endian::little);
+
+// Sets the top bit of each byte of `word` that equals `c`, and no other bit.
+uint64_t bytes_equal(uint64_t word, char c) {
+  constexpr uint64_t kLowBits = 0x7f * kEachByte;
+  word ^= static_cast<uint8_t>(c) * kEachByte;
+  return ~(((word & kLowBits) + kLowBits) | word | kLowBits);
+}
 
 void put_quoted(std::string_view value, char quote, std::string* out) {
   RS_CHECK(quote != '\0', "the dialect has quotes");
@@ -49,6 +60,30 @@ bool CellReader::quoted(const char* begin, std::string* scratch, std::string_vie
   more_ = !broken_ && at != end_;
   at_ = at + more_;
   return !broken_;
+}
+
+// Counts separators eight bytes at a time. Cells with a quote, and the last few bytes, are left to next().
+size_t CellReader::skip(size_t cells, std::string* scratch) {
+  size_t left = cells;
+  for (std::string_view cell; left > 0 && more_; left -= next(scratch, &cell)) {
+    const char* begin = at_;  // Of the cell that is open.
+    uint64_t word = 0, quotes = 0;
+    for (const char* at = at_; end_ - at >= 8 && quotes == 0; at += 8) {
+      std::memcpy(&word, at, 8);
+      quotes = bytes_equal(word, dialect_.quote);
+      uint64_t ends = bytes_equal(word, dialect_.separator) & (quotes - 1) & ~quotes;  // Before the first quote.
+      const size_t count = (ends >> 7) * kEachByte >> 56;
+      if (count >= left) {
+        while (--left > 0) ends &= ends - 1;
+        at_ = at + std::countr_zero(ends) / 8 + 1;
+        return cells;
+      }
+      left -= count;
+      begin = ends == 0 ? begin : at + std::bit_width(ends) / 8;
+    }
+    at_ = begin;
+  }
+  return cells - left;
 }
 
 std::vector<std::string> split_cells(std::string_view row, CsvDialect dialect) {

@@ -32,6 +32,8 @@ class CellReader {
     *value = {begin, at};
     return true;
   }
+  // Steps over up to `cells` cells, faster than next() does, and returns how many there were.
+  size_t skip(size_t cells, std::string* scratch);
   bool broken() const { return broken_; }  // A quote was not closed, or text followed the closing one.
 
  private:

@@ -19,7 +19,10 @@ ColumnReader::ColumnReader(const std::vector<TableColumn>& columns, CsvDialect i
 
 bool ColumnReader::read(std::string_view line, std::string_view* row) {
   CellReader reader(line, in_);
-  for (size_t i = 0; i < cells_.size(); ++i)
+  size_t first = cells_.size();
+  for (const TableColumn& column : columns_) first = std::min<size_t>(first, column.number - 1);
+  reader.skip(first, &row_);
+  for (size_t i = first; i < cells_.size(); ++i)
     if (!reader.next(&scratch_[i], &cells_[i])) cells_[i] = {};
   failed_ = nullptr;
   if (reader.broken()) return false;

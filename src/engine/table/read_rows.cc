@@ -26,14 +26,15 @@ class ReadRowsOperator final : public Operator {
     // Whether a row is copied must not depend on its neighbours: SourcePipeline tells refused lines apart by that.
     Status status;
     for (const Run& run : in.runs) {
+      const Encoding encoding = encoding_ == Encoding::kAuto && is_utf8(text_of(in, run)) ? Encoding::kUtf8 : encoding_;
       for_each_line(text_of(in, run), [&](std::string_view row) {
         if (!status.ok()) return;
-        const bool clean = is_clean(row);
+        const bool clean = !row.ends_with('\r') && is_clean(row);
         if (clean ? !text_.empty() : !clean_.empty()) status = flush(in, out);
         const auto begin = static_cast<uint32_t>(row.data() - in.text.data());
         if (clean) return add_run({begin, begin + static_cast<uint32_t>(row.size()) + 1}, &clean_);
         while (row.ends_with('\r')) row.remove_suffix(1);
-        put_as_utf8(row, encoding_, &text_);
+        put_as_utf8(row, encoding, &text_);
         text_ += '\n';
       });
     }
@@ -62,22 +63,12 @@ class ReadRowsOperator final : public Operator {
   Status pass(const Batch& rows, Emitter& out) {
     Status status;
     selection_.keep(rows, [&](std::string_view row) {
-      if (!names_.empty() && is_plain(row)) return true;
       const StatusOr<bool> is_data = names_.empty() ? examine_json(row) : examine(row);
       if (!is_data.ok() && status.ok()) status = out.refuse(row, is_data.status());
       return is_data.value_or(false);
     });
     RS_RETURN_IF_ERROR(status);
     return out.emit(selection_.of(rows));
-  }
-
-  // The quick test that most rows pass: no quotes, the right width, and a first cell that is neither empty nor a name.
-  bool is_plain(std::string_view row) const {
-    if (row.empty() || static_cast<uint8_t>(row[0]) <= ' ' || row[0] == dialect_.separator) return false;
-    const std::string& name = names_[0];
-    if (row[0] == kByteOrderMark[0] || (row[0] == name[0] && row.starts_with(name))) return false;
-    return row.find(dialect_.quote) == row.npos &&
-           kernels_.count(row.data(), row.size(), dialect_.separator) + 1 == names_.size();
   }
 
   // Only its ends are looked at here; whoever reads a column parses all of it.
@@ -94,10 +85,11 @@ class ReadRowsOperator final : public Operator {
     CellReader reader(row.substr(row.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0), dialect_);
     size_t cells = 0;
     bool blank = !only_checks_ && names_.size() > 1, header = has_header_;
-    for (std::string_view cell; reader.next(&scratch_, &cell); ++cells) {
+    for (std::string_view cell; (blank || header) && reader.next(&scratch_, &cell); ++cells) {
       blank = blank && cell.empty();
       header = header && cells < names_.size() && cell == names_[cells];
     }
+    cells += reader.skip(SIZE_MAX, &scratch_);
     if (reader.broken())
       return make_error(ErrorId::kBrokenCsv, "a cell begins with a quote, and does not end with one",
                         {{"tuple", shown_line(row)},
@@ -119,7 +111,6 @@ class ReadRowsOperator final : public Operator {
   const CsvDialect dialect_;
   const Encoding encoding_;
   const bool ragged_, has_header_, only_checks_;
-  const TextKernels& kernels_ = kernels();
   Selection selection_;
   std::vector<Run> clean_;  // Rows that wait to be passed on as they are,
   std::string text_;        // or copies that do; never both.

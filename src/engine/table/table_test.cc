@@ -35,6 +35,24 @@ TEST(Cells, WhatIsWrittenToAFileIsReadBack) {
   }
 }
 
+TEST(Cells, SkippingEndsWhereReadingDoes) {
+  for (uint64_t seed = 1; seed <= 20'000; ++seed) {
+    io::SimRandom random(seed, "skips");
+    const std::string row = random_text(random, "abcdefg\xac-# ,,,,\"", 60);
+    const size_t cells = random.below(12);
+    CellReader reading(row, {}), skipping(row, {});
+    std::string scratch, other_scratch;
+    std::string_view read, skipped;
+    size_t found = 0;
+    while (found < cells && reading.next(&scratch, &read)) ++found;
+    ASSERT_EQ(skipping.skip(cells, &scratch), found) << row;
+    read = {};
+    ASSERT_EQ(skipping.next(&other_scratch, &skipped), reading.next(&scratch, &read)) << row;
+    ASSERT_EQ(skipped, read) << row;
+    ASSERT_EQ(skipping.broken(), reading.broken()) << row;
+  }
+}
+
 TEST(RecordView, ReadsInAnyOrderGiveTheSameBytes) {
   for (uint64_t seed = 1; seed <= 1000; ++seed) {
     io::SimRandom random(seed, "reads");

@@ -139,9 +139,8 @@ bool FieldReader::read(std::string_view line, std::string_view* value) {
     }
     case FieldSpec::Kind::kCell: {
       CellReader reader(line, spec_.dialect);
-      uint32_t left = spec_.column;
-      while (left > 0 && reader.next(&scratch_, value)) --left;
-      if (left > 0) *value = {};
+      reader.skip(spec_.column - 1, &scratch_);
+      if (!reader.next(&scratch_, value)) *value = {};
       return !reader.broken();
     }
     case FieldSpec::Kind::kColumns:
