@@ -269,7 +269,7 @@ TEST_F(MiddleTaskTest, AFreshTransparentTaskDialsAtTheLeastThatItsReceiversHave)
 TEST_F(MiddleTaskTest, AProgramComparesEpochsThatItHasTrimmed) {
   const std::unique_ptr<io::Children> view = world_.children.view(process_.id);
   children_ = view.get();
-  middle({.name = "prog", .kind = TaskKind::kDurable, .program = ProgramSpec{.argv = {"count"}, .stage = "count"}});
+  middle({.name = "prog", .kind = TaskKind::kDurable, .program = ProgramSpec{.argv = {"cat"}, .stage = "cat"}});
   for (uint64_t e = 1; e <= 3; ++e) {
     epoch(0, e, {lines(e, e, "x\n")});
     epoch(1, e, {});

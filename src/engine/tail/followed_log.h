@@ -77,7 +77,7 @@ class FollowedLog {
   void note_once(const std::string& text);
 
   TailContext& context_;
-  LogMark log_;  // Without its files.
+  LogMark log_;  // Its files are the closed ones (closed_files.h).
   Files files_;
   FollowedFile* present_ = nullptr;  // The one that has the name.
   std::string next_target_;          // Where a link leads now; the old target's folder is searched once more.

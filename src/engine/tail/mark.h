@@ -28,7 +28,7 @@ struct TailMark {
   uint64_t read = 0;                          // Everything before this offset is in splits.
   uint64_t size = 0;                          // Its text was seen to reach this far.
   uint32_t anchor_bytes = 0, anchor_crc = 0;  // Of the bytes just before `read`.
-  std::vector<uint32_t> last_lines;           // The CRC of each of the last lines before `read`.
+  std::vector<uint32_t> last_lines;           // The CRCs of sample lines and of the last lines (edits.h).
   bool operator==(const TailMark&) const = default;
 };
 

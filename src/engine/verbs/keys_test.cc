@@ -34,7 +34,7 @@ TEST(Words, AnswersLikeAwk) {
   }
 }
 
-TEST(By, MakesTheKeyAwkSees) {
+TEST(By, MakesTheKeyAwkSeesBeforeACarriageReturn) {
   Dice dice(23);
   for (size_t round = 0; round < rounds(60); ++round) {
     const std::string column = std::to_string(1 + dice() % 5), text = random_lines(dice, "ab \t", 60);
@@ -42,7 +42,7 @@ TEST(By, MakesTheKeyAwkSees) {
     std::string keys;
     for (const Keyed& line : whole.keyed) keys += line.key + "\n";
     EXPECT_EQ(whole.text, text) << "only the key changes";
-    ASSERT_EQ(keys, run_program({"awk", "{ print $" + column + " }"}, text)) << "field " << column;
+    ASSERT_EQ(keys, run_program({"awk", "{ sub(/\\r$/, \"\"); print $" + column + " }"}, text)) << "field " << column;
     ASSERT_EQ(run({"by", column}, text, &dice).keyed, whole.keyed);
   }
 }
