@@ -98,6 +98,7 @@ class EmbeddedRun {
     }
     RS_RETURN_IF_ERROR(plan());
     if (watch_.note) std::ranges::for_each(plan_.notes, watch_.note);
+    note_line_ends();
     RS_RETURN_IF_ERROR(take_further_quarantines());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (next_) {
@@ -404,6 +405,17 @@ class EmbeddedRun {
       if (path == site_.job.sink.path) site_.output_exists = false;
     }
     return state_->clear();
+  }
+
+  // Progress bars write a CR without LF too, so it does not end a line. Only the first file is looked at.
+  void note_line_ends() const {
+    if (!watch_.note || table_ || record_.packed || record_.files.empty()) return;
+    const std::string& path = record_.files[0].path;
+    const StatusOr<std::unique_ptr<io::File>> file = directory_->open(path, io::OpenMode::kRead);
+    char bytes[4096];
+    const std::string_view head(bytes, file.ok() ? (*file)->read(0, bytes).value_or(io::ReadResult{}).size : 0);
+    if (head.find('\n') == head.npos && std::ranges::count(head, '\r') > 1)
+      watch_.note(path + " seems to end its lines with CR alone, so they count as one; tr '\\r' '\\n' converts it");
   }
 
   void note_growth() {
