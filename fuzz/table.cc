@@ -24,7 +24,7 @@ void try_job(const char* line, rs::TableSample sample) {
   rs::RecordScanner(table->files[0]).rewrite(sample.text);
   Discard chunks;
   rs::SourcePipeline pipeline(plan->segments[0], plan->segments[0].tasks[0], &chunks);
-  pipeline.begin(rs::Epoch(1), {});
+  pipeline.begin(rs::Epoch(1), {}, "in");
   pipeline.lines(0, 0, sample.text + "\n").IgnoreError();
   pipeline.end_split();
 }
