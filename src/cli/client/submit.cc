@@ -97,9 +97,10 @@ class Submission {
           check_output(job_.sink.path, job_.source, *inputs, console_.working_directory, *backend_.directory));
     }
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
-    if (output.ok()) local_output_.emplace(*std::move(output));
+    if (!output.ok()) return output.status();
+    local_output_.emplace(*std::move(output));
     job_.sink.kind = SinkSpec::Kind::kStdout;
-    return output.status();
+    return Ok();
   }
 
   Status fetch_output(const std::string& name) {
