@@ -7,7 +7,7 @@ enable_testing()
 
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
 rs_module(base     LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
-rs_module(io       USES base LIBS crypto yaml-cpp edit)
+rs_module(io       USES base LIBS ssl crypto yaml-cpp edit)
 rs_module(meta     USES io)
 rs_module(membership USES io)
 rs_module(hydfs    USES membership meta LIBS absl::btree)
