@@ -106,6 +106,16 @@ def put(cluster: RunningCluster, place: Place) -> float:
     return seconds
 
 
+def three_copies(place: Place) -> float:
+    """What the disk alone needs for three durable replicas of the output."""
+    copies = [f"{RIGHT}.{number}" for number in range(3)]
+    script = 'printf "%s\\n" "$@" | xargs -P3 -I{} dd if="$0" of={} bs=1M oflag=direct conv=fdatasync status=none'
+    seconds: float = run_once(place, Contestant("dd", [["sh", "-c", script, RIGHT, *copies]])).seconds
+    for copy in copies:
+        os.unlink(place.path(copy))
+    return seconds
+
+
 def runners(options: argparse.Namespace, place: Place, texts: Texts, text: str, task: Task,
             clusters: list[RunningCluster]) -> Iterator[Runner]:
     right = right_answer(place, text, task)
@@ -115,6 +125,8 @@ def runners(options: argparse.Namespace, place: Place, texts: Texts, text: str, 
                      rate=task.rate)
     if task.name.startswith("Dense filter, replace"):
         yield Runner("`fs put` of the output, 3 nodes", partial(put, clusters[0], place), options.rounds, times=PUT_SHARE)
+        if not options.short:
+            yield Runner("three synced copies of the output by `dd`", partial(three_copies, place), options.rounds)
     one = Rows(place, texts).engine(task.stages.replace("3x ", ""), text, state=True)
     yield Runner("RainStorm, one process, `--state`", partial(run_local, place, one, right), options.rounds)
     if task.peer and os.path.getsize(place.path(text)) < (options.peer_mb + 1) * MEGABYTE:
