@@ -615,7 +615,7 @@ components:
       properties:
         sequence: { type: integer }
         time: { type: string, format: date-time }
-        kind: { enum: [join, leave, suspect, refute, fail, switch, drop] }
+        kind: { enum: [join, leave, suspect, refute, fail, replace, forget, reborn, switch, drop, duplicate] }
         node: { type: string }
         id: { type: string }
         detail: { type: string }

@@ -13,6 +13,7 @@
 #include "cli/render.h"
 #include "cli/render_profile.h"
 #include "cli/values.h"
+#include "node/variables.h"
 
 namespace rs {
 namespace {
@@ -240,10 +241,19 @@ int Commands::remove_state() {
 }
 
 int Commands::run_node() {
+  for (const UnknownVariable& variable : unknown_variables(console_.variables)) {
+    if (variable.misspelt)
+      return fail(make_error(ErrorId::kNodeConfig, variable.message, {{"next", "rainstorm help node-config"}}));
+    console_.err("warning: " + variable.message + "\n");
+  }
   DaemonOptions options{.version = RAINSTORM_VERSION};
   options.sources = {invocation_.settings, console_.environment, invocation_.config_file, console_.working_directory};
   options.ready = [this](const DaemonReady& ready) {
     console_.out(invocation_.json ? ready_json(ready) : invocation_.quiet ? "" : ready_text(ready));
+  };
+  options.waits = [this](const Status& why) {
+    console_.err(error_text(why, console_.may_colour()));
+    if (invocation_.json) console_.out(JsonObject().text("waits", report_of(why).message).str() + "\n");
   };
   const Status end = backend_.run_node(options);
   return end.ok() ? static_cast<int>(Exit::kOk) : fail(end);
@@ -261,6 +271,9 @@ int run_cli(const std::vector<std::string>& arguments, const Console& console, c
   RS_CHECK(console.out && console.err && console.out_fault && console.environment, "a console is whole");
   Commands commands(console, backend);
   const bool speaks_to_node = is_client_command(arguments);
+  if (speaks_to_node)
+    for (const UnknownVariable& variable : unknown_variables(console.variables))
+      if (variable.misspelt) console.err("warning: " + variable.message + "\n");
   return commands.end(speaks_to_node ? run_client(arguments, console, backend.client) : commands.dispatch(arguments));
 }
 }  // namespace rs

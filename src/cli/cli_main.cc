@@ -76,6 +76,7 @@ int cli_main(int argc, char** argv) {
   console.working_directory = found->working_directory;
   console.stdout_is_terminal = found->stdout_is_terminal;
   console.stderr_is_terminal = found->stderr_is_terminal;
+  console.variables = found->variables;
   console.columns = found->stderr_columns;
   const Backend backend = {run_job,      describe_plan, list_states,           read_state,
                            remove_state, run_daemon,    client_backend(*found)};

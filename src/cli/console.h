@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 namespace rs {
 struct Console {
@@ -15,6 +16,7 @@ struct Console {
   // Whether nobody reads the data any more; from then on out_fault says so. For those who wait for more to write.
   std::function<bool()> reader_left = [] { return false; };
   std::function<std::optional<std::string>(const std::string&)> environment;
+  std::vector<std::string> variables;  // the names of those that are set
   std::string working_directory;
   bool stdout_is_terminal = false;
   bool stderr_is_terminal = false;

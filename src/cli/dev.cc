@@ -7,6 +7,7 @@
 #include "cli/format.h"
 #include "cli/json.h"
 #include "node/dev_cluster.h"
+#include "node/full_disk.h"
 
 namespace rs {
 namespace {
@@ -59,7 +60,12 @@ class Dev {
     if (action == "stop") return done("stopped", stop_dev_cluster(cluster_), cluster_.path);
     RS_CHECK(invocation_.words.size() == 2, "the other actions name a node");
     const std::string& name = invocation_.words[1];
-    if (action == "start") return done("started", start_dev_node(cluster_, name), name);
+    if (action == "start") {
+      RS_RETURN_IF_ERROR(start_dev_node(cluster_, name));
+      if (const Status full = check_room(cluster_.node(name)); !full.ok())
+        console_.err("warning: " + report_of(full).message + " for room\n");
+      return done("started", Ok(), name);
+    }
     if (action == "kill") return done("killed", order_dev_node(cluster_, name, DevOrder::kKill), name);
     if (action == "pause") return done("paused", order_dev_node(cluster_, name, DevOrder::kPause), name);
     return done("resumed", order_dev_node(cluster_, name, DevOrder::kResume), name);

@@ -2,6 +2,7 @@
 #pragma once
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/status.h"
 
@@ -12,6 +13,7 @@ struct Surroundings {
   bool stdout_is_terminal = false;
   bool stderr_is_terminal = false;
   int stderr_columns = 80;
+  std::vector<std::string> variables;  // the names of all that are set and not empty
 };
 StatusOr<Surroundings> look_around();                             // kNotFound: the working directory was removed
 std::optional<std::string> environment(const std::string& name);  // set and empty is not the same as not set

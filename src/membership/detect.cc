@@ -55,6 +55,7 @@ int64_t Membership::tick(int64_t now_ns) {
   contact(now_ns);
   if (housekeeping_ns_ <= now_ns) {
     for (const Member& member : roster_.forget(now_ns)) tell(Event::Kind::kForgotten, member);
+    judge_duplicates();
     housekeeping_ns_ = now_ns + kHousekeeping;
   }
   expected_ns_ = std::min({round_ns_, housekeeping_ns_, prober_.next_ns(), contacts_.next_ns()});
@@ -63,7 +64,30 @@ int64_t Membership::tick(int64_t now_ns) {
   return expected_ns_;
 }
 
-// They ride on what is sent anyway, and do not wait for it. Who leaves repeats its word in each round.
+void Membership::watch_duplicate(const Member& known, const Member& other) {
+  if (!duplicates_.pairs().contains(known.id.node)) ask_duplicate(duplicates_.watch(known, other));
+}
+
+// Each of the two is told of the other, since only one of them is in the lists and hears the news.
+void Membership::ask_duplicate(const Duplicates::Pair& pair) {
+  for (const size_t i : {0, 1}) {
+    const io::Endpoint& to = pair.members[i].id.address;
+    Member other = pair.members[1 - i];
+    other.standing.state = State::kAlive;
+    if (to != options_.address && !leaving()) send(to, WhoAreYou{self_tag_}, {Alive{other}});
+  }
+}
+
+void Membership::judge_duplicates() {
+  duplicates_.answered(self_.id);
+  const Duplicates::Changes changes = duplicates_.end_round();
+  for (const Duplicates::Pair& pair : changes.proven)
+    tell(Event::Kind::kDuplicate, pair.members[0], pair.text() + " have one identity");
+  if (!changes.over.empty()) view_ = nullptr;
+  for (const auto& [node, pair] : duplicates_.pairs()) ask_duplicate(pair);
+}
+
+// News rides on other datagrams, and also gets some of its own. A node that leaves repeats that in each round instead.
 bool Membership::has_news() const { return !leaving() && !queue_.empty() && roster_.ring().size() > 1; }
 
 void Membership::round(int64_t now_ns) {

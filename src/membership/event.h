@@ -15,9 +15,10 @@ struct Event {
     kFailed,
     kReplaced,  // by a newer id of its node, before anybody saw it fail
     kForgotten,
-    kReborn,    // this node heard of its own death and comes back with a new id
-    kSwitched,  // detail: "gossip suspect"
-    kDropSet,   // detail: "0.3"
+    kReborn,     // this node heard of its own death and comes back with a new id
+    kSwitched,   // detail: "gossip suspect"
+    kDropSet,    // detail: "0.3"
+    kDuplicate,  // two processes run as this member; detail: their names and addresses
   };
   Kind kind = Kind::kJoined;
   Member member;  // whom it is about; this node for kSwitched and kDropSet

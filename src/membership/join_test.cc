@@ -117,6 +117,7 @@ TEST(Join, AnotherNodeAtAnAddressIsANewMemberAndTheOldOneHasFailed) {
   for (size_t by = 0; by < 4; ++by) {
     size_t failed = 0;
     for (const ListedMember& listed : cluster[by].view()->members) {
+      EXPECT_EQ(listed.replaced, listed.member.id.node == old);
       failed += listed.member.id.node == old && listed.member.standing.state == State::kFailed;
     }
     EXPECT_EQ(failed, 1u) << by;

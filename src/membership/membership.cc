@@ -18,11 +18,26 @@ std::string protocol_text(const Protocol& protocol) {
   return absl::StrCat(protocol.detector == Detector::kGossip ? "gossip" : "ping",
                       protocol.suspicion ? " suspect" : " nosuspect");
 }
+
+// `members` are sorted by name. Two that live at different addresses are both kept: they merely share a name.
+void mark_replaced(std::vector<ListedMember>* members) {
+  const auto rank = [](const ListedMember& listed) {
+    const State state = listed.member.standing.state;
+    return std::tuple(!final(state), state == State::kAlive, listed.updated_ns);
+  };
+  for (auto a = members->begin(); a != members->end(); ++a) {
+    for (auto b = a + 1; b != members->end() && b->member.name == a->member.name; ++b) {
+      RS_CHECK(a->member.id.node != b->member.id.node, "a node has one row");
+      ListedMember& older = rank(*a) < rank(*b) ? *a : *b;
+      older.replaced |= final(older.member.standing.state) || a->member.id.address == b->member.id.address;
+    }
+  }
+}
 }  // namespace
 
 const char* event_name(Event::Kind kind) {
-  constexpr const char* kNames[] = {"join",    "leave",  "suspect", "refute", "fail",
-                                    "replace", "forget", "reborn",  "switch", "drop"};
+  constexpr const char* kNames[] = {"join",   "leave",  "suspect", "refute", "fail",     "replace",
+                                    "forget", "reborn", "switch",  "drop",   "duplicate"};
   return kNames[static_cast<size_t>(kind)];
 }
 
@@ -124,6 +139,7 @@ void Membership::get_out() {
   member_ = false;
   queue_ = {};
   heartbeats_ = {};
+  duplicates_ = {};
   prober_ = Prober(options_.timing, random_);
   expected_ns_ = 0;
   view_ = nullptr;
@@ -185,6 +201,9 @@ std::shared_ptr<const MemberView> Membership::view() {
   std::sort(view.members.begin(), view.members.end(), [](const ListedMember& a, const ListedMember& b) {
     return std::tie(a.member.name, a.member.id) < std::tie(b.member.name, b.member.id);
   });
+  mark_replaced(&view.members);
+  for (const auto& [node, pair] : duplicates_.pairs())
+    if (pair.proven()) view.duplicates.push_back(pair.text());
   view_ = std::make_shared<const MemberView>(std::move(view));
   return view_;
 }

@@ -19,6 +19,7 @@
 #include "membership/broadcast_queue.h"
 #include "membership/codec.h"
 #include "membership/contacts.h"
+#include "membership/duplicates.h"
 #include "membership/event.h"
 #include "membership/health.h"
 #include "membership/heartbeats.h"
@@ -110,6 +111,9 @@ class Membership {
   void ask_relays(const Prober::Due& due);
   void accuse(int64_t now_ns, MemberTag tag);
   void end(int64_t now_ns, MemberTag tag, State state, std::string detail = {});
+  void watch_duplicate(const Member& known, const Member& other);
+  void ask_duplicate(const Duplicates::Pair& pair);
+  void judge_duplicates();
   void forget_evidence(MemberTag tag);
   void allow_for_absence(int64_t now_ns);
   int64_t round_length_ns() const;
@@ -146,6 +150,7 @@ class Membership {
   Rounds rounds_;
   LocalHealth health_;
   Contacts contacts_;
+  Duplicates duplicates_;
 
   int64_t round_ns_ = 0, news_ns_ = 0, leave_ns_ = 0, housekeeping_ns_ = 0, reborn_ns_ = 0;
   int64_t expected_ns_ = 0;  // when tick() should come; 0: not yet running

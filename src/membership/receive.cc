@@ -57,14 +57,21 @@ void Membership::on_update(int64_t now_ns, const io::Endpoint& from, const Updat
 }
 
 void Membership::on_alive(int64_t now_ns, const io::Endpoint& from, const Member& member) {
+  if (from == member.id.address) duplicates_.answered(member.id);
   if (member.id.node == options_.node) {
-    // Of the same generation, elsewhere: a copy of this node's folder, whom others may list in our place.
+    if (member.id.address != options_.address) {
+      // A copy of this node may be listed in its place. It is outbid once, or the two would take turns for ever.
+      watch_duplicate(self_, member);
+      if (member.id.generation > duplicates_.pairs().at(options_.node).members[1].id.generation) return;
+    }
     if (member.id != self_.id && member.id.generation >= self_.id.generation) die(now_ns, member.id.generation, from);
     return;
   }
   if (member.id.address == options_.address) return;  // it is old news: here is this node
   std::optional<Entry> before;
   if (const Entry* entry = roster_.find(member.id.node)) before = *entry;
+  if (before && !final(before->member.standing.state) && before->member.id.address != member.id.address)
+    watch_duplicate(before->member, member);
   const Change change = roster_.learn(now_ns, member);
   if (change == Change::kNothing) return;
   const MemberTag tag = member.id.tag();

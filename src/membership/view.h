@@ -20,6 +20,8 @@ enum class Presence : uint8_t {
 struct ListedMember {
   Member member;
   int64_t updated_ns = 0;  // the last change that this node heard of, on its own monotonic clock
+  // Another node has taken its name, as one does that returns with an empty disk. People are not shown this row.
+  bool replaced = false;
 };
 
 struct MemberView {
@@ -29,6 +31,7 @@ struct MemberView {
   std::vector<ListedMember>
       members;  // by name, then id; this node too unless it is out; failed and left ones until forgotten
   Protocol protocol;
-  double drop = 0;  // fraction of received datagrams that this node throws away
+  double drop = 0;                      // fraction of received datagrams that this node throws away
+  std::vector<std::string> duplicates;  // Each names two running processes that have one identity.
 };
 }  // namespace rs::membership

@@ -14,6 +14,7 @@
 #include "io/real/signals.h"
 #include "io/real/subtree.h"
 #include "node/file_api.h"
+#include "node/full_disk.h"
 #include "node/jobs/job_api.h"
 #include "node/log_api.h"
 #include "node/member_api.h"
@@ -39,14 +40,11 @@ io::Wake sooner(const io::Wake& a, int64_t most_ns) {
 // The order of the members is the order in which they may be destroyed: what wakes the loop ends before the runner.
 class Daemon final : public io::Loop, public StatusService {
  public:
-  explicit Daemon(const DaemonOptions& options) : options_(options) {
+  Daemon(const DaemonOptions& options, io::Children* children) : options_(options), children_(children) {
     RS_CHECK(options.sources.environment && options.sources.directory, "the configuration can be read");
   }
 
   Status run() {
-    StatusOr<std::unique_ptr<io::Children>> guardian = io::start_guardian();  // before any thread
-    if (!guardian.ok()) return guardian.status();
-    children_ = *std::move(guardian);
     RS_RETURN_IF_ERROR(open_folder());
     io::catch_signals();
     RS_RETURN_IF_ERROR(open_node_log());
@@ -62,6 +60,9 @@ class Daemon final : public io::Loop, public StatusService {
     log_event(LogLevel::kInfo, "node stops");
     return failed_;
   }
+
+  const NodePaths& paths() const { return paths_; }
+  bool has_served() const { return api_.has_value(); }
 
   io::Wake step() override {
     RS_CHECK(api_ && core_ && lock_, "the node's services are open and its folder is locked before the first step");
@@ -86,6 +87,8 @@ class Daemon final : public io::Loop, public StatusService {
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("drops ", drop * 100, " % of the datagrams it receives"));
+    for (const std::string& pair : members.view()->duplicates)
+      now.warnings.push_back(pair + " have one identity: stop the copy, and start it with an empty folder");
     if (!members.unsaved().empty())
       now.warnings.push_back("is no member until it can write its generation: " + members.unsaved());
     if (const std::string meta = meta_->warning(); !meta.empty()) now.warnings.push_back(meta);
@@ -96,6 +99,7 @@ class Daemon final : public io::Loop, public StatusService {
   void measure(MetricSheet* sheet) override {
     measure_membership(*core_->members().view(), core_->members().metrics(), sheet);
     measure_network(network_->metrics(), sheet);
+    measure_files(files::local_health(core_->file_deps()), sheet);
     api_->measure(sheet);
   }
 
@@ -262,8 +266,9 @@ class Daemon final : public io::Loop, public StatusService {
 
   void tell(const membership::Event& event) {
     const MemberEvent& told = book_.add(event, clock_->wall_ns());
-    const bool bad =
-        event.kind == membership::Event::Kind::kSuspected || event.kind == membership::Event::Kind::kFailed;
+    const bool bad = event.kind == membership::Event::Kind::kSuspected ||
+                     event.kind == membership::Event::Kind::kFailed ||
+                     event.kind == membership::Event::Kind::kDuplicate;
     const LogLevel level = bad ? LogLevel::kWarn : LogLevel::kInfo;
     if (told.id.empty())
       log_event(level, told.kind, {{"to", told.detail}});
@@ -320,7 +325,7 @@ class Daemon final : public io::Loop, public StatusService {
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Directory> directory_ = io::real_directory();
-  std::unique_ptr<io::Children> children_;
+  io::Children* const children_;
   NodeConfig config_;
   NodePaths paths_;
   ClusterSecrets secrets_;
@@ -352,6 +357,18 @@ Status run_daemon(DaemonOptions options) {
   io::tune_allocator(size_t{32} << 20);
   const std::unique_ptr<io::Directory> directory = io::real_directory();
   options.sources.directory = directory.get();
-  return Daemon(options).run();
+  const StatusOr<std::unique_ptr<io::Children>> guardian = io::start_guardian();  // before any thread
+  if (!guardian.ok()) return guardian.status();
+  for (bool first = true;; first = false) {
+    auto daemon = std::make_unique<Daemon>(options, guardian->get());
+    const Status end = daemon->run();
+    const NodePaths paths = daemon->paths();
+    if (!absl::IsResourceExhausted(end) || daemon->has_served() || paths.folder.empty()) return end;
+    daemon.reset();
+    const auto tell = [&](const Status& why) {
+      if (first && options.waits) options.waits(why);
+    };
+    if (!wait_for_room(paths, end, tell)) return Ok();
+  }
 }
 }  // namespace rs

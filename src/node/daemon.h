@@ -18,6 +18,7 @@ struct DaemonOptions {
   ConfigSources sources;  // read again at SIGHUP
   std::string version;
   std::function<void(const DaemonReady&)> ready;  // called once the node listens at all its addresses
+  std::function<void(const Status&)> waits;       // called before that if the node must wait for room on its disk
 };
 
 // Returns when the node has ended: after INT or TERM, which it leaves the cluster for, and at once after a second one.

@@ -47,7 +47,7 @@ std::vector<NodeInfo> MemberApi::nodes() {
   std::vector<NodeInfo> list;
   const auto view = host_.view();  // it must live as long as its members are looked at
   for (const membership::ListedMember& each : view->members)
-    list.push_back(node_info(each.member, wall_of(each.updated_ns)));
+    if (!each.replaced) list.push_back(node_info(each.member, wall_of(each.updated_ns)));
   return list;
 }
 

@@ -1,5 +1,6 @@
 #include "node/node_metrics.h"
 
+#include <algorithm>
 #include <array>
 
 #include "base/check.h"
@@ -29,12 +30,13 @@ void measure_membership(const membership::MemberView& view, const membership::Me
   for (const membership::ListedMember& each : view.members) {
     const auto state = static_cast<size_t>(each.member.standing.state);
     RS_CHECK(state < counts.size(), "all states are counted");
-    ++counts[state];
+    if (!each.replaced) ++counts[state];
   }
   for (size_t state = 0; state < counts.size(); ++state) {
     const std::string name = membership::state_name(static_cast<membership::State>(state));
     sheet->gauge("members", "Members in the list of this node.", of(counts[state]), {{"state", name}});
   }
+  sheet->gauge("member_duplicates", "Identities under which two nodes run.", of(view.duplicates.size()));
   sheet->gauge("member_generation", "Generation of this node.", of(view.self.id.generation.value));
   sheet->gauge("member_drop_ratio", "Fraction of received datagrams that is thrown away on purpose.", view.drop);
   Both(sheet, "member_datagrams", "Datagrams of membership.").put(metrics.datagrams_in, metrics.datagrams_out);
@@ -48,6 +50,31 @@ void measure_membership(const membership::MemberView& view, const membership::Me
   sheet->counter("member_suspicions", "Suspicions that this node heard of.", of(metrics.suspicions));
   sheet->counter("member_refutations", "Suspicions of this node that it contradicted.", of(metrics.refutations));
   sheet->counter("member_failures", "Members that failed.", of(metrics.failures));
+}
+
+void measure_files(const FilesHealth& health, MetricSheet* sheet) {
+  RS_CHECK(health.disks.size() == 1, "each node reports its own disk");
+  uint64_t in_doubt = 0, repairs = 0, fewest = health.copies;
+  for (const FilesHealth::Group& group : health.unwell) {
+    in_doubt += !group.in_doubt.empty();
+    repairs += group.copy_bytes > 0;
+    fewest = std::min(fewest, group.replicas);
+  }
+  sheet->gauge("files_groups", "Placement groups that the cluster has used.", of(health.groups));
+  sheet->gauge("files_groups_not_whole", "Groups of the cluster that lack a sound replica.", of(health.unwell.size()));
+  sheet->gauge("files_replicas_wanted", "Replicas that each group should have.", of(health.copies));
+  sheet->gauge("files_replicas_fewest", "Replicas of the group that has the fewest.", of(fewest));
+  sheet->gauge("files_replicas_in_doubt", "Replicas on this node that must be mended.", of(in_doubt));
+  sheet->gauge("files_repairs", "Groups that this node is copying to another.", of(repairs));
+  sheet->gauge("files_repair_bytes", "Bytes that this node has left to copy.", of(health.copy_bytes));
+  sheet->gauge("files_repair_bytes_per_second", "Speed of those copies.", of(health.copy_bytes_per_s));
+  const FilesHealth::Disk& disk = health.disks.front();
+  sheet->counter("files_bad_records", "Records on this disk that failed their checksum.", of(disk.bad_records));
+  sheet->gauge("files_scrubbed_ratio", "Progress of the present check of this disk.", of(disk.scrubbed_percent) / 100);
+  sheet->gauge("files_disk_full", "1 if this disk is too full for new files.", disk.forbids.empty() ? 0 : 1);
+  if (disk.bytes == UINT64_MAX) return;
+  sheet->gauge("files_disk_bytes", "Size of this node's disk.", of(disk.bytes));
+  sheet->gauge("files_disk_free_bytes", "Free space on it.", of(disk.free_bytes));
 }
 
 void measure_network(const io::NetworkMetrics& metrics, MetricSheet* sheet) {

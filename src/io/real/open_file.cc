@@ -181,9 +181,11 @@ StatusOr<int64_t> OpenFile::lock(std::string_view note) {
     return os_error(errno, "lock", path_);
   }
   if (note.empty()) return 0;
-  if (::ftruncate(fd_.get(), 0) != 0) return os_error(errno, "truncate", path_);
-  end_ = 0;
-  RS_RETURN_IF_ERROR(pwrite(0, std::string(kPidMark) + std::to_string(::getpid()) + "\n" + std::string(note)));
+  // The old note is overwritten in place, since a full disk might not give its block back.
+  const std::string content = std::string(kPidMark) + std::to_string(::getpid()) + "\n" + std::string(note);
+  RS_RETURN_IF_ERROR(pwrite(0, content));
+  if (::ftruncate(fd_.get(), static_cast<off_t>(content.size())) != 0) return os_error(errno, "truncate", path_);
+  end_ = content.size();
   return 0;
 }
 

@@ -19,6 +19,11 @@ StatusOr<Surroundings> look_around() {
   found.stdin_is_terminal = isatty(STDIN_FILENO) == 1;
   found.stdout_is_terminal = isatty(STDOUT_FILENO) == 1;
   found.stderr_is_terminal = isatty(STDERR_FILENO) == 1;
+  for (char** each = environ; each != nullptr && *each != nullptr; ++each) {
+    const std::string_view variable = *each;
+    const size_t equals = variable.find('=');
+    if (equals + 1 < variable.size()) found.variables.emplace_back(variable.substr(0, equals));
+  }
   winsize size = {};
   if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) found.stderr_columns = size.ws_col;
   RS_CHECK(found.stderr_columns > 0, "a line has room for something");

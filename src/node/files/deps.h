@@ -77,4 +77,5 @@ struct FileAt {
 // answer.
 void find_replicas(const Deps& deps, Calls* calls, const FileAt& file,
                    std::function<void(std::vector<FileReplica>, std::vector<FileProblem>)> done);
+FilesHealth local_health(const Deps& deps);  // From this node's own disk and the groups' records; it does not wait.
 }  // namespace rs::files

@@ -32,6 +32,11 @@ class Health final : public FileOperation {
                        [this, node](const StatusOr<hydfs::Reply>& reply) { heard(node, reply); });
   }
 
+  // Asks no other node.
+  Health(const Deps& deps, const hydfs::NodeHealth& own) : deps_(deps), calls_(deps, kMostMs) {
+    add(deps.view()->self.name, own);
+  }
+
   FileStep next() override {
     if (left_ > 0) return {};
     if (std::exchange(told_, true)) return {.kind = FileStep::Kind::kEnd};
@@ -49,10 +54,14 @@ class Health final : public FileOperation {
     const std::string name = deps_.fs.host().name_of(node);
     const auto health = reply.ok() ? hydfs::decode_health(reply->text) : StatusOr<hydfs::NodeHealth>(reply.status());
     if (!health.ok()) return health_.silent.push_back(name);
-    health_.disks.push_back({name, std::string(forbidden(health->room)), health->disk_bytes, health->free_bytes,
-                             health->scrubbed_percent, health->bad_records});
-    health_.copy_bytes_per_s += health->copy_bytes_per_s;
-    for (const hydfs::GroupHealth& each : health->groups) {
+    add(name, *health);
+  }
+
+  void add(const std::string& name, const hydfs::NodeHealth& health) {
+    health_.disks.push_back({name, std::string(forbidden(health.room)), health.disk_bytes, health.free_bytes,
+                             health.scrubbed_percent, health.bad_records});
+    health_.copy_bytes_per_s += health.copy_bytes_per_s;
+    for (const hydfs::GroupHealth& each : health.groups) {
       FilesHealth::Group& group = unwell_[each.group];
       group.replicas = std::max<uint64_t>(group.replicas, each.replicas);
       group.copy_bytes += each.copy_bytes;
@@ -62,7 +71,7 @@ class Health final : public FileOperation {
     }
   }
 
-  // Whose nodes are all gone, or know nothing yet.
+  // Adds the groups whose nodes are all gone, were not asked, or have not noticed yet.
   void look_at_records() {
     hydfs::Host& host = deps_.fs.host();
     const std::vector<Uuid> living = host.living();
@@ -98,4 +107,6 @@ class Health final : public FileOperation {
 }  // namespace
 
 std::unique_ptr<FileOperation> make_health(const Deps& deps) { return std::make_unique<Health>(deps); }
+
+FilesHealth local_health(const Deps& deps) { return Health(deps, deps.fs.host().health()).next().health; }
 }  // namespace rs::files

@@ -19,6 +19,7 @@ StatusOr<std::vector<QueryTarget>> choose_targets(const membership::MemberView& 
                                                   const std::vector<std::string>& names) {
   std::map<Uuid, Member> latest;
   for (const membership::ListedMember& listed : view.members) {
+    if (listed.replaced) continue;
     const auto [place, fresh] = latest.try_emplace(listed.member.id.node, listed.member);
     if (!fresh && newer(listed.member, place->second)) place->second = listed.member;
   }
