@@ -553,7 +553,7 @@ int64_t Host::step() {
   for (auto& [group, each] : cells_) {
     if (registered_ && !ending_) tick(group, &each, now_ns);
     while (each.dirty) work(group, &each);
-    next_ns = std::min(next_ns, each.tick_ns);
+    if (!ending_) next_ns = std::min(next_ns, each.tick_ns);
   }
   hear_links();
   return std::min(next_ns, copying_.next_ns());

@@ -162,6 +162,8 @@ void DevCluster::heed_requests() {
   for (const std::string& name : directory_->list(cluster_.path).value_or(std::vector<std::string>{})) {
     if (!valid_node_name(name) || !directory_->stat(start_file(cluster_, name)).ok()) continue;
     Running& node = nodes_[name];
+    const bool is_exiting = node.child != nullptr && io::lock_holder(cluster_.node(name).lock).value_or(0) == 0;
+    if (is_exiting) continue;  // The request waits until reap() has seen the end.
     if (node.node.name.empty()) {
       const auto ports = io::free_ports(1, io::real_random()->next());
       if (ports.ok()) node.node = {name, {io::Endpoint::Kind::kIp4, "127.0.0.1", ports->front()}};
