@@ -436,6 +436,27 @@ paths:
           content: { application/json: { schema: { $ref: "#/components/schemas/Tasks" } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/drain:
+    post:
+      summary: Move the tasks of a node to others. It gets none until it is restarted. Repeat this until `tasks` is 0.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [node]
+              properties: { node: { type: string }, drained: { type: boolean, default: true, description: "false ends the drain" } }
+      responses:
+        "200":
+          description: how many tasks the node still has
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, drained, tasks]
+                properties: { node: { type: string }, drained: { type: boolean }, tasks: { type: integer } }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/tasks/kill:
     post:
       summary: Kill the process of a task, as a crash would. It is replaced, and the result stays the same.
@@ -549,6 +570,7 @@ components:
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
         reason: { type: string, description: "WAITING: for what; FAILED: the error" }
         text: { type: string, description: "as it was submitted" }
+        warning: { type: string, description: "in the answer to a submission: a failure that this cluster would not survive" }
         delivery: { type: string, enum: [exactly-once, at-least-once] }
         output: { type: string, description: "the file of the cluster that it writes; with a slash at its end, all that begin so" }
         output_begin: { type: integer, description: "the size of that file at submission: the job's own bytes stand behind it; 0 for several files" }

@@ -1,5 +1,6 @@
 #include <charconv>
 #include <cmath>
+#include <functional>
 
 #include "api/handlers.h"
 #include "api/json.h"
@@ -57,8 +58,9 @@ Json tasks_json(const JobAnswer& answer) {
 // What an operation answers, when it does.
 class JobReply final : public LateReply {
  public:
-  using Shape = StatusOr<ApiReply>(const JobAnswer& answer);
-  JobReply(std::unique_ptr<JobOperation> operation, Shape* shape) : operation_(std::move(operation)), shape_(shape) {}
+  using Shape = std::function<StatusOr<ApiReply>(const JobAnswer& answer)>;
+  JobReply(std::unique_ptr<JobOperation> operation, Shape shape)
+      : operation_(std::move(operation)), shape_(std::move(shape)) {}
 
   std::optional<StatusOr<ApiReply>> poll(int64_t) override {
     RS_CHECK(operation_ != nullptr && shape_ != nullptr, "an operation was begun, and its answer has a form");
@@ -70,10 +72,10 @@ class JobReply final : public LateReply {
 
  private:
   const std::unique_ptr<JobOperation> operation_;
-  Shape* const shape_;
+  const Shape shape_;
 };
 
-StatusOr<ApiReply> begin(const NodeService& node, const JobOrder& order, JobReply::Shape* shape) {
+StatusOr<ApiReply> begin(const NodeService& node, const JobOrder& order, const JobReply::Shape& shape) {
   if (node.jobs == nullptr)
     return make_error(ErrorId::kNotYet, "this node runs no jobs", {{"next", "ask a node that does: --node"}});
   ApiReply reply;
@@ -85,6 +87,19 @@ StatusOr<ApiReply> one_job(const JobAnswer& answer) {
   if (answer.jobs.empty())  // who was asked has not heard of it yet, or not any more
     return make_error(ErrorId::kNoJob, "there is no such job", {{"next", "rainstorm jobs"}});
   return json_reply(json_of(answer.jobs[0]));
+}
+
+StatusOr<ApiReply> new_job(const JobAnswer& answer, const MetaWhere& meta) {
+  constexpr int kCreated = 201;
+  RS_CHECK(answer.jobs.size() == 1, "a submission makes one job");
+  Json job = json_of(answer.jobs[0]);
+  if (meta.store == "embedded")
+    job["warning"] =
+        "the meta store is embedded in one node" + (meta.at.empty() ? "" : " (" + meta.at[0] + ")") +
+        ", a single point of failure: while it is down no task is replaced. An etcd avoids that: --meta-etcd";
+  ApiReply reply = json_reply(job);
+  reply.status = kCreated;
+  return reply;
 }
 
 StatusOr<std::string> read_text(const Json& object, std::string_view name) {
@@ -169,12 +184,7 @@ StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) 
   auto job = read_job(*body);
   if (!job.ok()) return job.status();
   return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = *std::move(job)},
-               [](const JobAnswer& answer) -> StatusOr<ApiReply> {
-                 constexpr int kCreated = 201;
-                 auto reply = one_job(answer);
-                 reply->status = kCreated;
-                 return reply;
-               });
+               [meta = node.status.status().meta](const JobAnswer& answer) { return new_job(answer, meta); });
 }
 
 StatusOr<ApiReply> get_job(const ApiRequest& request, const NodeService& node) {
@@ -212,6 +222,19 @@ StatusOr<ApiReply> get_tasks(const ApiRequest& request, const NodeService& node)
   const std::string* job = request.parameter("job");
   return begin(node, {.kind = JobOrder::Kind::kTasks, .job = job ? *job : ""},
                [](const JobAnswer& answer) -> StatusOr<ApiReply> { return json_reply(tasks_json(answer)); });
+}
+
+StatusOr<ApiReply> post_drain(const ApiRequest& request, const NodeService& node) {
+  const auto body = read_object(request.http, {"node", "drained"});
+  if (!body.ok()) return body.status();
+  const auto name = read_text(*body, "node");
+  if (!name.ok()) return name.status();
+  const auto drained = read_boolean(*body, "drained", true);
+  if (!drained.ok()) return drained.status();
+  const JobOrder order{.kind = JobOrder::Kind::kDrain, .drain = *drained, .node = *name};
+  return begin(node, order, [order](const JobAnswer& answer) -> StatusOr<ApiReply> {
+    return json_reply({{"node", order.node}, {"drained", order.drain}, {"tasks", answer.tasks.size()}});
+  });
 }
 
 StatusOr<ApiReply> post_kill(const ApiRequest& request, const NodeService& node) {

@@ -75,6 +75,8 @@ struct JobOrder {
     kRescale,  // `job`: its stages get `sizes`, at once; the answer is the job, which drains first. kNoJob, kJobEnded,
                // kBadParallel
     kKill,     // SIGKILL to the process `pid` on `node`, which must be a task: kNoTask. The answer is what ran in it
+    kDrain,  // `node` gives its tasks away and gets no others; without `drain` that ends. The answer is the tasks that
+             // it still has. kNoNode, kCannotDrain
   };
   Kind kind = Kind::kList;
   JobRequest request;

@@ -39,6 +39,7 @@ std::span<const Route> api_routes() {
       {"GET", "/api/v1/suspects", Access::kUser, 0, {"all"}, get_suspects},
       {"POST", "/api/v1/join", Access::kUser, kBody, {}, post_join},
       {"POST", "/api/v1/leave", Access::kUser, 0, {}, post_leave},
+      {"POST", "/api/v1/drain", Access::kUser, kBody, {}, post_drain},
       {"GET", "/api/v1/protocol", Access::kUser, 0, {}, get_protocol},
       {"PUT", "/api/v1/protocol", Access::kUser, kBody, {}, put_protocol},
       {"GET", "/api/v1/drop", Access::kUser, 0, {}, get_drop},

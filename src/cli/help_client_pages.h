@@ -14,6 +14,9 @@ rainstorm node join [HOST:PORT ...]
                                  default through the configured seeds
 rainstorm node leave             leave it: the others see "left", and no
                                  failure; the process goes on
+rainstorm node drain n4 [--undo] move its tasks to other nodes, as before an
+                                 upgrade; it gets none until it is restarted,
+                                 or until --undo. Its files stay
 rainstorm node suspects [--all]  who is suspected now; --all: since the start
 rainstorm node protocol [gossip|ping suspect|nosuspect]
                                  show the protocol, or switch the whole cluster;

@@ -101,6 +101,40 @@ bool fails_for_good(const ProcessReport& report, Assignment* process) {
   return process->failures >= kMostFailures;
 }
 
+// Why a process that has not exited must leave its node; empty: it may stay.
+std::string reason_to_move(const JobFacts& facts, const Uuid& node, const ProcessReport* report) {
+  if (facts.lost.contains(node)) return "its node is lost";
+  if (std::ranges::count(facts.living, node) > 0) return "";
+  if (facts.drained.contains(node)) return "its node is drained";
+  const bool unstarted = report != nullptr && report->pid == 0;
+  return unstarted && facts.full.contains(node) ? "the disk of its node is full" : "";
+}
+
+uint64_t state_bytes_of(const ProcessReport* report) {
+  return report == nullptr || report->tasks.empty() ? 0 : report->tasks.front().state_bytes;
+}
+
+// Takes processes from the nodes with the most of this job. Those with the least state go, as they start soonest.
+std::vector<ReplacedProcess> surplus_processes(const JobFacts& facts) {
+  RS_CHECK(!facts.living.empty(), "there is a node to compare with");
+  std::map<Uuid, std::set<std::pair<uint64_t, uint32_t>>> movable;
+  for (uint32_t i = 0; i < facts.reports.size(); ++i)
+    movable[facts.record.processes[i].node].emplace(state_bytes_of(facts.reports[i]), i);
+  ProcessCounts counts;
+  count_processes(facts.record, &counts);
+  std::vector<ReplacedProcess> surplus;
+  for (;;) {
+    const auto [least, most] = std::ranges::minmax(facts.living, {}, [&](const Uuid& node) { return counts[node]; });
+    if (counts[most] < counts[least] + 2) return surplus;
+    auto& there = movable[most];
+    RS_CHECK(!there.empty(), "a node that got a process gives none away");
+    surplus.push_back({ProcessId(there.begin()->second), "a node has returned and takes its share"});
+    there.erase(there.begin());
+    --counts[most];
+    ++counts[least];
+  }
+}
+
 void assign_anew(const JobFacts& facts, JobDecision* decision) {
   ProcessCounts of_job, of_all = facts.running;
   count_processes(facts.record, &of_job);
@@ -174,12 +208,14 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
         return decision;
       }
       decision.replaced.push_back({process, report->failure});
-    } else if (facts.lost.count(record.processes[i].node) > 0) {
-      decision.replaced.push_back({process, "its node is lost"});
+    } else if (std::string why = reason_to_move(facts, record.processes[i].node, report); !why.empty()) {
+      decision.replaced.push_back({process, std::move(why)});
     }
   }
   replace_unreachable(facts, &decision.replaced);
-  if (decision.replaced.empty() || facts.living.empty()) return std::nullopt;
+  if (facts.living.empty()) return std::nullopt;
+  if (decision.replaced.empty() && facts.balances) decision.replaced = surplus_processes(facts);
+  if (decision.replaced.empty()) return std::nullopt;
   assign_anew(facts, &decision);
   RS_CHECK(decision.next.minted == record.minted + decision.replaced.size(), "who is replaced fences its earlier life");
   return decision;

@@ -21,6 +21,8 @@ struct JobFacts {
   const std::set<Uuid>& lost;                 // nodes that have failed or left
   const ProcessCounts& running;               // processes of all jobs
   int64_t wall_ns = 0;
+  std::set<Uuid> drained = {}, full = {};  // nodes; they count only if they are not among the living
+  bool balances = false;                   // processes move until no living node has two more than another
 };
 
 struct ReplacedProcess {
@@ -33,9 +35,10 @@ struct JobDecision {
   std::vector<ReplacedProcess> replaced;
 };
 
-// nullopt: the record stays. A process is replaced if its node is lost, if it exited, or if its peers can't reach it. A
-// node from which nothing is heard is not lost. A job that pauses gets its next layout, and all its processes new
-// incarnations, once everything that it has taken in is in its output. REQUIRES: the job has not ended.
+// nullopt: the record stays. A process is replaced if its node is lost or drained, if it exited, if a full disk keeps
+// it from starting, or if its peers can't reach it. A node from which nothing is heard is not lost. A job that pauses
+// gets its next layout, and all its processes new incarnations, once everything that it has taken in is in its output.
+// REQUIRES: the job has not ended.
 std::optional<JobDecision> decide(const JobFacts& facts);
 
 // Have all processes of this layout what they need of the logs of the one before? Then these can be deleted, and after

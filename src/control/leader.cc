@@ -12,6 +12,7 @@ namespace {
 constexpr int64_t kRetryNs = 1 * kSecond;
 constexpr int64_t kMissingNs = 10 * kSecond;           // a node that is not in the list for so long is lost
 constexpr int64_t kUpdatePauseNs = 10 * kMillisecond;  // a job that starts has news with each endpoint
+constexpr int64_t kProbationNs = 10 * kSecond;         // until running processes move to a node that has returned
 constexpr int64_t kSilentNs = 3 * kSecond;
 constexpr int64_t kStepNs = 1 * kSecond;
 constexpr int64_t kPaceNs = 900 * kMillisecond;  // reports come once a second, or more often
@@ -119,8 +120,10 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
   for (const ClusterNode& node : facts.nodes) {
     listed.insert(node.node);
     if (node.state == ClusterNode::State::kLost) around.lost.insert(node.node);
-    if (node.state == ClusterNode::State::kAlive) around.living.push_back(node.node);
+    if (node.drained) around.drained.insert(node.node);
+    if (node.full) around.full.insert(node.node);
   }
+  around.living = usable_nodes(facts.nodes);
   for (const auto& [id, job] : facts.jobs.all()) count_processes(job.record, &around.running);
   std::erase_if(missing_ns_, [&](const auto& node) { return listed.count(node.first) > 0; });
   for (const auto& [node, processes] : around.running) {
@@ -131,6 +134,22 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
   return around;
 }
 
+// Jobs are balanced once after each return. Doing it at all times would move a process back to where it just failed.
+void Leader::note_returns(const LeaderFacts& facts) {
+  std::set<std::pair<Uuid, uint64_t>> usable;
+  for (const ClusterNode& node : facts.nodes)
+    if (node.state != ClusterNode::State::kLost && !node.drained && !node.full)
+      usable.emplace(node.node, node.generation);
+  if (!std::ranges::includes(usable_, usable))
+    for (const auto& [id, known] : facts.jobs.all()) jobs_[id].balance_ns = facts.now_ns + kProbationNs;
+  usable_ = std::move(usable);
+}
+
+std::string Leader::unwritten(const JobRecord& record) const {
+  const auto job = jobs_.find(record.id);
+  return job != jobs_.end() && job->second.deciding_ns <= stepped_ns_ - kRetryNs ? job->second.purpose : "";
+}
+
 void Leader::decide_job(const KnownJob& known, const Around& around, const LeaderFacts& facts, LeaderOrders* orders) {
   const JobRecord& record = known.record;
   Job& job = jobs_[record.id];
@@ -138,14 +157,25 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
     if (record == *job.next) std::move(job.events.begin(), job.events.end(), std::back_inserter(orders->log));
     job.next.reset();
   }
+  if (known.revision > job.decided) job.deciding_ns = kNever;
   const bool refused = known.revision == job.decided && facts.now_ns < job.retry_ns;
   if (job.next || refused || has_ended(record.state)) return;
 
   RS_CHECK(job.decided < known.revision || job.retry_ns > 0,
            "a record is followed by one decision, until it is refused");
-  const JobFacts about{record, reports(record), around.living, around.lost, around.running, facts.wall_ns};
+  const bool balances = (facts.now_ns >= job.balance_ns || broken(Variant::kAlwaysBalanced)) && !is_changing(record);
+  const JobFacts about{record,        reports(record), around.living, around.lost, around.running,
+                       facts.wall_ns, around.drained,  around.full,   balances};
   std::optional<JobDecision> decision = decide(about);
-  if (!decision) return;
+  if (!decision) {
+    if (balances) job.balance_ns = kNever;
+    job.deciding_ns = kNever;
+    return;
+  }
+  job.deciding_ns = std::min(job.deciding_ns, facts.now_ns);
+  job.purpose = has_ended(decision->next.state) ? "end the job"
+                : decision->replaced.empty()    ? "change the numbers of tasks"
+                                                : "replace a task";
   job.events.clear();
   for (const auto& [process, why] : decision->replaced) {
     const ProcessReport* last = about.reports[process.value];
@@ -248,11 +278,14 @@ void Leader::log_changes(const KnownJob& known, const LeaderFacts& facts, Leader
 LeaderOrders Leader::step(const LeaderFacts& facts) {
   LeaderOrders orders{.next_ns = facts.now_ns + kStepNs};
   const Around around = look(facts);
+  note_returns(facts);
+  stepped_ns_ = facts.now_ns;
   // Who does not report may not know who leads: it hears that, and everything else, again.
   std::erase_if(listeners_, [&](const auto& node) { return facts.now_ns - node.second.heard_ns >= kSilentNs; });
-  for (const Uuid& node : around.living)
-    if (listeners_.try_emplace(node, Listener{.heard_ns = facts.now_ns}).second)
-      orders.updates.emplace_back(node, JobUpdate{.term = term_});
+  for (const ClusterNode& node : facts.nodes)
+    if (node.state == ClusterNode::State::kAlive &&
+        listeners_.try_emplace(node.node, Listener{.heard_ns = facts.now_ns}).second)
+      orders.updates.emplace_back(node.node, JobUpdate{.term = term_});
   for (const auto& [id, known] : facts.jobs.all()) {
     decide_job(known, around, facts, &orders);
     send_updates(known, facts.now_ns, &orders);

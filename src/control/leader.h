@@ -17,13 +17,6 @@
 #include "control/known_jobs.h"
 
 namespace rs {
-struct ClusterNode {                                       // as membership sees it: a hint
-  enum class State : uint8_t { kAlive, kSuspect, kLost };  // kLost: failed or left
-  Uuid node;
-  std::string name;
-  State state = State::kAlive;
-};
-
 struct LeaderFacts {
   int64_t now_ns = 0, wall_ns = 0;
   const KnownJobs& jobs;
@@ -74,10 +67,12 @@ class Leader {
   std::vector<const ProcessReport*> reports(const JobRecord& record) const;    // of all its processes
   const Pace* pace(const JobRecord& record, ProcessId process) const;          // nullptr: it has just started
   double tuples_per_second(const JobRecord& record, ProcessId process) const;  // that it takes in now
+  // The decision that the meta store has not taken for a second or more, for people. Empty: there is none.
+  std::string unwritten(const JobRecord& record) const;
 
  private:
   struct Around {  // the cluster, as step() finds it
-    std::set<Uuid> lost;
+    std::set<Uuid> lost, drained, full;
     std::vector<Uuid> living;
     ProcessCounts running;
   };
@@ -90,6 +85,10 @@ class Leader {
     std::vector<LeaderOrders::Event> events;
     int64_t retry_ns = 0;  // it was refused, and the newer record should come before then
 
+    int64_t deciding_ns = kNever;  // since when it tries to replace the record `decided`
+    const char* purpose = "";      // of that decision, for people
+    int64_t balance_ns = kNever;   // a node has returned, and gets its share of the processes then
+
     int64_t update_ns = 0;  // updates of the job may go out again
     int64_t log_paces_ns = 0;
     std::optional<JobState> logged;
@@ -100,6 +99,7 @@ class Leader {
     int64_t heard_ns = 0;                        // when it reported, or began to get updates
   };
   Around look(const LeaderFacts& facts);
+  void note_returns(const LeaderFacts& facts);
   void decide_job(const KnownJob& known, const Around& around, const LeaderFacts& facts, LeaderOrders* orders);
   void send_updates(const KnownJob& known, int64_t now_ns, LeaderOrders* orders);
   void log_paces(const JobRecord& record, int64_t now_ns, LeaderOrders* orders);
@@ -108,7 +108,9 @@ class Leader {
   const io::Revision term_;
   std::map<std::string, Job> jobs_;
   std::map<Uuid, Listener> listeners_;
-  std::map<Uuid, int64_t> missing_ns_;  // since when membership does not list the node
-  bool begun_ = false;                  // step() has seen the jobs once
+  std::map<Uuid, int64_t> missing_ns_;          // since when membership does not list the node
+  std::set<std::pair<Uuid, uint64_t>> usable_;  // nodes that could take processes at the last step, with generations
+  int64_t stepped_ns_ = 0;
+  bool begun_ = false;  // step() has seen the jobs once
 };
 }  // namespace rs

@@ -33,6 +33,12 @@ io::MetaTransaction take_leader_key(const Uuid& node, const LeaderKey& seen, io:
   return {{{key, seen.modified}}, {{key, value, lease}}};
 }
 
+io::MetaTransaction while_leading(io::Revision term, io::MetaTransaction decision) {
+  RS_CHECK(term.value > 0, "a comparison with 0 would hold while nobody leads");
+  if (!broken(Variant::kFormerLeaderWrites)) decision.compares.push_back({std::string(kLeaderKey), term});
+  return decision;
+}
+
 Leadership::Leadership(const Uuid& node) : node_(node) {
   RS_CHECK(node != Uuid(), "a key that nobody could read has no holder, and not this node");
 }
@@ -40,7 +46,7 @@ Leadership::Leadership(const Uuid& node) : node_(node) {
 void Leadership::take(const LeaderKey& key, int64_t now_ns) {
   if (key_ && key.at < key_->at) return;
   if (key.holder) last_ = *key.holder;
-  if (!key.holder && (!key_ || key_->holder)) gone_ns_ = now_ns;
+  if (!key_ || key.modified != key_->modified) changed_ns_ = now_ns;
   key_ = key;
 }
 
@@ -53,6 +59,19 @@ int64_t Leadership::turn(const std::map<Uuid, bool>& members) const {
   });
 }
 
+// When membership declared the holder failed. Only a fresh failure within the present term counts, so each failure
+// moves the key once at most. kNever: there is none.
+int64_t Leadership::holder_failed_ns(int64_t now_ns, const std::vector<HeardMember>& listed) const {
+  RS_CHECK(key_ && key_->holder, "somebody holds the key");
+  int64_t failed_ns = kNever;
+  for (const HeardMember& member : listed) {
+    if (member.node != *key_->holder) continue;
+    if (member.heard) return kNever;
+    if (member.since_ns > std::max(changed_ns_, now_ns - kLeaderLeaseMs * kMillisecond)) failed_ns = member.since_ns;
+  }
+  return failed_ns;
+}
+
 Leadership::Act Leadership::decide(int64_t now_ns, const std::vector<HeardMember>& listed) const {
   if (!key_) return Act::kNone;
   std::map<Uuid, bool> members;  // whether any life of the node is heard
@@ -62,7 +81,9 @@ Leadership::Act Leadership::decide(int64_t now_ns, const std::vector<HeardMember
   const bool is_member = members.count(node_) > 0 && members.at(node_);
   const bool enough = is_member && 2 * static_cast<size_t>(heard) >= members.size();
   if (leads()) return enough ? Act::kNone : Act::kGiveBack;
+  const bool majority = 2 * static_cast<size_t>(heard) > members.size();
   const bool held = key_->holder && !(broken(Variant::kKeyByMembership) && !members[*key_->holder]);
-  return !held && enough && now_ns >= gone_ns_ + turn(members) * kLeaderTurnNs ? Act::kTake : Act::kNone;
+  const int64_t free_ns = !held ? changed_ns_ : majority ? holder_failed_ns(now_ns, listed) : kNever;
+  return enough && now_ns - turn(members) * kLeaderTurnNs >= free_ns ? Act::kTake : Act::kNone;
 }
 }  // namespace rs

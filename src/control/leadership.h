@@ -27,6 +27,9 @@ std::optional<LeaderKey> leader_key(const io::MetaEvent& event);  // nullopt: it
 // Takes the key if it still stands as it was seen. The lease is this node's.
 io::MetaTransaction take_leader_key(const Uuid& node, const LeaderKey& seen, io::LeaseId lease);
 
+// Makes a decision fail unless the key is still the one by which its node began to lead.
+io::MetaTransaction while_leading(io::Revision term, io::MetaTransaction decision);
+
 struct HeardMember {  // of the cluster, this node too; not who has left. Earlier lives of a node may be listed too
   Uuid node;
   bool heard = true;     // false: membership takes it for failed
@@ -46,11 +49,12 @@ class Leadership {
   Act decide(int64_t now_ns, const std::vector<HeardMember>& members) const;
 
  private:
+  int64_t holder_failed_ns(int64_t now_ns, const std::vector<HeardMember>& listed) const;
   int64_t turn(const std::map<Uuid, bool>& members) const;
 
   const Uuid node_;
   std::optional<LeaderKey> key_;
-  Uuid last_;            // who held it last; the ring goes on behind it
-  int64_t gone_ns_ = 0;  // since when nobody holds it
+  Uuid last_;               // who held it last; the ring goes on behind it
+  int64_t changed_ns_ = 0;  // when this node saw the key go, or get its present holder
 };
 }  // namespace rs

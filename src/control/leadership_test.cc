@@ -26,6 +26,15 @@ TEST(Leadership, TakesTheKeyOnlyWhenItIsGone) {
   EXPECT_EQ(node.decide(kSecond, members(4)), Act::kTake);
 }
 
+TEST(Leadership, AMajorityTakesTheKeyOfALeaderThatHasJustFailed) {
+  Leadership node(kRing[0]);
+  node.take(held(kRing[3], 5), 10 * kSecond);
+  EXPECT_EQ(node.decide(11 * kSecond, members(3, 11 * kSecond)), Act::kTake);
+  EXPECT_EQ(node.decide(11 * kSecond, members(2, 11 * kSecond)), Act::kNone) << "the other half could do the same";
+  EXPECT_EQ(node.decide(11 * kSecond, members(3, 9 * kSecond)), Act::kNone) << "it took the key after its failure";
+  EXPECT_EQ(node.decide(20 * kSecond, members(3, 11 * kSecond)), Act::kNone) << "it has renewed its lease since";
+}
+
 TEST(Leadership, NodesTryInTheOrderOfTheRing) {
   const int turns[] = {2, 3, 0, 1};  // behind the second one, which led
   for (size_t i = 0; i < 4; ++i) {

@@ -120,9 +120,13 @@ NodeReport NodeWorker::report(const KnownJobs& jobs) const {
   NodeReport report;
   for (const auto& [id, job] : jobs.all())
     if (runs_on(job.record, node_)) report.jobs.push_back(version_of(job));
-  for (const auto& [key, process] : processes_)
-    if (jobs.find(process.report.job, process.report.process, process.report.incarnation) != nullptr)
-      report.processes.push_back(process.report);
+  for (const auto& [key, process] : processes_) {
+    if (jobs.find(process.report.job, process.report.process, process.report.incarnation) == nullptr) continue;
+    ProcessReport& said = report.processes.emplace_back(process.report);
+    if (process.killed_for.empty()) continue;
+    said.state = State::kExited;  // A process that is stuck in the kernel may outlive its SIGKILL for long.
+    said.failure = process.killed_for;
+  }
   return report;
 }
 }  // namespace rs

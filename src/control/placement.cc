@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "base/check.h"
+#include "base/variants.h"
 
 namespace rs {
 namespace {
@@ -11,6 +12,14 @@ uint32_t processes_at(const ProcessCounts& counts, const Uuid& node) {
   return count == counts.end() ? 0 : count->second;
 }
 }  // namespace
+
+std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes) {
+  std::map<std::pair<bool, bool>, std::vector<Uuid>> ranks;
+  for (const ClusterNode& node : nodes)
+    if (node.state == ClusterNode::State::kAlive)
+      ranks[{node.full, node.drained && !broken(Variant::kDrainedTakesTasks)}].push_back(node.node);
+  return ranks.empty() ? std::vector<Uuid>() : ranks.begin()->second;
+}
 
 void count_processes(const JobRecord& record, ProcessCounts* counts) {
   if (has_ended(record.state)) return;

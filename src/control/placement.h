@@ -2,11 +2,26 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "control/job_record.h"
 
 namespace rs {
+struct ClusterNode {                                       // as this node sees it: a hint
+  enum class State : uint8_t { kAlive, kSuspect, kLost };  // kLost: failed or left
+  Uuid node;
+  std::string name;
+  State state = State::kAlive;
+  uint64_t generation = 0;  // rises when it starts or joins again
+  bool drained = false;
+  bool full = false;  // its disk takes no appends, so it starts no process
+};
+
+// The nodes that get new processes: those that are alive, not drained and not full. Without any, the drained ones do,
+// and then the full ones.
+std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes);
+
 using ProcessCounts = std::map<Uuid, uint32_t>;                        // by node
 void count_processes(const JobRecord& record, ProcessCounts* counts);  // none of a job that has ended
 

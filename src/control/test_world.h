@@ -273,7 +273,7 @@ inline void ControlWorld::lead(Node* node) {
   const std::vector<ClusterNode> nodes = members(self);
   LeaderOrders orders = node->leader->step({now_ns(), world_.clock.wall_ns(), node->jobs, nodes});
   for (LeaderOrders::Write& write : orders.writes)
-    node->writes[node->store->commit(write.transaction)] = std::move(write);
+    node->writes[node->store->commit(while_leading(term, write.transaction))] = std::move(write);
   for (const auto& [to, update] : orders.updates)
     send(self, index(to), [this, update = update, from = node->uuid](Node* at) {
       at->jobs.take(update);

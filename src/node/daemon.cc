@@ -93,6 +93,7 @@ class Daemon final : public io::Loop, public StatusService {
       now.warnings.push_back("is no member until it can write its generation: " + members.unsaved());
     if (const std::string meta = meta_->warning(); !meta.empty()) now.warnings.push_back(meta);
     for (std::string& warning : core_->files().warnings()) now.warnings.push_back(std::move(warning));
+    for (std::string& warning : core_->jobs().warnings()) now.warnings.push_back(std::move(warning));
     return now;
   }
   std::vector<ConfigValue> config() override { return config_.values; }

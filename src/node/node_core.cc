@@ -46,7 +46,7 @@ io::Wake NodeCore::step(const std::function<bool()>& serve) {
   files_->see(members_.view());
   int64_t next_ns = files_->step();
   const int64_t jobs_ns = jobs_->step();
-  const bool more = serve();
+  const bool more = serve() || jobs_->has_news();
   const bool asked = files_->files().caller().due_ns() <= deps_.clock.now_ns();  // by tasks: they wait for their logs
   if (std::exchange(news_, false) || asked) next_ns = files_->step();
   const io::Wake queries = queries_.step();  // their streams were read

@@ -13,6 +13,7 @@ namespace {
 using Kind = ClientCommand::Kind;
 constexpr int64_t kJobAnswerMs = 20'000;  // a node itself gives up after 15 s without any progress
 constexpr int64_t kDrainPollMs = 200;
+constexpr int64_t kNodeDrainMs = 30'000;
 
 class JobCommands {
  public:
@@ -30,6 +31,8 @@ class JobCommands {
                     "tasks", tasks_table);
       case Kind::kKillTask:
         return kill();
+      case Kind::kDrainNode:
+        return drain_node();
       case Kind::kStop:
         return stop();
       case Kind::kRescale:
@@ -109,6 +112,30 @@ class JobCommands {
     return Ok();
   }
 
+  // Returns when the node has no task any more. The request may be repeated, and tells how many are left.
+  Status drain_node() {
+    RS_CHECK(command_.words.size() == 1, "the parser asks for a node");
+    const std::string& node = command_.words[0];
+    const io::HttpCall call{
+        .method = "POST", .target = "/api/v1/drain", .body = dumped({{"node", node}, {"drained", !command_.undo}})};
+    const int64_t until_ms = backend_.now_ms() + kNodeDrainMs;
+    auto answer = ask_json(call, client_);
+    while (answer.ok() && !command_.undo && number_in(*answer, "tasks") > 0) {
+      if (cancelled_ && cancelled_()) return absl::CancelledError("the drain goes on");
+      if (backend_.now_ms() >= until_ms)
+        return make_error(ErrorId::kTimedOut, node + " still has tasks; the drain goes on",
+                          {{"next", "rainstorm jobs says what they wait for"}});
+      backend_.nap(kDrainPollMs);
+      answer = ask_json(call, client_);
+    }
+    if (!answer.ok()) return answer.status();
+    if (command_.json) console_.out(dumped(*answer) + "\n");
+    if (!command_.json && !command_.quiet)
+      console_.out(node + (command_.undo ? " takes tasks again\n"
+                                         : " has no tasks, and gets none until it is restarted; its files stay\n"));
+    return Ok();
+  }
+
   // Returns when the job has ended: a drain takes as long as what was taken in needs.
   Status stop() {
     RS_CHECK(command_.words.size() == 1, "the parser asks for a job: none is stopped by default");
@@ -142,7 +169,7 @@ class JobCommands {
 bool is_about_jobs(const ClientCommand& command) {
   return command.kind == Kind::kJobs || command.kind == Kind::kStop || command.kind == Kind::kRescale ||
          command.kind == Kind::kEvents || command.kind == Kind::kTasks || command.kind == Kind::kKillTask ||
-         (command.kind == Kind::kLogs && !command.words.empty());
+         command.kind == Kind::kDrainNode || (command.kind == Kind::kLogs && !command.words.empty());
 }
 
 StatusOr<int> run_jobs(const ClientCommand& command, const Console& console, const ClientBackend& backend,

@@ -28,6 +28,7 @@ const std::vector<Form>& forms() {
       {"node", "self", Kind::kSelf, 0, 0, "node self", {}},
       {"node", "join", Kind::kJoin, 0, kAny, "node join [HOST:PORT ...]", {}},
       {"node", "leave", Kind::kLeave, 0, 0, "node leave", {}},
+      {"node", "drain", Kind::kDrainNode, 1, 1, "node drain NODE [--undo]", {"--undo"}},
       {"node", "suspects", Kind::kSuspects, 0, 0, "node suspects [--all]", {"--all"}},
       {"node", "protocol", Kind::kProtocol, 0, 2, "node protocol [gossip|ping suspect|nosuspect]", {}},
       {"node", "drop", Kind::kDrop, 0, 1, "node drop [FRACTION] [--all]", {"--all"}},
@@ -183,6 +184,8 @@ class Parser {
     switch (to_->kind) {
       case Kind::kGrep:
         return "a pattern";
+      case Kind::kDrainNode:
+        return "a node";
       case Kind::kSubmit:
       case Kind::kStop:
         return "a job";
@@ -218,6 +221,7 @@ class Parser {
     if (name == "--quiet") to_->quiet = true;
     if (name == "--all") to_->all = true;
     if (name == "--follow") to_->follow = true;
+    if (name == "--undo") to_->undo = true;
     if (name == "--origin") to_->origin = true;
     if (name == "--ring") to_->ring = true;
     if (name == "--store") to_->store = true;

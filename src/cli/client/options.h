@@ -41,6 +41,7 @@ struct ClientCommand {
     kEvents,
     kTasks,
     kKillTask,
+    kDrainNode,
     kTop,
   };
   Kind kind = Kind::kNodes;
@@ -49,6 +50,7 @@ struct ClientCommand {
   bool json = false, quiet = false;
   bool all = false;                            // kSuspects, kDrop
   bool follow = false;                         // kLogs, kEvents, kTail
+  bool undo = false;                           // kDrainNode
   bool origin = false;                         // kConfig
   std::string lines;                           // kLogs, kEvents, kTail; empty: the usual number
   bool ring = false;                           // kNodes: with their places on the ring

@@ -167,6 +167,7 @@ class Submission {
 
   // Who submits a job a second time has both outputs in the file, one behind the other, and is told.
   void announce(const Json& job) {
+    if (job.contains("warning")) console_.err("warning: " + text_in(job, "warning") + "\n");
     const uint64_t begin = number_in(job, "output_begin");
     const std::string behind =
         begin == 0 || job_.sink.csv ? "" : ", behind the " + grouped(begin) + " bytes that it has already";

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "hydfs/name.h"
 
 namespace rs::files {
@@ -102,11 +103,22 @@ void LogChain::begin() {
   });
 }
 
+// Later files lie in the group of the root too. Another group might have no view yet, and the task would stop while the
+// meta store is away.
+Uuid LogChain::next_file() const {
+  for (;;) {
+    const uint64_t high = deps_.random.next();
+    const Uuid file = random_uuid(high, deps_.random.next());
+    if (hydfs::group_of(name_of(file)) == hydfs::group_of(options_.name) || broken(Variant::kLogInNewGroup))
+      return file;
+  }
+}
+
 // A file is named before it is made, and all before it is committed: no other order leaves nothing behind.
 void LogChain::extend() {
   RS_CHECK(under_way_ == 0, "the records of the last file are committed");
   ready_ = false;
-  segments_.push_back({random_uuid(deps_.random.next(), deps_.random.next()), given_ + 1});
+  segments_.push_back({next_file(), given_ + 1});
   save([this] { open_last(); });
 }
 

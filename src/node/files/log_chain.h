@@ -43,6 +43,7 @@ class LogChain {
   std::unique_ptr<hydfs::Writer> writer_of(const std::string& name, const Uuid& file);
   std::string name_of(const Uuid& file) const;
   Uuid first_file() const;
+  Uuid next_file() const;
   std::string encode() const;
   bool decode(std::string_view note);
   void save(std::function<void()> then);

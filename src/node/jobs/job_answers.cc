@@ -4,6 +4,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "base/time_text.h"
@@ -41,14 +43,38 @@ std::string name_of(const AnswerFacts& facts, const Uuid& node) {
   return uuid_text(node);
 }
 
-// A job that runs, and can't move: for what it waits.
+std::string meta_remark(const Obstacles& obstacles) {
+  return obstacles.meta.empty() ? "" : absl::StrCat(" (", obstacles.meta, ")");
+}
+
+// What is known to hold HyDFS up; empty: nothing.
+std::string file_obstacles(const Obstacles& obstacles) {
+  constexpr uint8_t kSlowSync = 8;  // 128 ms or more
+  std::vector<std::string> all;
+  for (const auto& [node, disk] : obstacles.disks) {
+    if (disk.room != hydfs::Room::kEnough)
+      all.push_back(absl::StrCat("room on the disk of ", node, " (", disk.percent, " % full)"));
+    else if (disk.sync >= kSlowSync)
+      all.push_back(absl::StrCat("the slow disk of ", node));
+  }
+  if (!obstacles.meta.empty()) all.push_back("the meta store" + meta_remark(obstacles));
+  return absl::StrJoin(all, ", ");
+}
+
+// What a job that has not ended waits for; empty: nothing.
 std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
+  RS_CHECK(!has_ended(record.state), "the reason of a job that has ended is its error");
+  if (const std::string decision = facts.leader.unwritten(record); !decision.empty())
+    return absl::StrCat("the meta store, to ", decision, meta_remark(facts.obstacles));
+  const std::string files = file_obstacles(facts.obstacles);
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = facts.leader.report(record, ProcessId(i));
     const std::string node = name_of(facts, record.processes[i].node);
     if (report == nullptr) return absl::StrCat("node ", node, " to start a task");
-    if (report->state == State::kStarting) return absl::StrCat("the log or the output of a task on ", node, " to open");
     if (report->state == State::kExited) return absl::StrCat("a task that ended on ", node, " to be replaced");
+    const bool starts = report->state == State::kStarting;
+    if ((starts || report->waits_for_files) && !files.empty()) return files;
+    if (starts) return absl::StrCat("the log or the output of a task on ", node, " to open");
     if (report->waits_for_files)
       return absl::StrCat("HyDFS to answer a task on ", node, "; rainstorm status shows the files");
   }
@@ -158,14 +184,15 @@ JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job) {
   return answer;
 }
 
-JobAnswer unled_answer(const KnownJobs& jobs, const std::string& job, int64_t wall_ns) {
-  JobAnswer answer;
-  for (const JobRecord* record : by_age(jobs)) {
+JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
+  JobAnswer answer = tasks_answer(facts, job);
+  for (const JobRecord* record : by_age(facts.jobs)) {
     if (!job.empty() && record->id != job) continue;
-    JobInfo& info = answer.jobs.emplace_back(job_info(*record, wall_ns));
+    JobInfo& info = answer.jobs.emplace_back(job_info(*record, facts.wall_ns));
     if (has_ended(record->state)) continue;
     info.state = "WAITING";
-    info.reason = "a node to lead the jobs; what runs goes on meanwhile";
+    info.reason =
+        absl::StrCat("a node to lead the jobs", meta_remark(facts.obstacles), "; what runs goes on meanwhile");
   }
   return answer;
 }

@@ -1,5 +1,6 @@
 // How jobs do, as the leader knows it, in the form in which the API tells it; and what is logged of them.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -7,14 +8,21 @@
 
 #include "api/job_service.h"
 #include "control/leader.h"
+#include "hydfs/room.h"
 #include "io/file.h"
 
 namespace rs {
+struct Obstacles {   // What jobs may be waiting for, as this node sees it.
+  std::string meta;  // what is wrong with the meta store; empty: nothing that is known
+  std::map<std::string, hydfs::DiskState> disks = {};  // by the names of the living nodes
+};
+
 struct AnswerFacts {
   const KnownJobs& jobs;
   const Leader& leader;
   const std::vector<ClusterNode>& nodes;
   int64_t wall_ns = 0;
+  Obstacles obstacles = {};
 };
 // Oldest first; `job`: that one alone.
 JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job);
@@ -24,7 +32,7 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns);
 JobTask task_of(const ProcessReport& report, const std::string& node);
 std::vector<const JobRecord*> by_age(const KnownJobs& jobs);
 
-JobAnswer unled_answer(const KnownJobs& jobs, const std::string& job, int64_t wall_ns);  // while no node leads
+JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job);  // Jobs and tasks while no leader answers.
 
 // Into the node's log, and into the leader's log of the job, jobs/ID/leader.log below the log root.
 void log_job_event(const LeaderOrders::Event& event, int64_t wall_ns, const std::string& log_root,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
 #include "node/jobs/job_answers.h"
@@ -77,6 +78,41 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
     }
   });
 }
+
+Status check_drain(const JobHost& host, const ClusterNode& node) {
+  if (node.state == ClusterNode::State::kLost)
+    return make_error(ErrorId::kCannotDrain, absl::StrCat(node.name, " is not alive, so its tasks move anyway"),
+                      {{"next", "rainstorm node ls"}});
+  for (const ClusterNode& other : host.nodes())
+    if (other.node != node.node && other.state != ClusterNode::State::kLost && !other.drained && !other.full)
+      return Ok();
+  return make_error(ErrorId::kCannotDrain, absl::StrCat("no other node could take the tasks of ", node.name),
+                    {{"next", "rainstorm status shows which are drained or full; rainstorm node drain --undo NODE"}});
+}
+
+// By the records, so that the answer needs no leader.
+JobAnswer tasks_assigned_to(const ClusterNode& node, const KnownJobs& jobs) {
+  RS_CHECK(jobs.complete(), "a node is called empty only if all jobs are known");
+  JobAnswer left;
+  for (const auto& [id, job] : jobs.all())
+    for (const Assignment& process : job.record.processes)
+      if (process.node == node.node && !has_ended(job.record.state))
+        left.tasks.push_back({.job = id, .node = node.name, .incarnation = process.incarnation.value});
+  return left;
+}
+
+void drain_node(JobHost* host, const JobOrder& order, const JobHost::Answered& done) {
+  const ClusterNode* node = host->node_named(order.node);
+  if (node == nullptr)
+    return done(make_error(ErrorId::kNoNode, "the cluster has no node " + order.node, {{"next", "rainstorm node ls"}}));
+  if (const Status possible = check_drain(*host, *node); order.drain && !possible.ok()) return done(possible);
+  host->commit(set_drained(node->node, order.drain), [host, drained = *node, done](const Status& status) {
+    if (!status.ok()) return done(status);
+    if (!host->jobs().complete())
+      return done(make_error(ErrorId::kTimedOut, "this node does not know the jobs yet", {{"next", "try again"}}));
+    done(tasks_assigned_to(drained, host->jobs()));
+  });
+}
 }  // namespace
 
 std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
@@ -105,6 +141,9 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
     case JobOrder::Kind::kRescale:
       return std::make_unique<Operation>(answer, nullptr,
                                          std::make_unique<LayoutChange>(&host_, order.job, order.sizes, done));
+    case JobOrder::Kind::kDrain:
+      drain_node(&host_, order, done);
+      break;
     case JobOrder::Kind::kKill:
       host_.ask({.kind = NodeQuestion::Kind::kKill, .pid = order.pid}, order.node, done);
       break;

@@ -26,7 +26,7 @@ class JobChildren {
     ProcessEnd end;
   };
   std::vector<Ended> step();
-  bool empty() const { return running_.empty(); }
+  size_t size() const { return running_.size(); }
   bool runs(const std::string& job) const;  // a process of it
 
  private:

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
-#include "node/jobs/job_answers.h"
+#include "base/variants.h"
 #include "node/jobs/job_scaling.h"
 
 namespace rs {
@@ -17,6 +17,18 @@ namespace {
 enum : uint16_t { kReportFrame = io::kFirstFrameType + 80, kUpdateFrame, kQuestionFrame, kAnswerFrame };
 constexpr int64_t kChildPollNs = 10 * kMillisecond;
 constexpr int64_t kQuestionPatienceNs = 5 * kSecond;
+
+// The outcome of a transaction as people read it. Its code stays.
+Status explained_outcome(const Status& outcome) {
+  const ErrorDetails details = {{"why", std::string(outcome.message())}, {"next", "rainstorm status says where it is"}};
+  if (absl::IsAborted(outcome))
+    return make_error(ErrorId::kNotDecided, "nothing was changed: the meta store did not take the change", details);
+  if (absl::IsResourceExhausted(outcome))
+    return make_error(ErrorId::kNoRoomToDecide, "nothing was changed: the meta store is out of space", details);
+  if (absl::IsUnavailable(outcome))
+    return make_error(ErrorId::kPerhapsDecided, "the meta store did not say whether it took the change", details);
+  return outcome;
+}
 
 ClusterNode::State state_of(membership::State state) {
   if (membership::final(state)) return ClusterNode::State::kLost;
@@ -36,13 +48,17 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
       deps_(deps),
       links_(&deps.network, &deps.clock, &deps.random),
       worker_(options_.node),
+      drained_(options_.node),
       leadership_(options_.node),
       files_({deps.files, deps.directory, options_.folder + "/programs", options_.own_path}),
-      task_links_({deps.files, deps.job_network}),
+      task_links_({deps.files, deps.job_network, options_.log_segment_bytes}),
       children_(&deps.children, options_.own_path),
-      cleanup_(deps.files, [this](io::MetaTransaction next) { commit(std::move(next), [](const auto&) {}); }) {
+      cleanup_(deps.files, [this](io::MetaTransaction next) {
+        commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
+      }) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");
-  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey}) deps_.meta.watch(std::string(prefix));
+  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys})
+    deps_.meta.watch(std::string(prefix));
 }
 
 JobHost::~JobHost() = default;
@@ -66,6 +82,7 @@ int64_t JobHost::step() {
   links_.take();  // what waits is tried at each step, whatever changed
   links_.writable();
   take_meta();
+  see_drains_and_disks(now_ns);
   for (const auto& [from, frame] : std::exchange(received_, {})) receive(from, frame);
   run_processes(now_ns);
   keep_lease(now_ns);
@@ -73,8 +90,9 @@ int64_t JobHost::step() {
   tell_processes();
   give_up_questions(now_ns);
   send_waiting(now_ns);
-  take_meta();  // what an embedded store has answered at once
-  return std::min({next_ns_, links_.step(), deps_.meta.step()});
+  const int64_t meta_ns = deps_.meta.step();
+  has_news_ = take_meta();
+  return std::min({next_ns_, links_.step(), meta_ns});
 }
 
 // ------------------------------------------------------------------------------------------------ the meta store
@@ -82,18 +100,27 @@ int64_t JobHost::step() {
 io::MetaCall JobHost::commit(io::MetaTransaction transaction, Committed done) {
   const io::MetaCall call = deps_.meta.commit(std::move(transaction));
   RS_CHECK(commits_.emplace(call, std::move(done)).second, "a call has one number and one answer");
+  has_news_ = true;
   return call;
 }
 
-void JobHost::take_meta() {
-  for (const io::MetaEvent& event : deps_.meta.take()) {
+void JobHost::note_outcome(const Status& status) {
+  meta_full_ = absl::IsResourceExhausted(status);
+  if (!status.ok()) take_key_ns_ = now_ns() + kLeaderTurnNs;
+}
+
+bool JobHost::take_meta() {
+  const std::vector<io::MetaEvent> events = deps_.meta.take();
+  for (const io::MetaEvent& event : events) {
     lead_ns_ = 0;
     if (const auto key = leader_key(event)) leadership_.take(*key, now_ns());
     if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) known_.take(*snapshot);
     if (const auto* change = std::get_if<io::MetaChange>(&event)) known_.take(*change);
+    drained_.take(event);
     last_job_ = last_job_of(event, last_job_);
     if (const auto* lease = std::get_if<io::MetaLease>(&event); lease && granting_ == lease->call) {
       granting_.reset();
+      note_outcome(lease->lease.status());
       if (lease->lease.ok()) lease_ = *lease->lease;
     }
     if (const auto* lost = std::get_if<io::MetaLeaseLost>(&event); lost && lost->lease == lease_) lease_ = {};
@@ -102,19 +129,22 @@ void JobHost::take_meta() {
     if (done == commits_.end()) continue;
     const Committed callback = std::move(done->second);
     commits_.erase(done);
-    callback(committed->revision.status());
+    note_outcome(committed->revision.status());
+    callback(explained_outcome(committed->revision.status()));
   }
+  return !events.empty();
 }
 
 void JobHost::see_members() {
   const auto view = deps_.files.view();
-  links_.see(*view);
   if (view->number == seen_) return;
+  links_.see(*view);
   seen_ = view->number;
   lead_ns_ = 0;
   nodes_.clear();
   for (const membership::ListedMember& listed : view->members) {
-    const ClusterNode node{listed.member.id.node, listed.member.name, state_of(listed.member.standing.state)};
+    const ClusterNode node{listed.member.id.node, listed.member.name, state_of(listed.member.standing.state),
+                           listed.member.id.generation.value};
     const auto known =
         std::find_if(nodes_.begin(), nodes_.end(), [&](const ClusterNode& other) { return other.node == node.node; });
     if (known == nodes_.end())
@@ -124,17 +154,46 @@ void JobHost::see_members() {
   }
 }
 
-std::vector<Uuid> JobHost::living() const {
-  std::vector<Uuid> living;
-  for (const ClusterNode& node : nodes_)
-    if (node.state != ClusterNode::State::kLost) living.push_back(node.node);
-  return living;
+bool JobHost::is_full(const Uuid& node) const {
+  return deps_.files.fs.host().disk_of(node).room == hydfs::Room::kNoAppends;
 }
 
-std::optional<Uuid> JobHost::node_of(const std::string& name) const {
+void JobHost::see_drains_and_disks(int64_t now_ns) {
+  for (ClusterNode& node : nodes_) {
+    node.drained = drained_.contains(node.node);
+    node.full = is_full(node.node);
+  }
+  std::optional<io::MetaTransaction> end = now_ns < undrain_ns_ ? std::nullopt : drained_.end_former_drain();
+  if (!end) return;
+  undrain_ns_ = kNever;
+  commit(*std::move(end), [this](const Status&) { undrain_ns_ = this->now_ns() + kSecond; });
+}
+
+// A new machine may have the name of a lost one.
+const ClusterNode* JobHost::node_named(const std::string& name) const {
+  const ClusterNode* found = nullptr;
   for (const ClusterNode& node : nodes_)
-    if (node.name == name) return node.node;
-  return std::nullopt;
+    if (node.name == name && (found == nullptr || node.state < found->state)) found = &node;
+  return found;
+}
+
+std::vector<std::string> JobHost::warnings() const {
+  std::vector<std::string> warnings;
+  for (const ClusterNode& node : nodes_)
+    if (node.drained && node.state != ClusterNode::State::kLost)
+      warnings.push_back(absl::StrCat(node.name, " is drained: it gets no tasks until it is restarted"));
+  return warnings;
+}
+
+Obstacles JobHost::obstacles() const {
+  Obstacles found{.meta = meta_full_ ? "the meta store is out of space" : std::string(deps_.meta.health().message())};
+  for (const ClusterNode& node : nodes_)
+    if (node.state != ClusterNode::State::kLost) found.disks[node.name] = deps_.files.fs.host().disk_of(node.node);
+  return found;
+}
+
+JobAnswer JobHost::answer_without_leader(const std::string& job) const {
+  return unled_answer({known_, Leader(io::Revision()), nodes_, deps_.clock.wall_ns(), obstacles()}, job);
 }
 
 // ------------------------------------------------------------------------------------------------ leading
@@ -153,6 +212,7 @@ void JobHost::keep_lease(int64_t now_ns) {
       if (lease_.value != 0) deps_.meta.revoke(std::exchange(lease_, {}));
       break;
     case Leadership::Act::kTake:
+      if (now_ns < take_key_ns_) break;
       if (lease_.value == 0 && !granting_) granting_ = deps_.meta.grant(kLeaderLeaseMs);
       if (lease_.value == 0 || taking_key_) break;
       RS_CHECK(leadership_.key(), "the key is taken as it was seen");
@@ -187,7 +247,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   }
   LeaderOrders orders = leader_->step({now_ns, deps_.clock.wall_ns(), known_, nodes});
   for (LeaderOrders::Write& write : orders.writes) {
-    io::MetaTransaction transaction = write.transaction;
+    io::MetaTransaction transaction = while_leading(term, write.transaction);
     commit(std::move(transaction), [this, write = std::move(write), term](const Status& status) {
       if (leader_ && leader_->term() == term) leader_->settled(write, status, this->now_ns());
     });
@@ -233,16 +293,19 @@ void JobHost::run_processes(int64_t now_ns) {
   }
   std::erase_if(starting_, [this](const ProcessOrder& order) { return start(order); });
   if (orders.report) report(now_ns);
-  next_ns_ = std::min({next_ns_, orders.next_ns, children_.empty() ? kNever : now_ns + kChildPollNs});
+  // Nothing wakes the loop for a child that reads its start or exits, but it has no connection at these times.
+  const bool polls = children_.size() != task_links_.connected();
+  next_ns_ = std::min({next_ns_, orders.next_ns, polls ? now_ns + kChildPollNs : kNever});
 }
 
-// False: what it needs is being fetched.
+// False: what it needs is being fetched, or the disk has no room for its log, socket and programs.
 bool JobHost::start(const ProcessOrder& order) {
   const KnownJob* known = known_.find(order.job);
   if (known == nullptr || known_.find(order.job, order.process, order.incarnation) == nullptr) {
     worker_.exited(order, {"the job's record does not name it any more", false});
     return true;
   }
+  if (is_full(options_.node) && !broken(Variant::kFullDiskCounts)) return false;
   Status trouble;
   const std::shared_ptr<const SubmittedJob> job = files_.find(known->record, &trouble);
   if (trouble.ok() && !job) return false;
@@ -251,7 +314,9 @@ bool JobHost::start(const ProcessOrder& order) {
     worker_.hear(now_ns(), {.job = order.job, .process = order.process, .incarnation = order.incarnation});
   } else {
     files_.forget(order.job);  // it is tried again
-    worker_.exited(order, {absl::StrCat("it can't be started: ", report_of(trouble).message), true});
+    // A disk can fill between two measurements.
+    const bool counts = !absl::IsResourceExhausted(trouble) || broken(Variant::kFullDiskCounts);
+    worker_.exited(order, {absl::StrCat("it can't be started: ", report_of(trouble).message), counts});
   }
   return true;
 }
@@ -360,14 +425,17 @@ void JobHost::receive(const Uuid& from, const io::Frame& frame) {
 void JobHost::ask(const NodeQuestion& asked, const std::string& name, Answered done) {
   RS_CHECK((asked.kind == NodeQuestion::Kind::kKill) != name.empty(),
            "the node of a process kills it, and the leader knows all else");
-  std::optional<Uuid> node = name.empty() && leadership_.key() ? leadership_.key()->holder : node_of(name);
-  if (!node && !name.empty()) return done(make_error(ErrorId::kNoNode, absl::StrCat("the cluster has no node ", name)));
-  if (!node) return done(unled_answer(known_, asked.job, deps_.clock.wall_ns()));
+  const ClusterNode* named = node_named(name);
+  if (named == nullptr && !name.empty())
+    return done(make_error(ErrorId::kNoNode, absl::StrCat("the cluster has no node ", name)));
+  const std::optional<Uuid> node = name.empty() ? leadership_.key().value_or(LeaderKey()).holder : named->node;
+  if (!node) return done(answer_without_leader(asked.job));
   NodeQuestion question = asked;
   question.id = ++last_question_;
-  questions_[question.id] = {std::move(done), question.kind, question.job, now_ns() + kQuestionPatienceNs};
+  questions_[question.id] = {std::move(done), question.kind, question.job, *node, now_ns() + kQuestionPatienceNs};
   if (*node == options_.node) return answered(answer(question));
   send(*node, {kQuestionFrame, encode(question)});
+  has_news_ = true;
 }
 
 NodeAnswer JobHost::answer(const NodeQuestion& question) {
@@ -381,7 +449,7 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
   } else if (!leader_) {
     answer.trouble = "another node leads the jobs now";
   } else {
-    const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns()};
+    const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()};
     answer.answer = question.kind == NodeQuestion::Kind::kList ? jobs_answer(facts, question.job)
                                                                : tasks_answer(facts, question.job);
   }
@@ -396,14 +464,24 @@ void JobHost::answered(NodeAnswer answer) {
   deps_.files.news();
   if (answer.trouble.empty()) return waiting.done(std::move(answer.answer));
   if (waiting.kind == NodeQuestion::Kind::kKill) return waiting.done(make_error(ErrorId::kNoTask, answer.trouble));
-  waiting.done(unled_answer(known_, waiting.job, deps_.clock.wall_ns()));  // the lead changes hands
+  waiting.done(answer_without_leader(waiting.job));  // the lead changes hands
 }
 
 void JobHost::give_up_questions(int64_t now_ns) {
-  while (!questions_.empty() && questions_.begin()->second.until_ns <= now_ns) {
-    const Answered done = std::move(questions_.begin()->second.done);
-    questions_.erase(questions_.begin());
-    done(make_error(ErrorId::kTimedOut, "the node that leads the jobs does not answer"));
+  for (auto question = questions_.begin(); question != questions_.end();) {
+    const bool lost = std::ranges::any_of(nodes_, [&](const ClusterNode& node) {
+      return node.node == question->second.node && node.state == ClusterNode::State::kLost;
+    });
+    if (!lost && now_ns < question->second.until_ns) {
+      ++question;
+      continue;
+    }
+    const Waiting waiting = std::move(question->second);
+    question = questions_.erase(question);
+    if (waiting.kind == NodeQuestion::Kind::kKill)
+      waiting.done(make_error(ErrorId::kTimedOut, "the node of the task does not answer"));
+    else
+      waiting.done(answer_without_leader(waiting.job));
   }
 }
 }  // namespace rs

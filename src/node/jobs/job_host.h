@@ -11,10 +11,12 @@
 #include <variant>
 #include <vector>
 
+#include "control/drained_nodes.h"
 #include "control/leader.h"
 #include "control/leadership.h"
 #include "control/node_worker.h"
 #include "hydfs/links.h"
+#include "node/jobs/job_answers.h"
 #include "node/jobs/job_children.h"
 #include "node/jobs/job_cleanup.h"
 #include "node/jobs/job_files.h"
@@ -30,6 +32,7 @@ struct JobHostOptions {
   std::string folder;    // for sockets and programs
   std::string log_root;  // logs of tasks go to jobs/ below it
   std::string own_path;  // of this executable
+  uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;
 };
 
 class JobHost {
@@ -47,8 +50,9 @@ class JobHost {
   JobHost(JobHostOptions options, const Deps& deps);
   ~JobHost();
 
-  bool handle(const io::NetEvent& event);  // false: others may want to know of it
-  int64_t step();                          // the next time to call it, or after any other call
+  bool handle(const io::NetEvent& event);      // false: others may want to know of it
+  int64_t step();                              // the next time to call it, or after any other call
+  bool has_news() const { return has_news_; }  // Then step() is due at once.
 
   // For the API. `done` is called once, on a later step or at once.
   using Answered = std::function<void(StatusOr<JobAnswer>)>;
@@ -58,7 +62,10 @@ class JobHost {
   void forget(io::MetaCall call) { commits_.erase(call); }  // who asked has ended: it happens or not, untold
 
   const KnownJobs& jobs() const { return known_; }
-  std::vector<Uuid> living() const;
+  std::vector<Uuid> living() const { return usable_nodes(nodes_); }  // that get new processes
+  const std::vector<ClusterNode>& nodes() const { return nodes_; }
+  const ClusterNode* node_named(const std::string& name) const;  // nullptr: there is none
+  std::vector<std::string> warnings() const;                     // for `rainstorm status`
   // The number of the last job that was ever submitted, and the revision at which that was so; nullopt: not known yet.
   const std::optional<std::pair<uint64_t, io::Revision>>& last_job() const { return last_job_; }
   const Deps& deps() const { return deps_; }
@@ -68,6 +75,7 @@ class JobHost {
     Answered done;
     NodeQuestion::Kind kind = NodeQuestion::Kind::kList;
     std::string job;
+    Uuid node;
     int64_t until_ns = 0;
   };
   struct Unsent {
@@ -77,8 +85,11 @@ class JobHost {
   };
   void send(const Uuid& node, io::Frame frame);
   void send_waiting(int64_t now_ns);
-  void take_meta();
+  bool take_meta();  // true: there was something
+  void note_outcome(const Status& status);
   void see_members();
+  void see_drains_and_disks(int64_t now_ns);
+  bool is_full(const Uuid& node) const;
   void lead(const std::vector<ClusterNode>& nodes, int64_t now_ns);
   void keep_lease(int64_t now_ns);
   void run_processes(int64_t now_ns);
@@ -90,7 +101,8 @@ class JobHost {
   NodeAnswer answer(const NodeQuestion& question);
   void answered(NodeAnswer answer);
   void give_up_questions(int64_t now_ns);
-  std::optional<Uuid> node_of(const std::string& name) const;
+  Obstacles obstacles() const;
+  JobAnswer answer_without_leader(const std::string& job) const;
   io::Endpoint socket(const std::string& name) const;
   int64_t now_ns() const { return deps_.clock.now_ns(); }
 
@@ -104,6 +116,8 @@ class JobHost {
 
   KnownJobs known_;
   NodeWorker worker_;
+  DrainedNodes drained_;
+  int64_t undrain_ns_ = 0;  // when it may try again to end the drain of its former life
   Leadership leadership_;
   std::optional<Leader> leader_;
   int64_t lead_ns_ = 0;  // when it has to look at all jobs again; 0: it has news
@@ -111,6 +125,8 @@ class JobHost {
   io::LeaseId lease_;
   std::optional<io::MetaCall> granting_;
   bool taking_key_ = false;
+  bool meta_full_ = false;   // by its last answer
+  int64_t take_key_ns_ = 0;  // the meta store refused something, and is not asked for the key before then
   std::map<io::MetaCall, Committed> commits_;
 
   JobFiles files_;
@@ -121,9 +137,10 @@ class JobHost {
   std::map<std::string, JobVersion> told_;  // what the processes of each job here know
 
   uint64_t last_question_ = 0;
-  std::map<uint64_t, Waiting> questions_;  // in the order in which they are given up
+  std::map<uint64_t, Waiting> questions_;
   std::vector<Unsent> unsent_;
   int64_t next_ns_ = 0;
+  bool has_news_ = false;
   std::unique_ptr<JobScaling> scaling_;  // while it leads. Last: requests that are under way use all the others
 };
 

@@ -26,7 +26,7 @@ void JobScaling::step(const Leader& leader, std::vector<LeaderOrders::Event>* lo
     Change& change = changes_[order.job];
     change.request = std::make_unique<LayoutChange>(
         &host_, order.job, std::move(sizes),
-        [&change](const StatusOr<JobAnswer>& answer) { change.outcome = answer.status(); });
+        [&change](const StatusOr<JobAnswer>& answer) { change.outcome = answer.status(); }, leader.term());
   }
 }
 }  // namespace rs

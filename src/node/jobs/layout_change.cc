@@ -10,11 +10,12 @@
 #include "node/jobs/job_answers.h"
 
 namespace rs {
-LayoutChange::LayoutChange(JobHost* host, std::string job, Sizes sizes, Done done)
+LayoutChange::LayoutChange(JobHost* host, std::string job, Sizes sizes, Done done, io::Revision term)
     : host_(*host),
       job_(std::move(job)),
       sizes_(std::move(sizes)),
       done_(std::move(done)),
+      term_(term),
       calls_(host->deps().files, files::kJobPatienceMs) {
   begin();
 }
@@ -77,7 +78,9 @@ void LayoutChange::ask() {
   const bool same = known != nullptr && known->record.spec == seen_.spec && known->record.next == seen_.next;
   JobRecord next = same ? known->record : seen_;
   if (!same || !change_layout(&next, next_)) return give_up();
-  committing_ = host_.commit(swap_record(next, known->revision), [this, next](const Status& status) {
+  io::MetaTransaction swap = swap_record(next, known->revision);
+  if (term_.value != 0) swap = while_leading(term_, std::move(swap));
+  committing_ = host_.commit(std::move(swap), [this, next](const Status& status) {
     if (absl::IsFailedPrecondition(status)) return ask();
     if (!status.ok()) return finish(status);
     finish(JobAnswer{.jobs = {job_info(next, host_.deps().clock.wall_ns())}});

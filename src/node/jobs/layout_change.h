@@ -19,7 +19,8 @@ class LayoutChange {
  public:
   using Done = std::function<void(StatusOr<JobAnswer>)>;
   using Sizes = std::vector<std::pair<uint32_t, uint32_t>>;  // of stages, each with its number
-  LayoutChange(JobHost* host, std::string job, Sizes sizes, Done done);
+  // `term`: of the leader that asks; 0: a person does.
+  LayoutChange(JobHost* host, std::string job, Sizes sizes, Done done, io::Revision term = {});
   ~LayoutChange();  // a record that is being written may come to be
 
  private:
@@ -34,6 +35,7 @@ class LayoutChange {
   const std::string job_;
   const Sizes sizes_;
   const Done done_;
+  const io::Revision term_;
   files::Calls calls_;
   JobRecord seen_;  // what the next layout was made from
   SubmittedJob planned_;

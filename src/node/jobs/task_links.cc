@@ -45,6 +45,12 @@ std::vector<ProcessReport> TaskLinks::step() {
   return reports;
 }
 
+size_t TaskLinks::connected() const {
+  size_t lines = 0;
+  for (const auto& [id, job] : jobs_) lines += job.lines.size();
+  return lines;
+}
+
 void TaskLinks::handle(Job* job, io::NetEvent event, std::vector<ProcessReport>* reports) {
   if (const auto* accepted = std::get_if<io::Accepted>(&event)) {
     job->lines.try_emplace(accepted->connection);
@@ -67,7 +73,7 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
   // A process of a former layout may dial late. Its task ids would open the logs and outputs of other tasks.
   if (report != nullptr && report->report.job == job->job->id && report->report.incarnation >= job->oldest) {
     if (!line.stores) {
-      const TaskStores::Options options{*job->job, job->layout, report->report.incarnation};
+      const TaskStores::Options options{*job->job, job->layout, report->report.incarnation, deps_.segment_bytes};
       line.stores = std::make_unique<TaskStores>(
           deps_.files, options, [job, connection](NodeMessage said) { say(job, connection, std::move(said)); });
       if (!job->peers.record.empty()) say(job, connection, job->peers);

@@ -21,6 +21,7 @@ class TaskLinks {
     const files::Deps& files;  // borrowed
     // A network of this node for one job (worker/task_process.h); its `wake` wakes the node's loop.
     std::function<std::unique_ptr<io::Network>(const SubmittedJob&)> network;
+    uint64_t segment_bytes;  // of the logs of tasks
   };
   explicit TaskLinks(Deps deps) : deps_(std::move(deps)) {}
 
@@ -33,6 +34,7 @@ class TaskLinks {
   void tell(const std::string& job, const Peers& peers);
   void stop(const std::string& job, Incarnation incarnation);
   std::vector<ProcessReport> step();  // what the processes say of themselves
+  size_t connected() const;           // processes of all jobs
 
  private:
   struct Line {
