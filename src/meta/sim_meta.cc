@@ -70,7 +70,9 @@ void SimMeta::arrive(uint64_t tap, const MetaAsk& ask) {
   }
   if (const auto* question = std::get_if<MetaWatch>(&ask.question)) return watch(tap, ask.id, *question);
   const Revision before = table_.revision();
-  const MetaAnswer answer = perform(ask, &table_);
+  const bool refused = faults.full && may_change(ask.question) && !std::holds_alternative<MetaRevoke>(ask.question);
+  const MetaAnswer answer =
+      refused ? MetaAnswer{ask.id, absl::ResourceExhaustedError("it is full"), 0, {}} : perform(ask, &table_);
   expiry_.heard(ask, answer, table_, world_.clock.now_ns());
   const auto* transact = std::get_if<MetaTransact>(&ask.question);
   if (transact && answer.status.code() == absl::StatusCode::kFailedPrecondition) {

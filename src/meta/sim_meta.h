@@ -7,6 +7,7 @@
 //   late ask      it arrives when its client has long given up, crashed or restarted: swaps under way
 //   cut off       a client hears nothing and is not heard; what was under way before still arrives
 //   down          nobody is heard; leases do not run meanwhile
+//   full          transactions and new leases are refused
 //   compaction    the history goes; a watch that has not seen all of it gets a snapshot
 //   ended lease   as if the client had not been heard for its time
 #pragma once
@@ -26,6 +27,7 @@
 namespace rs::io {
 struct SimMetaFaults {
   int64_t least_ns = 200'000, most_ns = 3'000'000;  // each way
+  bool full = false;
   double lost_ask = 0, lost_answer = 0, late = 0;
   int64_t late_ns = 60'000'000'000;  // at most so late
 };

@@ -90,6 +90,8 @@ bool JobFaults::hit(const std::string& job, ChangeFault fault, ProcessId process
       return kill_all();
     case ChangeFault::kLeader:
       return crash_leader();
+    case ChangeFault::kLeaderPauses:
+      return pause_node(cluster_.leader(), outage_ns());
     case ChangeFault::kZombie:
       return late_signals() && replace();
     case ChangeFault::kNextChange:

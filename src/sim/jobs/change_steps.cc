@@ -12,6 +12,11 @@ void ChangeSteps::look(const io::MetaTable& table) {
 void ChangeSteps::see(const JobRecord& record) {
   Job& job = jobs_[record.id];
   const JobRecord before = std::exchange(job.record, record);
+  if (record.minted > before.minted) passed_(before.minted == 0 ? JobStep::kSubmit : JobStep::kReplace);
+  if (record.state != before.state)
+    passed_(record.state == JobState::kDraining   ? JobStep::kStop
+            : record.state == JobState::kCanceled ? JobStep::kCancel
+                                                  : JobStep::kEnd);
   if (pauses(record) && !pauses(before)) reached_(record.id, ChangeStep::kDrain, {});
   if (record.layout > before.layout) {
     job.loaded.clear();

@@ -23,6 +23,20 @@ enum class ChangeStep {
 };
 constexpr std::array<const char*, 6> kChangeSteps = {"drain", "stop", "start", "read", "snapshot", "delete"};
 
+// The steps of a job outside of layout changes.
+enum class JobStep {
+  kSubmit,   // its first record is written
+  kBoot,     // one of its processes starts
+  kExit,     // one is killed
+  kReplace,  // the record names its successor
+  kStop,     // the record tells the job to drain for good
+  kCancel,   // the record says that it is canceled, so the leader removes its files
+  kFinish,   // a process reports that it has finished
+  kEnd,      // the record says so of the job, and the leader removes its files
+};
+constexpr std::array<const char*, 8> kJobSteps = {"submit",       "boot",   "exit",   "replace",
+                                                  "stop --drain", "cancel", "finish", "end"};
+
 class ChangeSteps final : public TaskObserver {
  public:
   struct Job {
@@ -32,10 +46,14 @@ class ChangeSteps final : public TaskObserver {
   };
   // `process` took the step; 0 if it is a step of the record. Called in the middle of an event.
   using Reached = std::function<void(const std::string& job, ChangeStep step, ProcessId process)>;
-  explicit ChangeSteps(Reached reached) : reached_(std::move(reached)) {}
+  using Passed = std::function<void(JobStep step)>;  // the steps of the record, and kBoot
+  ChangeSteps(Reached reached, Passed passed) : reached_(std::move(reached)), passed_(std::move(passed)) {}
 
   void look(const io::MetaTable& table);  // after each event
-  void boots(const TaskLife& life, const SubmittedJob& job) override { jobs_[life.job()].spec = job; }
+  void boots(const TaskLife& life, const SubmittedJob& job) override {
+    jobs_[life.job()].spec = job;
+    passed_(JobStep::kBoot);
+  }
   void says(const TaskLife& life, io::ConnectionId connection, const io::Frame& frame) override;
 
   const std::map<std::string, Job>& jobs() const { return jobs_; }
@@ -45,6 +63,7 @@ class ChangeSteps final : public TaskObserver {
   void see(const JobRecord& record);
 
   const Reached reached_;
+  const Passed passed_;
   std::map<std::string, Job> jobs_;
   std::map<std::string, uint64_t> counts_;
   io::Revision looked_;

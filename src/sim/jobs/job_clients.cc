@@ -15,6 +15,17 @@ namespace rs::sim {
 namespace {
 constexpr int64_t kAgainNs = 200 * kMillisecond;
 constexpr size_t kPieceBytes = 64u << 10;
+
+uint64_t sum_of_last_counts(const std::vector<std::string>& lines) {
+  std::map<std::string, uint64_t> last;
+  for (const std::string& line : lines) {
+    const size_t tab = line.rfind('\t');
+    RS_CHECK(absl::SimpleAtoi(line.substr(tab + 1), &last[line.substr(0, tab)]), "each line ends with a count");
+  }
+  uint64_t sum = 0;
+  for (const auto& [key, count] : last) sum += count;
+  return sum;
+}
 }  // namespace
 
 bool JobClients::stored() const {
@@ -147,8 +158,12 @@ void JobClients::see(const JobRecord& record) {
     reader.node = some_node();
   }
   if (!has_ended(record.state) || std::exchange(reader.ended, true)) return;
-  if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled))
+  if (reader.expected->lies && names_nondeterminism(record.reason)) {
+    reader.stopped = true;
+    ++lies_found_;
+  } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {
     verdict_.breach(Invariant::kReason, absl::StrCat(record.id, ": ", record.text, ": ", record.reason));
+  }
   reader.seen = std::exchange(reader.content, {});
   reader.download.reset();
   reader.again_ns = 0;
@@ -193,6 +208,13 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
 // Who stops a job gets a part of it.
 std::string JobClients::wrong_end(const Reader& reader) const {
   const RandomJob& job = *reader.expected;
+  if (job.lies) {  // Whatever key a line got, it is counted once.
+    const uint64_t counted = sum_of_last_counts(lines_of(reader.content)),
+                   lines = sum_of_last_counts(job.expected.lines);
+    return counted == lines || (reader.stopped && counted < lines)
+               ? ""
+               : absl::StrCat(counted, " lines of ", lines, " are counted");
+  }
   if (!reader.stopped) return wrong_whole(job.expected, reader.content);
   return job.totals ? "" : wrong_part(job.expected, reader.content);
 }

@@ -33,6 +33,7 @@ class JobClients {
   void dies(size_t node);
   void look();  // at the records, between two events
   uint64_t submitted() const { return readers_.size(); }
+  uint64_t lies_found() const { return lies_found_; }  // jobs that rightly failed with NONDETERMINISM
 
  private:
   struct Input {
@@ -87,5 +88,6 @@ class JobClients {
   std::map<std::string, Reader> readers_;  // by job
   std::list<Request> requests_;
   io::Revision looked_;
+  uint64_t lies_found_ = 0;
 };
 }  // namespace rs::sim

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "control/leadership.h"
+#include "sim/jobs/job_watch.h"
 #include "worker/node_message.h"
 
 namespace rs::sim {
@@ -39,8 +40,33 @@ const std::map<std::string, JobFaults::Deed>& JobFaults::deeds() {
                                                      {"slow_disk", &F::slow_disk},
                                                      {"crash", &F::crash},
                                                      {"crash_leader", &F::crash_leader},
-                                                     {"split", &F::split}};
+                                                     {"split", &F::split},
+                                                     {"kill_adjacent", &F::kill_adjacent},
+                                                     {"zombie", &F::zombie},
+                                                     {"slow_sink", &F::slow_sink},
+                                                     {"crash_two", &F::crash_two},
+                                                     {"crash_all", &F::crash_all},
+                                                     {"power_loss", &F::power_loss},
+                                                     {"crash_primary", &F::crash_primary},
+                                                     {"pause", &F::pause},
+                                                     {"starve", &F::starve},
+                                                     {"drain_node", &F::drain_node},
+                                                     {"rolling_restart", &F::rolling_restart},
+                                                     {"pause_leader", &F::pause_leader},
+                                                     {"revoke", &F::revoke},
+                                                     {"meta_away", &F::meta_away},
+                                                     {"meta_full", &F::meta_full},
+                                                     {"full_disk", &F::full_disk},
+                                                     {"loss", &F::loss},
+                                                     {"one_way", &F::one_way},
+                                                     {"long_split", &F::long_split}};
   return kDeeds;
+}
+
+std::vector<std::string> JobFaults::names() {
+  std::vector<std::string> all = {"leader_at_step"};  // It is armed by begin(), and not at a random time.
+  for (const auto& [name, deed] : deeds()) all.push_back(name);
+  return all;
 }
 
 void JobFaults::later(int64_t ns, std::function<void()> event) {
@@ -49,21 +75,32 @@ void JobFaults::later(int64_t ns, std::function<void()> event) {
 
 void JobFaults::begin(int64_t weather_ns) {
   usual_signal_ns_ = cluster_.tasks().most_signal_ns;
-  for (const std::string& name : workload_.table->faults) {
-    const uint64_t times = workload_.fault(name).draw(&random_);
-    for (uint64_t i = 0; i < times; ++i)
-      later(static_cast<int64_t>(random_.below(static_cast<uint64_t>(weather_ns))), [this, name] { strike(name); });
+  std::vector<std::string> names;
+  for (const auto& [name, times] : workload_.faults) names.push_back(name);
+  for (const uint64_t kinds = workload_.knob("kinds").draw(&random_); kinds > 0 && names.size() > kinds;)
+    names.erase(names.begin() + static_cast<std::ptrdiff_t>(random_.below(names.size())));
+  for (const std::string& name : names) {
+    for (uint64_t times = workload_.fault(name).draw(&random_); times > 0; --times) {
+      const auto ns = static_cast<int64_t>(random_.below(static_cast<uint64_t>(weather_ns)));
+      if (name == "leader_at_step")
+        aim_at_leader(ns);
+      else
+        later(ns, [this, name] { strike(name); });
+    }
   }
 }
 
 void JobFaults::strike(const std::string& name) {
   if (mended_) return;
-  if ((this->*deeds().at(name))()) return static_cast<void>(++counts_[name]);
-  later(between_ms(50, 250), [this, name] { strike(name); });
+  const bool tasks_run = !cluster_.tasks().living().empty();
+  const bool wasted = !tasks_run && workload_.knob("kinds").high > 0;  // A seed with few faults aims them.
+  if (wasted || !(this->*deeds().at(name))()) return later(between_ms(10, 150), [this, name] { strike(name); });
+  ++counts_[name];
 }
 
-bool JobFaults::heal_later(std::function<void()> heal) {
-  later(between_ms(100, 6'000), [this, heal = std::move(heal)] {
+bool JobFaults::heal_after(int64_t ns, std::function<void()> heal) {
+  lasts_until_ns_ = std::max(lasts_until_ns_, world_.clock.now_ns() + ns);
+  later(ns, [this, heal = std::move(heal)] {
     if (!mended_) heal();
   });
   return true;
@@ -77,6 +114,9 @@ void JobFaults::mend() {
   for (size_t from = 0; from < cluster_.size(); ++from)
     for (size_t to = 0; to < cluster_.size(); ++to)
       cluster_.wire().faults(cluster_.home(from).host, cluster_.home(to).host).breaks = 0;
+  set_loss(0);
+  world_.disk.empty();
+  cluster_.meta().faults.full = false;
   cluster_.meta().faults.late = 0;
   if (meta_down_) cluster_.meta().up();
   for (const Uuid& client : lagging_)
@@ -95,6 +135,19 @@ bool JobFaults::kill_tasks(size_t count) {
     cluster_.tasks().end(*living[victim], SIGKILL);
     living.erase(living.begin() + static_cast<std::ptrdiff_t>(victim));
   }
+  if (any) passed(JobStep::kExit);
+  return any;
+}
+
+bool JobFaults::kill_adjacent() {
+  std::vector<const TaskLife*> living = cluster_.tasks().living();
+  if (living.empty()) return false;
+  const SubmittedJob& job = steps_.jobs().at(random_.pick(living)->job()).spec;
+  const ChannelSpec channel = job.graph.channels[random_.below(job.graph.channels.size())];
+  const auto is_end = [&](TaskId task) { return task == channel.from || task == channel.to; };
+  bool any = false;
+  for (uint32_t process = 0; process < job.processes.size(); ++process)
+    if (std::ranges::any_of(job.processes[process], is_end)) any |= kill_process(job.id, ProcessId(process));
   return any;
 }
 
@@ -115,16 +168,17 @@ bool JobFaults::kill_finished() {
 void JobFaults::says(const TaskLife& life, io::ConnectionId, const io::Frame& frame) {
   const std::pair said(false, frame.type);
   frames_.insert(said);
-  if (mended_) return;
   const auto awaited = awaited_.find(said);
-  if (awaited != awaited_.end() && random_.coin()) {
+  if (!mended_ && awaited != awaited_.end() && random_.coin()) {
     awaited_.erase(awaited);
     return cluster_.tasks().crash(life);
   }
-  if (awaits_finished_ == 0 || !node_message_bounds().contains(frame.type)) return;
+  if ((awaits_finished_ == 0 && leader_steps_.empty()) || !node_message_bounds().contains(frame.type)) return;
   const StatusOr<NodeMessage> message = decode_message(frame);
   const auto* report = message.ok() ? std::get_if<TaskReport>(&*message) : nullptr;
   if (report == nullptr || report->report.state != ProcessReport::State::kFinished) return;
+  passed(JobStep::kFinish);
+  if (awaits_finished_ == 0 || mended_) return;
   --awaits_finished_;
   cluster_.tasks().crash(life);
 }
@@ -158,23 +212,49 @@ bool JobFaults::hang() {
   return true;
 }
 
-// As a leader does that takes a process for dead, rightly or not.
-bool JobFaults::replace() {
+bool JobFaults::zombie() {
+  std::vector<const TaskLife*> living = cluster_.tasks().living();
   const size_t node = some_node();
-  if (!cluster_.lives(node)) return false;
-  cluster_[node].order([this](NodeCore& core) {
-    const std::vector<Uuid> nodes = core.jobs().living();
-    for (const auto& [id, job] : core.jobs().jobs().all()) {
-      if (has_ended(job.record.state) || nodes.empty()) continue;
-      JobRecord next = job.record;
-      Assignment& process = random_.pick(next.processes);
-      process.node = nodes[random_.below(nodes.size())];
-      process.incarnation = Incarnation(++next.minted);
-      core.jobs().commit(swap_record(next, job.revision), [](const Status&) {});
-      return;
-    }
-  });
+  if (living.empty() || !cluster_.lives(node)) return false;
+  const TaskLife& victim = *random_.pick(living);
+  const int64_t ns = long_time_ns(120), wakes_ns = world_.clock.now_ns() + ns;
+  world_.scheduler.pause(victim.process(), wakes_ns);
+  cluster_.tasks().spare(victim, wakes_ns + kSecond);
+  if (ns < kProcessSilenceNs) replace_process(node, victim);  // Its node would not give it up in time.
   return true;
+}
+
+bool JobFaults::slow_sink() {
+  for (const TaskLife* life : cluster_.tasks().living()) {
+    if (life->number().value + 1 < life->begun_with().processes.size()) continue;
+    starve_process(life->process(), 10);
+    return true;
+  }
+  return false;
+}
+
+bool JobFaults::replace() {
+  std::vector<const TaskLife*> living = cluster_.tasks().living();
+  const size_t node = some_node();
+  if (living.empty() || !cluster_.lives(node)) return false;
+  replace_process(node, *random_.pick(living));
+  return true;
+}
+
+// As a leader does that takes a process for dead, rightly or not.
+void JobFaults::replace_process(size_t node, const TaskLife& life) {
+  cluster_[node].order([this, id = life.job(), number = life.number().value](NodeCore& core) {
+    std::vector<Uuid> nodes = core.jobs().living();
+    const KnownJob* job = core.jobs().jobs().find(id);
+    if (job == nullptr || has_ended(job->record.state) || number >= job->record.processes.size() || nodes.empty())
+      return;
+    JobRecord next = job->record;
+    next.processes[number].node = random_.pick(nodes);
+    next.processes[number].incarnation = Incarnation(++next.minted);
+    io::MetaTransaction swap = swap_record(next, job->revision);
+    swap.writes.push_back({std::string(kFaultKey), id, {}});
+    core.jobs().commit(std::move(swap), [](const Status&) {});
+  });
 }
 
 bool JobFaults::late_signals() {
@@ -203,17 +283,9 @@ bool JobFaults::cut_off() {
   return true;
 }
 
-bool JobFaults::meta_down() {
-  if (std::exchange(meta_down_, true)) return false;
-  cluster_.meta().down();
-  return heal_later([this] {
-    cluster_.meta().up();
-    meta_down_ = false;
-  });
-}
-
 bool JobFaults::compact() {
-  cluster_.meta().compact();
+  if (!lag()) return false;
+  later(between_ms(50, 500), [this] { cluster_.meta().compact(); });
   return true;
 }
 
@@ -227,7 +299,8 @@ bool JobFaults::slow_disk() {
 bool JobFaults::crash_node(size_t node) {
   if (!cluster_.lives(node)) return false;
   cluster_.crash(node);
-  const int64_t away_ns = random_.coin() ? between_ms(10, 1'000) : between_ms(1'000, 15'000);
+  const int64_t away_ns = random_.coin() ? between_ms(10, 1'000) : outage_ns();
+  lasts_until_ns_ = std::max(lasts_until_ns_, world_.clock.now_ns() + away_ns);
   later(away_ns, [this, node] {
     if (!cluster_.lives(node)) cluster_.boot(node);
   });
@@ -236,23 +309,13 @@ bool JobFaults::crash_node(size_t node) {
 
 bool JobFaults::crash() { return crash_node(some_node()); }
 
-std::optional<size_t> JobFaults::leader() {
-  const std::optional<io::MetaEntry> key = cluster_.meta().table().find(std::string(kLeaderKey));
-  for (size_t node = 0; key && node < cluster_.size(); ++node) {
-    std::string holder;
-    if (cluster_.lives(node)) put_uuid(&holder, cluster_[node].uuid());
-    if (holder == key->value) return node;
-  }
-  return std::nullopt;
-}
-
 bool JobFaults::crash_leader() {
-  const std::optional<size_t> node = leader();
+  const std::optional<size_t> node = cluster_.leader();
   return node && crash_node(*node);
 }
 
 bool JobFaults::estrange() {
-  const std::optional<size_t> leads = leader();
+  const std::optional<size_t> leads = cluster_.leader();
   const size_t node = some_node();
   if (!leads || leads == node || !cluster_.lives(node)) return false;
   const io::HostId one = cluster_.home(node).host, other = cluster_.home(*leads).host;

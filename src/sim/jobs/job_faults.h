@@ -3,6 +3,7 @@
 //
 //   kill           one
 //   kill_some      two to four at once
+//   kill_adjacent  both ends of a channel
 //   kill_all       all
 //   kill_speaking  one that has just said something, drawn from all that tasks say: an append, an acknowledgement, ...
 //   kill_hearing   one that is just about to hear something: that its append is durable, what its log holds, ...
@@ -12,6 +13,8 @@
 // or they live though the job goes on without them:
 //
 //   hang           one stands still, perhaps for longer than its node waits for a sign of life
+//   zombie         one stands still for 2 minutes, outlives its SIGKILL, and wakes beside its successor
+//   slow_sink      one that writes the output hardly runs
 //   replace        the record names a successor of a process that is well
 //   late_signals   a node's SIGKILL takes up to five seconds
 //   stop, drain    somebody wants no more of a job
@@ -29,11 +32,27 @@
 //   cut_off        the same for one node, and for ever
 //   estrange       a node hears neither the meta store nor the leader, but all others: what was replaced goes on there
 //   meta_down      nobody reaches the meta store
-//   compact        the history of the meta store goes
+//   compact        the history of the meta store goes while a node lags
 //   slow_disk      all operations of one node's disk take 100 times as long
 //   crash          a node dies, its tasks a moment later, and comes back
 //   crash_leader   the same for the one that leads
 //   split          one node does not hear the others
+//
+// and worse (node_faults.cc):
+//
+//   crash_two, crash_all, power_loss   nodes die at once; after a power loss unsynced bytes are gone
+//   crash_primary    the primary of an output or of a log dies
+//   pause, starve    a node stands still, with or without its tasks; or it hardly runs
+//   drain_node       somebody drains a node, and undoes that later
+//   rolling_restart  each node in turn is drained, leaves, and starts again
+//   leader_at_step   the leader dies or stands still at a JobStep
+//   pause_leader     it stands still for 60 s
+//   revoke           it loses its lease
+//   meta_away        the meta store is down for 5 minutes
+//   meta_full        it refuses all writes
+//   full_disk        of one node, or of all
+//   loss, one_way    a tenth of all packets is lost; nothing passes from one node to another
+//   long_split       the cluster is in two parts for 5 minutes
 #pragma once
 #include <array>
 #include <cstdint>
@@ -50,9 +69,9 @@
 
 namespace rs::sim {
 // A task is an old one up to ChangeStep::kStart, and a new one from there on.
-enum class ChangeFault { kTask, kSource, kAllTasks, kLeader, kZombie, kNextChange, kEndOfInput };
-constexpr std::array<const char*, 7> kChangeFaults = {"task dies", "source dies", "all tasks die", "leader dies",
-                                                      "zombie",    "next change", "input ends"};
+enum class ChangeFault { kTask, kSource, kAllTasks, kLeader, kZombie, kNextChange, kEndOfInput, kLeaderPauses };
+constexpr std::array<const char*, 8> kChangeFaults = {"task dies", "source dies", "all tasks die", "leader dies",
+                                                      "zombie",    "next change", "input ends",    "leader pauses"};
 
 class JobFaults final : public TaskObserver {
  public:
@@ -62,7 +81,9 @@ class JobFaults final : public TaskObserver {
         cluster_(*cluster),
         clients_(*clients),
         random_(world->seed, "job faults") {}
+  static std::vector<std::string> names();
   void begin(int64_t weather_ns);
+  int64_t lasts_until_ns() const { return lasts_until_ns_; }  // A long fault is not over before then.
   void mend();
   ChangeSteps& steps() { return steps_; }  // the caller shows it all tasks and records
   const std::map<std::string, uint64_t>& counts() const { return counts_; }  // that took place
@@ -75,7 +96,10 @@ class JobFaults final : public TaskObserver {
   static const std::map<std::string, Deed>& deeds();
   void strike(const std::string& name);
   void later(int64_t ns, std::function<void()> event);
-  bool heal_later(std::function<void()> heal);
+  bool heal_after(int64_t ns, std::function<void()> heal);
+  bool heal_later(std::function<void()> heal) { return heal_after(outage_ns(), std::move(heal)); }
+  int64_t outage_ns() { return static_cast<int64_t>(workload_.knob("outage_ms").draw(&random_)) * 1'000'000; }
+  int64_t long_time_ns(int64_t seconds);
 
   bool kill() { return kill_tasks(1); }
   bool kill_some() { return kill_tasks(random_.between(2, 4)); }
@@ -86,7 +110,10 @@ class JobFaults final : public TaskObserver {
   bool kill_finished();
   bool wait_for(bool hearing);
   bool fail();
+  bool kill_adjacent();
   bool hang();
+  bool zombie();
+  bool slow_sink();
   bool replace();
   bool late_signals();
   bool stop() { return clients_.stop(false); }
@@ -98,12 +125,37 @@ class JobFaults final : public TaskObserver {
   bool lag();
   bool cut_off();
   bool estrange();
-  bool meta_down();
+  bool meta_down() { return !meta_down_ && meta_down_for(outage_ns()); }
   bool compact();
   bool slow_disk();
   bool crash();
   bool crash_leader();
   bool split();
+  bool crash_two();
+  bool crash_all();
+  bool power_loss();
+  bool crash_primary();
+  bool pause() { return pause_node(some_node(), outage_ns()); }
+  bool starve();
+  bool drain_node();
+  bool rolling_restart() { return restart_from(0); }
+  bool pause_leader() { return cluster_.leader() && pause_node(cluster_.leader(), long_time_ns(60)); }
+  bool revoke();
+  bool meta_away() { return !meta_down_ && meta_down_for(long_time_ns(300)); }
+  bool meta_full();
+  bool full_disk();
+  bool loss();
+  bool one_way();
+  bool long_split();
+
+  void replace_process(size_t node, const TaskLife& life);
+  void starve_process(io::ProcessId process, int times);
+  bool pause_node(std::optional<size_t> node, int64_t ns);
+  bool restart_from(size_t node);
+  void aim_at_leader(int64_t cause_ns);
+  void passed(JobStep step);
+  bool meta_down_for(int64_t ns);
+  void set_loss(double loss);
 
   std::optional<std::string> changeable_job();
   void change(const std::string& job);
@@ -111,7 +163,6 @@ class JobFaults final : public TaskObserver {
   bool hit(const std::string& job, ChangeFault fault, ProcessId process);
   ProcessId some_process(const std::string& job, bool source);
   bool kill_process(const std::string& job, ProcessId process);
-  std::optional<size_t> leader();
   bool crash_node(size_t node);
   size_t some_node() { return random_.below(cluster_.size()); }
   int64_t between_ms(uint64_t low, uint64_t high) {
@@ -127,7 +178,9 @@ class JobFaults final : public TaskObserver {
   std::map<std::string, uint64_t> own_failures_;  // by job
   std::set<std::pair<bool, uint16_t>> frames_;    // that tasks said, or heard (true), so far
   std::multiset<std::pair<bool, uint16_t>> awaited_;
-  ChangeSteps steps_{[this](const auto&... step) { reached(step...); }};
+  ChangeSteps steps_{[this](const auto&... step) { reached(step...); }, [this](JobStep step) { passed(step); }};
+  std::set<JobStep> leader_steps_;  // at which the leader is hit
+  int64_t lasts_until_ns_ = 0;
   std::multimap<ChangeStep, ChangeFault> aimed_;
   size_t awaits_finished_ = 0;
   int64_t usual_signal_ns_ = 0;

@@ -3,6 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "meta/client.h"
+#include "sim/jobs/random_job.h"
+#include "sim/nodes/node_life.h"
 #include "worker/node_message.h"
 
 namespace rs::sim {
@@ -19,6 +23,28 @@ JobWatch::Job::Job(const SubmittedJob& submitted, Epoch begins_behind, const Job
           },
           verdict) {
   channels.begin_behind(begins_behind);
+  std::set<ChannelId> all;
+  for (uint32_t channel = 0; channel < job.graph.channels.size(); ++channel) all.insert(ChannelId(channel));
+  if (is_lying(job.text)) channels.lying(all);
+}
+
+// Each transaction also writes the session key of its client, which tells who made it.
+void JobWatch::check_writers() {
+  const io::MetaTable& table = meta_.table();
+  if (std::exchange(checked_, table.revision()) == table.revision()) return;
+  const auto just_written = [&](std::string_view key) {
+    return table.find(std::string(key)).value_or(io::MetaEntry()).modified == checked_;
+  };
+  for (const io::MetaEntry& entry : table.below(kJobKeys)) {
+    if (entry.modified != checked_) continue;
+    const JobRecord record = decode_record(entry.value).value();
+    const uint64_t before = std::exchange(minted_[record.id], record.minted);
+    const bool decided = (before > 0 && record.minted > before) || record.state == JobState::kFinished;
+    if (!decided || just_written(kFaultKey)) continue;
+    const std::optional<io::MetaEntry> key = table.find(std::string(kLeaderKey));
+    if (!key || !just_written(io::meta_session_key(jobs_client_of(uuid_of(key->value)))))
+      verdict_.breach(Invariant::kLeaderDecides, absl::StrCat(record.id, " at revision ", checked_.value));
+  }
 }
 
 bool JobWatch::is_current(const std::string& job, ProcessId process, Incarnation incarnation) const {
@@ -96,6 +122,7 @@ void JobWatch::hears(const TaskLife& life, const io::NetEvent& event) {
 void JobWatch::leaves(const TaskLife& life, const Status& why) {
   if (why.ok()) return;
   ++counts_["tasks that failed"];
+  if (is_lying(life.begun_with().text) && error_id(why) == ErrorId::kNondeterminism) return;
   if (is_current(life))
     verdict_.breach(absl::IsDataLoss(why) ? Invariant::kNoLoss : Invariant::kReason,
                     absl::StrCat("process ", life.number().value, " of ", life.job(), ": ", why.ToString()));

@@ -11,6 +11,8 @@
 #include "worker/channel_message.h"
 
 namespace rs::sim {
+constexpr std::string_view kFaultKey = "fault";  // Written together with a record by a fault that plays the leader.
+
 class JobWatch final : public TaskObserver {
  public:
   JobWatch(const io::SimMeta& meta, Verdict* verdict) : meta_(meta), verdict_(*verdict) {}
@@ -19,6 +21,7 @@ class JobWatch final : public TaskObserver {
   void says(const TaskLife& life, io::ConnectionId connection, const io::Frame& frame) override;
   void hears(const TaskLife& life, const io::NetEvent& event) override;
   void leaves(const TaskLife& life, const Status& why) override;
+  void check_writers();                         // of the records, after each event
   bool is_current(const TaskLife& life) const;  // the job's record names it
   const std::map<std::string, uint64_t>& counts() const { return counts_; }
 
@@ -50,5 +53,7 @@ class JobWatch final : public TaskObserver {
   std::map<std::pair<std::string, uint32_t>, Job> jobs_;  // by layout
   std::map<std::pair<std::string, Incarnation>, Process> processes_;
   std::map<std::string, uint64_t> counts_;
+  std::map<std::string, uint64_t> minted_;  // by job
+  io::Revision checked_;
 };
 }  // namespace rs::sim

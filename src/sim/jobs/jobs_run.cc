@@ -13,6 +13,7 @@ namespace rs::sim {
 namespace {
 constexpr int64_t kFormsNs = 60 * kSecond;
 constexpr int64_t kEndsNs = 120 * kSecond;  // from the end of all faults on
+constexpr int64_t kLongestFaultsNs = 900 * kSecond;
 constexpr int64_t kLookNs = 20 * kMillisecond;
 
 class JobsRun {
@@ -39,9 +40,12 @@ class JobsRun {
     make_weather();
     faults_.begin(weather_ns);
     run(weather_ns, [] { return false; });
+    run(kLongestFaultsNs, [this] { return world_.clock.now_ns() > faults_.lasts_until_ns() || all_ended(); });
     world_.trace.add("mend", 0);
     faults_.mend();
-    if (!run(kEndsNs, [this] { return clients_.waits_for().empty() && cluster_.tasks().living().empty(); }) && !over())
+    if (!run(kFormsNs, [this] { return all_alive(); }) && !over())
+      verdict_.breach(Invariant::kConverges, "a node does not list all as alive");
+    if (!run(kEndsNs, [this] { return all_ended(); }) && !over())
       verdict_.breach(Invariant::kEnds,
                       absl::StrCat(clients_.waits_for(), "; ", cluster_.tasks().living().size(), " tasks are left"));
     finished_ = !over();
@@ -54,6 +58,7 @@ class JobsRun {
     for (const auto& [name, n] : faults_.counts()) out.counts["fault " + name] = n;
     out.counts.insert(faults_.steps().counts().begin(), faults_.steps().counts().end());
     out.counts["jobs"] = clients_.submitted();
+    out.counts["jobs that failed for a lying stage"] = clients_.lies_found();
     return out;
   }
   Verdict& verdict() { return verdict_; }
@@ -69,7 +74,10 @@ class JobsRun {
     cluster_.tasks().most_signal_ns = static_cast<int64_t>(knob("signal_ms")) * kMillisecond;
     const uint64_t epoch_bytes = knob("epoch_bytes");
     const auto window_epochs = static_cast<uint32_t>(knob("window_epochs"));
-    cluster_.tasks().scale = [epoch_bytes, window_epochs](Graph* graph) {
+    cluster_.tasks().scale = [epoch_bytes, window_epochs, credit_bytes = knob("credit_bytes")](
+                                 Graph* graph, Incarnation incarnation) {
+      vary_lie(graph, incarnation);
+      if (credit_bytes > 0) graph->credit_bytes = credit_bytes;
       graph->window_epochs = window_epochs;
       SourcePolicy& policy = graph->policy;
       policy.split_bytes = std::max<uint64_t>(epoch_bytes / 3, 1);
@@ -77,6 +85,7 @@ class JobsRun {
       policy.live_min_ns = 50 * kMillisecond;
       policy.live_max_ns = 4 * policy.live_min_ns;
     };
+    cluster_.log_segment_bytes = knob("segment_bytes");
     for (uint64_t node = knob("nodes"); node > 0; --node) cluster_.boot(cluster_.add());
   }
 
@@ -86,6 +95,17 @@ class JobsRun {
     wire.least_ns = wire.most_ns / 10;
     wire.breaks = static_cast<double>(knob("breaks")) / 1'000;
     cluster_.meta().faults.late = static_cast<double>(knob("meta_late")) / 100;
+  }
+
+  bool all_ended() { return cluster_.tasks().living().empty() && clients_.waits_for().empty(); }
+
+  bool all_alive() {
+    const auto alive = [](const ClusterNode& node) { return node.state == ClusterNode::State::kAlive; };
+    for (size_t node = 0; node < cluster_.size(); ++node)
+      if (!cluster_.lives(node) ||
+          std::cmp_less(std::ranges::count_if(cluster_[node].core().jobs().nodes(), alive), cluster_.size()))
+        return false;
+    return true;
   }
 
   bool formed() {
@@ -99,11 +119,13 @@ class JobsRun {
   void make_jobs() {
     for (uint64_t number = knob("jobs"); number > 0; --number) {
       const std::string folder = absl::StrCat("in/", number, "/");
+      const uint64_t odd = knob("odd_jobs");
+      const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 3)) : Oddity::kNone;
       std::vector<InputText> inputs;
       uint64_t lines = 0;
       for (uint64_t file = knob("inputs"); file > 0; --file) {
         const uint64_t of_file = knob("lines");
-        inputs.insert(inputs.begin(), {absl::StrCat(folder, file), random_text(of_file, &knobs_)});
+        inputs.insert(inputs.begin(), {absl::StrCat(folder, file), random_text(of_file, oddity, &knobs_)});
         lines += of_file;
       }
       for (const InputText& input : inputs) clients_.store(input);
@@ -113,7 +135,8 @@ class JobsRun {
       const JobHabits habits{.classic = knob("classic"),
                              .programs = knob("programs"),
                              .rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds),
-                             .mark = scales ? knob("mark") : 0};
+                             .mark = scales ? knob("mark") : 0,
+                             .oddity = oddity};
       jobs_.push_back(random_job(folder, inputs, habits, &knobs_));
     }
   }
@@ -136,6 +159,7 @@ class JobsRun {
     world_.scheduler.post(end_ns, [] {});
     while (world_.clock.now_ns() < end_ns && !over()) {
       world_.scheduler.step();
+      watch_.check_writers();
       faults_.steps().look(cluster_.meta().table());
       if (world_.clock.now_ns() < next_look_ns) continue;
       next_look_ns = world_.clock.now_ns() + kLookNs;

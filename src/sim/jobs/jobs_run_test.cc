@@ -50,6 +50,14 @@ TEST(JobsRun, EachFaultHitsEachStepOfAChange) {
           absl::StrCat("fault ", kChangeFaults[fault], " at ", kChangeSteps[step]), &seed);
 }
 
+TEST(JobsRun, TheLeaderDiesAndPausesAtEachStepOfAJob) {
+  uint64_t seed = 1;
+  for (size_t step = 0; step < kJobSteps.size(); ++step)
+    for (const char* what : {"dies", "pauses"})
+      expect_survived(small(absl::StrCat("fault leader_at_step = 1\nknob job_step = ", step, "\n")),
+                      absl::StrCat("fault leader ", what, " at ", kJobSteps[step]), &seed);
+}
+
 TEST(JobsRun, StormsMeetOtherChangesSeveralSourcesAndTheEndOfTheInput) {
   const Weather storms =
       parse_jobs_workload("storms",

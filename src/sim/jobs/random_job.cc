@@ -7,9 +7,13 @@
 namespace rs::sim {
 namespace {
 using Kind = StageSpec::Kind;
+constexpr const char* kLie = "LIE";
 
 // A word is its line's key, whatever later stages make of the line: so nothing comes behind it but a count.
 StageSpec line_stage(bool last, const JobHabits& habits, io::SimRandom* random) {
+  if (last && habits.oddity == Oddity::kNondeterministic) return {.kind = Kind::kProgram, .what = "nondeterministic"};
+  if (last && habits.oddity == Oddity::kLying) return {.kind = Kind::kLines, .what = "lie"};
+  if (last && habits.oddity == Oddity::kOverloaded) return {.kind = Kind::kLines, .what = "words"};
   if (random->below(100) < habits.programs) return {.kind = Kind::kProgram, .what = "upper"};
   std::vector<std::string> verbs = {"grep", "replace"};
   if (last) verbs.push_back("words");
@@ -17,17 +21,35 @@ StageSpec line_stage(bool last, const JobHabits& habits, io::SimRandom* random) 
 }
 
 std::string as_typed(const std::string& what) {
+  if (what == "lie") return absl::StrCat("replace a ", kLie);
   if (what == "grep") return "grep a";
   if (what == "replace") return "replace ab xyz";
   return what == "changes" ? "count" : what;
 }
 }  // namespace
 
-std::string random_text(uint64_t lines, io::SimRandom* random) {
+bool is_lying(const std::string& job_text) { return job_text.find(kLie) != std::string::npos; }
+
+bool names_nondeterminism(std::string_view error) { return error.find("came again with other content") != error.npos; }
+
+void vary_lie(Graph* graph, Incarnation incarnation) {
+  for (TaskSpec& task : graph->tasks)
+    for (OperatorSpec& stage : task.chain)
+      if (auto* replace = std::get_if<Replace>(&stage.verb); replace != nullptr && replace->to == kLie)
+        absl::StrAppend(&replace->to, incarnation.value);
+}
+
+std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random) {
   const std::vector<std::string> words = {"a", "b", "ab", "ba", "cab", "abab", "ccc"};
   std::string text;
   for (uint64_t line = 0; line < lines; ++line) {
-    for (uint64_t left = random->below(4); left > 0; --left) absl::StrAppend(&text, random->pick(words), " ");
+    const bool fans_out = oddity == Oddity::kOverloaded && line == lines / 2;
+    if (oddity == Oddity::kOverloaded && !fans_out && random->below(10) > 0) {
+      text += "a\n";
+      continue;
+    }
+    for (uint64_t left = fans_out ? 1'000 : random->below(4); left > 0; --left)
+      absl::StrAppend(&text, random->pick(words), " ");
     absl::StrAppend(&text, random->coin() ? absl::StrCat(line) : "", "\n");
   }
   return text;
@@ -36,14 +58,15 @@ std::string random_text(uint64_t lines, io::SimRandom* random) {
 RandomJob random_job(const std::string& folder, const std::vector<InputText>& inputs, const JobHabits& habits,
                      io::SimRandom* random) {
   RandomJob job;
-  job.request.classic = random->below(100) < habits.classic;
+  job.lies = habits.oddity == Oddity::kLying;
+  job.request.classic = job.lies || random->below(100) < habits.classic;
   job.request.exactly_once = random->below(4) > 0;
   job.request.rate = habits.rate;
   if (job.request.classic && habits.mark > 0) job.request.marks = {habits.mark / 2, habits.mark};
   job.request.text = absl::StrCat("hydfs:", folder);
   Workload as_reference{.stages = {{.kind = Kind::kSource, .what = "identity"}}};
-  const uint64_t stages = random->between(1, 3);
-  const bool counts = random->coin();
+  const uint64_t stages = job.lies ? 2 : random->between(habits.oddity == Oddity::kOverloaded ? 2 : 1, 3);
+  const bool counts = job.lies || (habits.oddity != Oddity::kNondeterministic && random->coin());
   for (uint64_t stage = 1; stage <= stages; ++stage) {
     const bool counted = stage == stages && counts;
     if (counted) job.request.emit_changes = !job.request.classic && random->coin();

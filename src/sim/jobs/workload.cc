@@ -1,4 +1,5 @@
 #include "sim/jobs/workload.h"
+#include "sim/jobs/job_faults.h"
 
 namespace rs::sim {
 namespace {
@@ -16,17 +17,21 @@ const WeatherTable& table() {
           {"programs", {10, 10}},  // percent of the stages
           {"mark", {0, 0}},  // tuples/s for each task, above which a classic job gets more of them; 0: it does not
           {"change_step", {0, 5}},   // of the fault in_change: a ChangeStep
-          {"change_fault", {0, 6}},  // and a ChangeFault
+          {"change_fault", {0, 7}},  // and a ChangeFault
+          {"job_step", {0, 7}},      // of the fault leader_at_step: a JobStep
+          {"kinds", {0, 0}},         // of faults that a seed draws from those of its workload; 0: all
+          {"outage_ms", {100, 6000}},
+          {"uncut", {0, 0}},                        // of 1,000 faults of minutes; the others last for seconds
+          {"odd_jobs", {0, 0}},                     // percent that have an Oddity
+          {"credit_bytes", {0, 0}},                 // of a channel; 0: as planned
+          {"segment_bytes", {16 << 20, 16 << 20}},  // of the logs of tasks
           {"weather_s", {4, 8}},
           {"signal_ms", {1, 20}},  // until a SIGKILL takes effect, at most
           {"breaks", {0, 3}},      // of 1,000 pieces of a stream
           {"delay_us", {100, 3000}},
           {"meta_late", {0, 5}},  // percent that arrive long after their time
       },
-      {"kill",  "kill_some", "kill_all",    "kill_speaking", "kill_hearing", "kill_finished", "fail",
-       "hang",  "replace",   "lag",         "meta_down",     "compact",      "slow_disk",     "late_signals",
-       "stop",  "drain",     "rescale",     "cut_off",       "estrange",     "crash",         "crash_leader",
-       "split", "storm",     "in_recovery", "in_change"}};
+      JobFaults::names()};
   return kTable;
 }
 }  // namespace

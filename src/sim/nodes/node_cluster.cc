@@ -26,11 +26,40 @@ size_t NodeCluster::add() {
 void NodeCluster::boot(size_t number) {
   Node& node = nodes_[number];
   RS_CHECK(!node.life, "one life at a time");
+  node.home.log_segment_bytes = log_segment_bytes;
+  world_.disk.set_capacity(UINT64_MAX, node.home.folder);
   node.life = std::make_unique<NodeLife>(node.home, &wire_, &meta_, &tasks_);
   node.life->serve = [this, number](NodeCore& core) { serve(number, core); };
   std::vector<io::Endpoint> seeds;
   for (const Node& other : nodes_) seeds.push_back(other.home.address);
   node.life->order([seeds](NodeCore& core) { RS_CHECK(core.members().join(seeds).ok(), "it has not joined yet"); });
+}
+
+void NodeCluster::leave(size_t node) {
+  if (!lives(node)) return;
+  nodes_[node].life->order([](NodeCore& core) {
+    core.file_deps().fs.host().end();
+    core.members().leave().IgnoreError();  // It may not have joined yet.
+  });
+}
+
+void NodeCluster::pause(size_t node, int64_t ns, bool with_tasks) {
+  RS_CHECK(lives(node), "only a node that runs can stand still");
+  const int64_t until_ns = world_.clock.now_ns() + ns;
+  world_.scheduler.pause(nodes_[node].life->process(), until_ns);
+  for (const TaskLife* task : tasks_.living())
+    if (with_tasks && task->host() == home(node).host) world_.scheduler.pause(task->process(), until_ns);
+}
+
+void NodeCluster::fill_disk(size_t node) {
+  world_.disk.set_capacity(world_.disk.used_bytes(home(node).folder), home(node).folder);
+}
+
+std::optional<size_t> NodeCluster::leader() {
+  const std::optional<io::MetaEntry> key = meta_.table().find(std::string(kLeaderKey));
+  for (size_t node = 0; key && node < size(); ++node)
+    if (lives(node) && nodes_[node].life->uuid() == uuid_of(key->value)) return node;
+  return std::nullopt;
 }
 
 void NodeCluster::crash(size_t number) {

@@ -16,6 +16,10 @@ class NodeCluster {
   size_t add();             // a machine, on which nothing runs yet
   void boot(size_t node);   // it joins those that were added before
   void crash(size_t node);  // its tasks die a moment later
+  void leave(size_t node);  // as after SIGTERM, but its process goes on
+  void pause(size_t node, int64_t ns, bool with_tasks);
+  void fill_disk(size_t node);     // to the last byte, until SimDisk::empty() or the node's next boot
+  std::optional<size_t> leader();  // by the meta store; nullopt: none that lives
   size_t size() const { return nodes_.size(); }
   bool lives(size_t node) const { return nodes_[node].life != nullptr; }
   NodeLife& operator[](size_t node) { return *nodes_[node].life; }
@@ -24,6 +28,7 @@ class NodeCluster {
   io::SimWire& wire() { return wire_; }
   io::SimMeta& meta() { return meta_; }
   TaskChildren& tasks() { return tasks_; }
+  uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;      // of the nodes that boot from now on
   std::function<void(size_t, NodeCore&)> serve = [](size_t, NodeCore&) {};  // at each step of each node
   std::function<void(size_t)> dies = [](size_t) {};                         // whoever uses its parts leaves now
 

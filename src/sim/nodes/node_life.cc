@@ -34,8 +34,17 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
                                              .address = home.address,
                                              .last_generation = membership::Generation(identity_->generation())};
   const NodeCoreOptions core{member,
-                             {.node = identity_->uuid(), .folder = home.folder + "/hydfs", .copy_bytes_per_s = 1 << 20},
-                             {identity_->uuid(), home.name, home.folder + "/tasks", home.folder + "/log", "rainstorm"}};
+                             {.node = identity_->uuid(),
+                              .folder = home.folder + "/hydfs",
+                              .room = {.least_free_bytes = 0},
+                              .copy_bytes_per_s = 1 << 20,
+                              .space = [this, folder = home.folder] { return world_.disk.space(folder); }},
+                             {.node = identity_->uuid(),
+                              .name = home.name,
+                              .folder = home.folder + "/tasks",
+                              .log_root = home.folder + "/log",
+                              .own_path = "rainstorm",
+                              .log_segment_bytes = home.log_segment_bytes}};
   StatusOr<std::unique_ptr<NodeCore>> opened =
       NodeCore::open(core, {world_.clock, process_.random, *process_.directory, logs_, *children_, *process_.runner,
                             *network_, *files_meta_, *jobs_meta_, network_of, *identity_, wake, [](const auto&) {}});
@@ -46,7 +55,7 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
 
 NodeLife::~NodeLife() = default;
 
-Uuid NodeLife::jobs_client() const { return derived_uuid(uuid_text(uuid()) + " jobs"); }
+Uuid jobs_client_of(const Uuid& node) { return derived_uuid(uuid_text(node) + " jobs"); }
 
 void NodeLife::order(Order order) {
   orders_.push_back(std::move(order));

@@ -18,7 +18,10 @@ struct NodeHome {  // what outlives a life
   io::HostId host;
   io::Endpoint address;
   std::string name, folder;
+  uint64_t log_segment_bytes = 0;
 };
+
+Uuid jobs_client_of(const Uuid& node);
 
 class NodeLife final : public io::Loop {
  public:
@@ -30,7 +33,7 @@ class NodeLife final : public io::Loop {
   void order(Order order);         // once, at the next step
   Order serve = [](NodeCore&) {};  // at each step
   const Uuid& uuid() const { return identity_->uuid(); }
-  Uuid jobs_client() const;  // as whom its jobs ask the meta store
+  Uuid jobs_client() const { return jobs_client_of(uuid()); }  // as whom its jobs ask the meta store
   NodeCore& core() { return *core_; }
   io::ProcessId process() const { return process_.id; }
 

@@ -108,9 +108,11 @@ class TaskChildren::Handle final : public io::Child {
   io::ChildExit exit() override { return self().exit; }
   void kill() override {
     if (self().exit.exited || std::exchange(killed_, true)) return;
-    children_.after(children_.most_signal_ns, [children = &children_, number = number_] {
+    const auto dies = [children = &children_, number = number_] {
       children->end(number, {.exited = true, .signal = kSigkill}, "");
-    });
+    };
+    if (self().spared_ns > 0) return children_.wire_.world().scheduler.post(self().spared_ns, dies);
+    children_.after(children_.most_signal_ns, dies);
   }
   std::string stderr_tail() override { return self().last_words; }
 
@@ -127,6 +129,8 @@ class TaskChildren::OfNode final : public io::Children {
   OfNode(TaskChildren* tasks, io::HostId host, io::Children* others) : tasks_(*tasks), host_(host), others_(*others) {}
   StatusOr<std::unique_ptr<io::Child>> start(const io::ChildSpec& spec) override {
     if (spec.argv.size() != 2 || spec.argv[1] != "task") return others_.start(spec);
+    if (tasks_.wire_.world().disk.space(spec.stderr_path).free == 0)
+      return absl::ResourceExhaustedError("no space for its log");
     const uint64_t number = ++tasks_.last_;
     tasks_.children_[number].host = host_;
     return std::make_unique<Handle>(&tasks_, number);
@@ -156,7 +160,7 @@ void TaskChildren::boot(uint64_t number) {
   RS_CHECK(start.ok(), "its node has written all of it");
   StatusOr<SubmittedJob> job = decode_job(start->job);
   RS_CHECK(job.ok(), "its node has read the job");
-  scale(&job->graph);
+  scale(&job->graph, start->incarnation);
   start->job = encode_job(*job);
   child.life = std::make_unique<TaskLife>(&wire_, child.host, *job, *start, observers, [this, number] {
     after(kMillisecond, [this, number] {  // a process is not destroyed inside its own step
@@ -185,6 +189,11 @@ std::vector<const TaskLife*> TaskChildren::living() const {
   for (const auto& [number, child] : children_)
     if (child.life) all.push_back(child.life.get());
   return all;
+}
+
+void TaskChildren::spare(const TaskLife& life, int64_t until_ns) {
+  for (auto& [number, task] : children_)
+    if (task.life.get() == &life) task.spared_ns = until_ns;
 }
 
 void TaskChildren::crash(const TaskLife& life) {

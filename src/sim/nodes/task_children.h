@@ -59,12 +59,14 @@ class TaskChildren {
   // What a node on `host` starts: tasks here, everything else among `others`.
   std::unique_ptr<io::Children> of_node(io::HostId host, io::Children* others);
 
-  std::vector<const TaskLife*> living() const;        // in the order in which they were started
-  void crash(const TaskLife& life);                   // in the middle of its step
-  void end(const TaskLife& life, int signal);         // as kill does; between two events
-  int64_t most_signal_ns = 1'000'000;                 // until a node's SIGKILL takes effect, at most
-  std::function<void(Graph*)> scale = [](Graph*) {};  // makes epochs small enough for small inputs; always the same
-  std::vector<TaskObserver*> observers;               // borrowed
+  std::vector<const TaskLife*> living() const;         // in the order in which they were started
+  void crash(const TaskLife& life);                    // in the middle of its step
+  void end(const TaskLife& life, int signal);          // as kill does; between two events
+  void spare(const TaskLife& life, int64_t until_ns);  // its node's SIGKILL has no effect before then
+  int64_t most_signal_ns = 1'000'000;                  // until a node's SIGKILL takes effect, at most
+  // Changes the graph that a process starts with: small epochs for small inputs, or a stage that differs in each life.
+  std::function<void(Graph*, Incarnation)> scale = [](Graph*, Incarnation) {};
+  std::vector<TaskObserver*> observers;  // borrowed
 
  private:
   struct Task {  // as long as it runs, or its node looks at it
@@ -74,6 +76,7 @@ class TaskChildren {
     io::ChildExit exit;
     std::string last_words;
     bool watched = true;
+    int64_t spared_ns = 0;
   };
   class OfNode;
   class Handle;
