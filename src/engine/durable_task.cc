@@ -201,6 +201,7 @@ void DurableTask::commit() {
   record.finals = inbox_.state().finals;
   record.digests = closing_->digests;
   RS_CHECK(record.digests.size() == record.finals.size(), "a digest for each channel (E7)");
+  failpoint("durable.before-commit");
   writer.commit(record);
   if (!work_->state()) remember_digests(&writer);
   commit_ = Commit{closing_->epoch, writer.end()};
@@ -236,6 +237,7 @@ bool DurableTask::settle() {
     RS_CHECK(epoch == inbox_.state().last, "no epoch closes before the commit of the last one");
     commit_.reset();
     outbox_.release(epoch);
+    failpoint("durable.before-ack");
     inbox_.durable(epoch);
     snapshot();
     trim();

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/transport.h"
 
@@ -244,6 +245,7 @@ bool Outbox::step(size_t o) {
     if (out.credit < chunk.bytes() && out.credit < options_.credit_bytes) return false;
     out.credit -= std::min<uint64_t>(out.credit, chunk.bytes());
     owner_->outbox_send(o, out.receiver, out.connection, Data{static_cast<uint32_t>(out.sent_chunks++), chunk});
+    if (logs()) failpoint("durable.mid-release");
     return true;
   }
   if (!kept->closed || !kept->released) return false;
