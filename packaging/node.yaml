@@ -8,7 +8,8 @@ dir: /var/lib/rainstorm
 # The name of this node, and of its folder.
 name: n1
 
-# Where other nodes reach this one. Only loopback addresses are accepted.
+# Where other nodes reach this one. Any address but loopback uses TLS, and needs
+# the key of the cluster in DIR/key (rainstorm help machines).
 #listen: 127.0.0.1:7001
 
 # Nodes of the cluster to join. By default this node starts its own cluster.
@@ -16,6 +17,9 @@ name: n1
 
 # The HTTP API over TCP. By default there is only the socket DIR/NAME/api.sock.
 #api: 127.0.0.1:7080
+
+# The TCP ports where tasks listen, unless listen is loopback.
+#task-ports: 7100-7499
 
 # Nodes with another cluster name are ignored.
 #cluster-name: rainstorm

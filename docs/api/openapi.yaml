@@ -4,8 +4,10 @@ info:
   version: 1.0.0
   description: >-
     What the commands, and whoever else, asks of a running node. Over the Unix socket `api.sock` in the node's folder
-    processes of the same user need no token; over TCP (loopback only) each request but /healthz carries the token of
-    the cluster's folder. A foreign Host or Origin is refused. Bodies have at most 64 KiB, pieces
+    processes of the same user need no token; over TCP each request but /healthz carries the token of the cluster's
+    folder, or a person's. A read-only token may use GET, HEAD and /api/v1/grep. Beyond loopback the connection is
+    TLS 1.3 with a pre-shared key that is derived from the token (docs/design/0034-real-machines.md).
+    A foreign Host or Origin is refused. Bodies have at most 64 KiB, pieces
     of uploads 1 MiB, heads 8 KiB. Errors are
     application/problem+json. Fields are only added. The code is src/api/routes.cc; a test holds this page against
     it. Every GET route also answers HEAD, with the same headers and no body. `Expect: 100-continue` is answered at
@@ -107,6 +109,78 @@ paths:
         content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } }
       responses:
         "200": { description: the pair, content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/tokens:
+    get:
+      summary: The tokens of people, without their secrets.
+      responses:
+        "200":
+          description: the list
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  tokens:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: { type: string }
+                        read_only: { type: boolean }
+                        created: { type: string, format: date-time }
+                        revoked: { type: boolean }
+        default: { $ref: "#/components/responses/Problem" }
+    post:
+      summary: Create a token. Only this answer contains it.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, required: [name], properties: { name: { type: string }, read_only: { type: boolean } } }
+      responses:
+        "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/tokens/{name}:
+    delete:
+      summary: Revoke a token, and end its streams.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/key:
+    post:
+      summary: Replace the cluster's key. With force, nodes that are down are locked out.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, required: [force], properties: { force: { type: boolean } } }
+      responses:
+        "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/machines:
+    get:
+      summary: The API address and version of each node; empty where they are not known.
+      responses:
+        "200":
+          description: the list
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  key: { type: string, description: the key's fingerprint }
+                  machines:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: { type: string }
+                        api: { type: string }
+                        version: { type: string }
+                        alive: { type: boolean }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drop:
     get:
@@ -647,6 +721,17 @@ components:
       properties:
         mode: { enum: [gossip, ping] }
         suspicion: { type: boolean }
+    Spread:
+      description: Comes when all living nodes have the change on disk, or after 30 s.
+      type: object
+      required: [confirmed, missing]
+      properties:
+        confirmed: { type: array, items: { type: string } }
+        missing: { type: array, items: { type: string } }
+        name: { type: string }
+        read_only: { type: boolean }
+        token: { type: string }
+        key: { type: string, description: the new key's fingerprint }
     Drop:
       type: object
       required: [fraction]

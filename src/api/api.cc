@@ -29,13 +29,16 @@ Status check_parameters(const Route& route, const ApiTarget& target) {
   return Ok();
 }
 
+// A log query is a POST only because its arguments need a body.
+bool only_reads(const Route& route) { return route.method == "GET" || route.path == "/api/v1/grep"; }
+
 // Submitting work and changing the cluster leave a line of who asked; the pieces of an upload do not.
-void audit(const Route& route, bool same_user, const StatusOr<ApiReply>& reply) {
+void audit(const Route& route, const std::string& by, const StatusOr<ApiReply>& reply) {
   if (route.method == "GET" || route.body_bytes == kPieceBytes) return;
   log_event(LogLevel::kInfo, "request",
             {{"method", route.method},
              {"path", route.path},
-             {"by", same_user ? "user" : "token"},
+             {"by", by},
              {"status", reply.ok() ? reply->status : http_status(report_of(reply.status()).row->code)}});
 }
 }  // namespace
@@ -72,7 +75,9 @@ bool Api::step() {
 void Api::serve(io::ExchangeId id, io::HttpRequest* request) {
   const Route* route = nullptr;
   int http_status = 0;
-  StatusOr<ApiReply> reply = decide(request, &route, &http_status);
+  const std::optional<Caller> known = caller_of(*request);
+  const Caller caller = known.value_or(Caller{});
+  StatusOr<ApiReply> reply = decide(request, known, &route, &http_status);
   if (!reply.ok() && http_status != 0) {  // No route has this path and method.
     io::HttpAnswer answer = problem_answer(reply.status(), http_status);
     const std::string allowed = allowed_methods(request->target.substr(0, request->target.find('?')));
@@ -81,12 +86,12 @@ void Api::serve(io::ExchangeId id, io::HttpRequest* request) {
   }
   const bool head_only = request->method == "HEAD";
   if (reply.ok() && reply->late) {
-    Late late{std::move(reply->late), route, request->same_user, clock_.now_ns(), head_only};
+    Late late{std::move(reply->late), route, caller, clock_.now_ns(), head_only};
     if (!settle(id, &late)) RS_CHECK(late_.emplace(id, std::move(late)).second, "an exchange has one answer");
     return;
   }
-  if (route != nullptr) audit(*route, request->same_user, reply);
-  send(id, std::move(reply), head_only);
+  if (route != nullptr) audit(*route, caller.name, reply);
+  send(id, std::move(reply), head_only, caller);
 }
 
 // True: it is answered.
@@ -95,8 +100,8 @@ bool Api::settle(io::ExchangeId id, Late* late) {
   std::optional<StatusOr<ApiReply>> reply = late->reply->poll((clock_.now_ns() - late->asked_ns) / kMillisecond);
   if (!reply) return false;
   RS_CHECK(!reply->ok() || (*reply)->late == nullptr, "what is late ends with an answer");
-  audit(*late->route, late->same_user, *reply);
-  send(id, *std::move(reply), late->head_only);
+  audit(*late->route, late->caller.name, *reply);
+  send(id, *std::move(reply), late->head_only, late->caller);
   return true;
 }
 
@@ -106,29 +111,30 @@ void Api::send_whole(io::ExchangeId id, io::HttpAnswer answer) {
   server_.answer(id, std::move(answer));
 }
 
-void Api::send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only) {
+void Api::send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only, const Caller& caller) {
   if (!reply.ok()) return send_whole(id, problem_answer(reply.status()));
   io::HttpAnswer answer{reply->status, {{"Content-Type", reply->content_type}}, std::move(reply->body)};
   answer.headers.insert(answer.headers.end(), reply->headers.begin(), reply->headers.end());
   if (reply->stream == nullptr) return send_whole(id, std::move(answer));
   finish_head(&answer);
   ++answers_[answer.status];
-  Stream stream{std::move(reply->stream), std::move(reply->beat), clock_.now_ns()};  // its body says something
+  Stream stream{std::move(reply->stream), std::move(reply->beat), clock_.now_ns(), caller.token};
   server_.begin(id, std::move(answer));
   if (head_only) return server_.finish(id);  // The stream is never read; it may have no end.
   RS_CHECK(streams_.emplace(id, std::move(stream)).second, "an exchange has one answer");
 }
 
 // *route: the one that was asked, when who asks may. *http_status: not 0 where the error's own is not meant.
-StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const Route** route, int* http_status) {
+StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Caller>& caller, const Route** route,
+                               int* http_status) {
   const auto target = parse_target(request->target);
   if (!target.ok()) return target.status();
   const auto match = find_route(request->method, target->path, http_status);
   if (!match.ok()) return match.status();
   const Route& found = *match->route;
-  if (found.access == Access::kUser && !is_user(*request))
-    return make_error(ErrorId::kApiToken, "the token is missing or wrong",
-                      {{"next", "Authorization: Bearer TOKEN, from the file `token` of the cluster's folder"}});
+  if (found.access == Access::kUser && !caller)
+    return make_error(ErrorId::kApiToken, "the token is missing, wrong or revoked",
+                      {{"next", "Authorization: Bearer TOKEN, from rainstorm token create or the file `token`"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
   ApiRequest asked{*request, *target, uploads_, {}};
   for (const std::string_view word : match->words) {
@@ -138,14 +144,23 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const Route** route, in
   }
   RS_CHECK(asked.words.size() <= 2, "no route has more words of its own");
   *route = &found;
+  if (caller && caller->read_only && !only_reads(found))
+    return make_error(ErrorId::kReadOnlyToken, caller->name + " is for reading only",
+                      {{"next", "use a token that was created without --read-only"}});
   return found.handle(asked, node_);
 }
 
-bool Api::is_user(const io::HttpRequest& request) const {
-  if (request.same_user) return true;
+std::optional<Api::Caller> Api::caller_of(const io::HttpRequest& request) const {
+  if (request.same_user) return Caller{"user"};
   constexpr std::string_view kScheme = "Bearer ";
   const std::string_view given = io::find_header(request.headers, "authorization");
-  return given.starts_with(kScheme) && io::same_secret(given.substr(kScheme.size()), token_);
+  if (!given.starts_with(kScheme)) return std::nullopt;
+  const std::string token(given.substr(kScheme.size()));
+  if (io::same_secret(token, token_)) return Caller{"token"};
+  const std::optional<TokenInfo> info = node_.access ? node_.access->authenticate(token) : std::nullopt;
+  if (!info) return std::nullopt;
+  RS_CHECK(!info->revoked, "a revoked token lets nobody in");
+  return Caller{"token " + info->name, token, info->read_only};
 }
 
 bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {
@@ -158,6 +173,11 @@ bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {
     RS_CHECK(piece.size() <= room, "a source keeps the bound");
     const int64_t now_ns = clock_.now_ns();
     if (piece.empty() && now_ns - stream->said_ns >= kBeatNs && stream->beat.size() <= room) piece = stream->beat;
+    if (!piece.empty() && !stream->token.empty() && !node_.access->authenticate(stream->token)) {
+      server_.cut(id);
+      *end = true;
+      return false;
+    }
     if (!piece.empty()) stream->said_ns = now_ns;
     server_.write(id, piece);
     if (*end) return server_.end(id, state == BodySource::State::kEnd), false;

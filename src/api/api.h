@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/access_service.h"
 #include "api/metric_sheet.h"
 #include "api/routes.h"
 #include "api/upload_sessions.h"
@@ -26,24 +27,31 @@ class Api {
   static size_t body_bound(std::string_view method, std::string_view target);
 
  private:
+  struct Caller {
+    std::string name;   // for the log
+    std::string token;  // if it is one that can be revoked
+    bool read_only = false;
+  };
   struct Stream {
     std::unique_ptr<BodySource> source;
     std::string beat;
     int64_t said_ns = 0;
+    std::string token;  // Caller::token
   };
   struct Late {
     std::unique_ptr<LateReply> reply;
     const Route* route = nullptr;
-    bool same_user = false;
+    Caller caller;
     int64_t asked_ns = 0;
     bool head_only = false;
   };
   void serve(io::ExchangeId id, io::HttpRequest* request);
-  StatusOr<ApiReply> decide(io::HttpRequest* request, const Route** route, int* http_status);
+  StatusOr<ApiReply> decide(io::HttpRequest* request, const std::optional<Caller>& caller, const Route** route,
+                            int* http_status);
   bool settle(io::ExchangeId id, Late* late);
-  void send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only);
+  void send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only, const Caller& caller);
   void send_whole(io::ExchangeId id, io::HttpAnswer answer);
-  bool is_user(const io::HttpRequest& request) const;
+  std::optional<Caller> caller_of(const io::HttpRequest& request) const;
   bool pump(io::ExchangeId id, Stream* stream, bool* end);
 
   io::HttpServer& server_;

@@ -80,6 +80,30 @@ TEST_F(ApiTest, WithTheTokenOrByTheSocketEveryRouteIsOpen) {
   }
 }
 
+TEST_F(ApiTest, AReadOnlyTokenOpensNoRouteThatChangesAnything) {
+  for (const Route& route : api_routes()) {
+    io::HttpCall asked = call_of(route);
+    asked.headers = {{"Authorization", "Bearer reader"}};
+    const auto answer = io::http_call(served.tcp, asked, [](std::string_view) { return false; });
+    ASSERT_TRUE(answer.ok()) << route.path << answer.status();
+    EXPECT_NE(answer->status, 401) << route.path;
+    EXPECT_EQ(answer->status == 403, route.method != "GET" && route.path != "/api/v1/grep") << route.path;
+  }
+}
+
+TEST_F(ApiTest, RevokingATokenEndsItsStreams) {
+  const io::HttpCall asked{.target = "/api/v1/nodes/events", .headers = {{"Authorization", "Bearer reader"}}};
+  int pieces = 0;
+  const auto ended = io::http_call(served.tcp, asked, [&](std::string_view) {
+    EXPECT_EQ(send("DELETE", "/api/v1/tokens/reader", "").status, 200);
+    served.clock.advance_ms(3'000);  // A sign of life is due.
+    served.wake();
+    return ++pieces < 2;
+  });
+  EXPECT_TRUE(absl::IsUnavailable(ended.status())) << ended.status();
+  EXPECT_EQ(call(served.tcp, asked).status, 401);
+}
+
 TEST_F(ApiTest, UnknownRoutesMethodsAndParameters) {
   EXPECT_EQ(get("/api/v1/node/").status, 404);
   EXPECT_EQ(get("/").status, 404);

@@ -157,6 +157,8 @@ class StatusService {
   virtual void measure(MetricSheet* sheet) = 0;  // writes all values of now
 };
 
+class AccessService;
+
 // Borrowed. All belong to the node's loop.
 struct NodeService {
   MemberService& members;
@@ -165,6 +167,7 @@ struct NodeService {
   StatusService& status;
   FileService* files = nullptr;  // nullptr: this node has no file system
   JobService* jobs = nullptr;    // nullptr: this node runs no jobs
+  AccessService* access = nullptr;
 };
 
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"

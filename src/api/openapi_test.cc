@@ -105,7 +105,7 @@ TEST_F(OpenApi, DescribesTheAnswersOfWholeRoutes) {
                      std::string(route.path));
     ++described;
   }
-  EXPECT_EQ(described, 12);
+  EXPECT_EQ(described, 14);
 }
 }  // namespace
 }  // namespace rs

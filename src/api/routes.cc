@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/handlers.h"
+#include "api/handlers_access.h"
 #include "api/upload_sessions.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -42,6 +43,11 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/drain", Access::kUser, kBody, {}, post_drain},
       {"GET", "/api/v1/protocol", Access::kUser, 0, {}, get_protocol},
       {"PUT", "/api/v1/protocol", Access::kUser, kBody, {}, put_protocol},
+      {"GET", "/api/v1/tokens", Access::kUser, 0, {}, get_tokens},
+      {"POST", "/api/v1/tokens", Access::kUser, kBody, {}, post_token},
+      {"DELETE", "/api/v1/tokens/{name}", Access::kUser, 0, {}, delete_token},
+      {"POST", "/api/v1/key", Access::kUser, kBody, {}, post_key},
+      {"GET", "/api/v1/machines", Access::kUser, 0, {}, get_machines},
       {"GET", "/api/v1/drop", Access::kUser, 0, {}, get_drop},
       {"PUT", "/api/v1/drop", Access::kUser, kBody, {}, put_drop},
       {"GET", "/api/v1/status", Access::kUser, 0, {}, get_status},

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "api/api.h"
+#include "api/test_access.h"
 #include "api/test_files.h"
 #include "api/test_jobs.h"
 #include "base/error.h"
@@ -28,7 +29,8 @@ class FakeNode final : public MemberService, public ProtocolService, public LogS
                    {GrepPiece::Kind::kNode, "n3", "", 0, "refused"},
                    {GrepPiece::Kind::kEnd, "", "", 2, "", 11}};
   }
-  NodeService service() { return {*this, *this, *this, *this, &files, &jobs}; }
+  NodeService service() { return {*this, *this, *this, *this, &files, &jobs, &access}; }
+  FakeAccess access;
 
   NodeInfo self() override {
     NodeInfo info = members[0];

@@ -54,7 +54,8 @@ ClientBackend client_backend(const io::Surroundings& surroundings) {
           .interrupts = interrupts_so_far,
           .random = random_number,
           .terminal = io::open_terminal,
-          .line_editor = io::open_line_editor};
+          .line_editor = io::open_line_editor,
+          .resolve = resolve_api};
 }
 }  // namespace
 

@@ -13,6 +13,7 @@
 #include "cli/exit_codes.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_job_pages.h"
+#include "cli/help_machine_pages.h"
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
 #include "cli/render.h"
@@ -23,10 +24,11 @@ constexpr size_t kColumns = 80;
 constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
-constexpr std::array<HelpPage, 24> kPages = {
-    kRunPage,   kSubmitPage,  kJobsPage,       kPipelinePage,   kVerbsPage,   kTablesPage, kJobFilePage, kStatePage,
-    kNodePage,  kNodeRunPage, kNodeConfigPage, kStatusPage,     kConfigPage,  kLogsPage,   kGrepPage,    kFsPage,
-    kShellPage, kDevPage,     kExplainPage,    kCompletionPage, kVersionPage, kExitPage,   kErrorsPage,  kManPage};
+constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kPipelinePage, kVerbsPage,
+                               kTablesPage,     kJobFilePage,  kStatePage,  kNodePage,     kNodeRunPage,
+                               kNodeConfigPage, kMachinesPage, kStatusPage, kConfigPage,   kLogsPage,
+                               kGrepPage,       kFsPage,       kShellPage,  kDevPage,      kExplainPage,
+                               kCompletionPage, kVersionPage,  kExitPage,   kErrorsPage,   kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -106,6 +108,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;
   if (topic == kExitPage.topic) return exit_page();
+  if (topic == "token" || topic == "key") topic = kMachinesPage.topic;
   if (topic == kErrorsPage.topic) return errors_page();
   if (topic == kManPage.topic) return man_page();
   for (const HelpPage& page : kPages)

@@ -26,6 +26,7 @@ rainstorm node drop [P] [--all]  throw away a part of what is received: 0.3 or
 rainstorm node watch             each join, leave, suspicion, refutation,
                                  failure, switch and drop as it happens
 rainstorm node run [OPTIONS]     be a node (rainstorm help node-run)
+rainstorm node init              set up real machines (rainstorm help machines)
 
   --cluster D  the folder of the cluster (RAINSTORM_CLUSTER;
                ~/.local/state/rainstorm-cluster)

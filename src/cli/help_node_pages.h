@@ -14,8 +14,8 @@ and reopens the log file.
   --dir D             the folder of the cluster: its key, its token, and a
                       folder for each node of this machine
   --name n1           the name of the node, and of its folder
-  --listen HOST:PORT  where other nodes reach it: 127.0.0.1:7001. Only loopback
-                      addresses are accepted
+  --listen HOST:PORT  where other nodes reach it: 127.0.0.1:7001. Beyond
+                      loopback it needs a key: rainstorm help machines
   --join A:1,B:2      nodes of the cluster; they are asked until one answers
   --api HOST:PORT     serve the API over TCP, besides the socket D/NAME/api.sock
   --json              print one JSON object when it listens
@@ -43,6 +43,8 @@ folder. `rainstorm config show --origin` says where each value is from.
                    none: the node waits for others to join it
   api              --api, RAINSTORM_API
                    none: only the Unix socket
+  task-ports       --task-ports, RAINSTORM_TASK_PORTS
+                   7100-7499: where tasks listen, unless listen is loopback
   cluster-name     --cluster-name, RAINSTORM_CLUSTER_NAME
                    rainstorm; nodes with another cluster name are ignored
   meta.host        --meta-host, RAINSTORM_META_HOST

@@ -38,8 +38,8 @@ constexpr std::array<std::string_view, 15> kCommands = {"run",    "check",  "sta
                                                         "status", "config", "logs",       "grep",    "shell",
                                                         "fs",     "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 7> kJobCommands = {"submit", "jobs",  "stop", "rescale",
-                                                          "events", "tasks", "top"};
+constexpr std::array<std::string_view, 9> kJobCommands = {"submit", "jobs", "stop",  "rescale", "events",
+                                                          "tasks",  "top",  "token", "key"};
 constexpr std::array<std::string_view, 7> kLaterCommands = {"test", "init", "demo", "tap", "why", "dlq", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
@@ -399,8 +399,10 @@ Status read_dev(const Raw& raw, Invocation* to) {
   return Ok();
 }
 
-// A command has one page for all its actions, except `node run`.
+// A command has one page for all its actions, except `node`.
 std::string page_of(const std::string& command, const std::vector<std::string>& words) {
+  for (const char* action : {"init", "join", "start", "stop"})
+    if (command == "node" && std::ranges::count(words, action) > 0) return "machines";
   return command == "node" && std::ranges::count(words, "run") > 0 ? "node-run" : command;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "io/address.h"
 
 namespace rs::io {
 namespace {
@@ -16,9 +17,9 @@ Status malformed(std::string_view text, std::string_view why) {
 }
 
 Status too_wide(std::string_view text) {
-  return absl::PermissionDeniedError(absl::StrCat("\"", std::string(text),
-                                                  "\" is not a loopback address: beyond this machine nodes need mutual "
-                                                  "TLS, which this version does not have"));
+  return absl::PermissionDeniedError(
+      absl::StrCat("\"", std::string(text),
+                   "\" stands for all addresses: name one. Any but loopback uses TLS with the cluster's key"));
 }
 
 // One spelling for each number, so that two endpoints are equal when their texts are.
@@ -49,9 +50,11 @@ StatusOr<Endpoint> parse_unix(std::string_view text, std::string_view path) {
 }
 
 StatusOr<Endpoint> parse_ip6(std::string_view text, std::string_view host, uint16_t port) {
-  if (host.find(':') == host.npos) return malformed(text, "no IPv6 address between [ and ]");
-  if (host != "::1") return too_wide(text);
-  return Endpoint{Endpoint::Kind::kIp6, std::string(host), port};
+  const std::optional<std::string> address = canonical_ip6(std::string(host));
+  if (!address) return malformed(text, "no IPv6 address between [ and ]");
+  if (*address == "::") return too_wide(text);
+  if (address->find('.') != address->npos) return malformed(text, "write an IPv4 address without [ and ]");
+  return Endpoint{Endpoint::Kind::kIp6, *address, port};
 }
 }  // namespace
 
@@ -81,7 +84,7 @@ StatusOr<Endpoint> parse_endpoint(std::string_view text) {
   if (host == "localhost") host = "127.0.0.1";
   if (host.empty() || host == "*") return too_wide(text);
   if (!is_ip4(host)) return malformed(text, "names are not looked up: give the address in digits");
-  if (!host.starts_with("127.")) return too_wide(text);
+  if (host == "0.0.0.0") return too_wide(text);
   return Endpoint{Endpoint::Kind::kIp4, std::string(host), *port};
 }
 }  // namespace rs::io

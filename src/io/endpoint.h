@@ -1,6 +1,6 @@
-// Where a node listens: "127.0.0.1:7001", "[::1]:7001", "localhost:7001" or "unix:/run/rainstorm/n1.sock".
-// Only this machine can be reached: an address beyond loopback needs mutual TLS, which does not exist, and is refused
-// when it is parsed. So nobody can hold an Endpoint that must not be bound.
+// Where a node listens: "10.0.0.5:7001", "[fd00::5]:7001", "localhost:7001" or "unix:/run/rainstorm/n1.sock".
+// An endpoint is one address in digits, in one spelling, so two endpoints are equal if their texts are. Connections
+// beyond loopback use TLS (io/address.h).
 #pragma once
 #include <compare>
 #include <cstdint>
@@ -19,6 +19,6 @@ struct Endpoint {
   std::string text() const;  // parse_endpoint reads it
 };
 
-// kInvalidArgument: no such form; kPermissionDenied: not of this machine. The message says why.
+// kInvalidArgument: no such form; kPermissionDenied: a wildcard like 0.0.0.0. The message says why.
 StatusOr<Endpoint> parse_endpoint(std::string_view text);
 }  // namespace rs::io

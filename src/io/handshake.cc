@@ -87,9 +87,9 @@ Status decode_end(std::string_view body) {
   return Status(code, absl::StrCat("the peer says: ", text));
 }
 
-Handshake::Handshake(Side side, const Peer& self, std::string_view key, Random* random)
-    : side_(side), self_(self), key_(key), hello_(encode_hello({self, draw_nonce(random)})) {
-  RS_CHECK(!key.empty(), "a cluster has a key");
+Handshake::Handshake(Side side, const Peer& self, std::vector<std::string> keys, Random* random)
+    : side_(side), self_(self), keys_(std::move(keys)), hello_(encode_hello({self, draw_nonce(random)})) {
+  RS_CHECK(!keys_.empty() && !keys_[0].empty(), "a cluster has a key");
 }
 
 std::vector<Frame> Handshake::start() const {
@@ -108,16 +108,18 @@ StatusOr<std::vector<Frame>> Handshake::receive(const Frame& frame) {
   if (frame.type == transport::kHello && !peer_) {
     RS_RETURN_IF_ERROR(meet(frame.body));
     if (side_ == Side::kAcceptor) answers.push_back({transport::kHello, hello_});
-    if (side_ == Side::kDialler) answers.push_back({transport::kProof, proof_of(side_)});
+    if (side_ == Side::kDialler) answers.push_back({transport::kProof, proof_of(side_, keys_[0])});
     return answers;
   }
   if (frame.type != transport::kProof || !peer_) return absl::DataLossError("no frame of a handshake in its turn");
   const Side theirs = side_ == Side::kDialler ? Side::kAcceptor : Side::kDialler;
-  if (!same_secret(frame.body, proof_of(theirs))) {
+  const auto key = std::ranges::find_if(
+      keys_, [&](const std::string& each) { return same_secret(frame.body, proof_of(theirs, each)); });
+  if (key == keys_.end()) {
     return absl::PermissionDeniedError("the other end does not know the cluster's key");
   }
   proved_ = true;
-  if (side_ == Side::kAcceptor) answers.push_back({transport::kProof, proof_of(side_)});
+  if (side_ == Side::kAcceptor) answers.push_back({transport::kProof, proof_of(side_, *key)});
   return answers;
 }
 
@@ -135,12 +137,12 @@ Status Handshake::meet(std::string_view bytes) {
 }
 
 // Names the side, so that a proof cannot be handed back, and both hellos whole, so that it serves this connection only.
-std::string Handshake::proof_of(Side side) const {
+std::string Handshake::proof_of(Side side, const std::string& key) const {
   const bool dialled = side_ == Side::kDialler;
   std::string sealed(kProofContext);
   sealed += side == Side::kDialler ? 'D' : 'A';
   put_string(&sealed, dialled ? hello_ : their_hello_);
   put_string(&sealed, dialled ? their_hello_ : hello_);
-  return seal(key_, sealed);
+  return seal(key, sealed);
 }
 }  // namespace rs::io

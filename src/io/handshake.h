@@ -34,7 +34,10 @@ Status decode_end(std::string_view body);  // as the other end hears it, never O
 class Handshake {
  public:
   enum class Side { kDialler, kAcceptor };
-  Handshake(Side side, const Peer& self, std::string_view key, Random* random);
+  Handshake(Side side, const Peer& self, std::string_view key, Random* random)
+      : Handshake(side, self, std::vector{std::string(key)}, random) {}
+  // A dialler proves the first key. An acceptor takes a proof of any, and answers with the same one.
+  Handshake(Side side, const Peer& self, std::vector<std::string> keys, Random* random);
 
   std::vector<Frame> start() const;  // what to say before anything is heard
   // What to answer. An error ends the connection: kPermissionDenied, kFailedPrecondition, kDataLoss; kAlreadyExists:
@@ -45,11 +48,11 @@ class Handshake {
 
  private:
   Status meet(std::string_view hello);
-  std::string proof_of(Side side) const;
+  std::string proof_of(Side side, const std::string& key) const;
 
   const Side side_;
   const Peer self_;
-  const std::string key_;
+  const std::vector<std::string> keys_;
   const std::string hello_;  // our own, as it is sent
   std::string their_hello_;
   std::optional<Peer> peer_;

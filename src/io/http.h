@@ -1,4 +1,4 @@
-// HTTP/1.1 for people and programs of this machine: a server that feeds the loop of its owner, and a client for the
+// HTTP/1.1 for people and programs: a server that feeds the loop of its owner, and a client for the
 // command line. The server has one thread of its own that moves bytes, keeps the limits and refuses strangers; what a
 // request means is decided by the owner.
 //
@@ -9,7 +9,7 @@
 //   * a streamed answer is written into a queue with a bound: room() says how much fits, Drained that it fits again.
 // Strangers. A Host other than this machine's (a name that was made to point here), and an Origin that is not allowed
 // (a foreign page in a browser of this machine), are refused before the body is read. The other end of a Unix socket
-// must run under this process's user.
+// must run under this process's user. Beyond loopback a client must first prove a pre-shared key in TLS.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -24,6 +24,7 @@
 #include "base/status.h"
 #include "io/endpoint.h"
 #include "io/http_metrics.h"
+#include "io/key_ring.h"
 
 namespace rs::io {
 using ExchangeId = Id<struct ExchangeTag, uint64_t>;  // a request and its answer; never reused by one server; 0 = none
@@ -62,6 +63,7 @@ struct HttpServerOptions {
   std::function<size_t(std::string_view method, std::string_view target)> body_bound;
   std::vector<std::string> origins;  // "http://localhost:8080"; a request that names another Origin is refused
   std::function<void()> wake;        // any thread, when there is something to take; it must not call the server
+  KeySource tls_keys;                // Null: listen() refuses remote endpoints.
 };
 
 struct Asked {
@@ -107,6 +109,7 @@ struct HttpCall {
   int64_t answer_ms = 10'000;    // from now to the head of the answer, and of a whole one to its end
   int64_t silence_ms = 0;        // of a streamed answer: the longest wait for its next piece; 0: for ever
   size_t most_bytes = 16 << 20;  // of a whole answer
+  std::string tls_key;           // http_call() needs it for a remote endpoint.
 };
 
 // Gets each piece of the body of a successful answer as it comes; false: no more is wanted, hang up. An answer that
@@ -115,7 +118,7 @@ using HttpReader = std::function<bool(std::string_view piece)>;
 
 // One call over a connection of its own, on the caller's thread. `reader` may be null: the answer is whole.
 // `cancelled` may be null; it is asked ten times a second. kUnavailable: nobody listens, or the connection broke;
-// kDeadlineExceeded; kCancelled; kDataLoss: no HTTP, or more than `most_bytes`.
+// kDeadlineExceeded; kCancelled; kDataLoss: no HTTP, or more than `most_bytes`; kUnauthenticated: an unknown TLS key.
 StatusOr<HttpAnswer> http_call(const Endpoint& to, const HttpCall& call, const HttpReader& reader = nullptr,
                                const std::function<bool()>& cancelled = nullptr);
 }  // namespace rs::io

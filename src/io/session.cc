@@ -20,9 +20,9 @@ FrameLimits with_transport(FrameLimits limits) {
 }
 }  // namespace
 
-SessionRules::SessionRules(const NetworkOptions& options)
+SessionRules::SessionRules(const NetworkOptions& options, KeySource keys)
     : self(options.self),
-      cluster_key(options.cluster_key),
+      login_keys(keys ? std::move(keys) : [key = options.cluster_key] { return std::vector{key}; }),
       limits(options.limits),
       stranger_frames{{transport::kHello, transport::kHelloBytes},
                       {transport::kProof, transport::kProofBytes},
@@ -31,7 +31,7 @@ SessionRules::SessionRules(const NetworkOptions& options)
 
 Session::Session(Side side, const SessionRules* rules, Random* random, int64_t now_ns)
     : rules_(*rules),
-      handshake_(side, rules->self, rules->cluster_key, random),
+      handshake_(side, rules->self, rules->login_keys(), random),
       decoder_(&rules->stranger_frames),
       opened_ns_(now_ns),
       heard_ns_(now_ns),

@@ -11,14 +11,15 @@
 #include "io/clock.h"
 #include "io/frame.h"
 #include "io/handshake.h"
+#include "io/key_ring.h"
 #include "io/network.h"
 
 namespace rs::io {
 // What all sessions of a network have in common.
 struct SessionRules {
-  explicit SessionRules(const NetworkOptions& options);
+  explicit SessionRules(const NetworkOptions& options, KeySource keys = nullptr);
   const Peer self;
-  const std::string cluster_key;
+  const KeySource login_keys;  // `keys`, or else the one of the options
   const NetworkLimits limits;
   const FrameLimits stranger_frames, peer_frames;  // before and after the login
 };
@@ -30,6 +31,7 @@ class Session {
 
   // The bytes that came. What is not OK, here or in tick(), ends the connection: say farewell() and close it.
   Status receive(int64_t now_ns, std::string_view bytes, std::vector<Frame>* frames);
+  void heard(int64_t now_ns) { heard_ns_ = now_ns; }  // Bytes came that cannot be decrypted yet.
   // Where to read them: into the long frame that they belong to, or else into `buffer`. Valid until receive().
   std::span<char> room(std::span<char> buffer) { return finishing_ ? buffer : decoder_.room(buffer); }
   bool logged_in() const { return handshake_.done(); }

@@ -72,7 +72,9 @@ std::optional<MemberId> id_in(ByteReader* in) {
   MemberId id;
   id.node = take_uuid(in);
   id.generation = Generation(number_in(in));
-  const auto address = io::parse_endpoint(in->string());
+  const std::string_view text = in->string();
+  const auto address = io::parse_endpoint(text);
+  if (address.ok() && address->text() != text) return std::nullopt;  // An id has one encoding.
   if (!in->ok() || !address.ok() || address->kind == io::Endpoint::Kind::kUnix || address->port == 0) {
     return std::nullopt;  // datagrams could not go there
   }
@@ -365,23 +367,29 @@ SettingsMark mark_of(const Settings& settings) {
   return static_cast<SettingsMark>(hash64(bytes));
 }
 
-Codec::Codec(std::string cluster, std::string key) : key_(std::move(key)) {
-  RS_CHECK(!cluster.empty() && !key_.empty(), "a cluster has a name and a key");
+Codec::Codec(std::string cluster, std::string key) : keys_{std::move(key)} {
+  RS_CHECK(!cluster.empty() && !keys_[0].empty(), "a cluster has a name and a key");
   put_string(&context_, cluster);
 }
 
-std::string Codec::sealed(std::string_view use, std::string content, size_t length) const {
+void Codec::set_keys(const std::vector<std::string>& keys) {
+  RS_CHECK(!keys.empty(), "there is a key to seal with");
+  keys_ = keys;
+}
+
+std::string Codec::sealed(std::string_view use, std::string content, size_t length, size_t key) const {
   std::string whole = context_;
   put_string(&whole, use);
   whole += content;
-  return std::move(content) + io::seal(key_, whole, length);
+  return std::move(content) + io::seal(keys_[key], whole, length);
 }
 
 std::optional<std::string_view> Codec::unsealed(std::string_view use, std::string_view bytes, size_t length) const {
   if (bytes.size() < length) return std::nullopt;
   const std::string_view content = bytes.substr(0, bytes.size() - length);
-  if (!io::same_secret(sealed(use, std::string(content), length), bytes)) return std::nullopt;
-  return content;
+  for (size_t key = 0; key < keys_.size(); ++key)
+    if (io::same_secret(sealed(use, std::string(content), length, key), bytes)) return content;
+  return std::nullopt;
 }
 
 size_t Codec::room(std::string_view message) const {
@@ -416,7 +424,9 @@ std::optional<DatagramContent> Codec::open_answer(std::string_view bytes, const 
   const std::optional<Ack> ack = expected(nonce);
   if (!ack) return DatagramContent{.message = Ack{nonce, MemberTag()}};
   RS_CHECK(static_cast<uint16_t>(ack->nonce) == nonce, "the ack that is meant");
-  if (!io::same_secret(seal_datagram(encode(Message(*ack))), bytes)) return std::nullopt;
+  const std::string whole = encode(Message(*ack)).append(bytes.substr(kAnswerHead));
+  if (!whole.starts_with(bytes.substr(0, kAnswerHead)) || !unsealed(kQuiet, whole, kQuietSealBytes))
+    return std::nullopt;
   return DatagramContent{.message = *ack};
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "membership/message.h"
 
@@ -21,6 +22,7 @@ std::string encode(const Exchange& exchange);
 class Codec {
  public:
   Codec(std::string cluster, std::string key);
+  void set_keys(const std::vector<std::string>& keys);  // The first one seals, and all are accepted.
 
   // How many bytes of updates fit behind a message.
   size_t room(std::string_view message) const;
@@ -34,9 +36,10 @@ class Codec {
 
  private:
   std::optional<DatagramContent> open_answer(std::string_view bytes, const Expected& expected) const;
-  std::string sealed(std::string_view use, std::string content, size_t length) const;
+  std::string sealed(std::string_view use, std::string content, size_t length, size_t key = 0) const;
   std::optional<std::string_view> unsealed(std::string_view use, std::string_view bytes, size_t length) const;
-  std::string context_, key_;
+  std::string context_;
+  std::vector<std::string> keys_;
 };
 
 // Without seals, for the above and for fuzzers.

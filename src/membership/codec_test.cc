@@ -192,7 +192,9 @@ TEST(Codec, AMemberIsReachableAndHasAGeneration) {
   m.id.address = {io::Endpoint::Kind::kUnix, "/tmp/x", 0};
   EXPECT_FALSE(understood(Alive{m}));
   m.id.address = {io::Endpoint::Kind::kIp4, "192.0.2.1", 7001};
-  EXPECT_FALSE(understood(Alive{m})) << "only this machine";
+  EXPECT_TRUE(understood(Alive{m}));
+  m.id.address.host = "0.0.0.0";
+  EXPECT_FALSE(understood(Alive{m}));
 }
 
 TEST(Codec, CountsAreCheckedAgainstTheBytesThatAreThere) {

@@ -59,6 +59,7 @@ class Membership {
   // Of the whole cluster. kFailedPrecondition: not in yet, so it does not know what is set there.
   Status switch_protocol(int64_t now_ns, Protocol protocol);
   Status set_drop(int64_t now_ns, double fraction, bool whole_cluster);
+  void set_keys(const std::vector<std::string>& keys) { codec_.set_keys(keys); }
 
   void receive(int64_t now_ns, const io::Endpoint& from, std::string_view datagram);
   StatusOr<std::string> answer(int64_t now_ns, std::string_view request);  // somebody else's exchange
@@ -129,7 +130,7 @@ class Membership {
 
   const MembershipOptions options_;
   io::Random* const random_;
-  const Codec codec_;
+  Codec codec_;
 
   Presence presence_ = Presence::kOut;
   bool member_ = false;  // self_ is an id that others may see

@@ -1,13 +1,17 @@
 #include "node/client_machine.h"
 
 #include "base/time.h"
+#include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "node/config.h"
 
 namespace rs {
 StatusOr<std::vector<std::string>> local_nodes(const ClusterFolder& cluster) {
   return node_names(cluster, io::real_directory().get());
 }
+
+StatusOr<io::Endpoint> resolve_api(const std::string& text) { return io::resolve_endpoint(text, kDefaultApiPort); }
 
 void nap_ms(int64_t ms) { io::nap_ns(ms * kMillisecond); }
 

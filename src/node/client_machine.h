@@ -6,11 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "io/endpoint.h"
 #include "io/file.h"
 #include "node/cluster_folder.h"
 
 namespace rs {
 StatusOr<std::vector<std::string>> local_nodes(const ClusterFolder& cluster);  // node_names() of the real folder
+StatusOr<io::Endpoint> resolve_api(const std::string& text);                   // HOST[:PORT]; may ask the DNS
 void nap_ms(int64_t ms);
 int64_t now_ms();
 io::Directory* local_directory();  // any thread

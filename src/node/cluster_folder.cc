@@ -14,30 +14,19 @@
 
 namespace rs {
 namespace {
-constexpr size_t kSecretDigits = 64;
-
-std::string fresh_secret(io::Random* random) {
-  std::string text;
-  while (text.size() < kSecretDigits) absl::StrAppend(&text, absl::Hex(random->next(), absl::kZeroPad16));
-  RS_CHECK(text.size() == kSecretDigits, "whole numbers fill it");
-  return text + "\n";
-}
-
-StatusOr<std::string> checked_secret(const std::string& path, const StatusOr<std::string>& found) {
+// The file of the token has the form of a key that was never replaced.
+StatusOr<io::KeyRing> checked_secret(const std::string& path, const StatusOr<std::string>& found) {
   if (found.status().code() == absl::StatusCode::kPermissionDenied)
     return make_error(ErrorId::kOpenSecret, absl::StrCat("a secret can't be used: ", found.status().message()),
                       {{"next", "chmod 600 it, or remove it and start all nodes again"}});
   if (!found.ok()) return found.status();
-  const std::string digits = found->substr(0, kSecretDigits);
-  const bool whole = digits.size() == kSecretDigits && *found == digits + "\n" &&
-                     digits.find_first_not_of("0123456789abcdef") == digits.npos;
-  if (whole) return digits;
+  if (const std::optional<io::KeyRing> ring = io::parse_key_ring(*found)) return *ring;
   return make_error(ErrorId::kOpenSecret, path + " does not hold 64 hexadecimal digits and a newline",
-                    {{"next", "remove it and start all nodes again: a new one is made"}});
+                    {{"next", "copy it from another machine; on loopback, remove it and start all nodes again"}});
 }
 
-StatusOr<std::string> open_secret(const std::string& path, io::Random* random) {
-  return checked_secret(path, io::read_or_make_secret(path, fresh_secret(random)));
+StatusOr<io::KeyRing> open_secret(const std::string& path, io::Random* random) {
+  return checked_secret(path, io::read_or_make_secret(path, io::new_secret(random) + "\n"));
 }
 
 // n2 before n10: the digits at the end count as a number.
@@ -90,15 +79,20 @@ StatusOr<std::vector<std::string>> node_names(const ClusterFolder& cluster, io::
 
 StatusOr<ClusterSecrets> open_secrets(const ClusterFolder& cluster, io::Directory* directory, io::Random* random) {
   if (const Status made = make_durably(cluster.path, directory); !made.ok()) return folder_refused(cluster.path, made);
-  const StatusOr<std::string> key = open_secret(cluster.key(), random);
-  const StatusOr<std::string> token = open_secret(cluster.token(), random);
-  for (const StatusOr<std::string>* secret : {&key, &token})
+  const StatusOr<io::KeyRing> key = open_secret(cluster.key(), random);
+  const StatusOr<io::KeyRing> token = open_secret(cluster.token(), random);
+  for (const StatusOr<io::KeyRing>* secret : {&key, &token})
     if (!secret->ok()) return folder_refused(cluster.path, secret->status());
-  return ClusterSecrets{*key, *token};
+  return ClusterSecrets{key->keys[0], token->keys[0], *key};
 }
 
 StatusOr<std::string> read_token(const ClusterFolder& cluster) {
-  return checked_secret(cluster.token(), io::read_secret(cluster.token()));
+  RS_ASSIGN_OR_RETURN(token, checked_secret(cluster.token(), io::read_secret(cluster.token())));
+  return token.keys[0];
+}
+
+StatusOr<io::KeyRing> read_key(const ClusterFolder& cluster) {
+  return checked_secret(cluster.key(), io::read_secret(cluster.key()));
 }
 
 StatusOr<int64_t> lock_soon(io::File* file, std::string_view note) {

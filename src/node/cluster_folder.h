@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/key_ring.h"
 
 namespace rs {
 using Environment = std::function<std::optional<std::string>(const std::string&)>;
@@ -23,8 +24,9 @@ struct ClusterFolder {
 
   std::string key() const { return path + "/key"; }
   std::string token() const { return path + "/token"; }
-  std::string dev_lock() const { return path + "/dev.lock"; }  // held by the process of `dev cluster`
-  std::string etcd() const { return path + "/etcd"; }          // the folder of the one that `dev cluster` starts
+  std::string machine_config() const { return path + "/node.yaml"; }  // written by `node init` and `node join`
+  std::string dev_lock() const { return path + "/dev.lock"; }         // held by the process of `dev cluster`
+  std::string etcd() const { return path + "/etcd"; }                 // the folder of the one that `dev cluster` starts
   NodePaths node(const std::string& name) const;
 };
 
@@ -40,10 +42,12 @@ StatusOr<std::vector<std::string>> node_names(const ClusterFolder& cluster, io::
 
 struct ClusterSecrets {
   std::string key, token;  // 64 hexadecimal digits each
+  io::KeyRing ring;        // `key` is its first one
 };
 // Makes the folder and what is missing in it. kNodeFolder, kOpenSecret.
 StatusOr<ClusterSecrets> open_secrets(const ClusterFolder& cluster, io::Directory* directory, io::Random* random);
 StatusOr<std::string> read_token(const ClusterFolder& cluster);  // kNotFound, kOpenSecret
+StatusOr<io::KeyRing> read_key(const ClusterFolder& cluster);    // the same
 
 // The pid of who holds it, after up to two seconds: it may be dying, or have asked only who holds it. 0: it is ours
 // now.

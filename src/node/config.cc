@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "io/address.h"
 #include "io/durable_file.h"
 #include "io/settings_file.h"
 #include "membership/member.h"
@@ -50,10 +51,21 @@ Status set_endpoints(const std::string& text, std::vector<io::Endpoint>* to) {
   return to->size() <= kMostEndpoints ? Ok() : bad(absl::StrCat("more than ", kMostEndpoints, " addresses"));
 }
 
+// Members tell each other their addresses, and loopback means a different machine to each.
+Status check_same_reach(const io::Endpoint& other, const NodeConfig& config) {
+  if (io::is_remote(other) == io::is_remote(config.listen) &&
+      (!io::is_remote(other) || other.kind == config.listen.kind))
+    return Ok();
+  return make_error(ErrorId::kNodeWide,
+                    absl::StrCat(other.text(), " does not go with listen ", config.listen.text(),
+                                 ": all nodes are on loopback, or all use TLS on addresses of one IP version"));
+}
+
 Status set_join(const std::string& text, NodeConfig* to) {
   RS_RETURN_IF_ERROR(set_endpoints(text, &to->join));
   for (const io::Endpoint& seed : to->join)
     if (seed.kind == io::Endpoint::Kind::kUnix) return bad(seed.text() + ": a seed is an address with a port");
+  for (const io::Endpoint& seed : to->join) RS_RETURN_IF_ERROR(check_same_reach(seed, *to));
   return Ok();
 }
 
@@ -73,12 +85,18 @@ Status set_meta_host(const std::string& text, NodeConfig* to) {
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
   if (endpoint->port == 0) return bad(text + ": the host is a node's address with a port");
   to->meta_host = *endpoint;
-  return Ok();
+  return check_same_reach(*endpoint, *to);
 }
 
 Status set_meta_etcd(const std::string& text, NodeConfig* to) {
-  if (text.find("://") != text.npos) return bad(text + ": an address without http://, as 127.0.0.1:2379");
-  RS_RETURN_IF_ERROR(set_endpoints(text, &to->meta_etcd));
+  const std::string bare = absl::StrReplaceAll(text, {{"http://", ""}});
+  if (bare.find("://") != bare.npos) return bad(text + ": only plain HTTP is spoken to an etcd, as 127.0.0.1:2379");
+  RS_RETURN_IF_ERROR(set_endpoints(bare, &to->meta_etcd));
+  for (const io::Endpoint& at : to->meta_etcd)
+    if (io::is_remote(at) && text.find("http://" + at.text()) == text.npos)
+      return make_error(
+          ErrorId::kNodeWide,
+          "there is no TLS to an etcd: use a member on this machine, or accept that by writing http://" + at.text());
   if (to->meta_etcd.empty() || !to->meta_host) return Ok();
   return bad("a cluster has one meta store, and meta.host names a node that keeps it");
 }
@@ -191,6 +209,13 @@ Status set_log_files(const std::string& text, NodeConfig* to) {
   return Ok();
 }
 
+Status set_task_ports(const std::string& text, NodeConfig* to) {
+  const std::string_view rest = read_number(text, &to->first_task_port);
+  const bool read = rest.starts_with('-') && read_number(rest.substr(1), &to->last_task_port).empty();
+  if (read && to->first_task_port > 0 && to->first_task_port < to->last_task_port) return Ok();
+  return bad("\"" + text + "\": a range of ports, as 7100-7499");
+}
+
 Status set_nothing(const std::string&, NodeConfig*) { return Ok(); }  // dir: read before all others
 
 struct Setter {
@@ -202,6 +227,7 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"listen", set_listen},
                                {"join", set_join},
                                {"api", set_api},
+                               {"task-ports", set_task_ports},
                                {"cluster-name", set_cluster_name},
                                {"protocol", set_protocol},
                                {"log.level", set_log_level},
@@ -324,6 +350,7 @@ const std::vector<SettingRow>& setting_rows() {
       {"name", "RAINSTORM_NODE", "", false, "for people, and of the node's folder; else as listen"},
       {"join", "RAINSTORM_JOIN", "", false, "addresses of nodes that know the cluster"},
       {"api", "RAINSTORM_API", "none", false, "TCP address of the API, besides the socket"},
+      {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "where tasks listen, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes of another one are not spoken to"},
       {"meta.host", "RAINSTORM_META_HOST", "", false, "node that keeps the meta store; else the first of join"},
       {"meta.etcd", "RAINSTORM_META_ETCD", "", false,

@@ -17,6 +17,8 @@
 #include "node/cluster_folder.h"
 
 namespace rs {
+constexpr uint16_t kDefaultNodePort = 7001, kDefaultApiPort = 7080;
+
 struct SettingRow {
   std::string_view name;      // in the file: "log.level"; as an option: --log-level
   std::string_view variable;  // "RAINSTORM_LOG_LEVEL"
@@ -35,6 +37,7 @@ struct NodeConfig {
   std::optional<io::Endpoint> api;        // besides the socket in the node's folder
   std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the first seed, or this node
   std::vector<io::Endpoint> meta_etcd;    // members of the etcd that is the meta store; empty: the embedded one
+  uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only
   std::string cluster_name;
   size_t file_copies = 3;
   hydfs::RoomLimits file_room;

@@ -92,8 +92,9 @@ TEST_F(ConfigTest, TheMetaStoreIsAnEtcdOrOnANode) {
   ASSERT_TRUE(config.ok()) << config.status();
   ASSERT_EQ(config->meta_etcd.size(), 2u);
   EXPECT_EQ(config->meta_etcd[1].text(), "unix:/s");
-  EXPECT_EQ(said(file("meta: { etcd: 'http://127.0.0.1:2379' }\n")),
-            "/w/node.yaml:1:15: meta.etcd: http://127.0.0.1:2379: an address without http://, as 127.0.0.1:2379");
+  EXPECT_EQ(
+      said(file("meta: { etcd: 'https://127.0.0.1:2379' }\n")),
+      "/w/node.yaml:1:15: meta.etcd: https://127.0.0.1:2379: only plain HTTP is spoken to an etcd, as 127.0.0.1:2379");
   EXPECT_EQ(said(file("meta:\n  host: 127.0.0.1:1\n  etcd: 127.0.0.1:2\n")),
             "/w/node.yaml:3:9: meta.etcd: a cluster has one meta store, and meta.host names a node that keeps it");
 }
@@ -176,7 +177,7 @@ TEST_F(ConfigTest, ValuesOutsideOfWhatIsMeantAreRefused) {
   EXPECT_EQ(said(read_config(sources_)), "fine");
 }
 
-TEST_F(ConfigTest, AnAddressBeyondThisMachineIsRefusedWithTheReason) {
+TEST_F(ConfigTest, AWildcardAddressIsRefusedWithTheReason) {
   for (const char* name : {"listen", "join", "api"}) {
     const std::string variable = "RAINSTORM_" + absl::AsciiStrToUpper(name);
     variables_ = {{variable, "0.0.0.0:7001"}};
@@ -184,6 +185,21 @@ TEST_F(ConfigTest, AnAddressBeyondThisMachineIsRefusedWithTheReason) {
     EXPECT_EQ(error_id(status), ErrorId::kNodeWide) << name;
     EXPECT_NE(report_of(status).message.find("TLS"), std::string::npos);
     EXPECT_TRUE(report_of(status).message.starts_with(variable));
+  }
+}
+
+TEST_F(ConfigTest, RealAddresses) {
+  sources_.options["join"] = "10.0.0.1:7001";
+  EXPECT_EQ(error_id(read_config(sources_).status()), ErrorId::kNodeWide);  // It listens on loopback.
+  sources_.options["listen"] = "10.0.0.2:7001";
+  EXPECT_EQ(said(read_config(sources_)), "fine");
+  sources_.options["meta.etcd"] = "http://10.0.0.1:2379,10.0.0.2:2379";
+  EXPECT_EQ(error_id(read_config(sources_).status()), ErrorId::kNodeWide);
+  sources_.options["meta.etcd"] = "http://10.0.0.1:2379,127.0.0.1:2379";
+  EXPECT_EQ(said(read_config(sources_)), "fine");
+  for (const char* ports : {"7100", "7100-", "-7100", "0-5", "9-9", "9-8", "1-65536", "1-2x"}) {
+    sources_.options["task-ports"] = ports;
+    EXPECT_EQ(error_id(read_config(sources_).status()), ErrorId::kNodeConfig) << ports;
   }
 }
 

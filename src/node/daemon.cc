@@ -17,6 +17,7 @@
 #include "node/full_disk.h"
 #include "node/jobs/job_api.h"
 #include "node/log_api.h"
+#include "node/machines/node_keys.h"
 #include "node/member_api.h"
 #include "node/node_core.h"
 #include "node/node_meta.h"
@@ -68,13 +69,13 @@ class Daemon final : public io::Loop, public StatusService {
     RS_CHECK(api_ && core_ && lock_, "the node's services are open and its folder is locked before the first step");
     heed_signals();
     for (io::NetEvent& event : network_->take())
-      if (!meta_->handle(event)) core_->handle(&event);
+      if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
     const int64_t meta_ns = meta_->step();
     if (stopping_ && (stop_now_ || core_->members().view()->presence == membership::Presence::kOut))
       return close_disks();
     if (!files().host().disk().ok()) return disk_failed();
-    return sooner(core, std::min(meta_ns, clock_->now_ns() + kSignalPollNs));
+    return sooner(core, std::min({meta_ns, access_->step(), clock_->now_ns() + kSignalPollNs}));
   }
 
   NodeStatus status() override {
@@ -84,6 +85,7 @@ class Daemon final : public io::Loop, public StatusService {
                    .folder = paths_.folder,
                    .meta = meta_->where(),
                    .warnings = restart_needed_};
+    for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("drops ", drop * 100, " % of the datagrams it receives"));
@@ -110,6 +112,7 @@ class Daemon final : public io::Loop, public StatusService {
     if (!config.ok()) return config.status();
     config_ = *std::move(config);
     paths_ = config_.cluster.node(config_.name);
+    RS_RETURN_IF_ERROR(require_key(config_, directory_.get()));
     StatusOr<ClusterSecrets> secrets = open_secrets(config_.cluster, directory_.get(), random_.get());
     if (!secrets.ok()) return secrets.status();
     secrets_ = *std::move(secrets);
@@ -141,7 +144,8 @@ class Daemon final : public io::Loop, public StatusService {
                                .cluster_key = secrets_.key};
     options.limits.frame_bytes = node_frame_bounds();
     options.wake = [this] { runner_->wake(this); };
-    network_ = io::real_network(std::move(options), random_.get());
+    keys_.of_nodes.set(secrets_.ring.keys);
+    network_ = io::real_network(std::move(options), random_.get(), {keys_.of_nodes.source(), keys_.of_nodes.source()});
     const StatusOr<io::Endpoint> listens = network_->listen(config_.listen);
     if (!listens.ok()) return cannot_listen(config_.listen, listens.status());
     const StatusOr<io::Endpoint> bound = network_->bind_datagrams(*listens);
@@ -167,17 +171,23 @@ class Daemon final : public io::Loop, public StatusService {
     const StatusOr<std::string> program = io::own_program();
     if (!program.ok()) return program.status();
     RS_CHECK(meta_ && listens_.port != 0, "others reach a member where it says that it listens");
-    const NodeCoreOptions options{
-        .member = {.cluster = config_.cluster_name,
-                   .cluster_key = secrets_.key,
-                   .node = identity_->uuid(),
-                   .name = config_.name,
-                   .address = listens_,
-                   .last_generation = membership::Generation(identity_->generation()),
-                   .protocol = config_.protocol},
-        .files = {identity_->uuid(), folder, config_.file_copies, config_.file_room, config_.file_copy_bytes_per_s,
-                  io::real_disk_gauge(folder)},
-        .jobs = {identity_->uuid(), config_.name, paths_.folder + "/tasks", paths_.log_root, *program}};
+    const NodeCoreOptions options{.member = {.cluster = config_.cluster_name,
+                                             .cluster_key = secrets_.key,
+                                             .node = identity_->uuid(),
+                                             .name = config_.name,
+                                             .address = listens_,
+                                             .last_generation = membership::Generation(identity_->generation()),
+                                             .protocol = config_.protocol},
+                                  .files = {identity_->uuid(), folder, config_.file_copies, config_.file_room,
+                                            config_.file_copy_bytes_per_s, io::real_disk_gauge(folder)},
+                                  .jobs = {identity_->uuid(),
+                                           config_.name,
+                                           paths_.folder + "/tasks",
+                                           paths_.log_root,
+                                           *program,
+                                           {listens_.kind, listens_.host, config_.first_task_port},
+                                           config_.last_task_port,
+                                           config_.cluster.key()}};
     const NodeCoreDeps deps{*clock_,
                             *random_,
                             *directory_,
@@ -223,6 +233,7 @@ class Daemon final : public io::Loop, public StatusService {
   Status open_api() {
     io::HttpServerOptions options;
     options.body_bound = Api::body_bound;
+    options.tls_keys = keys_.of_api.source();
     options.wake = [this] { runner_->wake(this); };
     http_ = io::real_http_server(std::move(options));
     std::vector<io::Endpoint> wanted = {{io::Endpoint::Kind::kUnix, paths_.api_socket, 0}};
@@ -234,10 +245,15 @@ class Daemon final : public io::Loop, public StatusService {
       if (!listens.ok()) return cannot_listen(at, listens.status());
       api_endpoints_.push_back(listens->text());
     }
+    const MachineFacts self{options_.version, config_.name, listens_.text(), config_.api ? api_endpoints_.back() : ""};
+    RS_ASSIGN_OR_RETURN(access, open_access(config_, self, secrets_.ring,
+                                            {*clock_, *random_, *directory_, *network_, core_->members(), keys_}));
+    access_ = std::move(access);
     member_api_.emplace(core_->members(), book_, *clock_, config_.join);
     log_api_.emplace(core_->queries(), core_->members(), paths_.log, directory_.get());
     job_api_.emplace(core_->jobs());
-    api_.emplace(*http_, NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_},
+    api_.emplace(*http_,
+                 NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get()},
                  secrets_.token, *clock_);
     return Ok();
   }
@@ -330,6 +346,7 @@ class Daemon final : public io::Loop, public StatusService {
   NodeConfig config_;
   NodePaths paths_;
   ClusterSecrets secrets_;
+  NodeKeys keys_;
   std::unique_ptr<io::File> lock_;
   std::optional<NodeIdentity> identity_;
   int64_t started_wall_ns_ = 0;
@@ -346,6 +363,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::unique_ptr<io::HttpServer> http_;
   std::unique_ptr<io::Subtree> logs_;
   std::unique_ptr<NodeCore> core_;
+  std::unique_ptr<AccessHost> access_;
   std::optional<FileApi> file_api_;
   std::optional<MemberApi> member_api_;
   std::optional<LogApi> log_api_;

@@ -5,6 +5,7 @@
 
 #include "io/network.h"
 #include "membership/codec.h"
+#include "node/machines/peer_message.h"
 
 namespace rs {
 enum class NodeFrame : uint16_t {
@@ -17,6 +18,8 @@ inline bool is_frame(const io::Frame& frame, NodeFrame type) { return frame.type
 
 inline std::map<uint16_t, uint32_t> frame_bounds() {
   return {{static_cast<uint16_t>(NodeFrame::kExchange), membership::kMaxExchangeBytes},
-          {static_cast<uint16_t>(NodeFrame::kExchangeAnswer), membership::kMaxExchangeBytes}};
+          {static_cast<uint16_t>(NodeFrame::kExchangeAnswer), membership::kMaxExchangeBytes},
+          {kPeerRequestFrame, kMostPeerMessageBytes},
+          {kPeerAnswerFrame, kMostPeerMessageBytes}};
 }
 }  // namespace rs

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "io/address.h"
 
 namespace rs {
 namespace {
@@ -58,6 +59,9 @@ Status MemberApi::join(const std::vector<std::string>& seeds) {
     if (!seed.ok() || seed->port == 0)
       return make_error(ErrorId::kApiRequest,
                         "seeds: " + (seed.ok() ? text + " has no port" : std::string(seed.status().message())));
+    if (io::is_remote(*seed) != io::is_remote(host_.view()->self.id.address))
+      return make_error(ErrorId::kApiRequest, "seeds: " + text + ": all nodes are on loopback, or none is",
+                        {{"next", "rainstorm help machines"}});
     endpoints.push_back(*seed);
   }
   return refused(host_.join(seeds.empty() ? seeds_ : endpoints), "leave first: rainstorm node leave");

@@ -5,7 +5,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "io/address.h"
 #include "io/real/guardian.h"
+#include "io/real/key_sources.h"
 #include "io/real/network.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -55,9 +57,12 @@ class TaskCommand final : public io::Loop {
     io::tune_allocator(size_t{32} << 20);
     io::NetworkOptions options = task_network(*job, *start);
     options.wake = [this] { runner_->wake(this); };
-    network_ = io::real_network(std::move(options), random_.get());
-    const StatusOr<io::Endpoint> listens = network_->listen(start->listen);
+    network_ = io::real_network(std::move(options), random_.get(), {.tls = io::keys_in_file(start->key_file)});
+    const StatusOr<io::Endpoint> listens = io::listen_in_range(network_.get(), start->listen, start->last_port);
+    if (absl::IsAlreadyExists(listens.status()) && io::is_remote(start->listen))
+      return make_error(ErrorId::kNodeListen, "all ports of the setting task-ports are taken on " + start->name);
     if (!listens.ok()) return listens.status();
+    start->listen = *listens;
     StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(
         *std::move(start), {clock_.get(), random_.get(), network_.get(), children_.get(), io::own_pid()});
     if (!process.ok()) return process.status();

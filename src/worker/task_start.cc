@@ -24,7 +24,7 @@ template <class Fields>
 void fields_of(StartBytes& bytes, Fields& f) {
   TaskStart& start = bytes.start;
   f(start.job, start.record, start.process, start.incarnation, bytes.node, bytes.listen, start.log, start.programs,
-    start.name);
+    start.name, start.last_port, start.key_file);
 }
 }  // namespace
 

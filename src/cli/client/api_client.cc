@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "api/access_service.h"
 #include "api/problem.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "cli/client/fields.h"
+#include "io/address.h"
 
 namespace rs {
 namespace {
@@ -18,6 +22,10 @@ std::string listed(const std::vector<std::string>& names) {
   std::string text;
   for (size_t i = 0; i < std::min(names.size(), kMost); ++i) text += (i ? ", " : "") + names[i];
   return names.size() > kMost ? text + ", ..." : text;
+}
+
+bool is_address(const std::string& word) {
+  return word.find(':') != word.npos || (word != "localhost" && io::parse_endpoint(word + ":1").ok());
 }
 }  // namespace
 
@@ -53,26 +61,62 @@ bool ApiClient::change_to(const std::string& node) {
 }
 
 // A name may look like an endpoint: the folder decides.
-Status ApiClient::choose_named(const std::string& node, const std::vector<std::string>& names) {
+Status ApiClient::choose_named(const std::string& node, std::vector<std::string> names) {
   if (std::find(names.begin(), names.end(), node) != names.end()) return use(node);
-  if (node.find(':') != std::string::npos) {
-    const auto endpoint = io::parse_endpoint(node);
-    if (!endpoint.ok()) return make_error(ErrorId::kBadValue, "--node " + std::string(endpoint.status().message()));
-    name_ = node;
-    endpoint_ = *endpoint;
-    if (auto token = backend_.token(cluster_); token.ok()) {
-      token_ = *std::move(token);
-    } else if (!absl::IsNotFound(token.status())) {
-      return token.status();
-    }
-    return Ok();
-  }
+  if (is_address(node)) return use_address(node, node);
+  RS_ASSIGN_OR_RETURN(address, address_of(node, &names));
+  if (!address.empty()) return use_address(node, address);
+  if (names.empty() && console_.environment("RAINSTORM_TOKEN")) return use_address(node, node);  // a host name
   const std::vector<std::string_view> views(names.begin(), names.end());
   const std::string near(nearest(node, views));
   return make_error(names.empty() ? ErrorId::kUnreachable : ErrorId::kNoNode,
                     "there is no node " + node + " in " + cluster_.path,
                     {{"nodes", names.empty() ? "none" : listed(names)},
                      {"next", near.empty() ? "--cluster names another folder" : "did you mean " + near + "?"}});
+}
+
+// Asks the node of this machine, or the one in RAINSTORM_NODE, for the API of a node on another machine, and replaces
+// *names with those that it knows. Empty: there is no such node, or nobody to ask.
+StatusOr<std::string> ApiClient::address_of(const std::string& node, std::vector<std::string>* names) {
+  const std::string entry = console_.environment("RAINSTORM_NODE").value_or("");
+  if (is_address(entry) && console_.environment("RAINSTORM_TOKEN")) {
+    RS_RETURN_IF_ERROR(use_address(entry, entry));
+  } else if (!names->empty() && backend_.directory->stat(cluster_.machine_config()).ok()) {
+    RS_RETURN_IF_ERROR(choose_first(*names));
+  } else {
+    return std::string();
+  }
+  RS_ASSIGN_OR_RETURN(text, ask("GET", "/api/v1/machines"));
+  const Json answer = read_json(text);
+  names->clear();
+  for (const Json& machine : list_in(answer, "machines")) {
+    names->push_back(text_in(machine, "name"));
+    const auto api = io::parse_endpoint(text_in(machine, "api"));
+    if (names->back() == node && api.ok() && io::is_remote(*api)) return api->text();
+  }
+  if (std::ranges::count(*names, node) == 0) return std::string();
+  return make_error(ErrorId::kUnreachable, node + " is down, or its API is not open to other machines",
+                    {{"next", "rainstorm node ls"}});
+}
+
+Status ApiClient::use_address(const std::string& name, const std::string& address) {
+  const auto endpoint = backend_.resolve(address);
+  if (!endpoint.ok()) return make_error(ErrorId::kBadValue, "--node " + std::string(endpoint.status().message()));
+  name_ = name;
+  endpoint_ = *endpoint;
+  token_ = std::string(absl::StripAsciiWhitespace(console_.environment("RAINSTORM_TOKEN").value_or("")));
+  if (io::is_secret(token_)) return Ok();
+  if (!token_.empty()) return make_error(ErrorId::kApiToken, "RAINSTORM_TOKEN is not a token of 64 hexadecimal digits");
+  if (!io::is_remote(endpoint_)) {
+    const StatusOr<std::string> token = backend_.token(cluster_);
+    token_ = token.value_or("");
+    return absl::IsNotFound(token.status()) ? Ok() : token.status();
+  }
+  const StatusOr<io::KeyRing> ring = read_key(cluster_);
+  if (ring.ok()) token_ = machine_token(ring->keys[0]);
+  if (!absl::IsNotFound(ring.status())) return ring.status();
+  return make_error(ErrorId::kApiToken, "a node on another machine needs a token",
+                    {{"next", "run rainstorm token create NAME there, and set RAINSTORM_TOKEN here"}});
 }
 
 // A paused node accepts a connection and never answers, so each node gets a limited time. A node with too many
@@ -127,6 +171,7 @@ StatusOr<io::HttpAnswer> ApiClient::call(io::HttpCall* wanted, const io::HttpRea
   constexpr int kLeastError = 300;
   if (!token_.empty() && io::find_header(wanted->headers, "Authorization").empty())
     wanted->headers.emplace_back("Authorization", "Bearer " + token_);
+  if (io::is_remote(endpoint_)) wanted->tls_key = token_verifier(token_);
   if (!wanted->body.empty() && io::find_header(wanted->headers, "Content-Type").empty())
     wanted->headers.emplace_back("Content-Type", "application/json");
   auto answer = backend_.call(endpoint_, *wanted, reader, cancelled);
@@ -141,6 +186,9 @@ Status ApiClient::told(const Status& status) const {
   if (absl::IsDeadlineExceeded(status))
     return make_error(ErrorId::kTimedOut, name_ + " did not answer in time",
                       {{"where", reason}, {"next", "--node picks another one"}});
+  if (absl::IsUnauthenticated(status))
+    return make_error(ErrorId::kApiToken, name_ + " does not accept the token: it is wrong or revoked",
+                      {{"next", "check RAINSTORM_TOKEN, and that the port is the API's (7080 by default)"}});
   if (absl::IsDataLoss(status))
     return make_error(ErrorId::kApiAnswer, reason,
                       {{"next", "nodes meet at another port than the API's: --node takes a node's name too"}});

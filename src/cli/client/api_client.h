@@ -1,5 +1,6 @@
 // A node of the cluster that was named, and what it answers. Which one: --node, else RAINSTORM_NODE, else the first of
-// the cluster's folder that answers, until it names a better one.
+// the cluster's folder that answers, until it names a better one. A node on another machine is asked over TLS, with
+// RAINSTORM_TOKEN, or else with a token that is derived from the key in the cluster's folder.
 #pragma once
 #include <string>
 #include <string_view>
@@ -42,8 +43,10 @@ class ApiClient {
 
  private:
   std::string named_node() const;  // empty: any will do
-  Status choose_named(const std::string& node, const std::vector<std::string>& names);
+  Status choose_named(const std::string& node, std::vector<std::string> names);
   Status choose_first(const std::vector<std::string>& names);
+  Status use_address(const std::string& name, const std::string& address);
+  StatusOr<std::string> address_of(const std::string& node, std::vector<std::string>* names);
   Status use(const std::string& name);
   StatusOr<io::HttpAnswer> call(io::HttpCall* call, const io::HttpReader& reader,
                                 const std::function<bool()>& cancelled);

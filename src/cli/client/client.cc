@@ -12,6 +12,7 @@
 #include "cli/client/fs_render.h"
 #include "cli/client/grep.h"
 #include "cli/client/jobs.h"
+#include "cli/client/machine.h"
 #include "cli/client/render.h"
 #include "cli/client/shell.h"
 #include "cli/client/submit.h"
@@ -49,6 +50,8 @@ class Client {
 
   StatusOr<int> run(const std::function<bool()>& cancelled) {
     api_.set_cancelled(cancelled);
+    if (is_machine_command(command_, console_, backend_))
+      return run_machine_command(command_, console_, backend_, &api_);
     if (is_fs(command_.kind)) return run_fs(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));

@@ -242,7 +242,7 @@ TEST_F(ClientTest, AnEndpointIsAskedWithTheToken) {
   EXPECT_EQ((*this)({"node", "self", "--node", served->tcp.text()}), static_cast<int>(Exit::kDenied));
   token = absl::NotFoundError("no file");
   EXPECT_EQ((*this)({"node", "self", "--node", served->tcp.text()}), static_cast<int>(Exit::kDenied));
-  EXPECT_EQ((*this)({"node", "self", "--node", "192.168.0.1:80"}), 2);
+  EXPECT_EQ((*this)({"node", "self", "--node", "0.0.0.0:80"}), 2);
   EXPECT_EQ((*this)({"node", "self", "--node", "127.0.0.1:1"}), static_cast<int>(Exit::kUnreachable));
 }
 

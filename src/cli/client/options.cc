@@ -21,12 +21,29 @@ struct Form {
   std::vector<std::string_view> options;  // besides those of every command
 };
 
+constexpr std::array<std::string_view, 8> kSetupOptions = {
+    "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
+
+constexpr size_t kAny = 1000;
+
+std::vector<Form> with_machine_forms(std::vector<Form> all) {
+  const std::vector<std::string_view> setup(kSetupOptions.begin(), kSetupOptions.end());
+  all.insert(all.end(),
+             {{"node", "init", Kind::kInitNode, 0, 0, "node init [--listen HOST[:PORT]]", setup},
+              {"node", "join", Kind::kJoin, 0, kAny, "node join [HOST:PORT ...] [--key FILE]", setup},
+              {"node", "start", Kind::kStartNode, 0, 0, "node start", {}},
+              {"node", "stop", Kind::kStopNode, 0, 0, "node stop", {}},
+              {"token", "create", Kind::kCreateToken, 1, 1, "token create NAME [--read-only]", {"--read-only"}},
+              {"token", "ls", Kind::kListTokens, 0, 0, "token ls", {}},
+              {"token", "revoke", Kind::kRevokeToken, 1, 1, "token revoke NAME", {}},
+              {"key", "replace", Kind::kReplaceKey, 0, 0, "key replace [--force]", {"--force"}}});
+  return all;
+}
+
 const std::vector<Form>& forms() {
-  constexpr size_t kAny = 1000;
-  static const std::vector<Form> kForms = {
+  static const std::vector<Form> kForms = with_machine_forms({
       {"node", "ls", Kind::kNodes, 0, 0, "node ls [--ring]", {"--ring"}},
       {"node", "self", Kind::kSelf, 0, 0, "node self", {}},
-      {"node", "join", Kind::kJoin, 0, kAny, "node join [HOST:PORT ...]", {}},
       {"node", "leave", Kind::kLeave, 0, 0, "node leave", {}},
       {"node", "drain", Kind::kDrainNode, 1, 1, "node drain NODE [--undo]", {"--undo"}},
       {"node", "suspects", Kind::kSuspects, 0, 0, "node suspects [--all]", {"--all"}},
@@ -81,7 +98,7 @@ const std::vector<Form>& forms() {
       {"tasks", "", Kind::kTasks, 0, 1, "tasks [JOB]", {}},
       {"top", "", Kind::kTop, 0, 0, "top", {}},
       {"shell", "", Kind::kShell, 0, 0, "shell [-c 'COMMAND']", {"--command"}},
-  };
+  });
   return kForms;
 }
 
@@ -217,6 +234,7 @@ class Parser {
   }
 
   void set(std::string_view name, const std::string& value) {
+    to_->given[std::string(name)] = value;
     if (name == "--json") to_->json = true;
     if (name == "--quiet") to_->quiet = true;
     if (name == "--all") to_->all = true;
@@ -305,8 +323,10 @@ bool has_help_option(const Words& arguments) {
 
 bool is_client_option(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
 
+bool is_setup_option(std::string_view option) { return std::ranges::count(kSetupOptions, option) > 0; }
+
 bool takes_value(std::string_view option) {
-  return std::find(kWithValue.begin(), kWithValue.end(), option) != kWithValue.end();
+  return is_setup_option(option) || std::find(kWithValue.begin(), kWithValue.end(), option) != kWithValue.end();
 }
 
 bool is_client_command(const Words& arguments) {

@@ -1,6 +1,7 @@
 // The words of the commands that speak to a node, as a person types them after `rainstorm` or in its shell.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,13 @@ struct ClientCommand {
     kLogs,
     kGrep,
     kShell,
+    kInitNode,
+    kStartNode,
+    kStopNode,
+    kCreateToken,
+    kListTokens,
+    kRevokeToken,
+    kReplaceKey,
     kFiles,
     kPut,
     kGet,
@@ -44,6 +52,7 @@ struct ClientCommand {
     kDrainNode,
     kTop,
   };
+  std::map<std::string, std::string> given;  // every option by its long name, with its value if it takes one
   Kind kind = Kind::kNodes;
   std::vector<std::string> words;  // behind the command; kGrep: the arguments of grep, options among them
   std::string cluster, node;       // --cluster, --node; empty: not given
@@ -84,6 +93,7 @@ struct ClientForm {
 };
 std::vector<ClientForm> client_forms();
 
-bool is_client_option(std::string_view word);  // begins with a dash; "-" itself is none
-bool takes_value(std::string_view option);     // of these commands: the next word is its value
+bool is_client_option(std::string_view word);   // begins with a dash; "-" itself is none
+bool is_setup_option(std::string_view option);  // of `node init` and `node join`
+bool takes_value(std::string_view option);      // of these commands: the next word is its value
 }  // namespace rs

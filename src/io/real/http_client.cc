@@ -9,11 +9,13 @@
 #include <memory>
 
 #include "base/check.h"
+#include "io/address.h"
 #include "io/http.h"
 #include "io/real/http_parser.h"
 #include "io/real/http_text.h"
 #include "io/real/os_error.h"
 #include "io/real/sockets.h"
+#include "io/real/tls.h"
 
 namespace rs::io {
 namespace {
@@ -27,12 +29,13 @@ class Call {
       : to_(to), call_(call), reader_(reader), cancelled_(cancelled) {}
 
   StatusOr<HttpAnswer> run() {
+    if (is_remote(to_) && call_.tls_key.empty()) return needs_tls_key(to_);
     set_deadline(call_.answer_ms);
     auto socket = dialled_socket(to_);
     if (!socket.ok()) return socket.status();
     socket_ = *std::move(socket);
     RS_RETURN_IF_ERROR(connected());
-    RS_RETURN_IF_ERROR(send(call_head(call_), call_.body));
+    RS_RETURN_IF_ERROR(is_remote(to_) ? send_encrypted() : send(call_head(call_), call_.body));
     RS_RETURN_IF_ERROR(receive());
     return std::move(answer_);
   }
@@ -94,19 +97,39 @@ class Call {
     return Ok();
   }
 
-  Status receive() {
-    std::string input;
-    const auto block = std::make_unique_for_overwrite<char[]>(kReadBytes);
-    for (bool end = false; !end && !done_;) {
-      const ssize_t got = uninterrupted([&] { return ::recv(socket_.get(), block.get(), kReadBytes, 0); });
+  Status send_encrypted() {
+    tls_.emplace(Tls::Role::kClient, [this] { return std::vector{call_.tls_key}; });
+    while (!tls_->established()) {
+      RS_RETURN_IF_ERROR(send(std::exchange(tls_->output(), {}), {}));
+      RS_RETURN_IF_ERROR(read());
+      if (ended_) return absl::UnavailableError(to_.text() + " ended the connection during the TLS handshake");
+    }
+    const std::string head = call_head(call_);
+    tls_->encrypt(std::array<std::string_view, 2>{head, call_.body});
+    return send(tls_->output(), {});
+  }
+
+  // Waits for bytes, or for their end, and adds them to the input.
+  Status read() {
+    for (;;) {
+      const ssize_t got = uninterrupted([&] { return ::recv(socket_.get(), block_.get(), kReadBytes, 0); });
       if (got < 0 && errno == EAGAIN) {
         RS_RETURN_IF_ERROR(wait(POLLIN));
         continue;
       }
       if (got < 0) return broken(errno);
-      end = got == 0;
-      input.append(block.get(), static_cast<size_t>(got));
-      RS_RETURN_IF_ERROR(parse(&input, end));
+      ended_ = got == 0;
+      const std::string_view bytes(block_.get(), static_cast<size_t>(got));
+      if (tls_) return tls_->decrypt_all(bytes, &input_);
+      input_ += bytes;
+      return Ok();
+    }
+  }
+
+  Status receive() {
+    while (!ended_ && !done_) {
+      RS_RETURN_IF_ERROR(read());
+      if (ended_ || !input_.empty()) RS_RETURN_IF_ERROR(parse(&input_, ended_));
     }
     return done_ ? Ok() : absl::UnavailableError(to_.text() + " ended the connection in the middle of its answer");
   }
@@ -158,6 +181,10 @@ class Call {
   const HttpReader& reader_;
   const std::function<bool()>& cancelled_;
   Descriptor socket_;
+  std::optional<Tls> tls_;
+  const std::unique_ptr<char[]> block_ = std::make_unique_for_overwrite<char[]>(kReadBytes);
+  std::string input_;   // not parsed yet
+  bool ended_ = false;  // The server has closed its side.
   steady_clock::time_point deadline_;
   bool timed_ = true;
   HttpAnswerParser parser_;

@@ -10,9 +10,11 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <deque>
 #include <thread>
 
 #include "base/check.h"
+#include "io/address.h"
 #include "io/real/http_session.h"
 #include "io/real/http_text.h"
 #include "io/real/sockets.h"
@@ -22,7 +24,7 @@ namespace {
 namespace asio = boost::asio;
 using ErrorCode = boost::system::error_code;
 constexpr std::chrono::milliseconds kAcceptPause(100);
-constexpr int kBusy = 503;
+constexpr int kBusy = 503, kAcceptsAtOnce = 8;
 
 // Accepts for one endpoint, up to its number of connections, so that strangers on TCP take no place of the socket's.
 class Door : public std::enable_shared_from_this<Door> {
@@ -47,8 +49,9 @@ class Door : public std::enable_shared_from_this<Door> {
  private:
   bool is_local() const { return at().kind == Endpoint::Kind::kUnix; }
 
+  // A few at a time, so that sessions get their turn during a flood, and closed ones are freed.
   void accept() {
-    for (;;) {
+    for (int i = 0; i < kAcceptsAtOnce; ++i) {
       Descriptor socket(::accept4(listener_.descriptor.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
       if (socket.valid()) {
         receive(std::move(socket));
@@ -58,6 +61,7 @@ class Door : public std::enable_shared_from_this<Door> {
         return wait();
       }
     }
+    asio::post(house_.context, [self = shared_from_this()] { self->accept(); });
   }
 
   // The connection stays in the queue until others have ended.
@@ -71,18 +75,27 @@ class Door : public std::enable_shared_from_this<Door> {
   void receive(Descriptor socket) {
     house_.metrics.accepted.fetch_add(1, std::memory_order_relaxed);
     if (is_local() && !peer_is_same_user(socket.get())) return turn_away(socket, kForbidden, "another user");
+    make_room();
     if (*connections_ >= house_.options.limits.connections)
       return turn_away(socket, kBusy, "too many connections; try again");
     const int on = 1;  // answers come in pieces, and each is wanted at once
     if (!is_local()) ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     ++*connections_;
     std::shared_ptr<void> place(nullptr, [connections = connections_](void*) { --*connections; });
-    start_session(house_, std::move(socket), is_local(), std::move(place));
+    sessions_.push_back(start_session(house_, std::move(socket), at(), std::move(place)));
+  }
+
+  // Strangers who connect and say nothing must not keep people out: the oldest one gives up its place.
+  void make_room() {
+    std::erase_if(sessions_, [](const auto& session) { return session.expired(); });
+    for (; *connections_ >= house_.options.limits.connections && !sessions_.empty(); sessions_.pop_front())
+      if (const auto session = sessions_.front().lock()) session->close_if_stranger();
   }
 
   // What fits into the socket's buffer, and no memory of ours.
   void turn_away(const Descriptor& socket, int status, std::string_view why) {
     house_.metrics.turned_away.fetch_add(1, std::memory_order_relaxed);
+    if (is_remote(at())) return;  // An answer would need a TLS handshake.
     const HttpAnswer answer = refusal(status, why);
     const std::string bytes = head_text(answer, BodyForm::kLength, false) + answer.body;
     [[maybe_unused]] const ssize_t sent = ::send(socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -92,6 +105,7 @@ class Door : public std::enable_shared_from_this<Door> {
   const BoundSocket listener_;
   asio::posix::stream_descriptor waiter_;  // borrows listener_
   asio::steady_timer pause_;
+  std::deque<std::weak_ptr<HttpSession>> sessions_;  // that may be strangers, oldest first
   const std::shared_ptr<size_t> connections_ = std::make_shared<size_t>(0);
 };
 
@@ -109,6 +123,7 @@ class RealHttpServer final : public HttpServer {
   }
 
   StatusOr<Endpoint> listen(const Endpoint& at) override {
+    if (is_remote(at) && !options_.tls_keys) return needs_tls_key(at);
     auto listener = listening_socket(at);
     if (!listener.ok()) return listener.status();
     auto deps = std::make_shared<Door>(house_, *std::move(listener));

@@ -10,9 +10,11 @@
 #include <chrono>
 
 #include "base/check.h"
+#include "io/address.h"
 #include "io/real/http_gate.h"
 #include "io/real/http_parser.h"
 #include "io/real/http_text.h"
+#include "io/real/tls.h"
 
 namespace rs::io {
 namespace {
@@ -28,13 +30,15 @@ void count(HttpMetrics::Counter* counter, uint64_t n = 1) { counter->fetch_add(n
 
 class RealSession final : public HttpSession, public std::enable_shared_from_this<RealSession> {
  public:
-  RealSession(const HttpHouse& house, bool same_user, std::shared_ptr<void> place)
+  RealSession(const HttpHouse& house, const Endpoint& at, std::shared_ptr<void> place)
       : house_(house),
         socket_(house.context),
         deadline_(house.context),
-        same_user_(same_user),
+        same_user_(at.kind == Endpoint::Kind::kUnix),
         place_(std::move(place)),
-        parser_(house.options.limits.header_bytes) {}
+        parser_(house.options.limits.header_bytes) {
+    if (is_remote(at)) tls_.emplace(Tls::Role::kServer, house.options.tls_keys);
+  }
   void start(Descriptor socket);
 
   void answer(const HttpAnswer& whole) override;
@@ -42,6 +46,9 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void write(std::string bytes) override;
   void finish() override;
   void cut() override;
+  void close_if_stranger() override {
+    if (tls_ && !tls_->established()) close();
+  }
 
  private:
   enum class State {
@@ -55,6 +62,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void next_request();
   void read();
   void on_read(size_t bytes);
+  bool take_input(std::string_view bytes);
   bool begin_body();
   void read_body();
   void advance();
@@ -77,6 +85,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   uint64_t deadline_number_ = 0;  // a timer that fires may be one that was replaced
   const bool same_user_;
   std::shared_ptr<void> place_;
+  std::optional<Tls> tls_;  // beyond loopback; then out_ and writing_ hold records
 
   State state_ = State::kReading;
   HttpRequestParser parser_;
@@ -135,8 +144,8 @@ void RealSession::read() {
 void RealSession::on_read(size_t bytes) {
   count(&house_.metrics.received_bytes, bytes);
   if (state_ == State::kClosed) return;
-  if (state_ != State::kParting) input_.append(block_.data(), bytes);
-  if (state_ == State::kReading) {
+  if (state_ != State::kParting && !take_input({block_.data(), bytes})) return close();
+  if (state_ == State::kReading && !input_.empty()) {
     if (!begun_) set_deadline(house_.options.limits.header_ms);
     begun_ = true;
     advance();
@@ -144,10 +153,27 @@ void RealSession::on_read(size_t bytes) {
   read();
 }
 
+// False: TLS has failed.
+bool RealSession::take_input(std::string_view bytes) {
+  if (!tls_) {
+    input_ += bytes;
+    return true;
+  }
+  const bool handshaking = !tls_->established();
+  const Status status = tls_->decrypt_all(bytes, &input_);
+  if (!handshaking) return status.ok();
+  if (!status.ok()) count(&house_.metrics.turned_away);
+  // The server's part of the handshake is a few hundred bytes, which a new socket takes at once.
+  RS_CHECK(writing_.empty(), "no answer is written before the handshake ends");
+  const std::string reply = std::exchange(tls_->output(), {});
+  const ssize_t sent = ::send(socket_.native_handle(), reply.data(), reply.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  return status.ok() && sent == std::ssize(reply);
+}
+
 // False: the parser takes it.
 bool RealSession::begin_body() {
   const size_t length = parser_.body_length().value_or(0);
-  if (length < kLongBody || input_.size() >= length) return false;
+  if (tls_ || length < kLongBody || input_.size() >= length) return false;
   body_length_ = length;
   body_bytes_ = input_.size();
   body_.reserve(length);
@@ -267,7 +293,13 @@ void RealSession::cut() {
 }
 
 void RealSession::send(std::string_view bytes, size_t counted) {
-  out_ += bytes;
+  if (tls_) {
+    tls_->encrypt({&bytes, 1});
+    out_ += tls_->output();
+    tls_->output().clear();
+  } else {
+    out_ += bytes;
+  }
   out_counted_ += counted;
   flush();
 }
@@ -330,6 +362,7 @@ void RealSession::clear_deadline() {
 void RealSession::on_deadline() {
   if (state_ == State::kClosed) return;
   if (state_ != State::kParting) count(&house_.metrics.timeouts);
+  if (tls_ && !tls_->established()) return close();
   if (state_ == State::kReading && begun_) return refuse(kTimeout, "the request did not come in time");
   close();
 }
@@ -345,7 +378,10 @@ void RealSession::close() {
 }
 }  // namespace
 
-void start_session(const HttpHouse& house, Descriptor socket, bool same_user, std::shared_ptr<void> place) {
-  std::make_shared<RealSession>(house, same_user, std::move(place))->start(std::move(socket));
+std::weak_ptr<HttpSession> start_session(const HttpHouse& house, Descriptor socket, const Endpoint& at,
+                                         std::shared_ptr<void> place) {
+  const auto session = std::make_shared<RealSession>(house, at, std::move(place));
+  session->start(std::move(socket));
+  return session;
 }
 }  // namespace rs::io

@@ -28,8 +28,10 @@ class HttpSession {
   virtual void write(std::string bytes) = 0;
   virtual void finish() = 0;
   virtual void cut() = 0;
+  virtual void close_if_stranger() = 0;  // A stranger has not finished the TLS handshake.
 };
 
-// Lives until its connection ends; `place` is held as long.
-void start_session(const HttpHouse& house, Descriptor socket, bool same_user, std::shared_ptr<void> place);
+// Lives until its connection ends; `place` is held as long. At a Unix socket the peer is of the same user.
+std::weak_ptr<HttpSession> start_session(const HttpHouse& house, Descriptor socket, const Endpoint& at,
+                                         std::shared_ptr<void> place);
 }  // namespace rs::io

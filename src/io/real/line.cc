@@ -33,7 +33,7 @@ Line::Sent Line::send(int64_t now_ns, Frame frame, bool more) {
   const bool alone = session->idle();
   session->send(now_ns, std::move(frame));
   if (!alone) return {};
-  if (!small || more) return {.rest = true};
+  if (!small || more || encrypted) return {.rest = true};
   Sent sent{.bytes = sent_at_once(socket, session->waiting(kPieces))};
   sent.freed = session->sent(now_ns, sent.bytes);
   sent.rest = !session->idle();

@@ -29,5 +29,6 @@ struct Line {  // either lets go of it first
   std::mutex mutex;
   std::optional<Session> session;  // from the moment there is somebody to talk to
   int socket = -1;                 // borrowed from the stream, while it is logged in and open
+  bool encrypted = false;          // Only the network's thread may write to the socket.
 };
 }  // namespace rs::io

@@ -10,6 +10,7 @@
 #include <unordered_map>
 
 #include "base/check.h"
+#include "io/address.h"
 #include "io/handshake.h"
 #include "io/real/real.h"
 #include "io/real/switchboard.h"
@@ -18,8 +19,12 @@ namespace rs::io {
 namespace {
 class RealNetwork final : public Network {
  public:
-  RealNetwork(NetworkOptions options, Random* random)
-      : surface_{SessionRules(options), random, real_clock(), &metrics_,
+  RealNetwork(NetworkOptions options, Random* random, const NetworkKeys& keys)
+      : surface_{SessionRules(options, keys.login),
+                 keys.tls,
+                 random,
+                 real_clock(),
+                 &metrics_,
                  NetworkQueue(options.limits.datagrams, options.wake)} {
     RS_CHECK(check_peer(options.self).ok() && !options.cluster_key.empty() && options.wake, "a node with a name");
   }
@@ -30,6 +35,7 @@ class RealNetwork final : public Network {
   }
 
   StatusOr<Endpoint> listen(const Endpoint& at) override {
+    if (is_remote(at) && !surface_.tls_keys) return needs_tls_key(at);
     StatusOr<BoundSocket> socket = listening_socket(at);
     if (!socket.ok()) return socket.status();
     const Endpoint bound = socket->at;
@@ -135,7 +141,7 @@ class RealNetwork final : public Network {
 };
 }  // namespace
 
-std::unique_ptr<Network> real_network(NetworkOptions options, Random* random) {
-  return std::make_unique<RealNetwork>(std::move(options), random);
+std::unique_ptr<Network> real_network(NetworkOptions options, Random* random, const NetworkKeys& keys) {
+  return std::make_unique<RealNetwork>(std::move(options), random, keys);
 }
 }  // namespace rs::io

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kMaxSecret = 4096;
 
 // Written whole under a name of our own and linked into place: nobody ever reads a part of it.
-Status make_secret(const std::string& path, const std::string& bytes) {
+Status make_secret(const std::string& path, const std::string& bytes, bool replace) {
   RS_CHECK(!path.ends_with('/'), "a file has a name");
   std::string unborn = path + ".XXXXXX";
   Descriptor file(::mkostemp(unborn.data(), O_CLOEXEC));  // mode 0600
@@ -24,9 +24,9 @@ Status make_secret(const std::string& path, const std::string& bytes) {
   };
   if (const int error = write_all(file.get(), bytes); error != 0) return fail(error, "write");
   if (uninterrupted([&] { return ::fdatasync(file.get()); }) != 0) return fail(errno, "sync");
-  const bool ours = ::link(unborn.c_str(), path.c_str()) == 0;
+  const bool ours = (replace ? ::rename(unborn.c_str(), path.c_str()) : ::link(unborn.c_str(), path.c_str())) == 0;
   if (!ours && errno != EEXIST) return fail(errno, "make");
-  ::unlink(unborn.c_str());
+  if (!replace) ::unlink(unborn.c_str());
 
   const std::string folder = folder_of(path);
   Descriptor names(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -51,11 +51,13 @@ StatusOr<std::string> read_secret(const std::string& path) {
   return bytes;
 }
 
+Status replace_secret(const std::string& path, const std::string& bytes) { return make_secret(path, bytes, true); }
+
 StatusOr<std::string> read_or_make_secret(const std::string& path, const std::string& fresh) {
   RS_CHECK(!fresh.empty() && fresh.size() < kMaxSecret, "a secret has a size");
   StatusOr<std::string> found = read_secret(path);
   if (found.status().code() != absl::StatusCode::kNotFound) return found;
-  RS_RETURN_IF_ERROR(make_secret(path, fresh));
+  RS_RETURN_IF_ERROR(make_secret(path, fresh, false));
   return read_secret(path);
 }
 }  // namespace rs::io

@@ -143,6 +143,10 @@ StatusOr<Descriptor> dialled_socket(const Endpoint& to) {
   return absl::IsPermissionDenied(why) ? why : absl::UnavailableError(why.message());
 }
 
+Status needs_tls_key(const Endpoint& at) {
+  return absl::PermissionDeniedError(at.text() + " is beyond loopback, and there is no key for TLS");
+}
+
 bool peer_is_same_user(int fd) {
   ucred peer = {};
   socklen_t size = sizeof peer;

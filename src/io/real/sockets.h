@@ -30,6 +30,8 @@ StatusOr<BoundSocket> datagram_socket(const Endpoint& at);
 // Does not block either: whether it is connected is known when it can be written to. kUnavailable: nobody is there.
 StatusOr<Descriptor> dialled_socket(const Endpoint& to);
 
+Status needs_tls_key(const Endpoint& at);  // kPermissionDenied
+
 bool peer_is_same_user(int fd);  // of a Unix socket
 
 bool sent_datagram(int fd, const Endpoint& to, std::string_view bytes);  // false: the system has no room for it

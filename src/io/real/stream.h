@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/real/switchboard.h"
+#include "io/real/tls.h"
 
 namespace rs::io {
 class Stream : public std::enable_shared_from_this<Stream> {  // shared: a handler of Asio keeps it until it has run
@@ -14,7 +15,7 @@ class Stream : public std::enable_shared_from_this<Stream> {  // shared: a handl
   Stream(Switchboard* board, std::shared_ptr<Line> line, StreamSocket socket);
 
   void dial(const Endpoint& to);
-  void begin(Session::Side side);
+  void begin(Session::Side side, bool encrypted);
   void write();
   void close();
   void resume();
@@ -23,6 +24,10 @@ class Stream : public std::enable_shared_from_this<Stream> {  // shared: a handl
  private:
   using Error = boost::system::error_code;
   void read();
+  void decrypt(std::string_view wire);
+  size_t encrypt(std::vector<std::string_view> pieces);
+  void write_encrypted();
+  void log_refusal(const Status& why);
   void heard(std::string_view bytes);
   bool logged_in() const { return line_->session && line_->session->logged_in(); }
   void log_in();
@@ -48,5 +53,11 @@ class Stream : public std::enable_shared_from_this<Stream> {  // shared: a handl
   bool paused_ = false;                     // the owner has enough to take
   bool ended_ = false;
   std::vector<char> buffer_;
+
+  std::optional<Tls> tls_;  // beyond loopback
+  std::vector<char> wire_in_;
+  std::string wire_out_;     // the records that are being written
+  size_t wire_written_ = 0;  // of wire_out_
+  size_t wire_carries_ = 0;  // the session's bytes in wire_out_
 };
 }  // namespace rs::io

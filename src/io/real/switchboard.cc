@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/check.h"
+#include "io/address.h"
 #include "io/real/stream.h"
 
 namespace rs::io {
@@ -20,7 +21,8 @@ Endpoint endpoint_of(const asio::ip::udp::endpoint& from) {
 }  // namespace
 
 void Switchboard::listen(BoundSocket socket) {
-  auto listener = std::make_unique<Listener>(Acceptor(surface_.io), asio::steady_timer(surface_.io));
+  auto listener =
+      std::make_unique<Listener>(Acceptor(surface_.io), asio::steady_timer(surface_.io), is_remote(socket.at));
   const SocketAddress address(socket.at);
   boost::system::error_code error;
   listener->acceptor.assign({address.storage.ss_family, 0}, socket.descriptor.release(), error);
@@ -32,7 +34,7 @@ void Switchboard::listen(BoundSocket socket) {
 void Switchboard::accept(Listener* listener) {
   listener->acceptor.async_accept([this, listener](const boost::system::error_code& error, StreamSocket socket) {
     if (!error) {
-      welcome(std::move(socket));
+      welcome(std::move(socket), listener->remote);
       return accept(listener);
     }
     if (error == asio::error::operation_aborted) return;
@@ -45,7 +47,7 @@ void Switchboard::accept(Listener* listener) {
 
 // A flood of strangers must not keep peers out: the newest gets the place of the oldest, and a peer that answers is
 // logged in long before its turn comes.
-void Switchboard::welcome(StreamSocket socket) {
+void Switchboard::welcome(StreamSocket socket, bool remote) {
   if (strangers_.size() >= surface_.rules.limits.strangers) {
     find(*strangers_.begin())->end(absl::ResourceExhaustedError("too many strangers"));
   }
@@ -54,7 +56,7 @@ void Switchboard::welcome(StreamSocket socket) {
   auto stream = std::make_shared<Stream>(this, std::make_shared<Line>(id, surface_.rules.limits), std::move(socket));
   streams_.emplace(id, stream);
   strangers_.insert(id);
-  stream->begin(Session::Side::kAcceptor);
+  stream->begin(Session::Side::kAcceptor, remote);
 }
 
 void Switchboard::connect(std::shared_ptr<Line> line, const Endpoint& to) {

@@ -25,12 +25,14 @@ class Stream;
 // Of a network: what its thread works with, and all streams share. Its owner uses the clock and sent() too.
 struct Surface {
   SessionRules rules;
+  KeySource tls_keys;
   Random* random;
   std::unique_ptr<Clock> clock;
   NetworkMetrics* metrics;
   NetworkQueue queue;
   boost::asio::io_context io{1};
   std::atomic<uint64_t> connections{0};  // ids given
+  int64_t next_refusal_log_ns = 0;       // Strangers must not be able to fill the log.
 
   // Either thread has sent bytes, and with them so many of the owner's.
   void sent(const std::shared_ptr<Line>& line, size_t bytes, size_t freed) {
@@ -60,6 +62,7 @@ class Switchboard {  // on the network's thread, but for its construction and it
   struct Listener {
     Acceptor acceptor;
     boost::asio::steady_timer rest;
+    bool remote = false;
   };
   struct DatagramSocket {
     explicit DatagramSocket(boost::asio::io_context* io) : socket(*io) {}
@@ -68,7 +71,7 @@ class Switchboard {  // on the network's thread, but for its construction and it
     std::array<char, kMaxDatagramBytes + 1> buffer;  // one more: to see what is too large
   };
   void accept(Listener* listener);
-  void welcome(StreamSocket socket);
+  void welcome(StreamSocket socket, bool remote);
   void receive_datagram();
   Stream* find(ConnectionId connection);
 

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "io/address.h"
 #include "node/jobs/job_scaling.h"
 
 namespace rs {
@@ -340,10 +341,14 @@ Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const Sub
                         .process = order.process,
                         .incarnation = order.incarnation,
                         .node = node,
-                        .listen = socket(absl::StrCat(order.job, ".", order.incarnation.value)),
+                        .listen = io::is_remote(options_.task_address)
+                                      ? options_.task_address
+                                      : socket(absl::StrCat(order.job, ".", order.incarnation.value)),
                         .log = absl::StrCat(options_.log_root, "/jobs/", order.job, "/", task, ".log"),
                         .programs = options_.folder + "/programs",
-                        .name = options_.name};
+                        .name = options_.name,
+                        .last_port = options_.last_task_port,
+                        .key_file = options_.key_file};
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));

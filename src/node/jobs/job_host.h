@@ -32,6 +32,10 @@ struct JobHostOptions {
   std::string folder;    // for sockets and programs
   std::string log_root;  // logs of tasks go to jobs/ below it
   std::string own_path;  // of this executable
+  // Beyond loopback, tasks listen at the first free port of this range and use TLS. Else they use Unix sockets.
+  io::Endpoint task_address{io::Endpoint::Kind::kUnix};
+  uint16_t last_task_port = 0;
+  std::string key_file;
   uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;
 };
 

@@ -1,0 +1,23 @@
+// Any bytes as a key file, a file of tokens, a check between nodes, an address, and as a stranger's side of TLS.
+#include "node/machines/credentials.h"
+
+#include "base/check.h"
+#include "io/real/tls.h"
+#include "node/machines/peer_message.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  rs::Credentials credentials;
+  if (const auto ring = rs::io::parse_key_ring(bytes)) credentials.merge({.ring = *ring});
+  if (const auto tokens = rs::decode_tokens(bytes)) credentials.merge({.tokens = *tokens});
+  if (const auto message = rs::decode_peer_message(bytes))
+    RS_CHECK(rs::decode_peer_message(rs::encode_peer_message(*message)).has_value(), "what was read can be sent");
+  if (const auto endpoint = rs::io::parse_endpoint(bytes); endpoint.ok())
+    RS_CHECK(rs::io::parse_endpoint(endpoint->text()).value() == *endpoint, "an endpoint has one spelling");
+  using rs::io::Tls;
+  Tls tls(size % 2 ? Tls::Role::kClient : Tls::Role::kServer, [] { return std::vector<std::string>{"key"}; });
+  std::string plain;
+  tls.decrypt_all(bytes, &plain).IgnoreError();
+  RS_CHECK(!tls.established() && plain.empty(), "nobody gets in without the key");
+  return 0;
+}

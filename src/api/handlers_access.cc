@@ -1,0 +1,96 @@
+#include "api/handlers_access.h"
+
+#include "absl/strings/str_join.h"
+#include "api/access_service.h"
+#include "api/json.h"
+#include "base/check.h"
+#include "base/error.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kSpreadMs = 30'000;
+
+AccessService& access_of(const NodeService& node) {
+  RS_CHECK(node.access != nullptr, "every node that serves the API keeps tokens");
+  return *node.access;
+}
+
+// Answers when all living nodes have confirmed a change, or the time is over, and names those that have not.
+class SpreadReply final : public LateReply {
+ public:
+  SpreadReply(AccessService& access, Json answer, bool of_key)
+      : access_(access), answer_(std::move(answer)), of_key_(of_key) {}
+
+  std::optional<StatusOr<ApiReply>> poll(int64_t waited_ms) override {
+    const bool unfinished = of_key_ && access_.key().replacing;
+    bool waits = unfinished;
+    std::vector<std::string> confirmed, missing;
+    for (const MachineInfo& machine : access_.machines()) {
+      (machine.current ? confirmed : missing).push_back(machine.name);
+      waits |= machine.alive && !machine.current;
+    }
+    RS_CHECK(!confirmed.empty(), "the node that was asked has the change");
+    if (waits && waited_ms < kSpreadMs) return std::nullopt;
+    if (unfinished)
+      return make_error(ErrorId::kKeyNotReplaced, "the replacement is not finished, and the old key still works",
+                        {{"nodes", absl::StrJoin(missing, ", ")},
+                         {"next", "rainstorm status says why; then run rainstorm key replace again"}});
+    if (of_key_) answer_["key"] = access_.key().fingerprint;
+    answer_["confirmed"] = confirmed;
+    answer_["missing"] = missing;
+    return json_reply(answer_);
+  }
+
+ private:
+  AccessService& access_;
+  Json answer_;
+  const bool of_key_;
+};
+
+ApiReply when_spread(const NodeService& node, Json answer, bool of_key = false) {
+  return {.late = std::make_unique<SpreadReply>(access_of(node), std::move(answer), of_key)};
+}
+}  // namespace
+
+StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
+  Json tokens = Json::array();
+  for (const TokenInfo& token : access_of(node).tokens())
+    tokens.push_back({{"name", token.name},
+                      {"read_only", token.read_only},
+                      {"created", time_text(token.created_wall_ns)},
+                      {"revoked", token.revoked}});
+  return json_reply({{"tokens", tokens}});
+}
+
+StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only"}));
+  body.emplace("read_only", false);
+  if (!body["name"].is_string()) return bad_field("name", "a text");
+  if (!body["read_only"].is_boolean()) return bad_field("read_only", "true or false");
+  RS_ASSIGN_OR_RETURN(token,
+                      access_of(node).create_token(body["name"].get<std::string>(), body["read_only"].get<bool>()));
+  body["token"] = token;
+  return when_spread(node, body);
+}
+
+StatusOr<ApiReply> delete_token(const ApiRequest& request, const NodeService& node) {
+  RS_CHECK(request.words.size() == 1, "the route names the token");
+  RS_RETURN_IF_ERROR(access_of(node).revoke_token(request.words[0]));
+  return when_spread(node, {{"name", request.words[0]}});
+}
+
+StatusOr<ApiReply> post_key(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"force"}));
+  if (!body["force"].is_boolean()) return bad_field("force", "true or false");
+  RS_RETURN_IF_ERROR(access_of(node).replace_key(body["force"].get<bool>()));
+  return when_spread(node, Json::object(), true);
+}
+
+StatusOr<ApiReply> get_machines(const ApiRequest&, const NodeService& node) {
+  Json machines = Json::array();
+  for (const MachineInfo& machine : access_of(node).machines())
+    machines.push_back(
+        {{"name", machine.name}, {"api", machine.api}, {"version", machine.version}, {"alive", machine.alive}});
+  return json_reply({{"key", access_of(node).key().fingerprint}, {"machines", machines}});
+}
+}  // namespace rs

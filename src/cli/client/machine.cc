@@ -1,0 +1,219 @@
+#include "cli/client/machine.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "api/target.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/fields.h"
+#include "cli/table.h"
+#include "io/address.h"
+#include "node/config.h"
+#include "node/machines/setup.h"
+#include "plan/identity.h"
+
+namespace rs {
+namespace {
+class MachineCommand {
+ public:
+  using Kind = ClientCommand::Kind;
+  MachineCommand(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client)
+      : command_(command), console_(console), backend_(backend), client_(*client) {}
+
+  StatusOr<int> run() {
+    if (command_.kind < Kind::kCreateToken) {
+      if (!command_.node.empty())
+        return make_error(ErrorId::kUsage, "this command acts on the machine that it runs on, and takes no --node");
+      RS_ASSIGN_OR_RETURN(cluster, find_cluster(command_.cluster, console_.environment, console_.working_directory));
+      return command_.kind == Kind::kInitNode || command_.kind == Kind::kJoin ? set_up(cluster)
+                                                                              : start_or_stop(cluster);
+    }
+    RS_RETURN_IF_ERROR(client_.choose(ApiClient::Whose::kAny));
+    if (command_.kind == Kind::kCreateToken) return create_token();
+    if (command_.kind == Kind::kRevokeToken) return revoke_token();
+    if (command_.kind == Kind::kListTokens) return list_tokens();
+    RS_CHECK(command_.kind == Kind::kReplaceKey, "all commands of machines are served");
+    return replace_key();
+  }
+
+ private:
+  static constexpr int64_t kChangeMs = 40'000;  // The node waits up to 30 s for the others.
+  static constexpr size_t kMostKeyFileBytes = 4096;
+
+  bool given(const std::string& option) const { return command_.given.contains(option); }
+
+  int say(const Json& json, const std::string& text) const {
+    if (command_.json || !command_.quiet) console_.out(command_.json ? dumped(json) + "\n" : text);
+    return 0;
+  }
+
+  // The file may be a pipe.
+  StatusOr<std::string> read_key_option() const {
+    if (!given("--key")) return std::string();
+    const std::string& path = command_.given.at("--key");
+    const auto unreadable = [](const Status& why) {
+      return make_error(ErrorId::kNoClusterKey, absl::StrCat("--key: ", why.message()));
+    };
+    StatusOr<std::unique_ptr<io::File>> file =
+        path == "-" ? backend_.std_in()
+                    : backend_.directory->open(absolute_path(path, console_.working_directory), io::OpenMode::kRead);
+    if (!file.ok()) return unreadable(file.status());
+    std::string text;
+    for (char block[256]; text.size() < kMostKeyFileBytes;) {
+      const StatusOr<io::ReadResult> read = (*file)->read(text.size(), block);
+      if (!read.ok()) return unreadable(read.status());
+      if (read->kind == io::ReadResult::Kind::kEof) break;
+      if (read->kind == io::ReadResult::Kind::kWait) (*file)->await_data(100);
+      text.append(block, read->size);
+    }
+    return text + "\n";
+  }
+
+  static Json machine_json(const MachineReport& report) {
+    return {{"name", report.name},      {"address", report.address},
+            {"api", report.api},        {"task_ports", report.task_ports},
+            {"pid", report.pid},        {"log", report.log},
+            {"changed", report.changed}};
+  }
+
+  StatusOr<int> set_up(const ClusterFolder& cluster) {
+    const bool joins = command_.kind == Kind::kJoin;
+    if (joins && command_.words.empty())
+      return make_error(ErrorId::kUsage, "node join needs the address of a member",
+                        {{"next", "rainstorm node join ADDRESS --key FILE"}});
+    RS_ASSIGN_OR_RETURN(key, read_key_option());
+    MachineSetup setup{.cluster = cluster, .seeds = command_.words, .key = key, .version = RAINSTORM_VERSION};
+    for (const SettingRow& row : setting_rows())
+      if (given(option_of(row))) setup.settings[std::string(row.name)] = command_.given.at(option_of(row));
+    RS_ASSIGN_OR_RETURN(report, set_up_machine(setup));
+    RS_CHECK(joins == !report.members.empty(), "a seed names at least itself");
+
+    std::string text = joins ? "checked ports, key, version and clock with " + report.members[0] + "\n" : "";
+    absl::StrAppend(&text, report.new_key ? "made" : "saved", " the cluster's key ", report.key, " in ", cluster.key(),
+                    "\n");
+    absl::StrAppend(&text, "wrote ", cluster.machine_config(), "\nstarted node ", report.name, ", process ", report.pid,
+                    "\n");
+    absl::StrAppend(&text, "  nodes   ", report.address, ", TCP and UDP\n  tasks   TCP ports ", report.task_ports,
+                    "\n");
+    if (!report.api.empty()) absl::StrAppend(&text, "  people  ", report.api, ", with a token\n");
+    absl::StrAppend(&text, "  log     ", report.log, "\n");
+    if (joins) {
+      absl::StrAppend(&text, "joined ", absl::StrJoin(report.members, ", "), "\n");
+    } else {
+      if (report.embedded_meta) text += "This node keeps the meta store: while it is down, no task can be replaced.\n";
+      absl::StrAppend(&text, "\nCopy the key file to each other machine, and run there:\n  rainstorm node join ",
+                      report.address, " --key FILE",
+                      given("--cluster-name") ? " --cluster-name " + setup.settings["cluster-name"] : "", "\n");
+    }
+    Json json = machine_json(report);
+    json.update({{"key", report.key},
+                 {"key_file", cluster.key()},
+                 {"config", cluster.machine_config()},
+                 {"members", report.members},
+                 {"warnings", report.warnings}});
+    say(json, text);
+    for (const std::string& warning : report.warnings) warn(warning);
+    return 0;
+  }
+
+  StatusOr<int> start_or_stop(const ClusterFolder& cluster) {
+    const bool start = command_.kind == Kind::kStartNode;
+    RS_ASSIGN_OR_RETURN(report, start ? start_machine(cluster) : stop_machine(cluster));
+    if (!report.changed)
+      return say(machine_json(report), "node " + report.name + (start ? " runs already\n" : " does not run\n"));
+    say(machine_json(report),
+        absl::StrCat(start ? "started" : "stopped", " node ", report.name, ", process ", report.pid, "\n"));
+    for (const std::string& warning : report.warnings) warn(warning);
+    return 0;
+  }
+
+  void warn(const std::string& text) const {
+    if (!command_.json) console_.err("warning: " + text + "\n");
+  }
+
+  static std::string names_in(const Json& answer, const char* list) {
+    std::vector<std::string> names;
+    for (const Json& name : list_in(answer, list))
+      if (name.is_string()) names.push_back(name.get<std::string>());
+    return absl::StrJoin(names, ", ");
+  }
+
+  int warn_of_missing(const Json& answer, const std::string& consequence) const {
+    if (list_in(answer, "missing").empty()) return 0;
+    warn("not confirmed by " + names_in(answer, "missing") + ": " + consequence);
+    return kPartialExit;
+  }
+
+  StatusOr<Json> change(const std::string& method, const std::string& target, const std::string& body = "") {
+    RS_ASSIGN_OR_RETURN(text, client_.send({.method = method, .target = target, .body = body, .answer_ms = kChangeMs}));
+    Json answer = read_json(text);
+    if (!has(answer, "confirmed")) return make_error(ErrorId::kApiAnswer, "the node's answer cannot be read");
+    return answer;
+  }
+
+  StatusOr<int> create_token() {
+    RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/tokens",
+                                       dumped({{"name", command_.words[0]}, {"read_only", given("--read-only")}})));
+    console_.out((command_.json ? dumped(answer) : text_in(answer, "token")) + "\n");
+    if (!command_.json && !command_.quiet)
+      console_.err(
+          "The token is shown only once. To use it, set RAINSTORM_TOKEN to it, and\nRAINSTORM_NODE to HOST:PORT of a "
+          "node's API.\n");
+    warn_of_missing(answer, "a node accepts the token once it is back in the cluster");
+    return 0;
+  }
+
+  StatusOr<int> revoke_token() {
+    RS_ASSIGN_OR_RETURN(answer, change("DELETE", "/api/v1/tokens/" + encode_component(command_.words[0])));
+    say(answer, "revoked " + command_.words[0] + " on " + names_in(answer, "confirmed") + "\n");
+    return warn_of_missing(answer, "a node accepts the token until it is back in the cluster");
+  }
+
+  StatusOr<int> list_tokens() {
+    RS_ASSIGN_OR_RETURN(text, client_.ask("GET", "/api/v1/tokens"));
+    const Json answer = read_json(text);
+    Table rows = {{"NAME", "ACCESS", "CREATED"}};
+    for (const Json& token : list_in(answer, "tokens")) {
+      const auto is = [&](const char* flag) { return has(token, flag) && token[flag] == true; };
+      rows.push_back({text_in(token, "name"),
+                      is("revoked")     ? "revoked"
+                      : is("read_only") ? "read-only"
+                                        : "full",
+                      text_in(token, "created")});
+      if (command_.json) console_.out(dumped(token) + "\n");
+    }
+    if (!command_.json) console_.out(aligned(rows));
+    return 0;
+  }
+
+  StatusOr<int> replace_key() {
+    RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/key", dumped({{"force", given("--force")}})));
+    say(answer,
+        "replaced the key on " + names_in(answer, "confirmed") + "; the new one is " + text_in(answer, "key") + "\n");
+    return warn_of_missing(answer, "to let a node in again, copy the key file to it");
+  }
+
+  const ClientCommand& command_;
+  const Console& console_;
+  const ClientBackend& backend_;
+  ApiClient& client_;
+};
+}  // namespace
+
+bool is_machine_command(const ClientCommand& command, const Console& console, const ClientBackend& backend) {
+  using Kind = ClientCommand::Kind;
+  if (command.kind != Kind::kJoin) return command.kind >= Kind::kInitNode && command.kind <= Kind::kReplaceKey;
+  for (const auto& [option, value] : command.given)
+    if (is_setup_option(option)) return true;
+  if (command.words.empty() || !command.node.empty() || !console.environment("RAINSTORM_NODE").value_or("").empty())
+    return false;
+  if (const auto seed = io::parse_endpoint(command.words[0]); seed.ok() && !io::is_remote(*seed)) return false;
+  const auto cluster = find_cluster(command.cluster, console.environment, console.working_directory);
+  return cluster.ok() && backend.node_names(*cluster).value_or(std::vector<std::string>{}).empty();
+}
+
+StatusOr<int> run_machine_command(const ClientCommand& command, const Console& console, const ClientBackend& backend,
+                                  ApiClient* client) {
+  return MachineCommand(command, console, backend, client).run();
+}
+}  // namespace rs

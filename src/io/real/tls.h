@@ -1,0 +1,52 @@
+// One end of a TLS 1.3 connection with a pre-shared key, by OpenSSL (docs/design/0034-real-machines.md). It does no
+// I/O: its owner hands it what the socket read, and writes its output to the socket. One thread.
+#pragma once
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+#include "io/key_ring.h"
+
+struct ssl_st;
+
+namespace rs::io {
+class Tls {
+ public:
+  enum class Role { kClient, kServer };
+  static constexpr size_t kRecordBytes = 16 << 10;
+  static constexpr uint64_t kRecordsPerKey = 1 << 16;  // far below the limit of AES-GCM (RFC 8446, 5.5)
+
+  Tls(Role role, KeySource keys);  // A client has output at once.
+  ~Tls();
+  Tls(const Tls&) = delete;
+  Tls& operator=(const Tls&) = delete;
+
+  // Consumes bytes from the front of *wire, and returns how many it decrypted into `to`. Call it until that is 0; then
+  // *wire is empty. An error is final, and may leave an alert in the output. kUnauthenticated: the ends share no key;
+  // kUnavailable: the peer closed the connection; kDataLoss: the bytes are not TLS 1.3, or were changed.
+  StatusOr<size_t> decrypt(std::string_view* wire, std::span<char> to);
+  Status decrypt_all(std::string_view wire, std::string* to);  // appends
+
+  bool established() const { return established_; }        // Both ends have proved the key, and no error came since.
+  void encrypt(std::span<const std::string_view> pieces);  // REQUIRES: established(). Short pieces share a record.
+  std::string& output() { return output_; }                // The owner removes what it sends.
+
+  bool key_was_retired() const;  // The source has keys, and the one of this connection is no longer among them.
+
+ private:
+  struct Callbacks;
+  void write_record(std::string_view bytes);
+  Status failure(int ssl_error);
+
+  const KeySource keys_;
+  ssl_st* const ssl_;
+  std::string key_, identity_;
+  std::string_view input_;
+  std::string output_;
+  uint64_t records_ = 0;
+  bool established_ = false;
+  bool unknown_key_ = false;  // The client offered a key that this server does not have.
+};
+}  // namespace rs::io

@@ -1,0 +1,248 @@
+#include "node/machines/access_host.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "base/time.h"
+#include "io/address.h"
+#include "io/seal.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMostSeeds = 64;  // as in the configuration
+
+bool lives(const membership::Member& member) { return !membership::final(member.standing.state); }
+}  // namespace
+
+AccessHost::AccessHost(Options options, Deps deps)
+    : options_(std::move(options)),
+      deps_(std::move(deps)),
+      credentials_{options_.ring},
+      checks_(options_.self,
+              {deps_.clock, deps_.random, deps_.network, [this] { return credentials_.ring.keys; },
+               std::bind_front(&AccessHost::request, this), std::bind_front(&AccessHost::answer, this)}) {
+  const StatusOr<std::string> bytes = deps_.read(options_.tokens_file);
+  if (auto tokens = decode_tokens(bytes.value_or(""))) {
+    credentials_.tokens = *std::move(tokens);
+  } else if (!absl::IsNotFound(bytes.status())) {
+    log_event(LogLevel::kError, "tokens cannot be read: none is accepted until another node sends them",
+              {{"file", options_.tokens_file}});
+  }
+  apply();
+  see_members();
+}
+
+int64_t AccessHost::step() {
+  if (deps_.clock.now_ns() >= read_key_ns_) read_key_file();
+  see_members();
+  advance_key();
+  return std::min(read_key_ns_, checks_.step());
+}
+
+// Somebody may have copied the key here, or another node of this folder has written it.
+void AccessHost::read_key_file() {
+  read_key_ns_ = deps_.clock.now_ns() + kSecond;
+  const StatusOr<std::string> text = deps_.read(options_.key_file);
+  const std::optional<io::KeyRing> ring = io::parse_key_ring(text.value_or(""));
+  key_file_trouble_ = ring        ? ""
+                      : text.ok() ? options_.key_file + " holds no key"
+                                  : std::string(text.status().message());
+  if (!ring || *ring == credentials_.ring) return;
+  credentials_.ring = *ring;
+  log_event(LogLevel::kInfo, "key file changed", {{"key", key().fingerprint}, {"step", ring->step}});
+  apply();
+}
+
+// A change is on disk before it is used or confirmed, so a restart never takes a node back by a step.
+Status AccessHost::save(const Credentials& newer) {
+  if (newer == credentials_) return Ok();
+  RS_CHECK(newer.ring >= credentials_.ring && newer.tokens.size() >= credentials_.tokens.size(),
+           "credentials only move forward");
+  for (const StoredToken& token : newer.tokens)
+    if (token.info.revoked) revoked_.insert(token.verifier);
+  Status saved =
+      newer.tokens == credentials_.tokens ? Ok() : deps_.write(options_.tokens_file, encode_tokens(newer.tokens));
+  if (saved.ok()) credentials_.tokens = newer.tokens;
+  if (saved.ok() && newer.ring != credentials_.ring) {
+    saved = deps_.write(options_.key_file, newer.ring.text());
+    if (saved.ok()) {
+      credentials_.ring = newer.ring;
+      log_event(LogLevel::kInfo, newer.ring.replacing() ? "key is being replaced" : "key was replaced",
+                {{"key", key().fingerprint}, {"step", newer.ring.step}});
+    }
+  }
+  save_trouble_ = std::string(saved.message());
+  apply();
+  return saved.ok() ? saved : make_error(ErrorId::kNodeFolder, "the change cannot be saved: " + save_trouble_);
+}
+
+void AccessHost::apply() {
+  RS_CHECK(!credentials_.ring.keys.empty(), "a node always has a key");
+  valid_.clear();
+  for (const std::string& key : credentials_.ring.keys) valid_[token_verifier(machine_token(key))] = {"cluster key"};
+  for (const StoredToken& token : credentials_.tokens)
+    if (!token.info.revoked && !revoked_.contains(token.verifier)) valid_[token.verifier] = token.info;
+  std::vector<std::string> verifiers;
+  for (const auto& [verifier, info] : valid_) verifiers.push_back(verifier);
+  deps_.use_keys(credentials_.ring.keys, std::move(verifiers));
+  const std::string before = std::exchange(digest_, credentials_.digest());
+  if (before == digest_) return;
+  view_ = nullptr;  // Whom to check depends on the credentials.
+  checks_.check_soon();
+}
+
+void AccessHost::see_members() {
+  if (view_ == deps_.view()) return;
+  view_ = deps_.view();
+  const io::Endpoint& self = view_->self.id.address;
+  members_.clear();
+  for (const membership::ListedMember& listed : view_->members) {
+    const membership::Member& member = listed.member;
+    if (member.id.address != self && (lives(member) || !members_.contains(member.id.address)))
+      members_[member.id.address] = member;
+  }
+  // On loopback there is no firewall and one clock, so members are checked only if there are credentials to send.
+  const bool check_members = io::is_remote(self) || credentials_.ring.step > 0 || !credentials_.tokens.empty();
+  std::map<io::Endpoint, PeerChecks::Target> targets;
+  for (const io::Endpoint& seed : options_.seeds)
+    if (seed != self && view_->presence == membership::Presence::kJoining) targets[seed] = {};
+  for (const auto& [address, member] : members_) {
+    if (check_members && member.standing.state != membership::State::kLeft)
+      targets[address] = {member.name, lives(member) ? member.id.generation.value : 0};
+    if (awaited_ && lives(member)) awaited_->insert(address);
+  }
+  checks_.set_targets(targets);
+}
+
+// Credentials travel only in requests to living members. Nobody gets them by asking.
+PeerMessage AccessHost::request(const PeerChecks::Target& to, const PeerChecks::Result& last) const {
+  if (to.generation == 0 || (last.answer && last.answer->digest == digest_)) return {};
+  return {.ring = credentials_.ring.text(), .tokens = encode_tokens(credentials_.tokens)};
+}
+
+PeerMessage AccessHost::answer(const PeerMessage& request) {
+  const auto ring = io::parse_key_ring(request.ring);
+  if (const auto tokens = decode_tokens(request.tokens); ring && tokens) {
+    Credentials merged = credentials_;
+    merged.merge({*ring, *tokens});
+    save(merged).IgnoreError();  // The digest tells the sender, who tries again.
+  }
+  PeerMessage answer{.digest = digest_};
+  if (request.candidate == 0) return answer;
+  std::vector<std::string> seeds = {options_.self.address};
+  answer.names = {options_.self.name};
+  for (const auto& [address, member] : members_) {
+    if (address.text() == request.from.address || member.standing.state == membership::State::kLeft) continue;
+    if (lives(member)) answer.names.push_back(member.name);
+    if (seeds.size() < kMostSeeds) seeds.push_back(address.text());
+  }
+  answer.settings = options_.settings;
+  answer.settings.emplace_back("join", absl::StrJoin(seeds, ","));
+  return answer;
+}
+
+bool AccessHost::is_current(const io::Endpoint& address) const {
+  const std::optional<PeerMessage>& answer = checks_.result(address).answer;
+  return answer && answer->digest == digest_;
+}
+
+Status AccessHost::replace_key(bool force) {
+  see_members();
+  if (view_->presence != membership::Presence::kIn)
+    return make_error(ErrorId::kKeyNotReplaced, options_.self.name + " is not in the cluster",
+                      {{"next", "ask another node with --node"}});
+  std::set<io::Endpoint> living;
+  std::vector<std::string> absent;
+  for (const auto& [address, member] : members_) {
+    if (lives(member)) living.insert(address);
+    if (!lives(member)) absent.push_back(member.name);
+  }
+  if (!absent.empty() && !force)
+    return make_error(ErrorId::kKeyNotReplaced,
+                      "a new key would lock out the nodes that are down: " + absl::StrJoin(absent, ", "),
+                      {{"next", "start them, or go on without them: rainstorm key replace --force"}});
+  if (!credentials_.ring.replacing())
+    RS_RETURN_IF_ERROR(save({credentials_.ring.next(&deps_.random), credentials_.tokens}));
+  awaited_ = std::move(living);
+  advance_key();
+  return Ok();
+}
+
+// The next step is taken only when all have this one, so no node dials with a key that another one refuses.
+void AccessHost::advance_key() {
+  while (awaited_ && credentials_.ring.replacing()) {
+    if (!std::ranges::all_of(*awaited_, std::bind_front(&AccessHost::is_current, this))) return;
+    if (!save({credentials_.ring.next(&deps_.random), credentials_.tokens}).ok()) break;
+  }
+  awaited_.reset();
+}
+
+KeyInfo AccessHost::key() { return {key_fingerprint(credentials_.ring.keys[0]), credentials_.ring.replacing()}; }
+
+std::optional<TokenInfo> AccessHost::authenticate(std::string_view token) {
+  if (!io::is_secret(token)) return std::nullopt;
+  const std::string given = token_verifier(token);
+  for (const auto& [verifier, info] : valid_)
+    if (io::same_secret(verifier, given)) return info;
+  return std::nullopt;
+}
+
+std::vector<TokenInfo> AccessHost::tokens() {
+  std::vector<TokenInfo> list;
+  for (const StoredToken& token : credentials_.tokens) list.push_back(token.info);
+  std::ranges::stable_sort(list, {}, &TokenInfo::created_wall_ns);
+  return list;
+}
+
+StatusOr<std::string> AccessHost::create_token(const std::string& name, bool read_only) {
+  if (!membership::valid_name(name))
+    return make_error(ErrorId::kApiRequest, "the name of a token has 1-64 of A-Z a-z 0-9 . _ : -");
+  for (const StoredToken& token : credentials_.tokens)
+    if (token.info.name == name && !token.info.revoked)
+      return make_error(ErrorId::kTokenExists, "a token named " + name + " exists",
+                        {{"next", "choose another name, or: rainstorm token revoke " + name}});
+  if (credentials_.tokens.size() >= kMostTokens)
+    return make_error(ErrorId::kTokenExists, absl::StrCat("a cluster can create at most ", kMostTokens, " tokens"));
+  const std::string token = io::new_secret(&deps_.random);
+  Credentials newer = credentials_;
+  newer.merge({.tokens = {{token_verifier(token), {name, read_only, deps_.clock.wall_ns()}}}});
+  RS_RETURN_IF_ERROR(save(newer));
+  RS_CHECK(authenticate(token).has_value(), "a new token works at once on this node");
+  log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", read_only ? "read-only" : "full"}});
+  return token;
+}
+
+// Two nodes may each have created a token of this name. All of them are revoked.
+Status AccessHost::revoke_token(const std::string& name) {
+  if (std::ranges::count(tokens(), name, &TokenInfo::name) == 0)
+    return make_error(ErrorId::kNoSuchToken, "no token is named " + name, {{"next", "rainstorm token ls"}});
+  Credentials newer = credentials_;
+  for (StoredToken& token : newer.tokens) token.info.revoked |= token.info.name == name;
+  log_event(LogLevel::kInfo, "token revoked", {{"name", name}});
+  return save(newer);
+}
+
+std::vector<MachineInfo> AccessHost::machines() {
+  see_members();
+  std::vector<MachineInfo> list = {{options_.self.name, options_.self.api, options_.self.version, true, true}};
+  for (const auto& [address, member] : members_) {
+    const std::optional<PeerMessage>& answer = checks_.result(address).answer;
+    list.push_back({member.name, answer ? answer->from.api : "", answer ? answer->from.version : "", lives(member),
+                    is_current(address)});
+  }
+  std::ranges::sort(list, {}, &MachineInfo::name);
+  return list;
+}
+
+std::vector<std::string> AccessHost::warnings() const {
+  std::vector<std::string> lines = checks_.warnings();
+  if (credentials_.ring.replacing())
+    lines.push_back("the key is being replaced, and the old one still works; rainstorm key replace finishes that");
+  if (!key_file_trouble_.empty()) lines.push_back("the key file cannot be used: " + key_file_trouble_);
+  if (!save_trouble_.empty()) lines.push_back("a change of the key or the tokens cannot be saved: " + save_trouble_);
+  return lines;
+}
+}  // namespace rs

@@ -1,0 +1,50 @@
+#include "node/machines/credentials.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/fields.h"
+#include "base/hash.h"
+#include "io/seal.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kTokensHead = "rainstorm tokens 1\n";
+
+bool strictly_sorted(const std::vector<StoredToken>& tokens) {
+  return std::ranges::adjacent_find(tokens, std::greater_equal(), &StoredToken::verifier) == tokens.end();
+}
+}  // namespace
+
+template <class Fields>
+void fields_of(StoredToken& token, Fields& f) {
+  f(token.verifier, token.info.name, token.info.read_only, token.info.created_wall_ns, token.info.revoked);
+}
+
+void Credentials::merge(const Credentials& other) {
+  ring = std::max(ring, other.ring);
+  for (const StoredToken& token : other.tokens) {
+    auto own = std::ranges::lower_bound(tokens, token.verifier, {}, &StoredToken::verifier);
+    if (own == tokens.end() || own->verifier != token.verifier) own = tokens.insert(own, token);
+    own->info.revoked |= token.info.revoked;
+  }
+  RS_CHECK(strictly_sorted(tokens), "equal sets of tokens have equal digests");
+}
+
+std::string Credentials::digest() const { return io::seal(ring.text(), encode_tokens(tokens)); }
+
+std::string encode_tokens(const std::vector<StoredToken>& tokens) {
+  std::string bytes = std::string(kTokensHead) + write_fields(tokens);
+  put_fixed<uint32_t>(&bytes, crc32c(bytes));
+  return bytes;
+}
+
+std::optional<std::vector<StoredToken>> decode_tokens(std::string_view bytes) {
+  constexpr size_t kFraming = kTokensHead.size() + sizeof(uint32_t);
+  std::vector<StoredToken> tokens;
+  if (bytes.size() < kFraming || !read_fields(bytes.substr(kTokensHead.size(), bytes.size() - kFraming), &tokens))
+    return std::nullopt;
+  const bool valid = strictly_sorted(tokens) && std::ranges::all_of(tokens, io::is_secret, &StoredToken::verifier);
+  return valid && encode_tokens(tokens) == bytes ? std::optional(tokens) : std::nullopt;
+}
+}  // namespace rs

@@ -1,0 +1,32 @@
+// Connects an AccessHost to the daemon's real files, network and HTTP server.
+#pragma once
+#include <memory>
+
+#include "io/real/key_sources.h"
+#include "node/config.h"
+#include "node/machines/access_host.h"
+#include "node/member_host.h"
+
+namespace rs {
+struct NodeKeys {  // Outlives the network and the HTTP server, whose threads read it.
+  io::SharedKeys of_nodes, of_api;
+};
+
+struct AccessDeps {  // borrowed
+  io::Clock& clock;
+  io::Random& random;
+  io::Directory& directory;
+  io::Network& network;
+  MemberHost& members;
+  NodeKeys& keys;
+};
+// Fills in self.task_address. kNodeListen.
+StatusOr<std::unique_ptr<AccessHost>> open_access(const NodeConfig& config, MachineFacts self, const io::KeyRing& ring,
+                                                  const AccessDeps& deps);
+
+// Listens at a port in the range of the tasks, so that others can check it. Returns MachineFacts::task_address.
+StatusOr<std::string> listen_at_task_port(const NodeConfig& config, io::Network* network);
+
+// kNoClusterKey if the node would open more than loopback with a key that nobody has given it.
+Status require_key(const NodeConfig& config, io::Directory* directory);
+}  // namespace rs

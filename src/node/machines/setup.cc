@@ -1,0 +1,241 @@
+#include "node/machines/setup.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "api/access_service.h"
+#include "base/check.h"
+#include "base/time.h"
+#include "io/address.h"
+#include "io/durable_file.h"
+#include "io/http.h"
+#include "io/real/host.h"
+#include "io/real/processes.h"
+#include "io/real/real.h"
+#include "io/real/secret_file.h"
+#include "io/real/signals.h"
+#include "node/client_machine.h"
+#include "node/machines/join_check.h"
+
+namespace rs {
+namespace {
+using SettingTexts = std::map<std::string, std::string>;
+constexpr int64_t kStartPatienceMs = 90'000, kJoinPatienceMs = 20'000, kRejoinPatienceMs = 3'000;
+
+bool holds_within(int64_t ms, const std::function<bool()>& condition) {
+  for (const int64_t until_ms = now_ms() + ms; now_ms() < until_ms; nap_ms(20))
+    if (condition()) return true;
+  return false;
+}
+
+StatusOr<NodeConfig> config_of(const SettingTexts& settings, const std::string& file = "") {
+  return read_config({settings, [](const std::string&) { return std::nullopt; }, file, "/", local_directory()});
+}
+
+StatusOr<NodeConfig> saved_config(const ClusterFolder& cluster) {
+  const Status found = local_directory()->stat(cluster.machine_config()).status();
+  if (absl::IsPermissionDenied(found)) return cluster_denied(cluster, found);
+  if (found.ok()) return config_of({{"dir", cluster.path}}, cluster.machine_config());
+  return make_error(ErrorId::kMachineSetUp, "this machine is not set up: there is no " + cluster.machine_config(),
+                    {{"next", "rainstorm node init, or rainstorm node join ADDRESS --key FILE"}});
+}
+
+std::string config_text(const SettingTexts& settings) {
+  std::string text = "# The node of this machine (rainstorm help node-config).\n";
+  for (const auto& [name, value] : settings)
+    absl::StrAppend(&text, name, ": \"", absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}}),
+                    "\"\n");
+  return text;
+}
+
+MachineReport describe_machine(const NodeConfig& config) {
+  const NodePaths node = config.cluster.node(config.name);
+  return {config.name,
+          config.listen.text(),
+          config.api ? config.api->text() : "",
+          absl::StrCat(config.first_task_port, "-", config.last_task_port),
+          node.log,
+          io::lock_holder(node.lock).value_or(0)};
+}
+
+// What the node says about itself; empty: it does not answer.
+std::string ask_self(const NodePaths& node) {
+  const io::Endpoint socket{io::Endpoint::Kind::kUnix, node.api_socket, 0};
+  if (!io::parse_endpoint(socket.text()).ok()) return "";
+  return io::http_call(socket, {.target = "/api/v1/node", .answer_ms = 1000}).value_or(io::HttpAnswer{}).body;
+}
+
+bool joins_within(int64_t ms, const NodePaths& node) {
+  return holds_within(ms, [&] { return absl::StrContains(ask_self(node), R"("presence":"in")"); });
+}
+
+StatusOr<io::Endpoint> typed_address(const std::string& text, uint16_t default_port) {
+  StatusOr<io::Endpoint> address = io::resolve_endpoint(text, default_port);
+  if (address.ok() && address->port != 0) return address;
+  return make_error(ErrorId::kBadValue,
+                    address.ok() ? text + ": a machine needs a fixed port" : std::string(address.status().message()),
+                    {{"next", "an address is HOST or HOST:PORT, as 10.0.0.1"}});
+}
+
+StatusOr<io::Endpoint> own_address(const SettingTexts& settings, const std::optional<io::Endpoint>& seed) {
+  if (settings.contains("listen")) return typed_address(settings.at("listen"), kDefaultNodePort);
+  if (seed) {
+    const StatusOr<io::Endpoint> source = io::source_address(*seed);
+    if (!source.ok()) return make_error(ErrorId::kPeerPort, std::string(source.status().message()));
+    return io::Endpoint{source->kind, source->host, kDefaultNodePort};
+  }
+  const std::vector<std::string> hosts = io::host_addresses();
+  if (hosts.size() == 1) return typed_address(hosts[0], kDefaultNodePort);
+  return make_error(ErrorId::kUsage,
+                    hosts.empty() ? "this machine has no IPv4 address but loopback"
+                                  : "this machine has several addresses: " + absl::StrJoin(hosts, ", "),
+                    {{"next", "say which one the others reach: rainstorm node init --listen ADDRESS"}});
+}
+
+StatusOr<SettingTexts> with_defaults(const MachineSetup& setup, const std::optional<io::Endpoint>& seed) {
+  SettingTexts settings = setup.settings;
+  RS_ASSIGN_OR_RETURN(address, own_address(settings, seed));
+  if (address == seed)
+    return make_error(ErrorId::kUsage, address.text() + " is this machine's own address",
+                      {{"next", "name a machine that is in the cluster; the first one runs rainstorm node init"}});
+  settings["dir"] = setup.cluster.path;
+  settings["listen"] = address.text();
+  settings.try_emplace("name", io::host_name());
+  settings.try_emplace("api", io::Endpoint{address.kind, address.host, kDefaultApiPort}.text());
+  if (seed) settings["join"] = seed->text();
+  if (!seed && !settings.contains("meta.etcd")) settings["meta.host"] = address.text();
+  return settings;
+}
+
+// A node that has never been a member, because its start failed, does not count.
+Status check_unused(const ClusterFolder& cluster) {
+  if (local_directory()->stat(cluster.machine_config()).ok())
+    return make_error(
+        ErrorId::kMachineSetUp, "this machine is set up already: " + cluster.machine_config(),
+        {{"next", "rainstorm node start runs it. To begin anew, run rainstorm node stop and remove the folder"}});
+  RS_ASSIGN_OR_RETURN(names, local_nodes(cluster));
+  std::erase_if(names, [&](const std::string& name) {
+    return absl::StrContains(io::read_whole(cluster.node(name).identity, 4096, local_directory()).value_or(""),
+                             "\ngeneration 0\n");
+  });
+  if (names.empty()) return Ok();
+  return make_error(ErrorId::kMachineSetUp,
+                    cluster.path + " holds the nodes of another cluster: " + absl::StrJoin(names, ", "),
+                    {{"next", "name another folder with --cluster or RAINSTORM_CLUSTER"}});
+}
+
+StatusOr<io::KeyRing> key_of(const MachineSetup& setup, bool* is_new) {
+  const ErrorDetails next = {
+      {"next", "copy the file `key` from the cluster's folder on a member, and name it with --key FILE"}};
+  if (!setup.key.empty()) {
+    const auto ring = io::parse_key_ring(
+        absl::StrCat(absl::StripAsciiWhitespace(absl::StrReplaceAll(setup.key, {{"\r", ""}})), "\n"));
+    if (!ring) return make_error(ErrorId::kNoClusterKey, "--key: this is not the key file of a cluster", next);
+    return *ring;
+  }
+  StatusOr<io::KeyRing> present = read_key(setup.cluster);
+  if (!absl::IsNotFound(present.status())) return present;
+  if (!setup.seeds.empty()) return make_error(ErrorId::kNoClusterKey, "joining needs the cluster's key", next);
+  *is_new = true;
+  return io::KeyRing{0, {io::new_secret(io::real_random().get())}};
+}
+
+// The settings with which to join through this seed. Notes the members and the harmless problems in *report.
+StatusOr<SettingTexts> settings_from(const std::string& typed, const MachineSetup& setup, const io::KeyRing& ring,
+                                     MachineReport* report) {
+  RS_ASSIGN_OR_RETURN(seed, typed_address(typed, kDefaultNodePort));
+  RS_ASSIGN_OR_RETURN(settings, with_defaults(setup, seed));
+  RS_ASSIGN_OR_RETURN(config, config_of(settings));
+  RS_ASSIGN_OR_RETURN(found, check_before_join(config, seed, ring, setup.version));
+  RS_CHECK(found.answer && found.problems, "the seed has answered");
+  if (std::ranges::count(found.answer->names, config.name) > 0)
+    return make_error(ErrorId::kMachineSetUp, "the cluster has a node named " + config.name + " already",
+                      {{"next", "choose another name with --name"}});
+  for (const auto& [name, value] : found.answer->settings)
+    if (!setup.settings.contains(name) && std::ranges::count(setting_rows(), name, &SettingRow::name) > 0)
+      settings[name] = value;
+  report->members = found.answer->names;
+  for (const PeerProblem& problem : *found.problems) report->warnings.push_back(problem.text);
+  return settings;
+}
+
+Status write_machine(const ClusterFolder& cluster, const io::KeyRing& ring, const SettingTexts& settings) {
+  RS_RETURN_IF_ERROR(make_durably(cluster.path, local_directory()));
+  RS_RETURN_IF_ERROR(io::replace_secret(cluster.key(), ring.text()));
+  return io::replace_secret(cluster.machine_config(), config_text(settings));
+}
+}  // namespace
+
+StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
+  RS_RETURN_IF_ERROR(check_unused(setup.cluster));
+  MachineReport found;
+  RS_ASSIGN_OR_RETURN(ring, key_of(setup, &found.new_key));
+  StatusOr<SettingTexts> settings;
+  if (setup.seeds.empty()) settings = with_defaults(setup, std::nullopt);
+  for (const std::string& seed : setup.seeds)
+    if (!settings.ok()) settings = settings_from(seed, setup, ring, &found);
+  RS_RETURN_IF_ERROR(settings.status());
+  RS_ASSIGN_OR_RETURN(config, config_of(*settings));
+  RS_RETURN_IF_ERROR(folder_refused(setup.cluster.path, write_machine(setup.cluster, ring, *settings)));
+
+  StatusOr<MachineReport> report = start_machine(setup.cluster);
+  if (error_id(report.status()) == ErrorId::kNodeStart)
+    local_directory()->remove(setup.cluster.machine_config()).IgnoreError();
+  RS_RETURN_IF_ERROR(report.status());
+  const NodePaths node = setup.cluster.node(config.name);
+  if (!joins_within(kJoinPatienceMs, node))
+    return make_error(ErrorId::kTimedOut, "the node runs, but is not in the cluster yet; it goes on trying",
+                      {{"next", "rainstorm status"}});
+  report->key = key_fingerprint(ring.keys[0]);
+  report->new_key = found.new_key;
+  report->embedded_meta = config.meta_etcd.empty();
+  report->members = found.members;
+  report->warnings = found.warnings;
+  if (!io::is_remote(config.listen))
+    report->warnings.push_back(config.listen.host + " is loopback: no other machine can join");
+  return report;
+}
+
+StatusOr<MachineReport> start_machine(const ClusterFolder& cluster) {
+  RS_ASSIGN_OR_RETURN(config, saved_config(cluster));
+  if (MachineReport running = describe_machine(config); running.pid != 0) {
+    running.changed = false;
+    return running;
+  }
+  const NodePaths node = cluster.node(config.name);
+  RS_RETURN_IF_ERROR(folder_refused(node.folder, make_durably(node.folder, local_directory())));
+  local_directory()->remove(node.errors).IgnoreError();
+  RS_ASSIGN_OR_RETURN(program, io::own_program());
+  // The folder and the name are options, because the variables for them may be set for commands in this shell.
+  RS_ASSIGN_OR_RETURN(ended, io::start_detached({program, "node", "run", "--config", cluster.machine_config(), "--dir",
+                                                 cluster.path, "--name", config.name},
+                                                node.errors));
+  if (!holds_within(kStartPatienceMs, [&] { return ended() || !ask_self(node).empty(); }))
+    return make_error(ErrorId::kTimedOut, "the node is still starting", {{"next", "see " + node.log}});
+  if (!ended()) {
+    MachineReport started = describe_machine(config);
+    if (!joins_within(kRejoinPatienceMs, node))
+      started.warnings = {"it is not in the cluster yet; rainstorm status says why"};
+    return started;
+  }
+  const std::string said = io::read_whole(node.errors, 4096, local_directory()).value_or("");
+  return make_error(ErrorId::kNodeStart, "node " + config.name + " did not start",
+                    {{"stderr", std::string(absl::StripAsciiWhitespace(said))}});
+}
+
+StatusOr<MachineReport> stop_machine(const ClusterFolder& cluster) {
+  RS_ASSIGN_OR_RETURN(config, saved_config(cluster));
+  MachineReport report = describe_machine(config);
+  const std::string lock = cluster.node(config.name).lock;
+  const Status ordered = io::order_holder(lock, io::ProcessOrder::kEnd, {"node", "run"});
+  report.changed = ordered.ok();
+  if (!ordered.ok() && !absl::IsNotFound(ordered))
+    return make_error(ErrorId::kNodeBusy, absl::StrCat("no signal was sent: ", ordered.message()));
+  if (holds_within(kStartPatienceMs, [&] { return io::lock_holder(lock).value_or(0) == 0; })) return report;
+  return make_error(ErrorId::kTimedOut, "the node is still stopping", {{"next", "see " + report.log}});
+}
+}  // namespace rs
