@@ -1,0 +1,166 @@
+"""Machines for tests, made of Linux namespaces. Each has its own network, host name, processes and home folder. They
+hang on a switch that lives in a namespace too, so nothing touches the host's network, and all of it ends with this process.
+"""
+from __future__ import annotations
+
+import glob
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from typing import Any
+
+from real_cluster import check, eventually
+
+PATIENCE_S = 180
+CLUSTER = ".local/state/rainstorm-cluster"
+SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+def why_not() -> str:
+    """Why this host cannot make machines; empty if it can."""
+    trial = "ip link add name e0 type veth peer name e1 && ip link add name sw type bridge && nft add table inet t && " \
+            "tc qdisc add dev e0 root tbf rate 1mbit burst 32k latency 50ms"
+    done = subprocess.run(["unshare", "--net", "--uts", "--pid", "--fork", "--mount-proc", "sh", "-c", trial],
+                          env={"PATH": SYSTEM_PATH}, capture_output=True, text=True)
+    return f"needs root with CAP_SYS_ADMIN, and `./dev setup`: {done.stderr.strip()}" if done.returncode else ""
+
+
+class Holder:
+    """A process that keeps namespaces alive until its standard input closes. As process 1 it reaps orphans."""
+
+    def __init__(self, *unshare: str, setup: str = "true") -> None:
+        self.process = subprocess.Popen([*unshare, "sh", "-ec", f"{setup}; echo up; exec env --ignore-signal=CHLD cat"],
+                                        env={"PATH": SYSTEM_PATH}, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert self.process.stdout
+        check(self.process.stdout.readline() == b"up\n", f"{unshare}: {setup}")
+        self.pid = self.process.pid
+        self.in_network = ["nsenter", f"--net=/proc/{self.pid}/ns/net"]
+
+    def configure(self, script: str) -> str:
+        check(self.process.poll() is None, "the namespace exists")
+        return subprocess.check_output([*self.in_network, "sh", "-ec", script], env={"PATH": SYSTEM_PATH}, text=True)
+
+    def end(self) -> None:
+        if self.process.returncode is None:
+            self.process.communicate()
+
+
+class Machine:
+    def __init__(self, lab: Lab, name: str, number: int) -> None:
+        self.lab, self.name, self.address = lab, name, f"10.0.0.{number}"
+        self.disk = f"{lab.folder}/{name}"
+        os.mkdir(self.disk)
+        self.network = Holder("unshare", "--net")
+        lab.switch.configure(f"ip link add name {name} type veth peer name eth0 netns {self.network.pid};"
+                             f"ip link set dev {name} master sw up")
+        self.network.configure(f"ip link set lo up; ip address add {self.address}/24 dev eth0; ip link set eth0 up")
+        self.environment = {"HOME": lab.home, "PATH": f"{lab.folder}/bin:{SYSTEM_PATH}", "LC_ALL": "C"}
+        self.boot()
+
+    def boot(self) -> None:
+        self.system = Holder(*self.network.in_network, "unshare", "--uts", "--pid", "--kill-child", "--mount-proc",
+                             setup=f"hostname {self.name}; mount --bind {self.disk} {self.lab.home};"
+                                   f"mount --bind {self.lab.folder}/hosts /etc/hosts")
+        self.lab.switch.configure(f"ip link set dev {self.name} up")
+        eventually("the link is up", lambda: "state UP" in self.network.configure("ip link show eth0"))
+
+    def pull_plug(self) -> None:
+        """The link goes first, so that no peer hears a connection close. The page cache survives, unlike a real one."""
+        self.lab.switch.configure(f"ip link set dev {self.name} down")
+        self.system.end()
+
+    def start(self, script: str) -> subprocess.Popen[str]:
+        check(self.system.process.poll() is None, f"{self.name} is on")
+        enter = ["nsenter", "-t", str(self.system.pid), "-n", "-u", "-m", f"--pid=/proc/{self.system.pid}/ns/pid_for_children"]
+        return subprocess.Popen([*enter, "bash", "--norc", "-o", "pipefail", "-c", f"cd; {script}"], env=self.environment,
+                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def run(self, script: str, *says: str, code: int | None = 0) -> str:
+        """Returns standard output and error together, which must contain all of `says`."""
+        process = self.start(script)
+        said = process.communicate(timeout=PATIENCE_S)[0]
+        check(code in (None, process.returncode) and all(words in said for words in says),
+              f"{self.name}$ {script}: exit {process.returncode}, wanted {code} and {says}:\n{said}")
+        return said
+
+    def ask(self, command: str) -> list[Any]:
+        lines = self.run(f"rainstorm {command} --json 2>/dev/null", code=None).splitlines()
+        return [json.loads(line) for line in lines]
+
+    def until(self, script: str, words: str, present: bool = True) -> None:
+        def holds() -> bool | str:
+            said = self.run(f"sleep 0.2; {script}", code=None)
+            return (words in said) == present or said
+        eventually(f"{self.name}$ {script} {'says' if present else 'no longer says'} {words}", holds, PATIENCE_S)
+
+    def await_alive(self, machines: Sequence[Machine]) -> None:
+        def holds() -> bool | set[str]:
+            alive = set(re.findall(r"(?m)^(\S+) .*\b(?:alive|suspect)\b", self.run("sleep 0.2; rainstorm node ls", code=None)))
+            return alive == {machine.name for machine in machines} or alive
+        eventually(f"{self.name} sees {len(machines)} nodes", holds, PATIENCE_S)
+
+    def block(self, match: str, verdict: str = "drop") -> None:
+        self.network.configure("nft 'add table inet faults; add chain inet faults in { type filter hook input priority 0; };"
+                               f"add rule inet faults in iifname eth0 {match} counter {verdict}'")
+
+    def blocked_packets(self) -> int:
+        return sum(map(int, re.findall(r"packets (\d+)", self.network.configure("nft list ruleset"))))
+
+    def unblock(self) -> None:
+        self.network.configure("nft 'add table inet faults; delete table inet faults'")
+
+    def cpu_seconds(self) -> float:
+        """Of all processes that run, and of the children that they have waited for."""
+        ticks = 0
+        for path in glob.glob(f"/proc/{self.system.pid}/root/proc/[0-9]*/stat"):
+            try:
+                with open(path, encoding="utf-8") as file:
+                    ticks += sum(map(int, file.read().rsplit(")", 1)[1].split()[11:15]))
+            except (FileNotFoundError, ProcessLookupError):
+                return self.cpu_seconds()
+        return ticks / os.sysconf("SC_CLK_TCK")
+
+
+class Lab:
+    """Machines with `rainstorm` installed. Their `scp HOST:FILE TO` copies from the other machine's home folder."""
+
+    def __init__(self, binary: str) -> None:
+        self.folder = tempfile.mkdtemp(prefix="rs-lab-")
+        self.home = f"{self.folder}/h"
+        os.mkdir(self.home)
+        os.mkdir(f"{self.folder}/bin")
+        os.symlink(os.path.abspath(binary), f"{self.folder}/bin/rainstorm")
+        with open(f"{self.folder}/bin/scp", "w", encoding="ascii") as file:
+            file.write(f'#!/bin/bash\nexec cp "{self.folder}/${{1/://}}" "$2"\n')
+            os.fchmod(file.fileno(), 0o755)
+        with open(f"{self.folder}/hosts", "w", encoding="ascii") as file:
+            file.write("127.0.0.1 localhost\n" + "".join(f"10.0.0.{i} m{i}\n" for i in range(1, 11)))
+        self.switch = Holder("unshare", "--net", setup="ip link add name sw type bridge; ip link set sw up")
+        self.machines: dict[str, Machine] = {}
+
+    def __getitem__(self, name: str) -> Machine:
+        """m1 to m10, and laptop."""
+        if name not in self.machines:
+            self.machines[name] = Machine(self, name, 99 if name == "laptop" else int(name[1:]))
+        return self.machines[name]
+
+    def cluster(self, count: int) -> list[Machine]:
+        machines = [self[f"m{i}"] for i in range(1, count + 1)]
+        machines[0].run("rainstorm node init")
+        for before, machine in zip(machines, machines[1:]):
+            machine.run(f"scp m1:{CLUSTER}/key . && cat key | rainstorm node join {before.name} --key -")
+        for machine in machines:
+            machine.await_alive(machines)
+        return machines
+
+    def end(self, keep: bool) -> None:
+        for machine in self.machines.values():
+            machine.system.end()
+            machine.network.end()
+        self.switch.end()
+        if not keep:
+            shutil.rmtree(self.folder)
