@@ -301,6 +301,17 @@ paths:
       responses:
         "200": { description: "one row, and the end", content: { application/jsonl: { schema: { oneOf: [{ $ref: "#/components/schemas/File" }, { $ref: "#/components/schemas/FileProblem" }, { $ref: "#/components/schemas/FileEnd" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/files/{name}/settle:
+    post:
+      summary: Abort an upload unless it was written, and say which. The answer is final, and any node gives it for a day.
+      parameters:
+        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, required: [ticket], properties: { ticket: { type: string } } } } }
+      responses:
+        "200": { description: the outcome, content: { application/json: { schema: { type: object, required: [name, written], properties: { name: { type: string }, written: { type: boolean } } } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/files/{name}/content:
     get:
       summary: Its bytes, or a range of them.
@@ -329,7 +340,8 @@ paths:
     post:
       summary: Begin a create or an append. Pieces follow, and a commit; without one nothing is appended.
       description: >-
-        An upload of which nothing is heard for 60 s is forgotten. A node serves 32 at once (RS1311). `piece_bytes` of
+        An upload of which nothing is heard for 60 s is forgotten. A node serves 1,024 at once, 32 of them longer than
+        64 KiB; beyond that this request, or a piece, gets RS1311 and may be repeated. `piece_bytes` of
         the answer is the most that a piece may have.
       requestBody:
         required: true
@@ -338,7 +350,11 @@ paths:
             schema:
               type: object
               required: [name, kind]
-              properties: { name: { type: string }, kind: { type: string, enum: [create, append] } }
+              properties:
+                name: { type: string }
+                kind: { type: string, enum: [create, append] }
+                ticket: { type: string, description: "resume this upload, which any node may have begun, with the same bytes" }
+                from: { type: integer, description: "with a ticket: bytes that are not sent again; a multiple of 1 MiB, at most those that were safe before the commit. Pieces, counts and checksum start anew there" }
       responses:
         "201": { description: "send pieces", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         "202": { description: "not known yet whether it can be done; pieces may come", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
@@ -598,6 +614,7 @@ components:
       required: [upload, phase, piece_bytes, pieces, bytes, safe_bytes]
       properties:
         upload: { type: string }
+        ticket: { type: string, description: "once it is open: resumes or settles the upload at any node" }
         phase: { type: string, enum: [opening, writing, committing, done, failed] }
         piece_bytes: { type: integer }
         pieces: { type: integer, description: "that came" }

@@ -87,10 +87,13 @@ struct FileOrder {
               // problem for each that is not. The end is kFsDiffers when there was one
     kUsage,   // of each node; `name` as in kList limits what is counted
     kHealth,  // of all: one step kHealth, and the end
+    kSettle,  // the upload `ticket` of the file `name` is aborted, unless it was written. No rows. The end is Ok if it
+              // was written, and kUploadGone if it was not and never will be
   };
   Kind kind = Kind::kList;
   std::string name;
   int64_t patience_ms = 15'000;
+  std::string ticket = {};
 };
 
 struct FileStep {
@@ -122,6 +125,10 @@ struct UploadOrder {
   Kind kind = Kind::kCreate;
   std::string name;
   int64_t patience_ms = 15'000;
+  // To resume an upload that any node began: its ticket, and how many of its bytes are not sent again. `from` is a
+  // multiple of 1 MiB, and at most what was safe before the commit. The state's counts begin there.
+  std::string ticket = {};
+  uint64_t from = 0;
 };
 
 struct UploadState {
@@ -130,9 +137,10 @@ struct UploadState {
     kWriting,     // takes bytes
     kCommitting,  // commit() was called
     kDone,        // all of it is in the file, on all replicas of the present view
-    kFailed,      // nothing of it is in the file, or the failure is kFsUnknownOutcome
+    kFailed,      // this node put nothing into the file, or the failure is kFsUnknownOutcome
   };
   Phase phase = Phase::kOpening;
+  std::string ticket;                        // from kWriting on: names the upload at every node
   std::string primary;                       // a node's name: through it the bytes have the shortest way. May be empty
   uint64_t taken_bytes = 0, safe_bytes = 0;  // safe: durable on the replicas, though invisible until kDone
   uint64_t offset = 0;                       // kDone: where it stands in the file
@@ -149,6 +157,10 @@ class FileUpload {
   virtual size_t room() = 0;                         // the bytes that it takes now; 0: the loop is woken when it does
   virtual void write(const SharedBytes& bytes) = 0;  // kWriting, at most room()
   virtual void commit() = 0;                         // kWriting, once; of no bytes too
+  // Staged bytes outlive this object, since another node may resume the upload. They are freed by abort(), or when no
+  // node has heard from the client for more than a minute.
+  virtual void keep_alive() {}
+  virtual void abort() {}
 };
 
 struct DownloadOrder {

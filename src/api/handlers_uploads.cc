@@ -32,6 +32,7 @@ ApiReply state_reply(const UploadSession& session, int status) {
   RS_CHECK((state.phase == Phase::kFailed) == !state.failure.ok(), "a failure says why");
   Json json = {{"upload", session.id()},     {"phase", phase_name(state.phase)}, {"piece_bytes", kPieceBytes},
                {"pieces", session.pieces()}, {"bytes", session.bytes()},         {"safe_bytes", state.safe_bytes}};
+  if (!state.ticket.empty()) json["ticket"] = state.ticket;
   if (!state.primary.empty()) json["primary"] = state.primary;
   if (state.phase == Phase::kDone) {
     json["offset"] = state.offset;
@@ -51,8 +52,12 @@ class SessionReply : public LateReply {
     if (!session.ok()) return session.status();
     auto reply = ask(**session);
     if (!reply && waited_ms >= kAnswerMs) return state_reply(**session, kNotYetDone);
+    if (reply && (*session)->ended()) uploads_.answered(id_);
     return reply;
   }
+
+ protected:
+  const UploadSessions& uploads() const { return uploads_; }
 
  private:
   virtual std::optional<StatusOr<ApiReply>> ask(UploadSession& session) = 0;
@@ -77,6 +82,7 @@ class PieceReply final : public SessionReply {
 
  private:
   std::optional<StatusOr<ApiReply>> ask(UploadSession& session) override {
+    RS_RETURN_IF_ERROR(uploads().admit(session, bytes_->size()));
     const auto taken = session.put(piece_, bytes_);
     if (!taken.ok()) return taken.status();
     if (!*taken) return std::nullopt;
@@ -97,6 +103,23 @@ class CommitReply final : public SessionReply {
   }
 };
 
+class SettleReply final : public LateReply {
+ public:
+  SettleReply(FileService& files, const FileOrder& order) : name_(order.name), operation_(files.begin(order)) {}
+
+  std::optional<StatusOr<ApiReply>> poll(int64_t) override {
+    const FileStep step = operation_->next();
+    if (step.kind == FileStep::Kind::kNothing) return std::nullopt;
+    RS_CHECK(step.kind == FileStep::Kind::kEnd, "settling has no rows");
+    if (!step.status.ok() && error_id(step.status) != ErrorId::kUploadGone) return step.status;
+    return json_reply({{"name", name_}, {"written", step.status.ok()}});
+  }
+
+ private:
+  const std::string name_;
+  const std::unique_ptr<FileOperation> operation_;
+};
+
 ApiReply late_reply(std::unique_ptr<LateReply> late) {
   ApiReply reply;
   reply.late = std::move(late);
@@ -107,16 +130,34 @@ ApiReply late_reply(std::unique_ptr<LateReply> late) {
 StatusOr<ApiReply> post_upload(const ApiRequest& request, const NodeService& node) {
   const auto files = files_of(node);
   if (!files.ok()) return files.status();
-  const auto body = read_object(request.http, {"name", "kind"});
+  const auto body = read_object(request.http, {"name", "kind", "ticket", "from"});
   if (!body.ok()) return body.status();
   const Json name = body->value("name", Json()), kind = body->value("kind", Json());
   if (!name.is_string()) return bad_field("name", "the name of a file");
   if (kind != "create" && kind != "append") return bad_field("kind", "create or append");
+  const Json ticket = body->value("ticket", Json("")), from = body->value("from", Json(0U));
+  if (!ticket.is_string()) return bad_field("ticket", "the ticket of the upload to resume");
+  if (!from.is_number_unsigned() || (from != 0 && ticket == ""))
+    return bad_field("from", "a number of bytes, with a ticket");
   const auto session =
       request.uploads.open(**files, {.kind = kind == "create" ? UploadOrder::Kind::kCreate : UploadOrder::Kind::kAppend,
-                                     .name = name.get<std::string>()});
+                                     .name = name.get<std::string>(),
+                                     .ticket = ticket.get<std::string>(),
+                                     .from = from.get<uint64_t>()});
   if (!session.ok()) return session.status();
   return late_reply(std::make_unique<OpenReply>(request.uploads, (*session)->id()));
+}
+
+StatusOr<ApiReply> post_settle(const ApiRequest& request, const NodeService& node) {
+  const auto files = files_of(node);
+  if (!files.ok()) return files.status();
+  const auto body = read_object(request.http, {"ticket"});
+  if (!body.ok()) return body.status();
+  const Json ticket = body->value("ticket", Json());
+  if (!ticket.is_string()) return bad_field("ticket", "the ticket of an upload");
+  const FileOrder order{
+      .kind = FileOrder::Kind::kSettle, .name = request.words.at(0), .ticket = ticket.get<std::string>()};
+  return late_reply(std::make_unique<SettleReply>(**files, order));
 }
 
 StatusOr<ApiReply> get_upload(const ApiRequest& request, const NodeService&) {
@@ -129,6 +170,7 @@ StatusOr<ApiReply> delete_upload(const ApiRequest& request, const NodeService&) 
   const auto session = request.uploads.find(request.words.at(0));
   if (!session.ok()) return session.status();
   ApiReply reply = state_reply(**session, kTaken);
+  (*session)->upload().abort();
   request.uploads.end(request.words[0]);
   return reply;
 }

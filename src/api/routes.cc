@@ -58,6 +58,7 @@ std::span<const Route> api_routes() {
       {"GET", "/api/v1/files/{name}", Access::kUser, 0, {}, get_file},
       {"DELETE", "/api/v1/files/{name}", Access::kUser, 0, {}, delete_file},
       {"POST", "/api/v1/files/{name}/merge", Access::kUser, 0, {}, post_merge},
+      {"POST", "/api/v1/files/{name}/settle", Access::kUser, kBody, {}, post_settle},
       {"GET",
        "/api/v1/files/{name}/content",
        Access::kUser,

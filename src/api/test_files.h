@@ -46,6 +46,7 @@ class FakeFiles final : public FileService {
   bool stuck = false;                 // nothing, for ever
   size_t room = SIZE_MAX;             // of an upload, every other time it is asked
   std::string primary;                // of all files
+  std::string ticket;                 // of all uploads
   size_t break_at = SIZE_MAX;         // a download ends with `broken` behind so many bytes
   Status broken;                      // of a download; of an upload: what its commit ends with
   std::vector<FileProblem> problems;  // of lists and checks
@@ -92,7 +93,7 @@ class FakeFiles final : public FileService {
       const bool one = order.kind == Kind::kStat || order.kind == Kind::kRemove || order.kind == Kind::kMerge;
       if (!all.failure.ok()) end.status = all.failure;
       if (end.status.ok() && one && !all.files.count(order.name)) end.status = all.missing(order.name);
-      if (!end.status.ok()) return;
+      if (!end.status.ok() || order.kind == Kind::kSettle) return;
       if (order.kind == Kind::kHealth) {
         steps.push_back({.kind = FileStep::Kind::kHealth, .health = all.health});
         return;
@@ -135,6 +136,7 @@ class FakeFiles final : public FileService {
       } else if (now.phase == Phase::kOpening) {
         now.phase = Phase::kWriting;
         now.primary = all.primary;
+        now.ticket = all.ticket;
       } else {
         if (creates) all.put(order.name, "");
         Content& content = all.files[order.name];

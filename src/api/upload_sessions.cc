@@ -1,5 +1,7 @@
 #include "api/upload_sessions.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -46,6 +48,8 @@ Status UploadSession::commit(uint64_t pieces, uint64_t bytes, uint32_t crc) {
   return Ok();
 }
 
+bool UploadSession::ended() const { return state().phase == Phase::kDone || state().phase == Phase::kFailed; }
+
 void UploadSession::step() {
   while (state().phase == Phase::kWriting && holds()) {
     const size_t room = std::min(upload_->room(), held_->size() - held_at_);
@@ -54,7 +58,7 @@ void UploadSession::step() {
     upload_->write(room == held_->size() ? held_ : std::string(held_->substr(held_at_, room)));
     held_at_ += room;
   }
-  if (!holds()) held_ = nullptr, held_at_ = 0;
+  if (!holds() || ended()) held_ = nullptr, held_at_ = 0;
   if (state().phase == Phase::kWriting && commit_asked_ && !committed_ && !holds()) {
     committed_ = true;
     upload_->commit();
@@ -62,25 +66,32 @@ void UploadSession::step() {
 }
 
 StatusOr<UploadSession*> UploadSessions::open(FileService& files, const UploadOrder& order) {
-  if (sessions_.size() >= kMostSessions) forget_finished();
+  while (!answered_.empty() && (answered_.size() > kMostAnswered || sessions_.size() >= kMostSessions)) {
+    sessions_.erase(answered_.front());
+    answered_.pop_front();
+  }
   if (sessions_.size() >= kMostSessions)
     return make_error(ErrorId::kUploadsBusy, absl::StrCat(sessions_.size(), " uploads are under way on this node"));
   const std::string id = absl::StrCat(absl::Hex(clock_.wall_ns()), "-", ++last_);  // no earlier process had it
   const auto made =
       sessions_.emplace(id, Entry{std::make_unique<UploadSession>(id, files.upload(order)), clock_.now_ns()});
   RS_CHECK(made.second, "numbers of uploads are not used again");
-  RS_CHECK(sessions_.size() <= kMostSessions, "each may hold a piece in memory");
+  RS_CHECK(sessions_.size() <= kMostSessions, "each takes some memory");
   return made.first->second.session.get();
 }
 
-void UploadSessions::forget_finished() {
-  auto oldest = sessions_.end();
-  for (auto entry = sessions_.begin(); entry != sessions_.end(); ++entry) {
-    const Phase phase = entry->second.session->state().phase;
-    if (phase != Phase::kDone && phase != Phase::kFailed) continue;
-    if (oldest == sessions_.end() || entry->second.heard_ns < oldest->second.heard_ns) oldest = entry;
-  }
-  if (oldest != sessions_.end()) sessions_.erase(oldest);
+Status UploadSessions::admit(const UploadSession& session, size_t more_bytes) const {
+  if (session.bytes() > kShortBytes || session.bytes() + more_bytes <= kShortBytes) return Ok();
+  size_t long_ones = 0;
+  for (const auto& [id, entry] : sessions_)
+    long_ones += entry.session->bytes() > kShortBytes && !entry.session->ended();
+  if (long_ones < kMostLong) return Ok();
+  return make_error(ErrorId::kUploadsBusy, absl::StrCat(long_ones, " long uploads are under way on this node"));
+}
+
+void UploadSessions::answered(const std::string& id) {
+  RS_CHECK(sessions_.at(id).session->ended(), "only an upload that has ended has an outcome");
+  if (std::find(answered_.begin(), answered_.end(), id) == answered_.end()) answered_.push_back(id);
 }
 
 StatusOr<UploadSession*> UploadSessions::find(const std::string& id) {
@@ -88,6 +99,7 @@ StatusOr<UploadSession*> UploadSessions::find(const std::string& id) {
   if (found == sessions_.end())
     return make_error(ErrorId::kUploadGone, "no upload is called " + id.substr(0, 100), {{"next", "begin it again"}});
   found->second.heard_ns = clock_.now_ns();
+  found->second.session->upload().keep_alive();
   RS_CHECK(found->second.session->id() == id, "a session knows its number");
   return found->second.session.get();
 }

@@ -1,7 +1,8 @@
 // Uploads that come piece by piece, each in a request of its own: the bodies of requests are short, and a piece whose
 // answer was lost is simply sent again. A session holds one piece at most that the file system has not taken yet; the
-// next one waits until then. Who is silent for a minute is forgotten, and nothing of it is appended.
+// next one waits until then. A session whose client is silent for a minute is forgotten.
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -24,6 +25,8 @@ class UploadSession {
   Status commit(uint64_t pieces, uint64_t bytes, uint32_t crc);
   void step();  // hands on what is held
   const UploadState& state() const { return upload_->state(); }
+  bool ended() const;  // It is done, or has failed.
+  FileUpload& upload() { return *upload_; }
 
   const std::string& id() const { return id_; }
   uint64_t pieces() const { return pieces_; }
@@ -44,13 +47,17 @@ class UploadSession {
 
 class UploadSessions {
  public:
-  static constexpr size_t kMostSessions = 32;
+  // Many short uploads may run at once, but few long ones: each of those has up to 18 pieces in memory.
+  static constexpr size_t kMostSessions = 1024, kMostLong = 32, kShortBytes = 64 << 10;
+  static constexpr size_t kMostAnswered = 32;  // These are kept in case their answer was lost.
   static constexpr int64_t kIdleMs = 60'000;
 
   explicit UploadSessions(io::Clock& clock) : clock_(clock) {}
   StatusOr<UploadSession*> open(FileService& files, const UploadOrder& order);  // kUploadsBusy
   StatusOr<UploadSession*> find(const std::string& id);                         // kUploadGone. It is heard of now
   void end(const std::string& id) { sessions_.erase(id); }                      // of no session: nothing happens
+  Status admit(const UploadSession& session, size_t more_bytes) const;  // kUploadsBusy: it can't become long now
+  void answered(const std::string& id);  // Its outcome was sent. Only then may it make room for others.
   void step();
   size_t size() const { return sessions_.size(); }
 
@@ -59,10 +66,10 @@ class UploadSessions {
     std::unique_ptr<UploadSession> session;
     int64_t heard_ns = 0;
   };
-  void forget_finished();  // the one of which nothing was heard for the longest time
 
   io::Clock& clock_;
   uint64_t last_ = 0;
   std::map<std::string, Entry> sessions_;
+  std::deque<std::string> answered_;  // oldest first
 };
 }  // namespace rs

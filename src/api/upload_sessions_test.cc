@@ -78,7 +78,7 @@ TEST_F(UploadDeskTest, WhoIsSilentIsForgotten) {
   EXPECT_EQ(files.open, 0);
 }
 
-TEST_F(UploadDeskTest, AFullDeskForgetsTheOldestThatIsThrough) {
+TEST_F(UploadDeskTest, OnlyAnUploadWhoseOutcomeWasSentMakesRoom) {
   std::vector<std::string> ids;
   for (size_t i = 0; i < UploadSessions::kMostSessions; ++i) {
     ids.push_back(open("f" + std::to_string(i)).id());
@@ -90,9 +90,27 @@ TEST_F(UploadDeskTest, AFullDeskForgetsTheOldestThatIsThrough) {
     clock.advance_ms(1);
     sessions.step();
   }
+  EXPECT_EQ(error_id(sessions.open(files, {.name = "x"}).status()), ErrorId::kUploadsBusy);
+  for (const size_t through : {7, 3}) sessions.answered(ids[through]);
   EXPECT_TRUE(sessions.open(files, {.name = "x"}).ok());
   EXPECT_FALSE(sessions.find(ids[7]).ok());
   EXPECT_TRUE(sessions.find(ids[3]).ok());
+}
+
+TEST_F(UploadDeskTest, LongUploadsTakeTurnsAndShortOnesPass) {
+  const std::string piece(UploadSessions::kShortBytes + 1, 'x');
+  UploadSession* last = nullptr;
+  for (size_t i = 0; i < UploadSessions::kMostLong; ++i) {
+    last = &open("f" + std::to_string(i));
+    EXPECT_TRUE(sessions.admit(*last, piece.size()).ok());
+    EXPECT_TRUE(last->put(1, SharedBytes(piece)).ok());
+  }
+  const UploadSession& next = open("next");
+  EXPECT_TRUE(sessions.admit(next, UploadSessions::kShortBytes).ok());
+  EXPECT_EQ(error_id(sessions.admit(next, piece.size())), ErrorId::kUploadsBusy);
+  EXPECT_TRUE(sessions.admit(*last, piece.size()).ok());
+  EXPECT_TRUE(last->commit(1, piece.size(), crc32c(piece)).ok());
+  EXPECT_TRUE(sessions.admit(next, piece.size()).ok());
 }
 
 TEST_F(UploadDeskTest, AFailureIsToldToEachPiece) {

@@ -54,6 +54,19 @@ EntryHead expiry_of(const Uuid& file, const Uuid& writer, WriterEpoch epoch) {
   return head;
 }
 
+EntryHead abort_of(const Uuid& file, const Uuid& writer, std::string new_name) {
+  EntryHead head = expiry_of(file, writer, WriterEpoch(1));
+  head.sequence = Sequence(1);
+  head.name = std::move(new_name);
+  return head;
+}
+
+EntryHead keepalive_of(const Uuid& file, const Uuid& writer) {
+  EntryHead head = expiry_of(file, writer, WriterEpoch(1));
+  head.kind = EntryKind::kStage;
+  return head;
+}
+
 void put_head(std::string* out, const EntryHead& head) {
   RS_CHECK(head.length <= kMaxPayloadBytes && head.name.size() <= kMaxNameBytes, "an entry within its bounds");
   RS_CHECK(head.note <= head.length, "a note is a part of the payload");

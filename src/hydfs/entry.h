@@ -17,7 +17,7 @@ enum class EntryKind : uint8_t {
   kAppend,       // H8: payload goes to the end of the file
   kStage,        // H17: part `part` of `sequence`, invisible
   kCommitStage,  // H17: parts 0 .. part-1 of `sequence` go to the end of the file; with a name: creates the file first
-  kExpire,       // H8: `writer` of `file` is gone
+  kExpire,       // H8: `writer` of `file` is gone. With a `sequence` it is an abort (H18)
   kDelete,       // the file `file` is gone
   kRemnant,      // what stands for entries that nobody needs any more: remnant.h
 };
@@ -39,7 +39,7 @@ struct EntryHead {
   uint32_t length = 0;  // of the payload, at most kMaxPayloadBytes
   uint32_t note = 0;    // kAppend, kStage: so many bytes at the payload's end are no part of the file (E12)
   uint64_t digest = 0;  // hash64 of the payload; kCommitStage: hash64 of the parts' digests, 8 bytes each
-  std::string name;     // kCreate, and kCommitStage that creates: of the file; else empty
+  std::string name;     // of the file, in entries that create it, open its creation or abort that; else empty
   bool operator==(const EntryHead&) const = default;
 
   uint64_t hash() const;  // XXH3-64 of all the above: it covers the log up to here
@@ -56,6 +56,12 @@ struct Entry {
 // What anybody may propose without bytes: a file's end, and that of a writer's session.
 EntryHead deletion_of(const Uuid& file);
 EntryHead expiry_of(const Uuid& file, const Uuid& writer, WriterEpoch epoch);
+// H18: ends an upload, which is a client's session of one append, unless that append is in the log already.
+// `new_name`: of the file that the upload would create; empty if it appends.
+EntryHead abort_of(const Uuid& file, const Uuid& writer, std::string new_name = "");
+inline bool is_abort(const EntryHead& head) { return head.kind == EntryKind::kExpire && head.sequence.value > 0; }
+// H18: tells the primary that an upload still has a client. It counts as a repeat, so it is never logged.
+EntryHead keepalive_of(const Uuid& file, const Uuid& writer);
 
 // head as bytes: what messages and the store carry (docs/formats/hydfs-entry.md). The payload follows it elsewhere.
 void put_head(std::string* out, const EntryHead& head);

@@ -93,13 +93,15 @@ std::vector<Uuid> GroupLog::deleted(LogIndex from, LogIndex to) const {
   return files;
 }
 
-std::vector<EntryHead> GroupLog::sweep(const std::vector<Uuid>& deleted, LogIndex commit) {
+std::vector<EntryHead> GroupLog::sweep(const std::vector<Uuid>& deleted, LogIndex commit,
+                                       const std::vector<LogIndex>& dropped) {
   RS_CHECK(sound() && commit <= end(), "only what is known is swept");
   std::vector<EntryHead> swept;
   std::vector<size_t> fresh;  // places in swept
   for (EntryHead& head : heads_) {
     const bool remains = head.kind == EntryKind::kRemnant;
-    const bool gone = remains || std::binary_search(deleted.begin(), deleted.end(), head.file);
+    const bool gone = remains || std::binary_search(deleted.begin(), deleted.end(), head.file) ||
+                      std::binary_search(dropped.begin(), dropped.end(), head.at.index);
     if (!gone || head.at.index > commit) {
       swept.push_back(std::move(head));
       continue;

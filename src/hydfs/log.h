@@ -46,7 +46,9 @@ class GroupLog {
   // The files whose deletion stands behind `from`, up to `to`; sorted.
   std::vector<Uuid> deleted(LogIndex from, LogIndex to) const;
   // Remnants take the place of all entries of these files up to the commit index. Those that are new.
-  std::vector<EntryHead> sweep(const std::vector<Uuid>& deleted, LogIndex commit);
+  // `dropped`: staged parts that go as well, in ascending order.
+  std::vector<EntryHead> sweep(const std::vector<Uuid>& deleted, LogIndex commit,
+                               const std::vector<LogIndex>& dropped = {});
   // H10: what a reader is shown when so much is known to be committed.
   LogIndex shown(LogIndex commit) const;
   const std::vector<EntryHead>& heads() const { return heads_; }

@@ -50,6 +50,7 @@ void OperationLog::received(GroupId group, const EntryHead& head, Replica* repli
   RS_CHECK(replica != nullptr && head.at.index.value > 0, "an entry of a log");
   if (!log_enabled(LogLevel::kInfo) || replica->row().source != Uuid()) return;
   if (head.kind == EntryKind::kStage && staged_.size() < kMostStaged) staged_[head.writer] += head.length;
+  if (head.kind == EntryKind::kExpire) staged_.erase(head.writer);
   const std::string_view what = name_of(head);
   if (what.empty()) return;
   const auto staged = staged_.find(head.writer);

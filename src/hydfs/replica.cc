@@ -197,7 +197,7 @@ bool Replica::sweep() {
   table();  // it knows of them
   std::erase_if(deleted, [&](const Uuid& file) { return !table_.is_deleted(file, upto); });
   for (const Uuid& file : deleted) table_.bury(file);
-  const std::vector<EntryHead> remnants = log_.sweep(deleted, upto);
+  const std::vector<EntryHead> remnants = log_.sweep(deleted, upto, table_.take_dropped(upto));
   for (const EntryHead& remnant : remnants) write(WriteEntry{{remnant, nullptr}});
   return !remnants.empty();
 }

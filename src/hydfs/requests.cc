@@ -17,9 +17,10 @@ void Replica::submit(RequestId id, const EntryHead& proposal, const Payload& pay
     entry.head.previous = log_.hash_at(log_.end());
     verdict.offset = table_.next_offset(proposal.file);
     put(entry);
-    table();
+    if (const FileRow* file = table().find(proposal.file)) verdict.appends = file->appends;
     return wait({id, Answer::Kind::kDone, verdict, entry.head.at.index});
   }
+  if (const FileRow* file = table_.find(proposal.file)) verdict.appends = file->appends;
   const bool repeat = verdict.kind == Verdict::Kind::kRepeat;
   const Waiting waiting{id, repeat ? Answer::Kind::kDone : Answer::Kind::kRefused, verdict, verdict.wait};
   if (repeat && broken(Variant::kHydfsAnswerEarly)) return tell(waiting);

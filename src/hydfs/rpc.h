@@ -47,7 +47,7 @@ struct Reply {
   enum class Kind : uint8_t {
     kMoved,    // ask the primary of the newest view, or again; `text` says what it waits for. Of a submit without an
                // index: it did not happen
-    kDone,     // a submit is committed: `index`, `offset`
+    kDone,     // a submit is committed: `index`, `offset`; `size`: the number of the file's appends
     kRefused,  // a submit is not: `verdict`
     kFiles,    // `files`, `more`: there are others behind the last one
     kBytes,    // `text`: the bytes, fewer at the end; `size` of the file

@@ -100,7 +100,9 @@ void Server::serve(Ask ask, Done done) {
     const std::string full = host_.lacks_room(ask.group, submit->head);
     if (!full.empty() && replica->serves() && replica->table().admit(submit->head).kind == Verdict::Kind::kNew)
       return done({.id = ask.id, .kind = Reply::Kind::kNoSpace, .text = full});
-    const EntryHead head = submit->head;
+    EntryHead head = submit->head;
+    if (head.kind == EntryKind::kStage) idle_uploads_.heard(head.writer);
+    if (head.kind == EntryKind::kCommitStage && head.digest == 0) head.digest = replica->table().commit_digest(head);
     const Payload payload = submit->payload;
     std::get<SubmitAsk>(ask.body).payload = nullptr;  // the replica has it
     pending_[id] = {std::move(ask), std::move(done)};
@@ -116,6 +118,7 @@ void Server::serve(Ask ask, Done done) {
 }
 
 int64_t Server::step() {
+  idle_uploads_.abort_due(&host_, clock_.now_ns());
   size_t served = 0;  // what is served reaches the disk's queue only after this step
   while (!held_.empty() && !host_.overloaded() && served < kMaxPayloadBytes) {
     auto [ask, done] = std::move(held_.front());
@@ -154,6 +157,7 @@ void Server::answered(GroupId group, const Answer& answer) {
       return pending.done(std::move(reply));
     case Answer::Kind::kDone:
       reply.kind = Reply::Kind::kDone;
+      reply.size = answer.verdict.appends;
       if (answer.verdict.note.value > 0) return tell_note(group, answer.verdict.note, std::move(reply), pending.done);
       return pending.done(std::move(reply));
     case Answer::Kind::kRefused:

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "hydfs/host.h"
+#include "hydfs/idle_uploads.h"
 #include "hydfs/rpc.h"
 
 namespace rs::hydfs {
@@ -53,6 +54,7 @@ class Server {  // the host's thread
   Host& host_;
   io::Network& network_;
   io::Clock& clock_;
+  IdleUploads idle_uploads_;
   uint64_t last_ = 0;
   std::map<RequestId, Pending> pending_;
   std::deque<std::pair<Ask, Done>> held_;

@@ -32,9 +32,10 @@ Verdict Table::admit(const EntryHead& proposal) const {
     case EntryKind::kCommitStage:
       return admit_sequenced(proposal);
     case EntryKind::kExpire: {
+      if (is_abort(proposal)) return admit_abort(proposal);
       Writer room;
       const Writer* found = writer(proposal, &room);
-      if (found == nullptr || !found->known) return refuse(Verdict::Kind::kUnknownWriter);
+      if (found == nullptr || (!found->known && found->of_job)) return refuse(Verdict::Kind::kUnknownWriter);
       return found->epoch == proposal.epoch ? Verdict{} : refuse(Verdict::Kind::kFenced);
     }
     case EntryKind::kDelete: {
@@ -74,6 +75,23 @@ Verdict Table::admit_open(const EntryHead& proposal) const {
   return {.last = found->last, .note = found->note};
 }
 
+// H18. A create is known by its file's id, since a short one has no session.
+Verdict Table::admit_abort(const EntryHead& proposal) const {
+  if (is_deleted(proposal.file)) return refuse(Verdict::Kind::kMissing);
+  if (!proposal.name.empty()) {
+    const FileRow* file = find(proposal.file);
+    return file != nullptr && file->created.value > 0 ? refuse(Verdict::Kind::kOldSequence) : Verdict{};
+  }
+  Writer room;
+  const Writer* found = writer(proposal, &room);
+  if (found == nullptr || found->of_job) return refuse(Verdict::Kind::kUnknownWriter);
+  if (found->epoch != proposal.epoch) return refuse(Verdict::Kind::kFenced);
+  if (found->last >= proposal.sequence && !broken(Variant::kHydfsAbortUnchecked))
+    return refuse(Verdict::Kind::kOldSequence, found->last);
+  if (!found->known || broken(Variant::kHydfsAbortOnlyLooks)) return {Verdict::Kind::kRepeat, folded_};
+  return {};
+}
+
 Verdict Table::admit_sequenced(const EntryHead& proposal) const {
   const FileRow* file = find(proposal.file);
   if (file == nullptr || file->deleted.value > 0) return refuse(Verdict::Kind::kMissing);
@@ -110,10 +128,7 @@ Verdict Table::admit_staged(const EntryHead& proposal, const Writer& writer) con
                                            : refuse(Verdict::Kind::kFenced);
   }
   if (proposal.kind == EntryKind::kCommitStage) {
-    std::string digests;
-    if (staged)
-      for (const Part& part : writer.parts) put_fixed(&digests, part.digest);
-    const bool whole = staged && writer.parts.size() == proposal.part && hash64(digests) == proposal.digest;
+    const bool whole = staged && writer.parts.size() == proposal.part && writer.parts_digest() == proposal.digest;
     if (!whole && !broken(Variant::kHydfsStageUnchecked)) return refuse(Verdict::Kind::kGap, writer.last);
     if (proposal.name.empty()) return {};
     const FileRow* file = find(proposal.file);
@@ -181,15 +196,17 @@ void Table::fold(const EntryHead& head) {
   }
 }
 
-// A client's id serves one session, so nothing of it comes late; a job's may be opened again. A file that a session was
-// to make, and did not, is as good as deleted: what was staged for it takes no room any more.
+// A job's writer may be opened again, and entries of an aborted upload may still be under way, so both are remembered.
+// A file that the session was to create counts as deleted.
 void Table::expire(const EntryHead& head) {
   Writer& expired = change_writer(head);
-  const bool forget = broken(Variant::kHydfsExpireForgets) || !expired.of_job;
-  if (forget)
-    writers_.erase({head.file, head.writer});
-  else
+  if (!expired.parts.empty()) dropped_[head.at.index] = std::move(expired.parts);
+  if (is_abort(head) && !broken(Variant::kHydfsAbortForgets))
+    expired = {.epoch = head.epoch, .opened = head.at.index};
+  else if (expired.of_job && !broken(Variant::kHydfsExpireForgets))
     expired = {.of_job = true, .epoch = expired.epoch, .last = expired.last};
+  else
+    writers_.erase({head.file, head.writer});
   if (FileRow& file = row(head); file.created.value == 0) file.deleted = head.at.index;
 }
 
@@ -313,6 +330,41 @@ LogIndex Table::Writer::last_entry() const {
   if (!done.empty()) last = std::max(last, done.back().at);
   if (!parts.empty()) last = std::max(last, parts.back().index);
   return last;
+}
+
+uint64_t Table::Writer::parts_digest() const {
+  std::string digests;
+  for (const Part& part : parts) put_fixed(&digests, part.digest);
+  return hash64(digests);
+}
+
+uint64_t Table::commit_digest(const EntryHead& commit) const {
+  RS_CHECK(commit.kind == EntryKind::kCommitStage, "other entries carry the digest of their payload");
+  Writer room;
+  const Writer* found = writer(commit, &room);
+  if (found == nullptr) return 0;
+  for (const Done& done : found->done)
+    if (done.sequence == commit.sequence) return done.digest;
+  return found->parts_digest();
+}
+
+std::vector<EntryHead> Table::staging_uploads() const {
+  std::vector<EntryHead> aborts;
+  for (const auto& [key, writer] : writers_)
+    if (!writer.of_job && writer.epoch == kFirstEpoch && writer.last == Sequence() && !writer.parts.empty())
+      aborts.push_back(abort_of(key.file, key.writer));
+  return aborts;
+}
+
+std::vector<LogIndex> Table::take_dropped(LogIndex commit) {
+  std::vector<LogIndex> entries;
+  while (!dropped_.empty() && dropped_.begin()->first <= commit) {
+    for (const Part& part : dropped_.begin()->second) entries.push_back(part.index);
+    dropped_.erase(dropped_.begin());
+  }
+  std::sort(entries.begin(), entries.end());
+  RS_CHECK(entries.empty() || entries.back() < commit, "parts stand before the entry that drops them");
+  return entries;
 }
 
 const Table::Writer* Table::writer(const EntryHead& head, Writer* room) const {

@@ -48,14 +48,15 @@ struct Verdict {
     kMissing,        // no such file, or not any more
     kFenced,         // of a writer that a newer one replaced, or other bytes under a used sequence
     kUnknownWriter,  // never "new"
-    kOldSequence,    // it was appended, so long ago that its offset is forgotten
+    kOldSequence,    // it was appended: so long ago that its offset is forgotten, or before its abort came
     kGap,            // not the next one: `last` was the last
   };
   Kind kind = Kind::kNew;
   LogIndex wait;  // the answer waits until this index is committed; 0 with kNew: for its own
   uint64_t offset = 0;
-  Sequence last;  // of the writer
-  LogIndex note;  // of an OPEN_WRITER: the entry that holds the note of that last append; 0: it has none
+  Sequence last;         // of the writer
+  LogIndex note;         // of an OPEN_WRITER: the entry that holds the note of that last append; 0: it has none
+  uint64_t appends = 0;  // of the file, including this one
 };
 
 class Table {
@@ -83,6 +84,14 @@ class Table {
   std::vector<EntryHead> idle_sessions(LogIndex upto, size_t most, SessionPlace* place) const;
   size_t writer_count() const;
 
+  // H18: the aborts of all uploads that have staged parts.
+  std::vector<EntryHead> staging_uploads() const;
+  // The digest that a COMMIT_STAGE of this writer and sequence must carry. A node that resumed the upload can't know
+  // it.
+  uint64_t commit_digest(const EntryHead& commit) const;
+  // The STAGE entries that EXPIREs up to `commit` dropped, in ascending order. Each is returned once.
+  std::vector<LogIndex> take_dropped(LogIndex commit);
+
  private:
   struct Done {
     Sequence sequence;
@@ -96,7 +105,7 @@ class Table {
     bool noted = false;
   };
   struct Writer {
-    bool known = false;  // false: expired; of a job's epoch and last stay, so that a late OPEN_WRITER is not new
+    bool known = false;  // false: a job's that expired, or an aborted upload; a late OPEN_WRITER is not new
     bool of_job = false;
     WriterEpoch epoch;
     Sequence last;
@@ -106,6 +115,7 @@ class Table {
     std::vector<Part> parts;
 
     LogIndex last_entry() const;
+    uint64_t parts_digest() const;
   };
   // What is left of a client's session that opened with epoch 1, made one append without a note, and was silent since.
   // Each command makes such a session, and each stays for a day: so it takes 40 bytes, and not those of a Writer.
@@ -121,6 +131,7 @@ class Table {
 
   Verdict admit_create(const EntryHead& proposal) const;
   Verdict admit_open(const EntryHead& proposal) const;
+  Verdict admit_abort(const EntryHead& proposal) const;
   Verdict admit_sequenced(const EntryHead& proposal) const;
   Verdict admit_staged(const EntryHead& proposal, const Writer& writer) const;
   Verdict refuse(Verdict::Kind kind, Sequence last = {}) const { return {kind, folded_, 0, last}; }
@@ -140,7 +151,8 @@ class Table {
   LogIndex folded_;
   std::map<std::string, std::vector<Uuid>, std::less<>> names_;  // newest last; older ones were deleted
   std::map<Uuid, FileRow> files_;
-  absl::btree_set<Uuid> buried_;  // an id is never used twice (H15)
+  absl::btree_set<Uuid> buried_;                   // an id is never used twice (H15)
+  std::map<LogIndex, std::vector<Part>> dropped_;  // by the index of their EXPIRE
   std::map<WriterKey, Writer> writers_;
   std::map<Uuid, absl::btree_map<Uuid, OneAppend>> one_appends_;  // by file and writer; none of them is in writers_
 };

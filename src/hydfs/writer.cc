@@ -65,8 +65,22 @@ Writer::~Writer() {
 void Writer::give_up() {
   RS_CHECK(options_.owner == kOfClient, "a job's session is ended with the job");
   if (!std::exchange(staged_, false)) return;
-  EntryHead end = expiry_of(options_.file, options_.writer, epoch_);
+  EntryHead end = abort_of(options_.file, options_.writer, options_.creates ? options_.name : "");
   caller_.call({0, group_, SubmitAsk{std::move(end), nullptr}}, {}, [](const auto&) {});
+}
+
+void Writer::keep_alive() {
+  RS_CHECK(options_.owner == kOfClient, "a job's session is never idle");
+  if (!staged_ || !status_.ok()) return;
+  caller_.call({0, group_, SubmitAsk{keepalive_of(options_.file, options_.writer), nullptr}}, {}, [](const auto&) {});
+}
+
+// An append never opens its session again: if that has expired, the append would be taken for a new one.
+void Writer::resume(uint32_t parts) {
+  RS_CHECK(session_ == Session::kNone && options_.owner == kOfClient, "an upload is resumed before all else");
+  if (!options_.creates || parts > 0) session_ = Session::kOpen;
+  parts_ = parts;
+  staged_ = parts > 0;
 }
 
 EntryHead Writer::head(EntryKind kind) const {
@@ -223,12 +237,13 @@ void Writer::commit(std::string_view note, Done done) {
   last.note = static_cast<uint32_t>(last.part > 0 ? 0 : note.size());
   Payload bytes = take();
   last.digest = hash64(last.part > 0 ? digests_ : *bytes);
+  if (digests_.size() < last.part * sizeof(uint64_t)) last.digest = 0;  // It was resumed: the primary fills it in.
   digests_.clear();
   last_ = last_.next();
   submit({std::move(last), std::move(bytes), [this, done = std::move(done)](const StatusOr<Reply>& reply) {
             if (!reply.ok()) return done(reply.status());
             staged_ = false;
-            done(Written{reply->offset, reply->index});
+            done(Written{reply->offset, reply->index, reply->size});
           }});
 }
 

@@ -45,8 +45,9 @@ struct Opened {
   LogIndex index;    // a reader that is shown this index is shown all that (H10)
 };
 struct Written {
-  uint64_t offset = 0;  // in the file
-  LogIndex index;       // of the entry that made it part of the file
+  uint64_t offset = 0;   // in the file
+  LogIndex index;        // of the entry that made it part of the file
+  uint64_t appends = 0;  // of the file, including this one
 };
 
 class Writer {  // the caller's thread
@@ -61,6 +62,10 @@ class Writer {  // the caller's thread
   // First, and once; but for a session that creates.
   void open(std::function<void(const StatusOr<Opened>&)> done);
 
+  // Instead of open(): goes on with an upload that another node began with the same options, behind its first `parts`
+  // parts (H18). Both nodes make the same entries, so it does not matter whose arrive first.
+  void resume(uint32_t parts);
+
   // The note is kept with an append, and is no part of the file (E12). `done` may be called at once.
   using Done = std::function<void(const StatusOr<Written>&)>;
   using Pieces = std::vector<std::shared_ptr<const std::string>>;
@@ -74,8 +79,9 @@ class Writer {  // the caller's thread
   void write(const Payload& bytes);               // of the append that is being made
   void commit(std::string_view note, Done done);  // ends it
 
-  // What a client staged and did not commit takes no room any more. The session is over.
-  void give_up();
+  // For uploads (H18). Both do nothing unless parts were staged, and nobody waits for their answers.
+  void give_up();  // Frees the parts, unless they were committed.
+  void keep_alive();
 
   const Status& status() const { return status_; }     // final, if it is not Ok
   uint64_t safe_bytes() const { return safe_bytes_; }  // durable on the replicas, visible or not

@@ -66,6 +66,7 @@ class Calls {
 
 std::unique_ptr<FileOperation> make_health(const Deps& deps);
 std::unique_ptr<FileOperation> make_operation(const Deps& deps, const FileOrder& order);
+std::unique_ptr<FileOperation> make_settle(const Deps& deps, const FileOrder& order);
 std::unique_ptr<FileUpload> make_upload(const Deps& deps, const UploadOrder& order);
 std::unique_ptr<FileDownload> make_download(const Deps& deps, const DownloadOrder& order);
 

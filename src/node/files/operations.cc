@@ -318,6 +318,8 @@ std::unique_ptr<FileOperation> make_operation(const Deps& deps, const FileOrder&
       return std::make_unique<Usage>(deps, order);
     case FileOrder::Kind::kHealth:
       return make_health(deps);
+    case FileOrder::Kind::kSettle:
+      return make_settle(deps, order);
   }
   RS_CHECK(false, "an order is one of its kinds");
 }
