@@ -96,6 +96,8 @@ rainstorm fs cat NAME ...           to standard output
 rainstorm fs tail [-f] [-n N] NAME  the last 10 lines; -f: and all later ones
 rainstorm fs rm NAME ...            remove files
 rainstorm fs merge NAME ...         make all replicas identical, and wait for it
+rainstorm fs settle NAME TICKET     after error RS1306: prints "written" or
+                                    "not written", and that answer is final
 rainstorm fs du [PREFIX]            how much each node stores
 rainstorm fs check [PREFIX]         compare all replicas byte by byte; exit
                                     code 9: some differ
@@ -118,6 +120,9 @@ files, and from 95 % on no appends (RS1303 names its node); reading and removing
 go on. A file with too few live replicas waits for a copy; a command waits up to
 15 s, and says for what. Exit code 11 means that a list is partial: standard
 error names the nodes that did not answer.
+
+put, append, get, cat and tail go on at another node when theirs dies or stands
+still. A put or append that fails wrote nothing, unless its error is RS1306.
 
   zcat access.log.gz | rainstorm fs put - logs/access.log
   rainstorm fs get logs/access.log - | grep ' 500 '

@@ -60,6 +60,16 @@ bool ApiClient::change_to(const std::string& node) {
   return false;
 }
 
+bool ApiClient::change_to_another() {
+  std::vector<std::string> names = backend_.node_names(cluster_).value_or(std::vector<std::string>());
+  const auto own = std::find(names.begin(), names.end(), name_);
+  if (own == names.end()) return false;  // A node that was named by its address may belong to another cluster.
+  std::rotate(names.begin(), own + 1, names.end());
+  names.pop_back();
+  ApiClient other = *this;
+  return !names.empty() && other.choose_first(names).ok() && use(other.name_).ok();
+}
+
 // A name may look like an endpoint: the folder decides.
 Status ApiClient::choose_named(const std::string& node, std::vector<std::string> names) {
   if (std::find(names.begin(), names.end(), node) != names.end()) return use(node);

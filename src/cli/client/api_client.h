@@ -24,6 +24,8 @@ class ApiClient {
   Status choose(Whose whose);
   // From now on this node of the cluster is asked, if nobody said which one and it answers. False: it stays as it was.
   bool change_to(const std::string& node);
+  // Changes to any other node that answers, even if the user named this one. False: it stays as it was.
+  bool change_to_another();
 
   // The answer of a call that succeeded. kUnreachable, kTimedOut, or what the node itself says.
   StatusOr<std::string> ask(const std::string& method, const std::string& target, const std::string& body = "");
@@ -40,9 +42,11 @@ class ApiClient {
   // Why what streams bring can't be written any more, if it can't.
   std::error_code out_fault() const { return to_file_ ? std::error_code() : console_.out_fault(); }
   const std::string& node() const { return name_; }
+  std::string named_node() const;  // empty: any will do
+  const ClientBackend& backend() const { return backend_; }
+  const std::function<bool()>& cancelled() const { return cancelled_; }
 
  private:
-  std::string named_node() const;  // empty: any will do
   Status choose_named(const std::string& node, std::vector<std::string> names);
   Status choose_first(const std::vector<std::string>& names);
   Status use_address(const std::string& name, const std::string& address);

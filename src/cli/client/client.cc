@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/api_client.h"
+#include "cli/client/failover.h"
 #include "cli/client/fs.h"
 #include "cli/client/fs_render.h"
 #include "cli/client/grep.h"
@@ -186,17 +187,41 @@ class Client {
                       {{"next", "rainstorm status --node " + api_.node() + " says what it lacks"}});
   }
 
+  // Events are one node's view. If the user named that node, its silence is an answer, and ends the command.
   Status watch() {
+    const bool named = !api_.named_node().empty();
+    const std::string first = api_.node();
+    Failover failover(&api_);
+    for (std::string lost;;) {
+      const bool stays = named && api_.node() == first;
+      Status ended = watch_node(&failover, stays, &lost);
+      if (ended.ok() || (stays && error_id(ended) == ErrorId::kTimedOut)) return ended;
+      if (lost.empty()) lost = api_.node();
+      RS_RETURN_IF_ERROR(failover.recover(ended));
+    }
+  }
+
+  // *lost: the node that was watched before, until the user was told of the change.
+  Status watch_node(Failover* failover, bool stays, std::string* lost) {
     EventReader events;
     Status bad;
-    const Status ended = api_.stream({.target = "/api/v1/nodes/events"}, [&](std::string_view piece) {
+    const auto read = [&](std::string_view piece) {
+      failover->progressed();
+      if (!lost->empty() && !command_.quiet) {
+        const std::string note =
+            "lost " + *lost + ", watching " + api_.node() + " now; events in between are not shown";
+        console_.err((command_.json ? JsonObject().text("note", note).str() : "note: " + note) + "\n");
+      }
+      lost->clear();
       events.feed(piece, [&](std::string_view data) {
         const auto shown = command_.json ? StatusOr<std::string>(std::string(data) + "\n") : event_text(data);
         if (!shown.ok()) bad = shown.status();
         if (shown.ok()) console_.out(*shown);
       });
       return bad.ok() && !console_.out_fault();
-    });
+    };
+    const io::HttpCall call{.target = "/api/v1/nodes/events"};
+    const Status ended = stays ? api_.stream(call, read) : failover->stream(call, read);
     return bad.ok() ? ended : bad;
   }
 
@@ -235,7 +260,8 @@ int client_failed(const Status& status, bool json, const Console& console) {
 int run_client(const ClientCommand& command, const Console& console, const ClientBackend& backend,
                const std::function<bool()>& cancelled) {
   RS_CHECK(command.kind != Kind::kShell, "a shell runs no shell");
-  const auto code = Client(command, console, backend).run(cancelled);
+  const ClientBackend waiting = waiting_for_connections(backend);
+  const auto code = Client(command, console, waiting).run(cancelled);
   if (code.ok()) return *code;
   const int failed = client_failed(code.status(), command.json, console);
   const bool mistakable = command.kind == Kind::kGrep && failed == static_cast<int>(Exit::kFailure);

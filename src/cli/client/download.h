@@ -1,4 +1,4 @@
-// The content of a file from a node, checked to its end.
+// The content of a file from a node. If that node is lost, the rest comes from another one.
 #pragma once
 #include <functional>
 #include <optional>

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "cli/client/fields.h"
 #include "cli/client/fs_render.h"
+#include "cli/client/upload.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 
@@ -33,6 +34,8 @@ class Files {
         return each([this](const std::string& name) { return remove(name); });
       case Kind::kMerge:
         return each([this](const std::string& name) { return merge(name); });
+      case Kind::kSettle:
+        return settle();
       case Kind::kUsage:
         return list("/api/v1/usage" + prefix(), usage_table);
       case Kind::kCheck:
@@ -108,6 +111,18 @@ class Files {
         console_.out("merged " + name + ": " + count_of(number_in(read_json(row), "size"), "byte", "bytes") +
                      ", identical on " + replica_nodes(row) + "\n");
     });
+  }
+
+  StatusOr<int> settle() {
+    RS_CHECK(command_.words.size() == 2, "the parser asks for a name and a ticket");
+    const std::string& name = command_.words[0];
+    const StatusOr<bool> written = settle_upload(name, command_.words[1], &client_);
+    if (!written.ok()) return written.status();
+    if (command_.json)
+      console_.out(dumped({{"name", name}, {"written", *written}}) + "\n");
+    else
+      console_.out(*written ? "written\n" : "not written\n");
+    return static_cast<int>(Exit::kOk);
   }
 
   StatusOr<int> check() {

@@ -117,14 +117,14 @@ TEST_F(FsTest, WhatIsNotWholeIsNoFile) {
   files().break_at = SIZE_MAX;
   EXPECT_EQ((*this)({"fs", "get", "a", "b"}), 0);
   EXPECT_EQ(read("b").size(), 300'000u);
-  // A node that dies in the middle, or says another checksum.
+  // A node that always dies in its head, or says another checksum.
   for (const bool lies : {false, true}) {
     backend.call = [](const io::Endpoint& to, const io::HttpCall& call, const io::HttpReader& reader,
                       const std::function<bool()>& cancelled) -> StatusOr<io::HttpAnswer> {
       std::string all;
       auto answer = io::http_call(
           to, call, reader ? [&](std::string_view piece) { return all += piece, true; } : reader, cancelled);
-      if (reader) reader(std::string_view(all).substr(0, 200'000));
+      if (reader) reader(std::string_view(all).substr(0, 20));
       return answer;
     };
     if (lies)
@@ -142,6 +142,57 @@ TEST_F(FsTest, WhatIsNotWholeIsNoFile) {
     EXPECT_NE((*this)({"fs", "get", "a", "c"}), 0);
     EXPECT_EQ(names(), Words{"b"}) << err;
   }
+}
+
+TEST_F(FsTest, ADownloadGoesOnAtAnotherNodeButNotWithAnotherFile) {
+  const auto other = add("n2");
+  const std::string bytes = some_bytes(300'000);
+  files().put("a", bytes);
+  other->node.files.put("a", bytes + "appended meanwhile");
+  files().break_at = 200'000;
+  files().broken = make_error(ErrorId::kUnreachable, "it dies");
+  EXPECT_EQ((*this)({"fs", "cat", "a"}), 0) << err;
+  EXPECT_TRUE(out == bytes);
+  EXPECT_EQ(other->node.files.downloads.back().from, 200'000u);
+  for (const size_t size : {10, 300'000}) {
+    other->node.files.put("a", std::string(size, 'x'));
+    EXPECT_EQ((*this)({"fs", "cat", "a"}), static_cast<int>(Exit::kNotFound)) << err;
+    EXPECT_TRUE(out == bytes.substr(0, 200'000));
+  }
+}
+
+TEST_F(FsTest, AnUploadWaitsForABusyNode) {
+  local("l", "bytes");
+  int calls = 0;
+  backend.call = [&](const io::Endpoint& to, const io::HttpCall& call, const auto& reader,
+                     const auto& cancelled) -> StatusOr<io::HttpAnswer> {
+    if (call.target == "/healthz" || ++calls % 3 == 0) return io::http_call(to, call, reader, cancelled);
+    if (calls % 3 == 1) return io::HttpAnswer{503, {}, R"({"detail":"too many connections; try again"})"};
+    return io::HttpAnswer{429, {}, R"({"code":"RS1311"})"};
+  };
+  EXPECT_EQ((*this)({"fs", "put", "l", "a", "--node", "n1"}), 0) << err;
+  EXPECT_EQ(files().files.at("a").bytes, "bytes");
+}
+
+// The first node may still carry out the commit, so the second one's refusal alone proves nothing.
+TEST_F(FsTest, ARefusalBehindALostCommitIsSettled) {
+  const auto other = add("n2");
+  local("l", "bytes");
+  files().ticket = "T";
+  other->node.files.broken = make_error(ErrorId::kFsNoSpace, "full");
+  StatusOr<io::HttpAnswer> settled = io::HttpAnswer{200, {}, R"({"written":false})"};
+  backend.call = [&](const io::Endpoint& to, const io::HttpCall& call, const auto& reader,
+                     const auto& cancelled) -> StatusOr<io::HttpAnswer> {
+    if (call.target.ends_with("/settle")) return settled;
+    if (call.target.ends_with("/commit") && to.host.ends_with("/n1/api.sock")) return absl::UnavailableError("it died");
+    return io::http_call(to, call, reader, cancelled);
+  };
+  backend.now_ms = [] { return int64_t{0}; };
+  EXPECT_EQ((*this)({"fs", "put", "l", "it's"}), 1);
+  EXPECT_NE(err.find("RS1303"), std::string::npos) << err;
+  settled = absl::UnavailableError("it died too");
+  EXPECT_EQ((*this)({"fs", "put", "l", "it's"}), 8);
+  EXPECT_NE(err.find(R"(rainstorm fs settle 'it'\''s' T)"), std::string::npos) << err;
 }
 
 TEST_F(FsTest, LocalFilesThatCannotBeUsed) {

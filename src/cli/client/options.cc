@@ -75,6 +75,7 @@ const std::vector<Form>& forms() {
       {"fs", "rm", Kind::kRemove, 1, kAny, "fs rm NAME ...", {}},
       {"fs", "stat", Kind::kStat, 1, kAny, "fs stat NAME ...", {}},
       {"fs", "merge", Kind::kMerge, 1, kAny, "fs merge NAME ...", {}},
+      {"fs", "settle", Kind::kSettle, 2, 2, "fs settle NAME TICKET", {}},
       {"fs", "du", Kind::kUsage, 0, 1, "fs du [PREFIX]", {}},
       {"fs", "check", Kind::kCheck, 0, 1, "fs check [PREFIX]", {}},
       {"submit",

@@ -40,6 +40,7 @@ struct ClientCommand {
     kRemove,
     kStat,
     kMerge,
+    kSettle,
     kUsage,
     kCheck,
     kSubmit,

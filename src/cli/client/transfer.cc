@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "cli/client/failover.h"
 #include "cli/client/fields.h"
 #include "cli/client/fs.h"
 #include "cli/client/fs_render.h"
@@ -38,7 +39,7 @@ class Transfer {
 
   Status run() {
     if (command_.kind == Kind::kAppend) return append();
-    RS_RETURN_IF_ERROR(client_.choose(ApiClient::Whose::kAny));
+    RS_RETURN_IF_ERROR(choose_patiently(&client_));
     switch (command_.kind) {
       case Kind::kPut:
         return put();
@@ -91,7 +92,7 @@ class Transfer {
     const std::vector<std::string> locals(command_.words.begin() + 1, command_.words.end());
     RS_CHECK(!locals.empty(), "an append of nothing would be told as a success");
     if (!command_.via.empty()) return append_via(name, locals);
-    RS_RETURN_IF_ERROR(client_.choose(ApiClient::Whose::kAny));
+    RS_RETURN_IF_ERROR(choose_patiently(&client_));
     for (const std::string& local : locals) {
       auto input = LocalInput::open(local, console_, backend_);
       if (!input.ok()) return input.status();

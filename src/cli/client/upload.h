@@ -1,4 +1,4 @@
-// One create or append through a node, from a local file, in pieces.
+// One create or append from a local file, in pieces. If its node is lost, it is resumed at another one (H18).
 #pragma once
 #include <string>
 
@@ -21,4 +21,7 @@ struct UploadCall {
 
 // All or nothing; kFsUnknownOutcome where it is not known which. `client` has chosen its node.
 StatusOr<Uploaded> upload(const UploadCall& call, LocalInput* input, ApiClient* client, const ClientBackend& backend);
+
+// Whether the upload with this ticket was written. If it was not, it never will be.
+StatusOr<bool> settle_upload(const std::string& name, const std::string& ticket, ApiClient* client);
 }  // namespace rs
