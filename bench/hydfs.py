@@ -22,6 +22,7 @@ import time
 from statistics import median
 
 sys.dont_write_bytecode = True
+from append_gap import measure_gaps  # noqa: E402
 from logs import RECORD_BYTES, HyDFS, find_peers, last_json, peer_versions  # noqa: E402
 from parts import measure_parts, report_path  # noqa: E402
 from place import ROOT, output_of  # noqa: E402
@@ -356,6 +357,11 @@ def failover(options):
         table(["its primary", "median", "most", "goal, for the most"], rows)
 
 
+def command_gap(options):
+    """The gap in appends by command when a node fails"""
+    yield measure_gaps(options.binary, 1 if options.short else 5)
+
+
 # ---- merge, many files
 
 def merges(options):
@@ -417,7 +423,7 @@ Written by `./dev bench hydfs` on {date}; commit {commit}, load {load} on {cores
 all their replicas on one disk, which all of them share with their clients' cores; contestants take turns. Peers: {peers}.
 """
 
-PARTS = (bandwidth, records, appends, transfers, copies, failover, merges, many_files)
+PARTS = (bandwidth, records, appends, transfers, copies, failover, command_gap, merges, many_files)
 
 
 def main():

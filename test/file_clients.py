@@ -21,6 +21,8 @@ EXCUSES = {"RS1220": "unreachable", "RS1221": "no node", "RS1222": "silent", "RS
            "RS1310": "upload gone", "RS1311": "busy"}
 PATIENCE_S, PER_BYTE_S = 60, 1e-5  # the deadline of a command is its own matter; this is when it has none
 MOST_BYTES = 24 << 20
+INTERRUPTED = (128 + signal.SIGINT, -signal.SIGINT)
+SETTLES_S = 600  # Faults may follow each other for a whole round.
 
 
 @dataclass
@@ -121,16 +123,42 @@ class Client:
 
     # Its commands.
 
+    def upload(self, block, *words):
+        """Follows the advice of RS1306: settles the ticket, and sends the same block again if it was not written. Since
+        faults alone leave few outcomes unknown, some commands get a Ctrl-C."""
+        while True:
+            patience_s = 10 ** self.dice.uniform(-2.3, -0.5) if self.dice.random() < 0.2 else math.inf
+            told = self.run(*words, data=block.data(), follow_s=patience_s)
+            if told.error == UNKNOWN:
+                self.world.count("unknown at first")
+                told = self.settle(block.file, re.findall(r"^ +ticket +(\S+)", told.stderr, re.M)[0])
+                told.begun = block.begun
+                if told.stderr != "not written\n":
+                    return told
+                self.world.count("repeated after settling")
+            elif told.code not in INTERRUPTED:
+                return told
+
+    def settle(self, file, ticket):
+        end = time.monotonic() + SETTLES_S
+        while True:
+            told = self.run("settle", file, ticket)
+            if told.code == OK or told.error == MISSING or self.world.over:
+                return told
+            if told.error == UNKNOWN or told.ended > end:
+                raise Violated(f"an upload to {file} can't be settled: {told.stderr.strip()}")
+            self.excuse(told)
+
     def create(self):
         self.made += 1
         file = self.free.pop() if self.free and self.dice.random() < 0.7 else f"{self.name}/größe {self.made}"
         block = self.block(file)
         self.world.history.begin(block, creates=True)
-        told = self.run("put", "-", file, data=block.data())
+        told = self.upload(block, "put", "-", file)
         if told.code == EXISTS:
             self.world.history.exists(file, block.begun, told.ended)
         if told.code != OK:
-            self.world.history.refused(block, told.error != UNKNOWN)
+            self.world.history.refused(block, True)
             return self.excuse(told) if told.code != EXISTS else None
         block.ended = told.ended
         self.world.made(file, block.size)
@@ -139,12 +167,12 @@ class Client:
     def append(self, file):
         block = self.block(file)
         self.world.history.begin(block)
-        told = self.run("append", file, "-", data=block.data())
+        told = self.upload(block, "append", file, "-")
         if told.code == OK:
             block.ended = told.ended
             self.world.grow(file, block.size)
             return self.world.count("appended")
-        self.world.history.refused(block, told.error != UNKNOWN)
+        self.world.history.refused(block, told.error != MISSING)  # It may have been read before the file was removed.
         if told.error != MISSING:
             return self.excuse(told)
         return self.world.history.missing(file, told.begun, told.ended)
@@ -179,7 +207,7 @@ class Client:
                         follow_s=self.dice.uniform(0.5, 3))
         if told.error == MISSING:
             self.world.history.missing(file, told.begun, told.ended)
-        elif told.code not in (128 + signal.SIGINT, -signal.SIGINT):
+        elif told.code not in INTERRUPTED:
             self.excuse(told)
         self.world.history.follow(file, reader.whole(), told.ended)
         self.world.count("followed")

@@ -17,7 +17,8 @@ ERRORS = (Failed, OSError, ValueError, KeyError, subprocess.TimeoutExpired)
 class World:
     """Clients work while `going` is set; the first thing that is wrong stays in `problem`."""
 
-    def __init__(self, cluster, seed, clients, most_bytes):
+    def __init__(self, cluster, seed, clients, most_bytes, think_s=0.0):
+        self.think_s = think_s  # between two commands of a client, on average
         self.cluster, self.seed, self.most_bytes = cluster, seed, most_bytes
         self.history, self.sizes = History(), {}
         self.counts, self.problem = collections.Counter(), None
@@ -70,6 +71,7 @@ class World:
 
     def work(self, client):
         while not self.over:
+            time.sleep(client.dice.uniform(0, 2 * self.think_s))
             self.going.wait()
             with client.busy:
                 if not self.going.is_set() or self.over:
@@ -124,7 +126,7 @@ def clients(c, count=3):
             c.told.append(f"whole {await_whole(c, 'n1'):.1f} s after the end")
             world.read_all()
         done, unknown, _ = world.history.counts()
-        c.told.append(f"{done} appends acknowledged, {unknown} unknown")
+        c.told.append(f"{done} appends acknowledged, {unknown} failed")
     finally:
         world.over = True
         world.end()
