@@ -54,13 +54,28 @@ bool ApiClient::change_to(const std::string& node) {
   const StatusOr<std::vector<std::string>> names = backend_.node_names(cluster_);
   const bool known = names.ok() && std::find(names->begin(), names->end(), node) != names->end();
   if (!known || node == name_ || !named_node().empty()) return false;
-  const std::string before = name_;
-  if (choose_first({node}).ok()) return true;
-  RS_CHECK(use(before).ok(), "it was used before");
-  return false;
+  ApiClient other = *this;
+  return other.choose_first({node}).ok() && use(node).ok();
+}
+
+void ApiClient::learn_machines() {
+  if (!machines_.empty()) return;
+  if (!io::is_remote(endpoint_) && !backend_.directory->stat(cluster_.machine_config()).ok()) return;
+  const Json answer = read_json(send({.target = "/api/v1/machines", .answer_ms = 3 * kProbeMs}).value_or(""));
+  for (const Json& machine : list_in(answer, "machines")) {
+    const auto api = io::parse_endpoint(text_in(machine, "api"));
+    if (api.ok() && io::is_remote(*api)) machines_.emplace_back(text_in(machine, "name"), api->text());
+  }
 }
 
 bool ApiClient::change_to_another() {
+  for (size_t left = machines_.size(); left > 0; --left) {
+    std::rotate(machines_.begin(), machines_.begin() + 1, machines_.end());
+    const auto& [name, address] = machines_.back();
+    ApiClient other = *this;
+    if (name == name_ || address == endpoint_.text() || !other.use_address(name, address).ok()) continue;
+    if (other.send({.target = "/healthz", .answer_ms = kProbeMs}).ok()) return use_address(name, address).ok();
+  }
   std::vector<std::string> names = backend_.node_names(cluster_).value_or(std::vector<std::string>());
   const auto own = std::find(names.begin(), names.end(), name_);
   if (own == names.end()) return false;  // A node that was named by its address may belong to another cluster.

@@ -26,6 +26,8 @@ class ApiClient {
   bool change_to(const std::string& node);
   // Changes to any other node that answers, even if the user named this one. False: it stays as it was.
   bool change_to_another();
+  // Asks the node for the other machines of its cluster, so that change_to_another() knows them when it is gone.
+  void learn_machines();
 
   // The answer of a call that succeeded. kUnreachable, kTimedOut, or what the node itself says.
   StatusOr<std::string> ask(const std::string& method, const std::string& target, const std::string& body = "");
@@ -64,5 +66,6 @@ class ApiClient {
   ClusterFolder cluster_;
   std::string name_, token_;
   io::Endpoint endpoint_;
+  std::vector<std::pair<std::string, std::string>> machines_;  // name and API address; the next to try is first
 };
 }  // namespace rs

@@ -17,7 +17,7 @@ bool is_node_lost(const Status& status);  // The node did not answer; it may hav
 
 class Failover {  // the thread of its client
  public:
-  explicit Failover(ApiClient* client) : client_(*client) {}
+  explicit Failover(ApiClient* client) : client_(*client) { client_.learn_machines(); }
 
   // As those of ApiClient. A call that takes long ends early, with kUnreachable, if its node fails a health check that
   // another node passes.
