@@ -159,7 +159,7 @@ class Client:
             self.world.history.exists(file, block.begun, told.ended)
         if told.code != OK:
             self.world.history.refused(block, True)
-            return self.excuse(told) if told.code != EXISTS else None
+            return self.excuse(told) if told.code != EXISTS and told.error != MISSING else None  # MISSING: it was aborted
         block.ended = told.ended
         self.world.made(file, block.size)
         return self.world.count("created")

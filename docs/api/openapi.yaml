@@ -621,7 +621,7 @@ components:
         bytes: { type: integer }
         safe_bytes: { type: integer, description: "durable on the replicas; invisible until it is done" }
         primary: { type: string, description: "the node that orders the file's appends: through it bytes have the shortest way" }
-        offset: { type: integer, description: "when done: where it stands in the file" }
+        offset: { type: integer, description: "when done: where it stands in the file. `file` has the size behind it, and the members of its group as replicas" }
         file: { $ref: "#/components/schemas/File" }
         error: { $ref: "#/components/schemas/Problem" }
     Usage:

@@ -64,6 +64,23 @@ TEST_F(SessionsTest, AClientsEndsADayAfterItsLastEntry) {
   EXPECT_EQ(table.writer_count(), 1U) << "the job's stays";
 }
 
+TEST_F(SessionsTest, AnAbortedUploadStaysFencedForADay) {
+  fold(head(EntryKind::kOpenWriter, 1));
+  fold(abort_of(kFile, {2, 1}));
+  EXPECT_EQ(after(23), std::vector<uint64_t>());
+  EXPECT_EQ(table.admit(head(EntryKind::kOpenWriter, 1)).kind, Verdict::Kind::kFenced);
+  EXPECT_EQ(after(3), std::vector<uint64_t>({1}));
+  EXPECT_EQ(table.admit(abort_of(kFile, {2, 1})).kind, Verdict::Kind::kUnknownWriter);
+}
+
+// A primary of a release without H18 logs such an abort.
+TEST_F(SessionsTest, AnAbortBehindItsAppendDoesNotDenyIt) {
+  fold(head(EntryKind::kOpenWriter, 1));
+  fold(head(EntryKind::kAppend, 1, 1));
+  fold(abort_of(kFile, {2, 1}));
+  EXPECT_EQ(table.admit(abort_of(kFile, {2, 1})).kind, Verdict::Kind::kOldSequence);
+}
+
 TEST_F(SessionsTest, ManyEndInTheirTurn) {
   for (uint64_t writer = 1; writer <= 200; ++writer) fold(head(EntryKind::kOpenWriter, writer));
   EXPECT_EQ(after(26).size(), 200U);

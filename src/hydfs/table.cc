@@ -202,7 +202,7 @@ void Table::expire(const EntryHead& head) {
   Writer& expired = change_writer(head);
   if (!expired.parts.empty()) dropped_[head.at.index] = std::move(expired.parts);
   if (is_abort(head) && !broken(Variant::kHydfsAbortForgets))
-    expired = {.epoch = head.epoch, .opened = head.at.index};
+    expired = {.epoch = head.epoch, .last = expired.last, .opened = head.at.index};
   else if (expired.of_job && !broken(Variant::kHydfsExpireForgets))
     expired = {.of_job = true, .epoch = expired.epoch, .last = expired.last};
   else

@@ -1,5 +1,6 @@
 #include "cli/client/upload.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <deque>
 
@@ -17,7 +18,7 @@ namespace {
 constexpr int kAccepted = 202;
 constexpr size_t kMostPiece = size_t{1} << 20;
 constexpr int64_t kKeepaliveMs = 15'000;  // while the input is silent
-constexpr int64_t kBusyNapMs = 200, kMostBusyMs = 600'000;
+constexpr int64_t kLeastBusyNapMs = 100, kMostBusyNapMs = 3'000, kMostBusyMs = 600'000;
 
 Status no_upload_answer() { return make_error(ErrorId::kApiAnswer, "the answer is not about an upload"); }
 
@@ -67,7 +68,7 @@ class Upload {
   }
 
   void leave_session() {
-    committed_elsewhere_ |= session_.committing;
+    commit_sent_before_ |= session_.committing;
     session_ = {};
   }
 
@@ -83,9 +84,10 @@ class Upload {
   Status open() {
     constexpr int kSomeError = 500;
     constexpr int64_t kOpeningNapMs = 50;
-    RS_CHECK(!ticket_.empty() || (safe_bytes_ == 0 && !committed_elsewhere_), "only a ticket resumes an upload");
+    RS_CHECK(!ticket_.empty() || (safe_bytes_ == 0 && !commit_sent_before_), "only a ticket resumes an upload");
     Json body = {{"name", call_.name}, {"kind", call_.kind}};
-    if (!ticket_.empty()) body.update({{"ticket", ticket_}, {"from", safe_bytes_}});
+    resumed_ = !ticket_.empty();
+    if (resumed_) body.update({{"ticket", ticket_}, {"from", safe_bytes_}});
     auto answer = ask({.method = "POST", .target = "/api/v1/uploads", .body = dumped(body)});
     if (!answer.ok()) return answer.status();
     if (text_in(*answer, "upload").empty()) return no_upload_answer();
@@ -153,6 +155,7 @@ class Upload {
     for (; safe_bytes_ + kMostPiece <= safe; safe_bytes_ += kMostPiece) {
       spare_ = std::move(unsafe_.front());
       unsafe_.pop_front();
+      failover_.progressed();
     }
     if (call_.report) call_.report(done_.bytes);
     return Ok();
@@ -178,7 +181,7 @@ class Upload {
     const auto id = error_id(why);
     const bool refused = id == ErrorId::kFileExists || id == ErrorId::kFileMissing || id == ErrorId::kFsNoSpace ||
                          id == ErrorId::kFsFenced || id == ErrorId::kApiRequest;
-    if (!committed_elsewhere_ && (!session_.committing || refused)) {
+    if (!commit_sent_before_ && (!session_.committing || (refused && !resumed_))) {
       if (!session_.target.empty() && !is_node_lost(why)) abort_at(client_);
       return not_written(why);
     }
@@ -190,7 +193,9 @@ class Upload {
     if (!written.ok()) return error_id(written.status()) == ErrorId::kFileMissing ? written.status() : unknown(why);
     if (!*written) return not_written(why);
     leave_session();
-    return try_nodes().ok() ? Ok() : unknown(why);  // A repeat gets the answer of the first time.
+    // A repeat gets the answer of the first time, with size and replicas.
+    if (!try_nodes().ok()) done_.file = dumped({{"name", call_.name}});
+    return Ok();
   }
 
   Status not_written(const Status& why) const {
@@ -224,11 +229,16 @@ class Upload {
       int status = 0;
       const auto answer = failover_.send(call, &status);
       if (error_id(answer.status()) == ErrorId::kUploadsBusy && busy_ms < kMostBusyMs) {
-        backend_.nap(kBusyNapMs);
-        busy_ms += kBusyNapMs;
+        // Each try sends the whole piece, so the pauses grow, and differ between clients.
+        const int64_t most_ms = std::clamp(busy_ms, kLeastBusyNapMs, kMostBusyNapMs);
+        const int64_t nap_ms = most_ms - static_cast<int64_t>(backend_.random() % static_cast<uint64_t>(most_ms / 2));
+        backend_.nap(nap_ms);
+        busy_ms += nap_ms;
+        failover_.progressed();
         continue;
       }
       if (!answer.ok()) return answer.status();
+      if (status == kAccepted) failover_.progressed();
       if (until_done && status == kAccepted) continue;
       Json json = read_json(*answer);
       if (!json.is_object()) return no_upload_answer();
@@ -243,10 +253,11 @@ class Upload {
   Failover failover_;
   std::string ticket_;
   Session session_;
-  bool committed_elsewhere_ = false;  // An earlier session was sent the commit, and may yet carry it out.
-  uint64_t safe_bytes_ = 0;           // These are staged on the replicas; a multiple of kMostPiece.
-  std::deque<std::string> unsafe_;    // The pieces behind them. A node takes at most 18 that are not safe.
-  std::string spare_;                 // memory for the next piece
+  bool commit_sent_before_ = false;  // An earlier session was sent the commit, and may yet carry it out.
+  uint64_t safe_bytes_ = 0;          // These are staged on the replicas; a multiple of kMostPiece.
+  std::deque<std::string> unsafe_;   // The pieces behind them. A node takes at most 18 that are not safe.
+  std::string spare_;                // memory for the next piece
+  bool resumed_ = false;             // Parts of an earlier session may still arrive.
   bool input_ended_ = false;
   int64_t asked_ms_ = 0;
   Uploaded done_;  // `bytes`: what was read so far

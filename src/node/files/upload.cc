@@ -62,7 +62,7 @@ class Upload final : public FileUpload {
   bool creates() const { return order_.kind == UploadOrder::Kind::kCreate; }
 
   void fail(const Status& why) {
-    if (state_.phase == UploadState::Phase::kFailed) return;
+    if (state_.phase == UploadState::Phase::kFailed || state_.phase == UploadState::Phase::kDone) return;
     state_.phase = UploadState::Phase::kFailed;
     state_.failure = why;
     deps_.news();
@@ -194,7 +194,9 @@ class Settle final : public FileOperation {
     hydfs::EntryHead abort = hydfs::abort_of(ticket_->file, ticket_->writer, ticket_->creates ? name_ : "");
     calls_.call({0, hydfs::group_of(name_), hydfs::SubmitAsk{std::move(abort), nullptr}},
                 [this](const StatusOr<hydfs::Reply>& reply) {
-                  if (reply.ok() && reply->verdict == Kind::kNew) return propose();
+                  const bool logged = reply.ok() && reply->verdict == Kind::kNew;
+                  aborted_ |= logged;
+                  if (logged) return propose();
                   outcome_ = reply.ok() ? outcome_of(reply->verdict) : reply.status();
                 });
   }
@@ -202,6 +204,10 @@ class Settle final : public FileOperation {
   Status outcome_of(Kind verdict) const {
     if (verdict == Kind::kOldSequence) return Ok();
     if (verdict == Kind::kMissing && !ticket_->creates) return missing(name_);
+    if (verdict == Kind::kMissing && !aborted_)  // Only the id is left of a deleted file, and of an aborted one.
+      return make_error(ErrorId::kFileMissing,
+                        "this put of " + name_ + " was aborted earlier, or its file was removed since",
+                        {{"next", "it can't appear any more; put it again if you want the file"}});
     if (verdict == Kind::kMissing || verdict == Kind::kRepeat)
       return make_error(ErrorId::kUploadGone, "the upload to " + name_ + " was aborted");
     return make_error(ErrorId::kFsUnknownOutcome, "the cluster no longer remembers this upload to " + name_,
@@ -211,6 +217,7 @@ class Settle final : public FileOperation {
   const std::string name_;
   const StatusOr<hydfs::Ticket> ticket_;
   Calls calls_;
+  bool aborted_ = false;  // by this operation
   std::optional<Status> outcome_;
 };
 }  // namespace

@@ -88,10 +88,12 @@ bool is_written_once(uint64_t seed) {
   if (before_commit) old->commit();
   if (resumes && !nodes.write(0, resumed, record)) return false;
   const Status outcome = nodes.settle(resumed.ticket);
-  if (!outcome.ok() && (resumes || error_id(outcome) != ErrorId::kUploadGone)) return false;
+  const bool aborted =
+      error_id(outcome) == ErrorId::kUploadGone || (creates && error_id(outcome) == ErrorId::kFileMissing);
+  if (!outcome.ok() && (resumes || !aborted)) return false;
   nodes.commit(old.get());
   if (!outcome.ok() && !nodes.write(0, {kind}, record)) return false;
-  return nodes.settle(resumed.ticket) == outcome && fs.read("f") == head + record;
+  return nodes.settle(resumed.ticket).ok() == outcome.ok() && fs.read("f") == head + record;
 }
 
 constexpr uint64_t kOutcomeSeeds = 96;
@@ -132,7 +134,7 @@ TEST(UploadOutcomes, TheSpaceOfAnUploadWhoseEntryNodeDiedIsFreed) {
     for (const size_t node : {1, 2, 3}) nodes.fs.cluster.boot(node);
     nodes.fs.run_for(10 * kSecond);
     EXPECT_LT(nodes.stored_bytes(), 100U);
-    EXPECT_EQ(error_id(nodes.settle(resumed.ticket)), ErrorId::kUploadGone);
+    EXPECT_EQ(error_id(nodes.settle(resumed.ticket)), kind == kCreates ? ErrorId::kFileMissing : ErrorId::kUploadGone);
     EXPECT_EQ(nodes.fs.read("f"), kind == kCreates ? "end" : "head end");
   }
 }
