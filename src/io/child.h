@@ -3,6 +3,7 @@
 // All calls return at once. Who waits naps about 1 ms between calls (Wake in runner.h).
 #pragma once
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,20 +13,30 @@
 #include "io/file.h"
 
 namespace rs::io {
+// For a child together with all that it forks. At a limit all of them are killed.
+struct ChildLimits {
+  uint64_t memory_bytes = 0;  // 0: half of the machine's
+  uint64_t processes = 4096;  // Threads count too.
+  int64_t idle_ns = 0;        // How long it may use no CPU time once it has got input. 0: for ever.
+};
+enum class ChildLimit { kMemory, kProcesses, kIdle };
+
 struct ChildSpec {
   std::vector<std::string> argv;    // argv[0] is looked up in PATH unless it holds a '/'
   std::vector<std::string> env;     // "NAME=value", added to this process's environment
   std::string stderr_path;          // appended to; empty: this process's stderr
   size_t stderr_tail_bytes = 1000;  // kept for stderr_tail()
   File* stdin_file = nullptr;       // not a pipe; from where the last child that had it stopped. Borrowed by start()
+  std::optional<ChildLimits> limits = {};
 };
 
 struct ChildExit {
   bool exited = false;  // false: still running
   int code = 0;         // exit code, if signal == 0
   int signal = 0;
-  uint64_t written = 0;  // bytes that it gave to disks, as near as the kernel counts them
-  int64_t cpu_ns = 0;    // 0 if it was killed
+  uint64_t written = 0;                     // bytes that it gave to disks, as near as the kernel counts them
+  int64_t cpu_ns = 0;                       // 0 if it was killed
+  std::optional<ChildLimit> exceeded = {};  // Then its output may be incomplete, whatever its exit code.
 };
 
 class Child {  // destroyed while running = killed with its process group

@@ -30,7 +30,10 @@ class GuardedChild final : public Child {
         stderr_(std::move(ends.err), std::move(log), tail_bytes) {}
 
   StatusOr<size_t> write(std::string_view bytes) override;
-  void close_stdin() override { in_.reset(); }
+  void close_stdin() override {
+    announce_input();
+    in_.reset();
+  }
   StatusOr<ReadResult> read(std::span<char> to) override;
   ChildExit exit() override;
   void kill() override;
@@ -39,6 +42,9 @@ class GuardedChild final : public Child {
   uint64_t position() override;
 
  private:
+  void announce_input();
+  void take(const EndReport& end);
+
   Descriptor in_;
   Descriptor file_;  // its stdin: both have one offset
   Descriptor out_;
@@ -46,10 +52,16 @@ class GuardedChild final : public Child {
   StderrPump stderr_;
   const std::unique_ptr<Clock> clock_ = real_clock();
   ChildExit exit_;
+  bool has_input_ = false;
 };
+
+void GuardedChild::announce_input() {
+  if (!std::exchange(has_input_, true)) ::send(line_.get(), &kInputByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
 
 StatusOr<size_t> GuardedChild::write(std::string_view bytes) {
   RS_CHECK(in_.valid(), "write after close_stdin");
+  announce_input();
   stderr_.pump(clock_->now_ns());
   if (bytes.empty()) return 0;
   const ssize_t n = uninterrupted([&] { return ::write(in_.get(), bytes.data(), bytes.size()); });
@@ -68,17 +80,27 @@ StatusOr<ReadResult> GuardedChild::read(std::span<char> to) {
   return os_error(errno, "read from child", "");
 }
 
+// A limit may be reported after the exit: what the child left behind can still be writing its output.
 ChildExit GuardedChild::exit() {
   stderr_.pump(clock_->now_ns());
-  if (exit_.exited) return exit_;
-  EndReport end;
-  const ssize_t n = uninterrupted([&] { return ::recv(line_.get(), &end, sizeof end, MSG_DONTWAIT); });
-  if (n < 0 && errno == EAGAIN) return exit_;
+  for (;;) {
+    EndReport end;
+    const ssize_t n = uninterrupted([&] { return ::recv(line_.get(), &end, sizeof end, MSG_DONTWAIT); });
+    if (n != sizeof end && (exit_.exited || (n < 0 && errno == EAGAIN))) return exit_;
+    // Without a report the guardian was killed, and PDEATHSIG took the child with it.
+    take(n == sizeof end ? end : EndReport{.status = W_EXITCODE(0, SIGKILL)});
+  }
+}
+
+void GuardedChild::take(const EndReport& end) {
+  if (end.exceeded) {
+    exit_.exceeded = end.exceeded;
+    return;
+  }
+  RS_CHECK(!exit_.exited, "a child ends once");
   exit_.exited = true;
   stderr_.drain();
-  if (n != sizeof end) {  // the guardian was killed, and PDEATHSIG took the child with it
-    exit_.signal = SIGKILL;
-  } else if (WIFSIGNALED(end.status)) {
+  if (WIFSIGNALED(end.status)) {
     exit_.signal = WTERMSIG(end.status);
   } else {
     RS_CHECK(WIFEXITED(end.status), "only ends are reported");
@@ -86,12 +108,10 @@ ChildExit GuardedChild::exit() {
     exit_.written = static_cast<uint64_t>(end.blocks_out) * 512;
     exit_.cpu_ns = end.cpu_ns;
   }
-  return exit_;
 }
 
 void GuardedChild::kill() {
-  const char byte = 0;
-  ::send(line_.get(), &byte, 1, MSG_DONTWAIT | MSG_NOSIGNAL);  // a full line holds kills enough
+  ::send(line_.get(), &kKillByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL);  // a full line holds kills enough
 }
 
 uint64_t GuardedChild::position() {
@@ -183,6 +203,7 @@ StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec
     StartOrder order;
     order.argv = spec.argv;
     order.env = spec.env;
+    order.limits = spec.limits;
     RS_RETURN_IF_ERROR(make_ends(spec.stdin_file, &ours, &order));
     RS_RETURN_IF_ERROR(send_order(orders, order));
   }  // closed here, so that the report ends when the child closes its end

@@ -1,8 +1,10 @@
 // The guardian: a small single-threaded process that forks every operator for us (design.md section 2, Children).
 //
 //   parent ──orders──► guardian ──fork, exec──► operator, in a process group of its own
-//      └──────line─────────┘  one per child: a byte down = kill its group; up = its end (EndReport);
+//      └──────line─────────┘  one per child: kKillByte down = kill its group; up = its end (EndReport);
 //                             closed by the parent = kill its group and forget it
+//
+// It checks the limits of its children ten times a second, and gives them cgroups where it may (cgroup.h).
 //
 // When the parent ends, in whatever way, `orders` closes: the guardian kills and reaps all that descends from it,
 // removes the folder in which these kept what nobody needs then, and exits. It holds no file of the parent: it closes

@@ -9,17 +9,25 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/time.h"
+#include "io/real/cgroup.h"
 #include "io/real/descendants.h"
 #include "io/real/operator_process.h"
+#include "io/real/real.h"
+#include "io/real/signals.h"
 #include "io/real/start_order.h"
 
 namespace rs::io {
 namespace {
+constexpr int kLimitCheckMs = 100;
+
 // Only stderr and the socket stay open: a pipe or lock of the parent that lived on here would never seem closed.
 Descriptor keep_only(Descriptor socket) {
   constexpr int kFirst = STDERR_FILENO + 1;
@@ -62,10 +70,22 @@ class Guardian {
     pid_t pid = 0;  // also its process group; 0: that group is gone, and the number belongs to another
     Descriptor line;
     bool exited = false;
+    std::optional<ChildLimits> limits;  // Reset once it has exceeded one.
+    ProgramCgroup cgroup;
+    uint64_t cpu_ticks = 0;
+    std::optional<int64_t> active_ns;  // When it last used the CPU; none until it has got input.
+    bool has_failed = false;           // A limit was reported on its line.
+
+    bool owns(const Descendant& child) const { return child.pid == pid || child.group == pid; }
   };
 
   void take_order();
-  void add(pid_t pid, Descriptor line);
+  void add(Operator added);
+  void check_limits();
+  std::optional<ChildLimit> measure(Operator* op);
+  void kill_at_limit(Operator* op, ChildLimit limit);
+  ChildFilter tree_of(const Operator& op) const;
+  bool is_stray(const Descendant& child) const;
   void heed(Operator* op, short events);
   void kill_group(const Operator& op);
   void reap();
@@ -75,7 +95,11 @@ class Guardian {
   const std::string scratch_;
   const OperatorLimits limits_;
   Descriptor signals_;
-  std::vector<Operator> operators_;  // those whose line is open
+  std::vector<Operator> operators_;      // those whose line is open
+  std::vector<ProgramCgroup> emptying_;  // Of forgotten operators, until their last process has died.
+  const uint64_t default_memory_bytes_ = memory_size() / 2;
+  const std::unique_ptr<Clock> clock_ = real_clock();
+  int64_t next_check_ns_ = 0;
 };
 
 Guardian::Guardian(Descriptor orders, std::string scratch)
@@ -97,8 +121,10 @@ void Guardian::run() {
     polls.assign({{orders_.get(), POLLIN, 0}, {signals_.get(), POLLIN, 0}});
     const size_t first = polls.size();
     for (const Operator& op : operators_) polls.push_back({op.line.get(), POLLIN, 0});
-    const int ready = uninterrupted([&] { return ::poll(polls.data(), polls.size(), -1); });
-    RS_CHECK(ready > 0, "poll without a time limit has something to say");
+    const bool checks =
+        !emptying_.empty() || std::ranges::any_of(operators_, [](const Operator& op) { return op.limits.has_value(); });
+    const int ready = uninterrupted([&] { return ::poll(polls.data(), polls.size(), checks ? kLimitCheckMs : -1); });
+    RS_CHECK(ready >= 0, "poll has valid arguments");
 
     for (size_t i = 0; i < operators_.size(); ++i) {
       if (polls[first + i].revents != 0) heed(&operators_[i], polls[first + i].revents);
@@ -106,7 +132,59 @@ void Guardian::run() {
     std::erase_if(operators_, [](const Operator& op) { return !op.line.valid(); });
     if (polls[1].revents != 0) reap();
     if (polls[0].revents != 0) take_order();
+    if (checks && clock_->now_ns() >= next_check_ns_) check_limits();
   }
+}
+
+void Guardian::check_limits() {
+  for (Operator& op : operators_) {
+    if (const std::optional<ChildLimit> limit = op.limits ? measure(&op) : std::nullopt) kill_at_limit(&op, *limit);
+  }
+  std::erase_if(emptying_, [](ProgramCgroup& cgroup) { return cgroup.remove(); });
+  next_check_ns_ = clock_->now_ns() + kLimitCheckMs * kMillisecond;
+}
+
+// An orphan that has left its process group can't be traced back, so it counts for every operator that has input.
+// They all belong to one job.
+ChildFilter Guardian::tree_of(const Operator& op) const {
+  return [this, &op](const Descendant& child) { return op.owns(child) || (op.active_ns && is_stray(child)); };
+}
+
+bool Guardian::is_stray(const Descendant& child) const {
+  return std::ranges::none_of(operators_, [&](const Operator& op) { return op.owns(child); });
+}
+
+std::optional<ChildLimit> Guardian::measure(Operator* op) {
+  if (const std::optional<ChildLimit> limit = op->cgroup.exceeded()) return limit;
+  const std::vector<Descendant> tree = list_descendants(tree_of(*op));
+  uint64_t threads = 0, ticks = 0;
+  for (const Descendant& process : tree) {
+    threads += process.threads;
+    ticks += process.cpu_ticks;
+  }
+  if (threads > op->limits->processes) return ChildLimit::kProcesses;
+  if (hold_more_than(tree, op->limits->memory_bytes)) return ChildLimit::kMemory;
+  if (tree.empty() || !op->active_ns || op->limits->idle_ns == 0) return std::nullopt;
+  if (std::exchange(op->cpu_ticks, ticks) != ticks) op->active_ns = clock_->now_ns();
+  if (clock_->now_ns() - *op->active_ns > op->limits->idle_ns) return ChildLimit::kIdle;
+  return std::nullopt;
+}
+
+// The reports go first, so that the parent has them by the time it sees the end of an output. An orphan that can't be
+// traced may be writing the output of any operator, so they all fail with it.
+void Guardian::kill_at_limit(Operator* op, ChildLimit limit) {
+  RS_CHECK(op->limits.has_value(), "an operator exceeds its limits once");
+  op->limits.reset();
+  if (!op->exited) ::kill(-op->pid, SIGSTOP);  // A fork bomb must not run on while /proc is read.
+  kill_trees(tree_of(*op), [&] {
+    const bool has_strays = !list_descendants([this](const Descendant& child) { return is_stray(child); }).empty();
+    const EndReport report{.exceeded = limit};
+    for (Operator& each : operators_) {
+      if ((&each == op || (has_strays && each.active_ns)) && !std::exchange(each.has_failed, true))
+        ::send(each.line.get(), &report, sizeof report, MSG_DONTWAIT | MSG_NOSIGNAL);
+    }
+  });
+  kill_group(*op);
 }
 
 void Guardian::take_order() {
@@ -120,30 +198,46 @@ void Guardian::take_order() {
       break;
   }
   const pid_t guardian = ::getpid();
+  ProgramCgroup cgroup;
+  if (order.limits) {
+    if (order.limits->memory_bytes == 0) order.limits->memory_bytes = default_memory_bytes_;
+    cgroup = ProgramCgroup(absl::StrCat("rainstorm-", guardian, "-", clock_->now_ns()), *order.limits);
+  }
   const pid_t pid = ::fork();
-  if (pid == 0) become_operator(order, limits_, guardian);
+  if (pid == 0) {
+    cgroup.enter();
+    become_operator(order, limits_, guardian);
+  }
   if (pid < 0) {
     report_failure(order, {errno, 0});
+    cgroup.remove();
     return;
   }
   ::setpgid(pid, pid);  // the child does it too; whoever is first, no kill can miss the group
-  add(pid, std::move(order.line));
+  add({.pid = pid, .line = std::move(order.line), .limits = order.limits, .cgroup = std::move(cgroup)});
 }
 
-void Guardian::add(pid_t pid, Descriptor line) {
+void Guardian::add(Operator added) {
   for (Operator& op : operators_) {
-    if (op.pid != pid) continue;
+    if (op.pid != added.pid) continue;
     RS_CHECK(op.exited, "two living processes with one number");
     op.pid = 0;
   }
-  operators_.push_back({pid, std::move(line), false});
+  operators_.push_back(std::move(added));
 }
 
 void Guardian::heed(Operator* op, short events) {
-  kill_group(*op);  // a byte and a closed line mean the same to the group
-  char byte = 0;
-  const bool open = (events & (POLLHUP | POLLERR | POLLNVAL)) == 0;
-  if (!open || ::recv(op->line.get(), &byte, 1, MSG_DONTWAIT) == 0) op->line.reset();
+  char byte = kKillByte;
+  const bool open =
+      (events & (POLLHUP | POLLERR | POLLNVAL)) == 0 && ::recv(op->line.get(), &byte, 1, MSG_DONTWAIT) != 0;
+  if (byte == kInputByte) {
+    op->active_ns = clock_->now_ns();
+    return;
+  }
+  kill_group(*op);
+  if (open) return;
+  op->line.reset();
+  if (!op->cgroup.remove()) emptying_.push_back(std::move(op->cgroup));
 }
 
 // After its leader was reaped a group may live on. Its number is surely ours only while a child of ours is in it,
@@ -167,6 +261,7 @@ void Guardian::reap() {
     for (Operator& op : operators_) {
       if (op.pid != pid || op.exited) continue;
       op.exited = true;
+      if (const auto limit = op.limits ? op.cgroup.exceeded() : std::nullopt) kill_at_limit(&op, *limit);
       end.blocks_out = used.ru_oublock;
       end.cpu_ns = nanoseconds(used.ru_utime) + nanoseconds(used.ru_stime);
       ::send(op.line.get(), &end, sizeof end, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -177,6 +272,8 @@ void Guardian::reap() {
 void Guardian::end() {
   for (const Operator& op : operators_) kill_group(op);  // all of a group at once: a fork bomb cannot run ahead
   kill_descendants();
+  for (Operator& op : operators_) op.cgroup.remove();
+  for (ProgramCgroup& cgroup : emptying_) cgroup.remove();
   std::error_code gone;  // what can't be removed stays
   if (!scratch_.empty()) std::filesystem::remove_all(scratch_, gone);
   ::_exit(0);

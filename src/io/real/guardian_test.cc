@@ -118,6 +118,28 @@ class GuardianTest : public testing::Test {
   std::unique_ptr<Children> children_;
 };
 
+TEST_F(GuardianTest, AChildCountsAsHungOnlyOnceItHasInput) {
+  const std::unique_ptr<Child> waiting = start({.argv = {"cat"}, .limits = ChildLimits{.idle_ns = 1}});
+  EXPECT_EQ(run({.argv = {"sleep", "60"}, .limits = ChildLimits{.idle_ns = 1}}).exit.exceeded, ChildLimit::kIdle);
+  EXPECT_FALSE(waiting->exit().exceeded);
+}
+
+TEST_F(GuardianTest, AChildWhoseOrphanIsKilledForAnotherFailsToo) {
+  const std::unique_ptr<Child> other = start(shell("setsid sh -c 'echo up; exec sleep 60' &"));
+  other->close_stdin();
+  EXPECT_EQ(read_line(*other), "up");
+  EXPECT_EQ(wait_for(*other).code, 0);
+  EXPECT_TRUE(run({.argv = {"sleep", "60"}, .limits = ChildLimits{.processes = 1}}).exit.exceeded);
+  for (char byte; other->read({&byte, 1})->kind != Kind::kEof;) nap();
+  EXPECT_TRUE(other->exit().exceeded);
+}
+
+TEST_F(GuardianTest, ALimitIsReportedAlsoIfOnlyOrphansExceedIt) {
+  ChildSpec spec = shell("for i in 1 2 3 4; do setsid sleep 60 & done");
+  spec.limits = {.processes = 3};
+  EXPECT_EQ(run(spec).exit.exceeded, ChildLimit::kProcesses);
+}
+
 TEST_F(GuardianTest, MuchDataBothWays) {
   std::string input;
   for (uint64_t i = 0; input.size() < 10'000'000; ++i) input += std::to_string(i * 7919) + "\n";

@@ -1,5 +1,6 @@
 #include "io/real/operator_process.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
 
@@ -40,6 +41,12 @@ void confine(const OperatorLimits& limits, pid_t guardian) {
   ::setrlimit(RLIMIT_NOFILE, &limits.descriptors);
 }
 
+// If the machine runs out of memory, the kernel kills programs before it kills a task or a node.
+void volunteer_for_oom_killer() {
+  const Descriptor score(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
+  if (score.valid()) write_all(score.get(), "1000");
+}
+
 // execvp would hand a script without #! to a shell; nothing here is ever run by a shell.
 void exec_in_path(const StartOrder& order) {
   const std::vector<char*> argv = exec_words(order.argv);
@@ -70,6 +77,7 @@ void become_operator(const StartOrder& order, const OperatorLimits& limits, pid_
   set_descriptors(order);
   reset_signals();
   confine(limits, guardian);
+  if (order.limits) volunteer_for_oom_killer();
   const char forked = kForked;
   if (::write(order.report.get(), &forked, 1) != 1) ::_exit(EXIT_FAILURE);
   for (const std::string& pair : order.env) ::putenv(const_cast<char*>(pair.c_str()));

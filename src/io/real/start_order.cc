@@ -51,6 +51,10 @@ StatusOr<Descriptor> words_file(const StartOrder& order) {
   std::string words;
   put_words(&words, order.argv);
   put_words(&words, order.env);
+  if (const auto& limits = order.limits) {
+    for (const uint64_t number : {limits->memory_bytes, limits->processes, static_cast<uint64_t>(limits->idle_ns)})
+      put_varint(&words, number);
+  }
   Descriptor file(::memfd_create("rainstorm-order", MFD_CLOEXEC));
   if (!file.valid()) return os_error(errno, "memfd_create", "");
   if (const int error = write_all(file.get(), words); error != 0) return os_error(error, "write", "start order");
@@ -66,6 +70,8 @@ void read_words(int file, StartOrder* order) {
   ByteReader reader(words);
   order->argv = take_words(&reader);
   order->env = take_words(&reader);
+  if (!reader.done())
+    order->limits = ChildLimits{reader.varint(), reader.varint(), static_cast<int64_t>(reader.varint())};
   RS_CHECK(reader.ok() && reader.done(), "parent and guardian are one binary");
 }
 }  // namespace

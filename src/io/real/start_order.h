@@ -8,17 +8,21 @@
 #include <vector>
 
 #include "base/status.h"
+#include "io/child.h"
 #include "io/real/descriptor.h"
 
 namespace rs::io {
 struct StartOrder {
   std::vector<std::string> argv;  // not empty; no word holds a NUL
   std::vector<std::string> env;   // added to the guardian's environment
+  std::optional<ChildLimits> limits;
 
   Descriptor in, out, err;  // become 0, 1 and 2 of the child
   Descriptor report;        // a pipe: kForked, then an ExecFailure if there is one; exec closes it
   Descriptor line;          // a socket between parent and guardian while the child lives, see guardian.h
 };
+
+constexpr char kKillByte = 0, kInputByte = 1;  // What the parent sends on the line; the second when input begins.
 
 constexpr char kForked = 'f';
 struct ExecFailure {
@@ -31,10 +35,11 @@ Status send_order(int socket, const StartOrder& order);
 enum class Arrival { kOrder, kNothing, kClosed };  // nothing: a message without its descriptors (we have too many)
 Arrival receive_order(int socket, StartOrder* order);
 
-// What the guardian says of an operator that has ended.
+// What the guardian says of an operator that has ended, or that it is about to kill at a limit.
 struct EndReport {
   int status = 0;          // as wait(2) has it
   int64_t blocks_out = 0;  // of 512 bytes, given to disks
   int64_t cpu_ns = 0;
+  std::optional<ChildLimit> exceeded = {};  // If set, the report says nothing else.
 };
 }  // namespace rs::io
