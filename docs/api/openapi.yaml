@@ -644,6 +644,11 @@ components:
         rate: { type: number, minimum: 0, default: 0, description: "tuples a second of the whole job; 0: as fast as possible" }
         marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "between how many tuples a second each task is kept, by the number of tasks: in stages with a range of tasks, and in all stages of a classic job" }
         dry_run: { type: boolean, default: false, description: "stages that would change stay as they are, and the log of the leader says what would be" }
+        quarantine: { type: boolean, default: false, description: "bad lines go into the file .jobs/ID/quarantine, and the job goes on" }
+        max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "the longest line; 0: 1 MiB" }
+        batch_timeout_ms: { type: integer, minimum: 0, description: "how long a program may take for a batch; 0: until it has used no CPU time for 10 minutes" }
+        program_memory_bytes: { type: integer, minimum: 0, description: "of a program with all that it forks; 0: half of its machine's" }
+        program_processes: { type: integer, minimum: 0, description: "processes and threads of a program; 0: 4096" }
         programs:
           type: array
           items:

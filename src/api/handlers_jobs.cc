@@ -145,10 +145,19 @@ StatusOr<JobRequest> read_job(const Json& body) {
     job.typed = *typed;
   }
   for (const auto& [name, value] : {std::pair("classic", &job.classic), std::pair("exactly_once", &job.exactly_once),
-                                    std::pair("emit_changes", &job.emit_changes), std::pair("dry_run", &job.dry_run)}) {
+                                    std::pair("emit_changes", &job.emit_changes), std::pair("dry_run", &job.dry_run),
+                                    std::pair("quarantine", &job.quarantine)}) {
     const auto given = read_boolean(body, name, *value);
     if (!given.ok()) return given.status();
     *value = *given;
+  }
+  for (const auto& [name, value] :
+       {std::pair("max_line_bytes", &job.max_line_bytes), std::pair("batch_timeout_ms", &job.batch_timeout_ms),
+        std::pair("program_memory_bytes", &job.program_memory_bytes),
+        std::pair("program_processes", &job.program_processes)}) {
+    if (body.contains(name) && !body[name].is_number_unsigned())
+      return bad_field(name, "a whole number; 0: the default");
+    *value = body.value(name, uint64_t{0});
   }
   if (const auto rate = body.find("rate"); rate != body.end()) {
     if (!rate->is_number() || !(rate->get<double>() >= 0) || !std::isfinite(rate->get<double>()))
@@ -178,8 +187,9 @@ StatusOr<ApiReply> get_jobs(const ApiRequest&, const NodeService& node) {
 }
 
 StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) {
-  const auto body = read_object(request.http, {"text", "typed", "classic", "exactly_once", "emit_changes", "rate",
-                                               "marks", "dry_run", "programs"});
+  const auto body = read_object(
+      request.http, {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "marks", "dry_run", "programs",
+                     "quarantine", "max_line_bytes", "batch_timeout_ms", "program_memory_bytes", "program_processes"});
   if (!body.ok()) return body.status();
   auto job = read_job(*body);
   if (!job.ok()) return job.status();

@@ -32,6 +32,8 @@ struct JobRequest {
   std::optional<std::pair<uint64_t, uint64_t>> marks;
   bool dry_run = false;  // the stages stay as they are, and the job's events say what would change
   std::vector<JobProgram> programs;
+  bool quarantine = false;  // Bad lines are kept aside, and the job goes on.
+  uint64_t max_line_bytes = 0, batch_timeout_ms = 0, program_memory_bytes = 0, program_processes = 0;  // 0: the default
 };
 
 struct JobInfo {

@@ -14,6 +14,7 @@
 #include "cli/render_profile.h"
 #include "cli/values.h"
 #include "node/variables.h"
+#include "plan/words.h"
 
 namespace rs {
 namespace {
@@ -197,6 +198,8 @@ int Commands::end_of_run(const RunReport& report) {
     (data_on_stdout ? console_.err : console_.out)(end_json(invocation_.run, report, invocation_.profile.has_value()));
   else if (!invocation_.quiet && report.end != RunEnd::kReaderGone)
     console_.err(end_line(invocation_.run, report));
+  if (report.quarantined > 0 && !invocation_.json && !invocation_.quiet && !invocation_.run.quarantine.empty())
+    console_.err("rainstorm dlq ls " + quote_word(invocation_.run.quarantine) + " lists the quarantined lines\n");
   if (invocation_.profile && !report.profile.empty())
     if (const int failed = show_profile(report)) return failed;
   if (report.end == RunEnd::kStopped) return kSignalBase + report.signal;

@@ -32,6 +32,10 @@ code 3 if that failed. Ctrl-C leaves the job running, and says how to find it.
                          says what would change
   --emit changes         print each change of a keyed result, not only the last
   --at-least-once        repeats are possible after a crash, loss is not
+  --on-error quarantine  keep bad lines aside and go on (rainstorm help dlq)
+  --max-line SIZE        the longest line that is accepted: 1MiB, at most 16MiB
+  --batch-timeout TIME, --program-memory SIZE, --program-processes N
+                         limits for programs (rainstorm help dlq)
   --classic              as the command RainStorm does (rainstorm help shell)
   --cluster D --node n4  the cluster, and the node to ask
   --json                 the job at its end, and errors, as one JSON object
@@ -40,6 +44,40 @@ code 3 if that failed. Ctrl-C leaves the job running, and says how to find it.
   rainstorm submit 'file:wiki.txt | grep science | words | count' > counts.tsv
   rainstorm submit 'hydfs:logs/ | 4x grep " 500 " | by 7 | count > hydfs:errors'
   JOB=$(rainstorm submit --detach 'hydfs:logs/ | words | count > hydfs:words')
+)"};
+
+inline constexpr HelpPage kDlqPage = {"dlq", "bad lines and failing programs: the quarantine, limits",
+                                      R"(rainstorm dlq ls JOB [--all]            list the lines that wait, or all
+rainstorm dlq show JOB [ID ...]         with origin and the program's last words
+rainstorm dlq replay JOB [ID ...]       run them through the mended program
+rainstorm dlq drop JOB ID ...|--all     give them up
+
+JOB is a job of the cluster (j12), or the quarantine file or state of a `run`.
+
+With --on-error quarantine a job keeps bad lines aside, once each, and ends with
+exit code 10: lines that a verb refuses, lines that are too long (up to 16 MiB),
+and lines on which a program fails. A batch that fails four times is halved
+until those are found. In `run` without --state this needs 1x PROGRAM; behind a
+program without Nx, later stages use FILE.2, FILE.3.
+
+replay runs the job's stages from the failed program on, and appends the result
+to the job's output exactly once. If a line fails again, nothing is replayed.
+
+  --print             replay: write the result to standard output instead
+  --through 'STAGES'  replay: use these stages, and print the result
+  --raw               show: only the lines, byte for byte
+
+run, submit and replay take limits for each run of a program, with all that it
+forks. A program that exceeds one is killed, which counts as a failed try.
+
+  --batch-timeout TIME   for one batch. Default: 10 minutes without CPU time
+  --program-memory SIZE  default: half of the machine's
+  --program-processes N  processes and threads. Default: 4096
+
+The kernel enforces the last two if RAINSTORM_CGROUP names a cgroup to use.
+
+  rainstorm submit --on-error quarantine 'hydfs:in | ./enrich.py > hydfs:out'
+  rainstorm dlq replay j12
 )"};
 
 inline constexpr HelpPage kJobsPage = {"jobs", "jobs on the cluster: list, stop, their tasks and logs",

@@ -20,7 +20,7 @@ Kill the second one and run it again: it goes on where it was.
 
 Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
           node, dev, fs, status, config, logs, grep, shell, explain, help,
-          token, key, completion, version.
+          dlq, token, key, completion, version.
 More: rainstorm help
 )";
 
@@ -42,13 +42,12 @@ command goes on where it was.
   --stdin=resend    standard input brings the same bytes again at each start
   --no-chain        make every stage a task of its own
   --at-least-once   repeats are possible after a crash, loss is not
-  --on-error quarantine:FILE
-                    lines that a verb refuses, or that are too long (up to
-                    16 MiB), go into FILE as PLACE<tab>WHY<tab>LINE, once each.
-                    PLACE is the position in the input, or the task; LINE is
-                    what the verb got. Stages after a program use FILE.2,
-                    FILE.3. The job goes on and ends with exit code 10.
-                    Default: fail. A state keeps the choice it began with
+  --on-error quarantine[:FILE]
+                    keep bad lines in FILE, or in OUTPUT.quarantine, and go on
+                    (see: rainstorm help dlq). Default: fail. A state keeps the
+                    choice it began with
+  --batch-timeout TIME, --program-memory SIZE, --program-processes N
+                    limits for programs (see: rainstorm help dlq)
   --max-line SIZE   the longest line that is accepted: 1MiB, at most 16MiB
   --grace TIME      how long the job may take to stop after Ctrl-C: 10s
   --memory SIZE     memory for keys and sorting, such as 8GiB; by default a
@@ -120,7 +119,8 @@ rainstorm run job.yaml               run it; the command line overrides options
 
 Paths are relative to the folder in which the job is run. Options: state, rate,
 emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
-at-least-once. Editors check the form with docs/api/job.schema.json.
+at-least-once, batch-timeout, program-memory, program-processes.
+Editors check the form with docs/api/job.schema.json.
 )"};
 
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",

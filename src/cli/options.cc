@@ -10,9 +10,9 @@
 #include "base/error.h"
 #include "base/suggest.h"
 #include "cli/client/classic.h"
+#include "cli/client/failure_options.h"
 #include "cli/values.h"
 #include "embedded/check.h"
-#include "engine/chunk.h"
 #include "engine/place.h"
 #include "node/config.h"
 #include "plan/job_file.h"
@@ -24,11 +24,11 @@ namespace {
 using Command = Invocation::Command;
 
 // What the option library fills in; the meaning of the values is ours.
-struct Raw {
+struct Raw : FailureOptions {
   std::vector<std::string> words;  // positional
   bool help = false, version = false, json = false, quiet = false;
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
-  std::string state, rate, emit, stdin_mode, on_error, grace, memory, temp_folder, max_line, save, profile;
+  std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile;
   std::string config_file, folder, meta;
   bool detach = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
@@ -38,9 +38,9 @@ constexpr std::array<std::string_view, 15> kCommands = {"run",    "check",  "sta
                                                         "status", "config", "logs",       "grep",    "shell",
                                                         "fs",     "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 9> kJobCommands = {"submit", "jobs", "stop",  "rescale", "events",
-                                                          "tasks",  "top",  "token", "key"};
-constexpr std::array<std::string_view, 7> kLaterCommands = {"test", "init", "demo", "tap", "why", "dlq", "op"};
+constexpr std::array<std::string_view, 10> kJobCommands = {"dlq",    "submit", "jobs", "stop",  "rescale",
+                                                           "events", "tasks",  "top",  "token", "key"};
+constexpr std::array<std::string_view, 6> kLaterCommands = {"test", "init", "demo", "tap", "why", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
 struct JobOptionRow {
@@ -48,7 +48,7 @@ struct JobOptionRow {
   std::string Raw::*text = nullptr;
   bool Raw::*flag = nullptr;  // "true"
 };
-constexpr std::array<JobOptionRow, 11> kJobOptions = {{{"state", &Raw::state},
+constexpr std::array<JobOptionRow, 14> kJobOptions = {{{"state", &Raw::state},
                                                        {"rate", &Raw::rate},
                                                        {"emit", &Raw::emit},
                                                        {"stdin", &Raw::stdin_mode},
@@ -57,6 +57,9 @@ constexpr std::array<JobOptionRow, 11> kJobOptions = {{{"state", &Raw::state},
                                                        {"memory", &Raw::memory},
                                                        {"temp-dir", &Raw::temp_folder},
                                                        {"max-line", &Raw::max_line},
+                                                       {"batch-timeout", &Raw::batch_timeout},
+                                                       {"program-memory", &Raw::program_memory},
+                                                       {"program-processes", &Raw::program_processes},
                                                        {"no-chain", nullptr, &Raw::no_chain},
                                                        {"at-least-once", nullptr, &Raw::at_least_once}}};
 
@@ -81,6 +84,9 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_option("--memory", raw->memory);
   run->add_option("--temp-dir", raw->temp_folder);
   run->add_option("--max-line", raw->max_line);
+  run->add_option("--batch-timeout", raw->batch_timeout);
+  run->add_option("--program-memory", raw->program_memory);
+  run->add_option("--program-processes", raw->program_processes);
   run->add_option("--save", raw->save);
   run->add_flag("--profile{-}", raw->profile);  // --profile, or --profile=FILE
   run->add_flag("-n,--plan", raw->plan);
@@ -149,30 +155,25 @@ Status misused(const CLI::ParseError& error, const std::string& command) {
   return usage(said.find("received") != std::string::npos ? option + " is given twice" : said, next);
 }
 
-// The value of an option that may say one word only, or what `others` names.
-Status only(std::string_view option, const std::string& given, std::string_view word, std::string_view others) {
+// The value of an option that may say one word only.
+Status only(std::string_view option, const std::string& given, std::string_view word) {
   if (given.empty() || given == word) return Ok();
   std::string next = std::string(option) + "=" + std::string(word);
-  if (!others.empty()) next.append(", ").append(others);
   return make_error(ErrorId::kBadValue, std::string(option) + " " + given + ": no such choice", {{"next", next}});
 }
 
 Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
-  RS_RETURN_IF_ERROR(only("--emit", raw.emit, "changes", ""));
-  RS_RETURN_IF_ERROR(only("--stdin", raw.stdin_mode, "resend", ""));
-  constexpr std::string_view kQuarantine = "quarantine:";
-  if (!raw.on_error.starts_with(kQuarantine) || raw.on_error == kQuarantine)
-    RS_RETURN_IF_ERROR(only("--on-error", raw.on_error, "fail", "or --on-error=quarantine:FILE"));
-  else
-    run->quarantine = raw.on_error.substr(kQuarantine.size());
-  if (!raw.max_line.empty()) {
-    const auto most = parse_size(raw.max_line, "--max-line");
-    if (!most.ok()) return most.status();
-    if (*most > kLargestLineLimitBytes)
-      return make_error(ErrorId::kBadValue, "--max-line " + raw.max_line + ": a line has at most 16 MiB",
-                        {{"next", "--max-line 16MiB"}});
-    run->max_line_bytes = *most;
+  RS_RETURN_IF_ERROR(only("--emit", raw.emit, "changes"));
+  RS_RETURN_IF_ERROR(only("--stdin", raw.stdin_mode, "resend"));
+  FailurePolicy policy;
+  RS_RETURN_IF_ERROR(read_failure_options(raw, &policy));
+  run->quarantine = policy.quarantine_file;
+  if (policy.quarantines && run->quarantine.empty()) {
+    const std::string& output = run->job.sink.path;
+    run->quarantine = (output.empty() || output.starts_with("/dev/") ? "rainstorm" : output) + ".quarantine";
   }
+  if (policy.max_line_bytes > 0) run->max_line_bytes = policy.max_line_bytes;
+  run->program_limits = policy.limits;
   if (!raw.rate.empty()) {
     const auto rate = parse_rate(raw.rate);
     if (!rate.ok()) return rate.status();

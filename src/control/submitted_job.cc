@@ -11,6 +11,15 @@
 namespace rs {
 namespace {
 constexpr char kFormat = 1, kLaterLayout = 2;  // the second one ends with SubmittedJob::former
+constexpr char kWithPolicy = 3;                // ends with that, the quarantine and the limits of programs
+
+// A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
+char format_for(const SubmittedJob& job) {
+  if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
+      job.graph.program_limits != ProgramLimits())
+    return kWithPolicy;
+  return job.former.empty() ? kFormat : kLaterLayout;
+}
 
 // Is each task in one process, and none without tasks?
 bool cover(const std::vector<std::vector<TaskId>>& processes, const Graph& graph) {
@@ -37,9 +46,17 @@ void fields_of(SubmittedJob& job, Fields& f) {
   f(job.id, job.text, job.key, job.exactly_once, job.classic, job.graph, job.inputs, job.processes, job.programs,
     job.outputs);
 }
+template <class Fields>
+void fields_in_format(char format, SubmittedJob& job, Fields& f) {
+  f(job);
+  if (format >= kLaterLayout) f(job.former);
+  ProgramLimits& limits = job.graph.program_limits;
+  if (format >= kWithPolicy) f(job.quarantine, limits.timeout_ms, limits.memory_bytes, limits.processes);
+}
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
   if (task.value >= job.graph.tasks.size() || !job.graph.tasks[task.value].sink) return nullptr;
+  if (job.graph.tasks[task.value].sink->refused) return job.quarantine ? &*job.quarantine : nullptr;
   const std::string& path = job.graph.tasks[task.value].sink->path;
   const auto output =
       std::find_if(job.outputs.begin(), job.outputs.end(), [&](const JobOutput& known) { return known.name == path; });
@@ -59,21 +76,23 @@ static bool is_whole(const SubmittedJob& job) {
 
 std::string encode_job(const SubmittedJob& job) {
   RS_CHECK(is_whole(job), "what is submitted can run, and its inputs and outputs have their ids");
-  if (job.former.empty()) return kFormat + write_fields(job);
-  return kLaterLayout + write_fields(std::pair(job, job.former));
+  std::string bytes(1, format_for(job));
+  StructWriter writer(&bytes);
+  SubmittedJob fields = job;
+  fields_in_format(format_for(job), fields, writer);
+  return bytes;
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kLaterLayout)
+  if (!bytes.empty() && bytes.front() > kWithPolicy)
     return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
                       {{"next", "run all nodes of the cluster with one version"}});
-  std::pair<SubmittedJob, std::vector<uint32_t>> read;
-  SubmittedJob& job = read.first;
-  const char format = bytes.empty() ? '\0' : bytes.front();
-  const bool whole = (format == kFormat && read_fields(bytes.substr(1), &job)) ||
-                     (format == kLaterLayout && read_fields(bytes.substr(1), &read) && !read.second.empty());
-  job.former = std::move(read.second);
-  if (whole && is_whole(job)) return std::move(job);
+  SubmittedJob job;
+  ByteReader in(bytes);
+  const char format = in.fixed<char>();
+  StructReader reader(&in);
+  fields_in_format(format, job, reader);
+  if (reader.ok() && in.done() && format == format_for(job) && is_whole(job)) return job;
   return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read");
 }
 }  // namespace rs

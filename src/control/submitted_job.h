@@ -2,6 +2,7 @@
 // HyDFS file of the job (docs/formats/job.md). Names below `.jobs/` belong to jobs: kJobFolder + id + "/".
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,9 +41,11 @@ struct SubmittedJob {
   std::vector<JobOutput> outputs;
   // The sizes of its groups of tasks (layout.h) in the layout before this one. Empty: it is the first.
   std::vector<uint32_t> former;
+  std::optional<JobOutput> quarantine = {};
 };
 constexpr std::string_view kJobFolder = ".jobs/";
 constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that were uploaded for one job each
+inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // nullptr: the task is no sink of this job
 

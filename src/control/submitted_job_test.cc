@@ -42,6 +42,17 @@ TEST(SubmittedJob, WhatIsWrittenIsRead) {
   EXPECT_TRUE(std::get<Grep>(first).word);
 }
 
+TEST(SubmittedJob, OnlyAQuarantineOrLimitsNeedTheThirdFormat) {
+  SubmittedJob job = submitted_job();
+  EXPECT_EQ(encode_job(job)[0], 1);
+  job.graph.program_limits = {1, 2, 3};
+  job.quarantine = JobOutput{"q", Uuid{5, 6}};
+  EXPECT_EQ(encode_job(job)[0], 3);
+  const SubmittedJob read = decode_job(encode_job(job)).value();
+  EXPECT_EQ(read.graph.program_limits, job.graph.program_limits);
+  EXPECT_EQ(read.quarantine.value().file, job.quarantine->file);
+}
+
 TEST(SubmittedJob, AnotherVersionIsNamed) {
   std::string bytes = encode_job(submitted_job());
   bytes[0] = 9;

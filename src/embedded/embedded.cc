@@ -78,7 +78,8 @@ Status EmbeddedJob::start() {
   started_ns_ = world_.clock->now_ns();
   next_progress_ns_ = started_ns_ + kProgressNs;
   for (const ProgramSpec& spec : plan_.programs) {
-    StatusOr<std::unique_ptr<ProgramPipe>> program = ProgramPipe::start(spec, world_.children, world_.line_by_line);
+    StatusOr<std::unique_ptr<ProgramPipe>> program =
+        ProgramPipe::start(spec, world_.children, world_.line_by_line, options_.program_limits);
     if (!program.ok()) return program.status();
     programs_.push_back(*std::move(program));
   }
@@ -95,9 +96,10 @@ Status EmbeddedJob::start() {
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, self_, world_.runner);
   }
+  const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
+  if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
   world_.runner->start(this, "control");
   for (auto& segment : segments_) segment->start();
-  if (world_.drains) segments_[0]->tell(segments_[0]->graph().sources[0], Drain{});
   return Ok();
 }
 
@@ -166,6 +168,7 @@ void EmbeddedJob::end_segment(size_t last) {
 
 // Refused lines first: whoever sees the result finds beside it what is missing there.
 void EmbeddedJob::finish() {
+  if (world_.before_publishing) world_.before_publishing();
   for (const bool refused : {true, false}) {
     for (const auto& segment : segments_) {
       for (const auto& task : segment->tasks()) {
@@ -175,6 +178,7 @@ void EmbeddedJob::finish() {
       }
     }
   }
+  published_ = true;
   stop_all();
 }
 

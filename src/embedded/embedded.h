@@ -27,6 +27,7 @@ struct EmbeddedWorld {
   bool line_by_line = false;       // Whole-stream programs are told not to buffer.
   bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
   std::function<int()> signals;    // how many INT or TERM came so far
+  std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
 };
 
 class EmbeddedJob : public io::Loop, Incarnations {
@@ -37,6 +38,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   io::Wake step() override;                  // the controller's own loop
   StatusOr<RunReport> report() const;        // after the join
   bool settled() const { return settled_; }  // after the join: it drained, and all that it had begun is in the output
+  bool published() const { return published_; }  // All its files have their names.
 
  private:
   class Segment;  // transport and events of one graph
@@ -71,5 +73,6 @@ class EmbeddedJob : public io::Loop, Incarnations {
   int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;
+  bool published_ = false;
 };
 }  // namespace rs

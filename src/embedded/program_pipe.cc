@@ -1,6 +1,7 @@
 #include "embedded/program_pipe.h"
 
 #include "embedded/line_buffering.h"
+#include "engine/batch_process.h"
 #include "engine/program_error.h"
 #include "io/real/shared_child.h"
 #include "io/real/signals.h"
@@ -50,7 +51,8 @@ class ProgramPipe::Output : public Stream {
     if (!got.ok() || got->kind != io::ReadResult::Kind::kEof) return got;
     io::ChildExit exit = child_->exit();
     if (!exit.exited) return io::ReadResult{io::ReadResult::Kind::kWait};
-    if (!ended_well(*spec_, exit)) return program_failed(*spec_, *child_, "one process for the whole stream");
+    if (!ended_well(*spec_, exit))
+      return program_failed(*spec_, how_it_ended(exit), last_words_of(*child_), kWholeStream);
     return got;
   }
 
@@ -60,8 +62,10 @@ class ProgramPipe::Output : public Stream {
 };
 
 StatusOr<std::unique_ptr<ProgramPipe>> ProgramPipe::start(const ProgramSpec& spec, io::Children* children,
-                                                          bool line_by_line) {
-  const io::ChildSpec command{.argv = spec.argv, .env = spec.env};
+                                                          bool line_by_line, const ProgramLimits& limits) {
+  io::ChildSpec command{.argv = spec.argv, .env = spec.env};
+  // As in a shell's pipe there are no limits unless the user sets some. The verb sort keeps to --memory.
+  if ((limits.memory_bytes > 0 || limits.processes > 0) && !spec.spills) command.limits = child_limits(limits);
   StatusOr<std::unique_ptr<io::Child>> child = children->start(line_by_line ? line_buffered(command) : command);
   if (!child.ok()) return program_not_started(spec, child.status());
   return std::unique_ptr<ProgramPipe>(new ProgramPipe(spec, io::share_child(*std::move(child))));

@@ -9,10 +9,12 @@
 #include "io/file.h"
 
 namespace rs {
+constexpr char kWholeStream[] = "one process for the whole stream";  // The place in the error of such a program.
+
 class ProgramPipe {
  public:
   static StatusOr<std::unique_ptr<ProgramPipe>> start(const ProgramSpec& spec, io::Children* children,
-                                                      bool line_by_line = false);
+                                                      bool line_by_line = false, const ProgramLimits& limits = {});
   ~ProgramPipe();
   io::File* input();  // append waits while the pipe is full; kUnavailable: it reads no more
   io::File* output();

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "embedded/dlq_ledger.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
@@ -21,6 +22,7 @@
 #include "engine/program_error.h"
 #include "engine/table/record_view.h"
 #include "io/path.h"
+#include "io/real/cgroup.h"
 #include "io/real/find_program.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
@@ -97,10 +99,17 @@ class EmbeddedRun {
       return report;
     }
     RS_RETURN_IF_ERROR(plan());
+    if (state_ && plan_.keys_of_words && !record_.keys_of_words)
+      return make_error(ErrorId::kJobChanged,
+                        "an earlier version ignored `words` in this job, so its state holds wrong results",
+                        {{"next", "--fresh discards the state and the output it wrote"}});
     if (watch_.note) std::ranges::for_each(plan_.notes, watch_.note);
     note_line_ends();
+    note_limits();
+    quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(take_further_quarantines());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
+    if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
       const Graph before = plan_.segments[0];
       StatusOr<RunReport> report = execute();
@@ -153,6 +162,11 @@ class EmbeddedRun {
     constexpr ErrorId kOfTuples[] = {ErrorId::kNotANumber, ErrorId::kBrokenCsv, ErrorId::kBrokenJson,
                                      ErrorId::kLineTooLong, ErrorId::kRowWidth};
     const ErrorReport report = report_of(status);
+    if (!options_.quarantine.empty() && !report.details.empty() && report.details[0].second == kWholeStream) {
+      ErrorDetails details = report.details;
+      details.back().second += "; with 1x before it, the lines on which it fails are quarantined";
+      return make_error(report.row->id, report.message, details);
+    }
     const bool of_tuple = std::count(std::begin(kOfTuples), std::end(kOfTuples), report.row->id) > 0;
     if (!options_.state || !of_tuple || !options_.quarantine.empty()) return status;
     ErrorDetails details = report.details;
@@ -269,6 +283,7 @@ class EmbeddedRun {
                .files = site_.files};
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
+    record_.keys_of_words = plan_.keys_of_words;
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
     if (!site_.job.source.unbounded()) RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
     RS_RETURN_IF_ERROR(remove_foreign_output());
@@ -418,6 +433,33 @@ class EmbeddedRun {
       watch_.note(path + " seems to end its lines with CR alone, so they count as one; tr '\\r' '\\n' converts it");
   }
 
+  void note_limits() const {
+    const ProgramLimits& limits = options_.program_limits;
+    if (!watch_.note || all_programs(plan_).empty()) return;
+    for (const ProgramSpec& program : plan_.programs) {
+      if (limits.timeout_ms > 0 && !program.spills)
+        watch_.note("--batch-timeout does not apply to `" + program.stage + "`; with 1x before it, it runs in batches");
+    }
+    const std::string note = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
+    if (!note.empty()) watch_.note(note);
+  }
+
+  // Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.
+  Status begin_ledgers(bool finished) {
+    if (quarantines_.empty()) return Ok();
+    DlqJob job{.id = record_.job_id,
+               .line = options_.line,
+               .folder = options_.working_directory,
+               .state = options_.state.value_or("")};
+    if (!site_.sink_is_stream) job.output = site_.job.sink.path;
+    if (finished && !job.output.empty()) {
+      job.output_bytes = directory_->stat(job.output).value_or(io::FileStat{}).size;
+      job.output_identity = output_fingerprint(job, directory_.get());
+    }
+    for (const std::string& path : quarantines_) RS_RETURN_IF_ERROR(begin_ledger(path, job, directory_.get()));
+    return Ok();
+  }
+
   void note_growth() {
     if (site_.job.source.unbounded()) {
       if (watch_.note && error_id(site_.missing) == ErrorId::kNoInput)
@@ -485,6 +527,7 @@ class EmbeddedRun {
                         .packed = record_.packed,
                         .overwrite = options_.overwrite};
     options.former_text_rules = record_.former_text_rules;
+    options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;
     options.sink_is_stream = site_.sink_is_stream;
     StatusOr<JobPlan> plan = plan_job(state_ ? fixed_ : site_.job, record_.files, options);
@@ -518,6 +561,11 @@ class EmbeddedRun {
     world.stream_in = stdin_.get();
     world.stream_out = stdout_.get();
     set_up_live_programs(&world);
+    if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
+      world.before_publishing = [this] {
+        for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
+      };
+    }
     std::unique_ptr<io::File> device;
     if (site_.sink_is_stream && site_.job.sink.kind == SinkSpec::Kind::kFile) {
       StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
@@ -561,6 +609,7 @@ class EmbeddedRun {
     StatusOr<RunReport> report = job.report();
     if (!report.ok()) return report.status();
     report->signal = report->end == RunEnd::kStopped ? io::last_signal() : 0;
+    if (job.published()) RS_RETURN_IF_ERROR(begin_ledgers(true));
     if (state_ && report->end == RunEnd::kFinished) {
       RS_RETURN_IF_ERROR(
           state_->save_finished({report->tuples_in, report->tuples_out, report->bytes_in, report->quarantined}));
@@ -605,6 +654,7 @@ class EmbeddedRun {
   bool settled_ = false;         // the last run of tasks drained for that
   std::optional<SourceTable> table_;
   std::string sort_folder_;
+  std::vector<std::string> quarantines_;
   std::unique_ptr<StateFolder> state_;
   std::unique_ptr<OutputLock> output_lock_, quarantine_lock_;
   std::vector<std::unique_ptr<OutputLock>> further_locks_;

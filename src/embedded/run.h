@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "engine/program_limits.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
 
@@ -32,6 +33,7 @@ struct RunOptions {
   uint64_t memory_bytes = 0;  // of buffers, states and sorting together; 0: a quarter of the machine's
   std::string temp_folder;    // where sorting spills, in a folder of its own; empty: /tmp
   std::string picture;        // a file that the caller writes when all is done: it must be nobody's else
+  ProgramLimits program_limits = {};
 };
 
 struct Progress {

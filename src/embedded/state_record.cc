@@ -7,7 +7,7 @@ namespace rs {
 namespace {
 constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
-                  kTextRules = 64;
+                  kTextRules = 64, kKeysOfWords = 128;
 
 std::string sealed(const std::string& body) {
   std::string bytes(kRecordMark);
@@ -35,7 +35,8 @@ std::string encode(const StateJob& record) {
   body.push_back(static_cast<char>((record.emit_changes ? kEmitChanges : 0) | (record.no_chain ? kNoChain : 0) |
                                    (record.final_values ? kFinalValues : 0) | (record.packed ? kPackedInput : 0) |
                                    (record.quarantine.empty() ? 0 : kQuarantines) | (record.layout > 0 ? kLayout : 0) |
-                                   (record.former_text_rules ? 0 : kTextRules)));
+                                   (record.former_text_rules ? 0 : kTextRules) |
+                                   (record.keys_of_words ? kKeysOfWords : 0)));
   if (!record.quarantine.empty()) {
     put_string(&body, record.quarantine);
     put_varint(&body, record.max_line_bytes);
@@ -84,8 +85,8 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
   if (cores == 0 || cores > kMaxCores) return std::nullopt;
   record.cores = static_cast<uint32_t>(cores);
   const auto flags = in.fixed<uint8_t>();
-  if (flags > (kEmitChanges | kNoChain | kFinalValues | kPackedInput | kQuarantines | kLayout | kTextRules))
-    return std::nullopt;
+  record.keys_of_words = (flags & kKeysOfWords) != 0;
+  if (record.keys_of_words && (flags & kTextRules) == 0) return std::nullopt;
   record.emit_changes = (flags & kEmitChanges) != 0;
   record.no_chain = (flags & kNoChain) != 0;
   record.final_values = (flags & kFinalValues) != 0;

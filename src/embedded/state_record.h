@@ -22,6 +22,7 @@ struct StateJob {
   bool final_values = false;                    // the output appears by rename, when all is done
   bool packed = false;                          // some input is compressed (PlanOptions)
   bool former_text_rules = false;               // an earlier version began it (Graph)
+  bool keys_of_words = false;                   // JobPlan
   // How often its stages got other numbers of tasks. From the first time on the number of sources stays.
   uint32_t layout = 0, sources = 0;
   std::vector<InputFile> files;

@@ -92,7 +92,7 @@ TEST(StateRecord, NonsenseUnderAValidChecksumIsDamage) {
   EXPECT_FALSE(decode_state_job(job(0, 0, 0, ""))) << "a machine has a core";
   EXPECT_FALSE(decode_state_job(job((1u << 16) + 1, 0, 0, "")));
   EXPECT_FALSE(decode_state_job(job(1ull << 32 | 1, 0, 0, ""))) << "not cut to 32 bits";
-  EXPECT_FALSE(decode_state_job(job(1, 0x80, 0, ""))) << "an option of a later version";
+  EXPECT_FALSE(decode_state_job(job(1, 0x80, 0, ""))) << "no version writes this flag alone";
   EXPECT_FALSE(decode_state_job(job(1, 16, 0, ""))) << "a quarantine without a name";
   EXPECT_FALSE(decode_state_job(job(1, 0, UINT64_MAX, ""))) << "more files than bytes";
   EXPECT_FALSE(decode_state_job(job(1, 0, 0, "more")));

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
-#include "engine/program_error.h"
 #include "engine/text/scan.h"
 
 namespace rs {
@@ -78,8 +77,12 @@ std::string excerpt_at(std::string_view output, size_t begin) {
 }  // namespace
 
 BorderCheck::BorderCheck(const ProgramSpec& program, io::Children* children, const std::vector<std::string_view>& batch,
-                         std::string_view output, int64_t took_ns)
-    : program_(program), children_(*children), patience_ns_(10 * kSecond + 2 * took_ns) {
+                         std::string_view output, int64_t took_ns, const ProgramLimits& limits)
+    : program_(program),
+      children_(*children),
+      limits_(limits),
+      most_output_bytes_(2 * output.size() + kLongestMadeLineBytes),
+      patience_ns_(10 * kSecond + 2 * took_ns) {
   size_t bytes = 0;
   for (std::string_view part : batch) bytes += part.size();
   const double share = static_cast<double>(kSampleNs) / static_cast<double>(std::max(took_ns, kSampleNs));
@@ -112,7 +115,8 @@ StatusOr<bool> BorderCheck::step(int64_t now_ns, std::span<char> buffer, io::Wak
     return false;
   }
   if (!process_) {
-    io::ChildSpec spec{.argv = program_.argv, .env = program_.env, .stderr_path = "/dev/null"};
+    io::ChildSpec spec = batch_command(program_, limits_);
+    spec.stderr_path = "/dev/null";
     spec.env.push_back("RAINSTORM_TRIAL=1");
     StatusOr<std::unique_ptr<io::Child>> child = children_.start(spec);
     if (!child.ok()) return true;
@@ -121,8 +125,9 @@ StatusOr<bool> BorderCheck::step(int64_t now_ns, std::span<char> buffer, io::Wak
   }
   const StatusOr<bool> exited = process_->pump(now_ns, buffer, &output_, wake);
   if (!exited.ok()) return exited;
-  if (!*exited) return now_ns - started_ns_ > patience_ns_;
-  const bool failed = !ended_well(program_, process_->child().exit());
+  if (!*exited) return now_ns - started_ns_ > patience_ns_ || output_.size() > most_output_bytes_;
+  const bool failed = !process_->failure(program_).empty();
+  if (!output_.empty() && output_.back() != '\n') return true;  // It was killed within a line.
   process_.reset();
   *wake = {io::Wake::Kind::kAgain};
   if (!piece_) return failed ? StatusOr<bool>(true) : judge_whole(now_ns);

@@ -16,7 +16,7 @@ class BorderCheck {
   // The program took `took_ns` to make `output` of `batch`, which is one or more whole lines. What the check needs of
   // them is copied. `program` and `children` must outlive it.
   BorderCheck(const ProgramSpec& program, io::Children* children, const std::vector<std::string_view>& batch,
-              std::string_view output, int64_t took_ns);
+              std::string_view output, int64_t took_ns, const ProgramLimits& limits = {});
   BorderCheck(const BorderCheck&) = delete;
 
   // True: nothing speaks against the program. False: call again at *wake. kBeyondLine: the borders change its output.
@@ -30,7 +30,9 @@ class BorderCheck {
 
   const ProgramSpec& program_;
   io::Children& children_;
-  const int64_t patience_ns_;  // for one process
+  const ProgramLimits limits_;
+  const uint64_t most_output_bytes_;  // of one process
+  const int64_t patience_ns_;         // for one process
   std::string sample_;
   std::vector<std::string_view> pieces_;                     // of sample_
   std::optional<std::string> whole_output_, pieces_output_;  // of the first trial of each kind

@@ -31,7 +31,9 @@ Chunk without_keys(Chunk chunk) {
     lines += in.string();
   }
   RS_CHECK(in.ok(), "a chunk is as its sender made it");
-  return make_chunk(chunk.epoch, chunk.origin, PayloadKind::kLines, std::move(lines), chunk.tuples);
+  Chunk plain = make_chunk(chunk.epoch, chunk.origin, PayloadKind::kLines, std::move(lines), chunk.tuples);
+  plain.place = std::move(chunk.place);
+  return plain;
 }
 
 void sort_by_split(std::vector<Chunk>* chunks) {

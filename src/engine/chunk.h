@@ -1,6 +1,7 @@
 // A chunk: what a channel carries. It is made once, by a source or a DURABLE task, and shared from then on.
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@ constexpr size_t kChunkBytes = 256u << 10;  // a payload is closed when it reach
 constexpr size_t kDefaultLineLimitBytes = 1u << 20;   // of a line, if the job says nothing else
 constexpr size_t kLargestLineLimitBytes = 16u << 20;  // what it may say
 constexpr size_t kKeyRoom = 4096;  // a stage may make so much more of a line: a key with its value behind it
+constexpr size_t kLongestMadeLineBytes = 2 * kLargestLineLimitBytes;  // A longer one fits no frame between tasks.
 
 enum class PayloadKind : uint8_t {
   kLines,    // complete lines
@@ -28,6 +30,13 @@ struct Origin {
   auto operator<=>(const Origin&) const = default;
 };
 
+// Where in the input the lines of a chunk come from, for the rows of a quarantine. Neither digests nor logs cover it.
+struct InputPlace {
+  std::string input;
+  uint64_t offset = 0;
+  bool exact = false;  // The payload is the input's bytes from there on. Otherwise it was made of lines from there on.
+};
+
 struct Chunk {
   Epoch epoch;
   Origin origin;
@@ -35,6 +44,7 @@ struct Chunk {
   uint64_t tuples = 0;
   uint64_t digest = 0;
   std::shared_ptr<const std::string> payload;  // shared by sender and receivers until the last acknowledgement
+  std::optional<InputPlace> place = {};        // Only in jobs with a quarantine, and only up to the first DURABLE task.
   size_t bytes() const { return payload->size(); }
 };
 

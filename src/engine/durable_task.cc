@@ -31,7 +31,8 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
       maker_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &maker_),
       work_(spec().fold ? make_aggregate_work(spec(), &chain_)
-                        : make_program_work(spec(), &chain_, world.children, world.clock, !graph.former_text_rules)) {}
+                        : make_program_work(spec(), &chain_, world.children, world.clock,
+                                            program_policy(graph, id, world, &maker_))) {}
 
 Status DurableTask::recover(LogContents&& contents) {
   const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();
@@ -196,7 +197,8 @@ void DurableTask::commit() {
   EpochRecord record{.epoch = closing_->epoch, .final = closing_->final, .time_ns = closing_->time_ns};
   record.outputs_from_state = record.final && work_->state() && !spec().emit_changes;
   for (const auto& [out, chunk] : outputs_) {
-    if (!record.outputs_from_state) writer.output(out, chunk);
+    if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && maker_.is_quarantine(out)))
+      writer.output(out, chunk);
   }
   record.finals = inbox_.state().finals;
   record.digests = closing_->digests;

@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 
+#include "engine/bisection.h"
 #include "engine/maker.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
@@ -30,8 +31,19 @@ class EpochWork {
   virtual ProgramCounts counts() const { return {}; }
 };
 std::unique_ptr<EpochWork> make_aggregate_work(const TaskSpec& spec, Chain* chain);
+
+struct ProgramPolicy {
+  bool tries_borders = true;  // engine/border_check.h
+  int tries = kProgramTries;  // of a whole batch
+  ProgramLimits limits = {};
+  uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
+  Maker* quarantine = nullptr;         // Takes the lines on which the program fails. Null: they fail the task.
+  uint32_t stage = 1;                  // Its number in the job as that was written.
+  Epoch failed_epoch = {};             // TaskWorld
+};
+ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, Maker* maker);
 std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                             io::Clock* clock, bool tries_borders = true);
+                                             io::Clock* clock, const ProgramPolicy& policy = {});
 
 class DurableTask : public Task, ChunkSink {
  public:

@@ -11,6 +11,7 @@
 #include "engine/aggregate.h"
 #include "engine/batch.h"
 #include "engine/chunk.h"
+#include "engine/program_limits.h"
 #include "engine/split.h"
 #include "engine/verbs/verbs.h"
 
@@ -121,6 +122,8 @@ struct Graph {
   size_t max_line_bytes = kDefaultLineLimitBytes;
   size_t read_line_bytes = kDefaultLineLimitBytes;  // a longer one ends the job; one between the two is refused
   uint32_t window_epochs = 8;
+  ProgramLimits program_limits;
+  uint32_t stages_before = 0;  // The job's stages that earlier segments have (plan/plan.h).
   // A state of an earlier version goes on by the rules with which it began, or its replays would differ: byte-order
   // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
   bool former_text_rules = false;

@@ -27,6 +27,7 @@ void LinesTask::inbox_chunk(size_t in, Chunk chunk) {
   Origin origin = chunk.origin;
   if (broken(Variant::kPositionInChannel)) origin = {id_, ++arrived_, 0};
   maker_.begin(chunk.epoch, origin);
+  maker_.set_place(chunk.place, *chunk.payload);
   if (Status status = chain_.process_chunk(chunk); !status.ok())
     return fail(placed(status, absl::StrCat("epoch ", chunk.epoch.value, ", split ", chunk.origin.split)));
   maker_.flush_lines();

@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/aggregate/payload.h"
+#include "engine/text/field.h"
 #include "engine/text/scan.h"
 
 namespace rs {
@@ -100,9 +102,9 @@ StatusOr<bool> Maker::refuse_long(const Batch& batch) {
     if (line.size() <= max_made_bytes_) return true;
     const std::string what =
         absl::StrCat("a stage made a line of ", line.size(), " bytes; a line has at most ", max_made_bytes_ - kKeyRoom);
-    if (status.ok())
-      status = refuse(line, make_error(ErrorId::kLineTooLong, what,
-                                       {{"next", "let the stage write shorter lines, several for one if need be"}}));
+    const Status why = make_error(ErrorId::kLineTooLong, what,
+                                  {{"next", "let the stage write shorter lines, several for one if need be"}});
+    if (status.ok()) status = line.size() > kLongestMadeLineBytes ? why : refuse(line, why);
     return false;
   });
   if (!status.ok()) return status;
@@ -112,7 +114,7 @@ StatusOr<bool> Maker::refuse_long(const Batch& batch) {
 Status Maker::refuse(std::string_view line, const Status& why) {
   if (refuse_) return refuse_(line, why);
   if (!keeps(why)) return why;
-  keep(line, why, 0, "task " + task_);
+  keep(line, why, 0, "task " + absl::StrReplaceAll(task_, {{"\t", "\\t"}, {"\n", "\\n"}}));
   return Ok();
 }
 
@@ -121,13 +123,31 @@ bool Maker::keeps(const Status& why) const {
   return refused_group_ != nullptr && report_of(why).row->id != ErrorId::kInternal;
 }
 
-// As PLACE<tab>WHY<tab>LINE. A replay may cut its batches elsewhere and refuse in another order, so the rows of a
-// split are sorted before they leave (E3).
 void Maker::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place) {
-  RS_CHECK(keeps(why) && line.find('\n') == line.npos, "one line is kept, without its end");
-  const ErrorReport report = report_of(why);
-  refused_.emplace_back(at, absl::StrCat(std::string(place), "\tRS", report.row->number, " ",
-                                         std::string(report.row->title), "\t", std::string(line), "\n"));
+  RS_CHECK(keeps(why), "any other refusal ends the job");
+  const ErrorRow& error = *report_of(why).row;
+  keep({.place = std::string(place),
+        .code = error.number,
+        .reason = std::string(error.title),
+        .line = std::string(line)},
+       at);
+}
+
+// A replay may cut its batches elsewhere and refuse in another order, so the rows of a split are sorted before they
+// leave (E3).
+void Maker::keep(const QuarantineRow& row, uint64_t at) { refused_.emplace_back(at, quarantine_text(row)); }
+
+void Maker::set_place(std::optional<InputPlace> place, std::string_view text) {
+  place_ = std::move(place);
+  placed_text_ = text;
+}
+
+// Called before `lines` are added. A place stays exact while the payload is one unbroken run of the input.
+void Maker::track_place(Builder& builder, std::string_view lines) const {
+  const bool exact = place_->exact && lies_in(lines, placed_text_);
+  const uint64_t offset = place_->offset + (exact ? static_cast<uint64_t>(lines.data() - placed_text_.data()) : 0);
+  if (!builder.place) builder.place = InputPlace{place_->input, offset, true};
+  builder.place->exact &= exact && offset == builder.place->offset + builder.payload.size();
 }
 
 void Maker::flush_refused() {
@@ -147,6 +167,7 @@ void Maker::append_lines(Group& group, Builder& builder, std::string_view lines)
       take = end == std::string_view::npos ? 0 : end + 1;
       if (take == 0 && builder.payload.empty()) take = lines.find('\n') + 1;
     }
+    if (place_ && take > 0 && !group.spec.refused) track_place(builder, lines);
     builder.payload.append(lines.substr(0, take));
     lines.remove_prefix(take);
     if (!lines.empty()) close(group, 0, PayloadKind::kLines);
@@ -164,6 +185,7 @@ void Maker::append_keyed(Group& group, const Batch& batch) {
     if (!builder.payload.empty() && builder.payload.size() + name.size() + line.size() > kChunkBytes) {
       close(group, b, PayloadKind::kKeyed);
     }
+    if (place_) track_place(builder, line);
     put_string(&builder.payload, name);
     put_string(&builder.payload, line);
     ++builder.tuples;
@@ -186,6 +208,8 @@ void Maker::close(Group& group, size_t b, PayloadKind kind) {
   if (writes_rows_ && !group.spec.refused && payload.find(kCellBreak) != payload.npos)
     std::ranges::replace(payload, kCellBreak, '\n');
   Chunk chunk = make_chunk(epoch_, origin, kind, std::move(payload), tuples);
+  chunk.place = std::exchange(builder.place, std::nullopt);
+  if (chunk.place && kind != PayloadKind::kLines) chunk.place->exact = false;
   size_t channels = group.spec.channels.size();
   switch (group.spec.routing) {
     case Routing::kHash:

@@ -8,6 +8,7 @@
 #include "engine/batch.h"
 #include "engine/chunk.h"
 #include "engine/graph.h"
+#include "engine/quarantine_row.h"
 #include "engine/verbs/selection.h"
 
 namespace rs {
@@ -25,6 +26,11 @@ class Maker : public Emitter {
   void set_refuse(Refuse refuse) { refuse_ = std::move(refuse); }
   bool keeps(const Status& why) const;  // a line that is refused for this; else it ends the job
   void keep(std::string_view line, const Status& why, uint64_t at, std::string_view place);  // `at` is sorted by
+  void keep(const QuarantineRow& row, uint64_t at);
+  bool has_quarantine() const { return refused_group_ != nullptr; }
+  bool is_quarantine(size_t out) const { return has_quarantine() && refused_group_->first_out == out; }
+  // What is emitted next is made of `text`, which stands at `place`.
+  void set_place(std::optional<InputPlace> place, std::string_view text);
   // What follows is of this epoch and origin; pieces are numbered from there.
   void begin(Epoch epoch, Origin origin);
   Status emit(const Batch& batch) override;
@@ -39,6 +45,7 @@ class Maker : public Emitter {
     std::string payload;
     uint64_t tuples = 0;
     uint32_t pieces = 0;
+    std::optional<InputPlace> place;
   };
   struct Group {  // one OutputSpec
     OutputSpec spec;
@@ -50,6 +57,7 @@ class Maker : public Emitter {
   StatusOr<bool> refuse_long(const Batch& batch);
   Status pass(const Batch& batch);
   void flush_refused();
+  void track_place(Builder& builder, std::string_view lines) const;
   void append_lines(Group& group, Builder& builder, std::string_view lines);
   void append_keyed(Group& group, const Batch& batch);
   void close(Group& group, size_t builder, PayloadKind kind);
@@ -66,6 +74,8 @@ class Maker : public Emitter {
   ChunkSink* sink_;
   Epoch epoch_;
   Origin origin_;
+  std::optional<InputPlace> place_;
+  std::string_view placed_text_;
 };
 
 // Operators one behind the other, the last one emitting into `end`.

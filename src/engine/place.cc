@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/error.h"
 
 namespace rs {
@@ -11,6 +13,11 @@ bool has_place(const ErrorReport& report) {
                      [](const auto& detail) { return detail.first == "where"; });
 }
 }  // namespace
+
+std::string place_text(const InputPlace& place) {
+  return absl::StrCat(absl::StrReplaceAll(place.input, {{"\t", "\\t"}, {"\n", "\\n"}}),
+                      place.exact ? " byte " : " from byte ", place.offset);
+}
 
 Status placed(const Status& error, const std::string& where) {
   ErrorReport report = report_of(error);

@@ -22,16 +22,31 @@ std::string left_unread(const ProgramSpec& program) {
 }
 
 bool ended_well(const ProgramSpec& program, const io::ChildExit& exit) {
-  return exit.signal == 0 && std::count(program.ok_exits.begin(), program.ok_exits.end(), exit.code) > 0;
+  return !exit.exceeded && exit.signal == 0 &&
+         std::count(program.ok_exits.begin(), program.ok_exits.end(), exit.code) > 0;
 }
 
-Status program_failed(const ProgramSpec& program, io::Child& child, const std::string& where) {
-  io::ChildExit exit = child.exit();
-  std::string how = exit.signal ? absl::StrCat("signal ", exit.signal) : absl::StrCat("exit ", exit.code);
-  std::string tail(absl::StripTrailingAsciiWhitespace(child.stderr_tail()));
+std::string how_it_ended(const io::ChildExit& exit) {
+  if (exit.exceeded == io::ChildLimit::kMemory) return "killed: it used more memory than --program-memory allows";
+  if (exit.exceeded == io::ChildLimit::kProcesses)
+    return "killed: it started more processes than --program-processes allows";
+  if (exit.exceeded) return absl::StrCat("killed: it did nothing for ", kHungMinutes, " minutes (see --batch-timeout)");
+  return exit.signal ? absl::StrCat("signal ", exit.signal) : absl::StrCat("exit ", exit.code);
+}
+
+std::string too_much_output(uint64_t most_bytes) {
+  return absl::StrCat("it wrote more than ", most_bytes >> 20, " MiB for one batch (see --program-memory)");
+}
+
+std::string last_words_of(io::Child& child) {
+  return std::string(absl::StripTrailingAsciiWhitespace(child.stderr_tail()));
+}
+
+Status program_failed(const ProgramSpec& program, const std::string& how, const std::string& last_words,
+                      const std::string& where) {
   ErrorDetails details = {{"where", where}, {"program", absl::StrCat(absl::StrJoin(program.argv, " "), "  ", how)}};
-  if (!tail.empty()) details.emplace_back("stderr", tail);
-  const bool full = program.spills && absl::StrContains(tail, "No space left");
+  if (!last_words.empty()) details.emplace_back("stderr", last_words);
+  const bool full = program.spills && absl::StrContains(last_words, "No space left");
   details.emplace_back("next", full ? "make room, or let --temp-dir name a folder on a larger disk"
                                     : "mend the program and run the same command again");
   return make_error(ErrorId::kProgramFailed, absl::StrCat(quoted(program.stage), " failed; the job stops"), details);

@@ -6,8 +6,14 @@
 #include "io/child.h"
 
 namespace rs {
+constexpr int64_t kHungMinutes = 10;  // Without --batch-timeout, a program that uses no CPU time for so long is killed.
+
 std::string left_unread(const ProgramSpec& program);  // a note, of one that ended well
 bool ended_well(const ProgramSpec& program, const io::ChildExit& exit);
-Status program_failed(const ProgramSpec& program, io::Child& child, const std::string& where);
+std::string how_it_ended(const io::ChildExit& exit);
+std::string too_much_output(uint64_t most_bytes);
+std::string last_words_of(io::Child& child);  // The caller shows them; the child no longer does.
+Status program_failed(const ProgramSpec& program, const std::string& how, const std::string& last_words,
+                      const std::string& where);
 Status program_not_started(const ProgramSpec& program, const Status& why);
 }  // namespace rs

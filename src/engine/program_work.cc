@@ -1,19 +1,25 @@
 // A program at level 0 (design.md section 5): one process for each epoch's input, the next one already started. Its
-// stdin ends with the input, each line it writes is a tuple, its exit code is the verdict.
+// stdin ends with the input, each line it writes is a tuple, its exit code is the verdict. A batch that keeps failing
+// fails the task, or is run in pieces until the lines to blame are found (E15). Either way the epoch is one commit.
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
+#include "base/log.h"
 #include "base/variants.h"
 #include "engine/border_check.h"
 #include "engine/durable_task.h"
+#include "engine/place.h"
 #include "engine/program_error.h"
+#include "engine/text/scan.h"
 
 namespace rs {
 namespace {
-constexpr int kTries = 4;                   // E15
-constexpr int64_t kBackoffNs = 50'000'000;  // after the first failure; then twice as long each time
-constexpr uint64_t kTellingLines = 100;     // A check of a shorter batch is repeated once, on a batch of this length.
+constexpr uint64_t kClusterOutputBytes = 1u << 30;  // of one batch; in `run` --memory bounds it
+constexpr int64_t kBackoffNs = 50'000'000;          // after the first failure; then twice as long each time
+constexpr uint64_t kTellingLines = 100;  // A check of a shorter batch is repeated once, on a batch of this length.
 
 // The planner knows every option with which these look beyond a line (plan/beyond_line.h), so they need no check.
 // cat qualifies only without arguments, since it would print a named file once for each batch.
@@ -23,9 +29,9 @@ bool is_judged_by_planner(const std::vector<std::string>& argv) {
 
 class ProgramWork : public EpochWork {
  public:
-  ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock, bool tries_borders)
-      : spec_(*spec.program), chain_(chain), children_(children), clock_(clock) {
-    if (!tries_borders || is_judged_by_planner(spec_.argv)) check_from_lines_ = UINT64_MAX;
+  ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock, const ProgramPolicy& policy)
+      : spec_(*spec.program), task_(spec.name), policy_(policy), chain_(chain), children_(children), clock_(clock) {
+    if (!policy.tries_borders || is_judged_by_planner(spec_.argv)) check_from_lines_ = UINT64_MAX;
   }
   // A job that stops between tries has an error that quotes the program's last words, so they are dropped here.
   ~ProgramWork() override {
@@ -37,17 +43,18 @@ class ProgramWork : public EpochWork {
   void chunk(Chunk chunk) override { overlay_.push_back(without_keys(std::move(chunk))); }
   void discard() override { overlay_.clear(); }
   void seal() override {
-    RS_CHECK(!process_ && !check_, "one epoch at a time");
+    RS_CHECK(!process_ && !check_ && !bisection_, "one epoch at a time");
     closing_ = std::move(overlay_);
     overlay_.clear();
     sort_by_split(&closing_);
     tries_ = 0;
+    emitted_bytes_ = 0;
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     if (closing_.empty()) return true;  // nothing to do: no process
-    RS_CHECK(closing_.front().epoch == closed.epoch && tries_ < kTries, "this epoch's input, and a try that is left");
-    if (check_) return go_on_checking(wake);
+    RS_CHECK(closing_.front().epoch == closed.epoch, "the input is this epoch's");
+    if (check_) return continue_epoch(wake);
     if (!process_) {
       if (clock_->now_ns() < again_ns_) {
         *wake = {io::Wake::Kind::kAt, again_ns_};
@@ -57,26 +64,20 @@ class ProgramWork : public EpochWork {
     }
     const StatusOr<bool> exited = process_->pump(clock_->now_ns(), buffer_, &output_, wake);
     if (!exited.ok() || !*exited) return exited;
-    if (!ended_well(spec_, process_->child().exit())) return retry(closed, wake);
-    unread_ += process_->left_input_unread();
-    first_failure_.reset();
-    process_.reset();
-    if (needs_check(closed)) {
-      check_.emplace(spec_, children_, input(), output_, clock_->now_ns() - started_ns_);
-      check_from_lines_ = lines() < kTellingLines ? kTellingLines : UINT64_MAX;
-    }
-    RS_RETURN_IF_ERROR(emit_output());  // The task commits none of it before this function returns true.
-    return check_ ? go_on_checking(wake) : true;
+    const std::string failure = process_->failure(spec_);
+    if (!failure.empty() && !bisection_) return retry(failure, wake);
+    RS_RETURN_IF_ERROR(failure.empty() ? accept(closed) : narrow_down(failure));
+    return continue_epoch(wake);
   }
 
   const std::vector<Chunk>& changes() const override { return no_changes_; }
   ProgramCounts counts() const override { return {retries_, unread_}; }
-  uint64_t held_bytes() const override { return output_.size(); }
+  uint64_t held_bytes() const override { return output_.size() + (bisection_ ? emitted_bytes_ : 0); }
 
  private:
   Status start_next() {
     RS_CHECK(children_ != nullptr && !next_, "somebody starts programs, one ahead");
-    StatusOr<std::unique_ptr<io::Child>> child = children_->start({.argv = spec_.argv, .env = spec_.env});
+    StatusOr<std::unique_ptr<io::Child>> child = children_->start(batch_command(spec_, policy_.limits));
     if (!child.ok()) return program_not_started(spec_, child.status());
     next_ = *std::move(child);
     return Ok();
@@ -84,36 +85,65 @@ class ProgramWork : public EpochWork {
 
   std::vector<std::string_view> input() const {
     std::vector<std::string_view> parts;
+    if (bisection_ && !bisection_->input().empty()) parts.push_back(bisection_->input());
+    if (bisection_) return parts;
     for (const Chunk& chunk : closing_) parts.emplace_back(*chunk.payload);
     return parts;
   }
 
   uint64_t lines() const {
+    if (bisection_) return bisection_->is_probe() ? 0 : count_newlines(bisection_->input());
     uint64_t lines = 0;
     for (const Chunk& chunk : closing_) lines += chunk.tuples;
     return lines;
   }
 
   bool needs_check(const ClosedEpoch& closed) const {
-    return lines() >= check_from_lines_ && !(closed.final && lines() == 1);
+    return lines() >= check_from_lines_ && !(closed.final && lines() == 1 && !bisection_);
   }
 
   Status start_try(const ClosedEpoch& closed) {
     if (!broken(Variant::kRetryKeepsOutput)) output_.clear();
     RS_RETURN_IF_ERROR(next_ ? Ok() : start_next());
     if (tries_ > 0) next_->defer_stderr();  // If it fails again, it only repeats what the first try said.
-    process_.emplace(std::move(next_), input());
+    process_.emplace(std::move(next_), input(), BatchBounds{policy_.limits.timeout_ms, policy_.output_bytes});
     started_ns_ = clock_->now_ns();
     // A process that is started ahead could hold a lock for which the trials of a check would wait.
     return closed.final || needs_check(closed) ? Ok() : start_next();
   }
 
-  StatusOr<bool> retry(const ClosedEpoch& closed, io::Wake* wake) {
+  // The task commits none of the output before run() returns true.
+  Status accept(const ClosedEpoch& closed) {
+    unread_ += process_->left_input_unread();
+    first_failure_.reset();
+    process_.reset();
+    if (needs_check(closed)) {
+      check_.emplace(spec_, children_, input(), output_, clock_->now_ns() - started_ns_, policy_.limits);
+      check_from_lines_ = lines() < kTellingLines ? kTellingLines : UINT64_MAX;
+    }
+    if (bisection_ && bisection_->is_probe()) output_.clear();
+    if (bisection_) bisection_->succeeded();
+    if (!bisection_ && policy_.quarantine != nullptr) history_.passed(*closing_.back().payload);
+    emitted_bytes_ += output_.size();
+    if (emitted_bytes_ > policy_.output_bytes) return give_up(too_much_output(policy_.output_bytes), "");
+    return emit_output();
+  }
+
+  Status give_up(const std::string& how, const std::string& last_words) const {
+    const Chunk& first = closing_.front();
+    return program_failed(
+        spec_, how, last_words,
+        absl::StrCat("epoch ", first.epoch.value, ", split ", first.origin.split, " and what follows it"));
+  }
+
+  StatusOr<bool> retry(const std::string& failure, io::Wake* wake) {
+    RS_CHECK(tries_ < policy_.tries, "a try was left");
     ++tries_;
-    if (tries_ == kTries) {
-      return program_failed(spec_, process_->child(),
-                            absl::StrCat("epoch ", closed.epoch.value, ", split ", closing_.front().origin.split,
-                                         " and what follows it"));
+    if (tries_ == policy_.tries) {
+      const std::string last_words = last_words_of(process_->child());
+      if (policy_.quarantine == nullptr) return give_up(failure, last_words);
+      begin_bisection();
+      return continue_epoch(wake);
     }
     ++retries_;
     if (first_failure_) {
@@ -128,10 +158,62 @@ class ProgramWork : public EpochWork {
     return false;
   }
 
-  StatusOr<bool> go_on_checking(io::Wake* wake) {
-    const StatusOr<bool> passed = check_->step(clock_->now_ns(), buffer_, wake);
-    if (passed.ok() && *passed) check_.reset();
-    return passed;
+  void begin_bisection() {
+    RS_CHECK(first_failure_.has_value(), "a batch is tried several times before it is halved");
+    first_failure_->child().stderr_tail();
+    first_failure_.reset();
+    process_.reset();
+    std::string batch;
+    for (const std::string_view part : input()) batch += part;
+    // Otherwise each new task of a broken program would quarantine another 100 lines, and so make progress for ever.
+    if (closing_.front().epoch == policy_.failed_epoch) history_.poison_in_a_row = kPoisonInARow - 1;
+    bisection_.emplace(std::move(batch), &history_);
+  }
+
+  Status narrow_down(const std::string& failure) {
+    const std::string last_words = last_words_of(process_->child());
+    process_.reset();
+    const std::string_view piece = bisection_->input();
+    const Bisection::Finding finding = bisection_->failed();
+    if (finding == Bisection::Finding::kBroken) {
+      const std::string when =
+          piece.empty() ? "also without any input" : absl::StrCat("on over ", kPoisonInARow, " lines in a row");
+      return give_up(absl::StrCat(failure, ", ", when, ", so no line is to blame"), last_words);
+    }
+    if (finding == Bisection::Finding::kNothingYet) return Ok();
+    const size_t offset = bisection_->offset_of(piece);
+    const QuarantineRow row{.place = place_of(offset),
+                            .code = error_row(ErrorId::kProgramFailed).number,
+                            .stage = policy_.stage,
+                            .reason = failure,
+                            .last_words = last_words,
+                            .line = std::string(piece.substr(0, piece.size() - 1))};
+    log_event(LogLevel::kInfo, "the program fails on a line",
+              {{"task", task_}, {"place", row.place}, {"reason", failure}});
+    policy_.quarantine->keep(row, offset);
+    return Ok();
+  }
+
+  // Of the line at this offset of the batch.
+  std::string place_of(size_t offset) const {
+    auto chunk = closing_.begin();
+    for (; offset >= chunk->bytes(); ++chunk) offset -= chunk->bytes();
+    if (!chunk->place) return absl::StrCat("task ", absl::CEscape(task_), " epoch ", chunk->epoch.value);
+    InputPlace place = *chunk->place;
+    if (place.exact) place.offset += offset;
+    return place_text(place);
+  }
+
+  // Between two runs of the program. Returns true if the epoch needs no further one.
+  StatusOr<bool> continue_epoch(io::Wake* wake) {
+    if (check_) {
+      const StatusOr<bool> passed = check_->step(clock_->now_ns(), buffer_, wake);
+      if (!passed.ok() || !*passed) return passed;
+      check_.reset();
+    }
+    if (bisection_ && bisection_->done()) bisection_.reset();
+    if (bisection_) *wake = {io::Wake::Kind::kAgain};
+    return !bisection_;
   }
 
   Status emit_output() {
@@ -148,6 +230,8 @@ class ProgramWork : public EpochWork {
   }
 
   const ProgramSpec& spec_;
+  const std::string task_;
+  const ProgramPolicy policy_;
   Chain* chain_;
   io::Children* children_;
   io::Clock* clock_;
@@ -156,6 +240,9 @@ class ProgramWork : public EpochWork {
   std::optional<BatchProcess> process_;
   std::optional<BatchProcess> first_failure_;  // Holds its last words, which are shown if a later try succeeds.
   std::optional<BorderCheck> check_;
+  ProgramHistory history_;
+  std::optional<Bisection> bisection_;
+  uint64_t emitted_bytes_ = 0;     // of this epoch
   uint64_t check_from_lines_ = 1;  // The next batch of at least so many lines is checked.
   int tries_ = 0;                  // of this epoch that failed
   int64_t started_ns_ = 0, again_ns_ = 0;
@@ -165,9 +252,25 @@ class ProgramWork : public EpochWork {
 };
 }  // namespace
 
+ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, Maker* maker) {
+  ProgramPolicy policy{.tries_borders = !graph.former_text_rules, .limits = graph.program_limits};
+  if (maker->has_quarantine()) policy.quarantine = maker;
+  // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
+  if (world.on_cluster && !maker->has_quarantine()) policy.tries = 1;
+  if (world.on_cluster) policy.output_bytes = kClusterOutputBytes;
+  if (policy.limits.memory_bytes > 0)
+    policy.output_bytes = std::max<uint64_t>(policy.limits.memory_bytes, 2 * kLongestMadeLineBytes);
+  policy.failed_epoch = world.failed_epoch;
+  policy.stage += graph.stages_before;
+  for (uint32_t id = 1; id <= task.value; ++id) {
+    if (begins_group(graph.tasks[id])) policy.stage += static_cast<uint32_t>(graph.tasks[id - 1].stages.size());
+  }
+  return policy;
+}
+
 std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                             io::Clock* clock, bool tries_borders) {
+                                             io::Clock* clock, const ProgramPolicy& policy) {
   RS_CHECK(spec.program && !spec.program->argv.empty(), "a task that folds nothing runs a program");
-  return std::make_unique<ProgramWork>(spec, chain, children, clock, tries_borders);
+  return std::make_unique<ProgramWork>(spec, chain, children, clock, policy);
 }
 }  // namespace rs

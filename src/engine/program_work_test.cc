@@ -198,6 +198,14 @@ TEST_F(ProgramWorkTest, EachEpochHasFourTries) {
   EXPECT_EQ(work_->counts().retries, 6u);
 }
 
+TEST_F(ProgramWorkTest, AProgramThatHangsIsKilledAtItsTimeout) {
+  program({"hang", "0"});
+  work_ = make_program_work(spec_, &chain_, view_.get(), &clock_, {.limits = {.timeout_ms = 100}});
+  give(1, 0, "a\n");
+  EXPECT_EQ(report_of(run(1)).details.at(1).second, "hang 0  killed: it took longer than --batch-timeout");
+  EXPECT_EQ(work_->counts().retries, 3u);
+}
+
 TEST_F(ProgramWorkTest, WhichExitsAreGood) {
   struct Row {
     std::vector<std::string> argv;

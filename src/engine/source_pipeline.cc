@@ -1,9 +1,8 @@
 #include "engine/source_pipeline.h"
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/place.h"
 #include "engine/split_reader.h"
 #include "engine/text/field.h"
 
@@ -62,6 +61,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   offset_ = offset;
   text_ = text;
   refused_changed_ = false;
+  if (maker_.has_quarantine()) maker_.set_place(InputPlace{std::string(input_), offset, true}, text);
   const Run all{0, static_cast<uint32_t>(text.size())};
   Batch batch{text, {&all, 1}};
   const size_t most = graph_.max_line_bytes;
@@ -125,8 +125,5 @@ uint64_t SourcePipeline::offset_of(std::string_view line) const {
   return offset_ + static_cast<uint64_t>(line.data() - text_.data());
 }
 
-std::string SourcePipeline::place(uint64_t at) const {
-  const std::string path = absl::StrReplaceAll(std::string(input_), {{"\t", "\\t"}, {"\n", "\\n"}});
-  return absl::StrCat(path, " byte ", at);
-}
+std::string SourcePipeline::place(uint64_t at) const { return place_text({std::string(input_), at, true}); }
 }  // namespace rs

@@ -22,7 +22,7 @@ Status changed(const InputFile& input, const char* how) {
 Status line_too_long(const std::string& place, size_t most) {
   return make_error(ErrorId::kLineTooLong, absl::StrCat(place, ": a line of more than ", most, " bytes"),
                     {{"next", most < kLargestLineLimitBytes
-                                  ? "rainstorm run --max-line 16MiB takes it, --on-error quarantine:FILE keeps it aside"
+                                  ? "--max-line 16MiB takes it, --on-error quarantine keeps it aside"
                                   : "make shorter lines before: fold -b -w 1000000 FILE | rainstorm run '...'"}});
 }
 

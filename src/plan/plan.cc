@@ -134,6 +134,9 @@ class Planner {
     graph_ = {};
     graph_.former_text_rules = options_.former_text_rules;
     graph_.job_id = options_.job_id;
+    graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
+    graph_.program_limits = options_.program_limits;
+    graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
     graph_.policy.input = input;
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
     group_.clear();
@@ -251,6 +254,8 @@ class Planner {
     bool top = spec.fold == AggregateSpec::Fold::kTop;
     if (spec.key.kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
       if (keyed_) append(Verb(By{spec.key}));
+      if (key_.kind == FieldSpec::Kind::kWords) append(Verb(Words{}));  // The combiner no longer splits the lines.
+      plan_.keys_of_words |= key_.kind == FieldSpec::Kind::kWords;
       key_ = spec.key;
     }
     if (!top) spec.key = key_;
@@ -328,7 +333,8 @@ class Planner {
   void add_quarantine() {
     const TaskId aside = add_task(TaskKind::kSink, "quarantine.0");
     const size_t part = plan_.segments.size() + 1;
-    task(aside).sink = {.mode = options_.state ? SinkMode::kAppend : SinkMode::kTemporary,
+    const SinkMode local = options_.state ? SinkMode::kAppend : SinkMode::kTemporary;
+    task(aside).sink = {.mode = cluster_ ? SinkMode::kToken : local,
                         .path = part == 1 ? options_.quarantine : absl::StrCat(options_.quarantine, ".", part),
                         .refused = true};
     for (uint32_t from = 0; from < aside.value; ++from) {
@@ -343,7 +349,6 @@ class Planner {
 
   void finish(const SinkSpecPhysical& sink) {
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
-    graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
     if (!aggregates_) graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
     if (!options_.quarantine.empty()) add_quarantine();
     connect(TaskKind::kSink, 1, {}, "sink");
@@ -356,6 +361,7 @@ class Planner {
   // Tasks of the last stage that need not wait for each other, or write files of their own, have a sink each, in their
   // own process. Else one sink puts their lines in order.
   void finish_on_cluster() {
+    if (!options_.quarantine.empty()) add_quarantine();
     const std::vector<TaskId> last = group_;
     const bool to_folder = cluster_->output.ends_with('/');
     const auto sink_of = [&](size_t number) {
@@ -474,7 +480,10 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .state = true,
                            .emit_changes = options.emit_changes || options.classic,
                            .no_chain = options.classic,
-                           .rate = options.rate};
+                           .rate = options.rate,
+                           .max_line_bytes = options.max_line_bytes,
+                           .quarantine = options.quarantine,
+                           .program_limits = options.program_limits};
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

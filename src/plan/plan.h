@@ -25,6 +25,7 @@ struct PlanOptions {
   bool overwrite = false;          // SinkSpecPhysical
   bool sink_is_stream = false;     // stdout, or a path that is no regular file
   bool former_text_rules = false;  // Graph
+  ProgramLimits program_limits = {};
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -34,7 +35,8 @@ struct JobPlan {
   std::vector<ProgramSpec> programs;
   std::vector<PlannedStage> stages;
   uint32_t source_tasks = 1;
-  std::vector<std::string> notes;                // What a person should know of how its table is read.
+  bool keys_of_words = false;      // It has `words | count 1` or the like, which earlier versions got wrong.
+  std::vector<std::string> notes;  // What a person should know of how its table is read.
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
@@ -52,6 +54,9 @@ struct ClusterOptions {
   bool emit_changes = false;
   double rate = 0;
   std::string output;  // a name of HyDFS; one that ends in '/': each task of the last stage writes a file below it
+  std::string quarantine = {};  // A name of HyDFS; empty: a bad line ends the job.
+  uint64_t max_line_bytes = kDefaultLineLimitBytes;
+  ProgramLimits program_limits = {};
 };
 
 struct ClusterPlan {

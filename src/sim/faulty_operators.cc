@@ -65,4 +65,17 @@ std::unique_ptr<Operator> make_refusing() { return std::make_unique<PickyOperato
 std::unique_ptr<Operator> make_failing(std::shared_ptr<uint64_t> errors_due) {
   return std::make_unique<MoodyOperator>(std::move(errors_due));
 }
+
+io::ProgramFactory make_fragile_program() {
+  return [accidents = std::make_shared<std::map<std::string, int>>()](const std::vector<std::string>&) {
+    return [accidents, seen = std::string()](const io::ProgramIo& io) mutable {
+      seen += io.input;
+      io.out->append(io.input);
+      const bool accident = io.at_end && io.random->below(8) == 0 && ++(*accidents)[seen] <= 3;
+      if (!accident && seen.find(kPoisonWord) == seen.npos) return io::ProgramStep{};
+      io.err->append("fault at\t" + std::to_string(io.random->next()) + "\nand no two runs say the same\n");
+      return io::ProgramStep{io::ProgramState::kEnded, 1};
+    };
+  };
+}
 }  // namespace rs::sim

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "engine/batch.h"
+#include "io/sim/children.h"
 #include "io/sim/random.h"
 
 namespace rs::sim {
@@ -12,4 +13,8 @@ std::unique_ptr<Operator> make_nondeterministic(std::shared_ptr<io::SimRandom> r
 std::unique_ptr<Operator> make_refusing();  // refuses each line that has a `b`, some as copies
 // Fails at the batch that brings the number to zero.
 std::unique_ptr<Operator> make_failing(std::shared_ptr<uint64_t> errors_due);
+// A program that copies its input, but crashes at a line with kPoisonWord. It also fails by chance, at most three times
+// on the same input.
+constexpr std::string_view kPoisonWord = "lorem";
+io::ProgramFactory make_fragile_program();
 }  // namespace rs::sim

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "sim/faulty_operators.h"
 
 namespace rs::sim {
 namespace {
@@ -126,7 +127,8 @@ std::vector<Expected> compute_reference(const Workload& workload, const std::vec
       expected.lines = fold(stage.what, in);
     } else {
       for (const std::string& line : in) {
-        const bool refuses = stage.what == "picky" && line.find('b') != std::string::npos;
+        const bool refuses = (stage.what == "picky" && line.find('b') != std::string::npos) ||
+                             (stage.what == "fragile" && line.find(kPoisonWord) != std::string::npos);
         if (refuses)
           refused[s].push_back(line);
         else

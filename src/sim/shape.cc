@@ -208,6 +208,7 @@ class Builder {
       case Kind::kProgram:
         task.kind = TaskKind::kDurable;
         task.program = ProgramSpec{.argv = {stage.what}, .stage = stage.what};
+        if (stage.what == "fragile") world_.children.add(stage.what, make_fragile_program());
         break;
       case Kind::kSink:
         task.kind = TaskKind::kSink;

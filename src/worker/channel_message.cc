@@ -75,6 +75,10 @@ void fields_of(Data& m, Fields& f) {  // but for the payload
     choice(chunk.kind, PayloadKind::kEntries), chunk.tuples, chunk.digest);
 }
 template <class Fields>
+void fields_of(InputPlace& m, Fields& f) {
+  f(m.input, m.offset, m.exact);
+}
+template <class Fields>
 void fields_of(End& m, Fields& f) {
   f(m.epoch, m.chunks, m.replay, m.final, m.digest, m.time_ns);
 }
@@ -114,7 +118,7 @@ void fields_of(Drain&, Fields&) {}
 namespace {
 std::string write_data(const Data& data) {
   RS_CHECK(data.chunk.payload && !data.chunk.payload->empty(), "the receiver refuses a chunk of nothing");
-  const std::string fields = write_fields(data);
+  const std::string fields = write_fields(data) + (data.chunk.place ? write_fields(*data.chunk.place) : "");
   std::string body;
   body.reserve(data.chunk.bytes() + fields.size() + sizeof(uint32_t));
   body = *data.chunk.payload;
@@ -125,7 +129,12 @@ std::string write_data(const Data& data) {
 // The payload was checked on its way (docs/formats/frame.md); that it is the one that was made, its digest says.
 bool read_data(std::string body, Data* data) {
   std::string fields;
-  if (!split_body(&body, &fields) || body.empty() || !read_fields(fields, data)) return false;
+  if (!split_body(&body, &fields) || body.empty()) return false;
+  ByteReader in(fields);
+  StructReader reader(&in);
+  reader(*data);
+  if (!in.done()) reader(data->chunk.place.emplace());
+  if (!reader.ok() || !in.done()) return false;
   data->chunk.payload = std::make_shared<const std::string>(std::move(body));
   return data->chunk.digest == chunk_digest(data->chunk);
 }

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "io/address.h"
+#include "io/real/cgroup.h"
 #include "io/real/guardian.h"
 #include "io/real/key_sources.h"
 #include "io/real/network.h"
@@ -54,6 +55,8 @@ class TaskCommand final : public io::Loop {
       children_ = *std::move(guardian);
     }
     if (!start->log.empty()) RS_RETURN_IF_ERROR(open_log({start->log, kLogFileBytes, kOlderLogFiles}, LogLevel::kInfo));
+    if (const std::string note = children_ ? io::limits_without_cgroup() : ""; !note.empty())
+      log_event(LogLevel::kInfo, "limits of the program", {{"note", note}});
     io::tune_allocator(size_t{32} << 20);
     io::NetworkOptions options = task_network(*job, *start);
     options.wake = [this] { runner_->wake(this); };

@@ -49,7 +49,8 @@ ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t
     report.operation = task.sink ? "> " + task.sink->path : absl::StrJoin(task.stages, " | ");
     if (task.in.empty() && report.operation.empty()) report.operation = "read";
   }
-  report.writes_output = job.graph.tasks[job.processes[start.process.value].back().value].sink.has_value();
+  const auto& sink = job.graph.tasks[job.processes[start.process.value].back().value].sink;
+  report.writes_output = sink && !sink->refused;
   return report;
 }
 
@@ -146,7 +147,10 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   .logs = &stores_,
                   .events = this,
                   .sinks = &stores_,
-                  .inputs = &inputs_};
+                  .inputs = &inputs_,
+                  .on_cluster = true};
+  const Assignment& assigned = record.processes[start_.process.value];
+  if (assigned.failures > 0) world.failed_epoch = assigned.epoch.next();
   for (const TaskId task : job_.processes[start_.process.value]) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     world.former = former_stage(job_, task, record.begins_behind);

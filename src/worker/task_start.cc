@@ -49,7 +49,9 @@ io::NetworkOptions job_network(const SubmittedJob& job, const Uuid& self, const 
   RS_CHECK(self != Uuid(), "each process and each node of a job has an id of its own");
   io::NetworkOptions options{.self = {job.id, self, name, role}, .cluster_key = job.key};
   options.limits.silence_ns = kSilenceNs;
-  options.limits.send_bytes = job.graph.credit_bytes + kFrameRoomBytes;  // a channel's credit always fits
+  // A channel's credit always fits, and so does a chunk with the longest line as key and as value.
+  options.limits.send_bytes =
+      std::max<uint64_t>(job.graph.credit_bytes, 2 * job.graph.read_line_bytes) + kFrameRoomBytes;
   options.limits.connections = kMostConnections;
   options.limits.strangers = kMostStrangers;
   options.limits.frame_bytes = node_message_bounds();

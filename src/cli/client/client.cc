@@ -18,6 +18,7 @@
 #include "cli/client/shell.h"
 #include "cli/client/submit.h"
 #include "cli/client/top.h"
+#include "cli/dlq/dlq.h"
 #include "cli/exit_codes.h"
 #include "cli/json.h"
 #include "cli/render.h"
@@ -54,6 +55,7 @@ class Client {
     if (is_machine_command(command_, console_, backend_))
       return run_machine_command(command_, console_, backend_, &api_);
     if (is_fs(command_.kind)) return run_fs(command_, console_, backend_, &api_, cancelled);
+    if (is_dlq(command_.kind)) return run_dlq(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));
     if (command_.kind == Kind::kGrep) return run_grep(command_, console_, &api_);

@@ -21,6 +21,8 @@ struct Form {
   std::vector<std::string_view> options;  // besides those of every command
 };
 
+constexpr std::initializer_list<std::string_view> kReplayOptions = {"--print", "--through", "--batch-timeout",
+                                                                    "--program-memory", "--program-processes"};
 constexpr std::array<std::string_view, 8> kSetupOptions = {
     "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
 
@@ -84,7 +86,12 @@ const std::vector<Form>& forms() {
        1,
        1,
        "submit [OPTIONS] 'SOURCE | STAGE | ... > SINK'",
-       {"--rate", "--emit", "--at-least-once", "--classic", "--detach", "--autoscale", "--dry-run"}},
+       {"--rate", "--emit", "--at-least-once", "--classic", "--detach", "--autoscale", "--dry-run", "--on-error",
+        "--max-line", "--batch-timeout", "--program-memory", "--program-processes"}},
+      {"dlq", "ls", Kind::kDlqList, 1, 1, "dlq ls JOB|FILE [--all]", {"--all"}},
+      {"dlq", "show", Kind::kDlqShow, 1, kAny, "dlq show JOB|FILE [ID ...] [--raw]", {"--raw"}},
+      {"dlq", "replay", Kind::kDlqReplay, 1, kAny, "dlq replay JOB|FILE [ID ...]", kReplayOptions},
+      {"dlq", "drop", Kind::kDlqDrop, 1, kAny, "dlq drop JOB|FILE ID ...|--all", {"--all"}},
       {"jobs", "", Kind::kJobs, 0, 1, "jobs [JOB]", {}},
       {"stop", "", Kind::kStop, 1, 1, "stop JOB [--drain]", {"--drain"}},
       {"rescale", "", Kind::kRescale, 3, 65, "rescale JOB STAGE TASKS [STAGE TASKS ...]", {}},
@@ -105,9 +112,15 @@ const std::vector<Form>& forms() {
 
 constexpr std::array<std::string_view, 9> kOtherCommands = {"run",     "check", "state",   "dev", "completion",
                                                             "explain", "help",  "version", "demo"};
-constexpr std::array<std::string_view, 12> kWithValue = {"--cluster", "--node",    "--lines",     "--files",
-                                                         "--nodes",   "--command", "--replica",   "--via",
-                                                         "--rate",    "--emit",    "--autoscale", "--plot"};
+constexpr std::array<std::string_view, 13> kWithValue = {"--through", "--cluster",   "--node",    "--lines", "--files",
+                                                         "--nodes",   "--command",   "--replica", "--via",   "--rate",
+                                                         "--emit",    "--autoscale", "--plot"};
+constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
+    {"--on-error", &FailureOptions::on_error},
+    {"--max-line", &FailureOptions::max_line},
+    {"--batch-timeout", &FailureOptions::batch_timeout},
+    {"--program-memory", &FailureOptions::program_memory},
+    {"--program-processes", &FailureOptions::program_processes}};
 
 Status usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -254,6 +267,11 @@ class Parser {
     if (name == "--files") to_->files = value;
     if (name == "--nodes") to_->nodes = split_list(value);
     if (name == "--command") to_->script = value;
+    if (name == "--print") to_->print = true;
+    if (name == "--raw") to_->raw = true;
+    if (name == "--through") to_->through = value;
+    for (const auto& [option, field] : kFailureOptions)
+      if (name == option) to_->failure.*field = value;
     if (name == "--rate") to_->rate = value;
     if (name == "--emit") to_->emit = value;
     if (name == "--at-least-once") to_->at_least_once = true;
@@ -327,6 +345,7 @@ bool is_client_option(std::string_view word) { return word.size() > 1 && word[0]
 bool is_setup_option(std::string_view option) { return std::ranges::count(kSetupOptions, option) > 0; }
 
 bool takes_value(std::string_view option) {
+  if (std::ranges::any_of(kFailureOptions, [&](const auto& known) { return known.first == option; })) return true;
   return is_setup_option(option) || std::find(kWithValue.begin(), kWithValue.end(), option) != kWithValue.end();
 }
 

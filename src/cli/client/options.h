@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "cli/client/failure_options.h"
 
 namespace rs {
 struct ClientCommand {
@@ -43,6 +44,10 @@ struct ClientCommand {
     kSettle,
     kUsage,
     kCheck,
+    kDlqList,
+    kDlqShow,
+    kDlqReplay,
+    kDlqDrop,
     kSubmit,
     kJobs,
     kStop,
@@ -76,6 +81,10 @@ struct ClientCommand {
   std::string autoscale;                       // the same: LOW-HIGH
   bool at_least_once = false, classic = false, detach = false, dry_run = false;  // kSubmit
   bool drain = false;                                                            // kStop
+
+  FailureOptions failure = {};      // kSubmit, kDlqReplay
+  std::string through = {};         // kDlqReplay
+  bool print = false, raw = false;  // kDlqReplay; kDlqShow
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;

@@ -8,11 +8,13 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "cli/client/failure_options.h"
 #include "cli/client/fields.h"
 #include "cli/client/follow_job.h"
 #include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
 #include "cli/client/ship.h"
+#include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/values.h"
@@ -40,6 +42,10 @@ class Submission {
     if (!shipped.ok()) return shipped.status();
     const auto submitted = submit(*shipped);
     if (!submitted.ok()) return submitted.status();
+    if (policy_.quarantines)  // The job runs even if this fails.
+      begin_cluster_ledger(text_in(*submitted, "job"), command_.words[0], text_in(*submitted, "output"), client_,
+                           backend_)
+          .IgnoreError();
     if (command_.detach) return leave(*submitted);
     return follow(*submitted);
   }
@@ -60,6 +66,7 @@ class Submission {
       rate_ = *rate;
     }
     RS_RETURN_IF_ERROR(read_marks());
+    RS_RETURN_IF_ERROR(read_policy());
     const std::string& line = command_.words[0];
     if (line.ends_with(".yaml") || line.ends_with(".yml"))
       return make_error(ErrorId::kNotYet, "submit takes a job as a line, and no file of one",
@@ -111,6 +118,14 @@ class Submission {
     return local_output_->publish();
   }
 
+  Status read_policy() {
+    RS_RETURN_IF_ERROR(read_failure_options(command_.failure, &policy_));
+    if (policy_.quarantine_file.empty()) return Ok();
+    return make_error(ErrorId::kBadValue,
+                      "--on-error " + command_.failure.on_error + ": the cluster keeps the quarantine itself",
+                      {{"next", "--on-error quarantine; rainstorm dlq ls JOB lists it"}});
+  }
+
   Status read_marks() {
     const std::string& text = command_.autoscale;
     if (text.empty()) return Ok();
@@ -136,6 +151,12 @@ class Submission {
                  {"rate", rate_},
                  {"programs", Json::array()}};
     if (marks_) body["marks"] = {marks_->first, marks_->second};
+    if (policy_.quarantines) body["quarantine"] = true;
+    for (const auto& [name, number] :
+         {std::pair("max_line_bytes", policy_.max_line_bytes), std::pair("batch_timeout_ms", policy_.limits.timeout_ms),
+          std::pair("program_memory_bytes", policy_.limits.memory_bytes),
+          std::pair("program_processes", policy_.limits.processes)})
+      if (number > 0) body[name] = number;
     if (command_.dry_run) body["dry_run"] = true;
     if (shipped.text != command_.words[0]) body["typed"] = command_.words[0];
     for (const JobProgram& program : shipped.programs) {
@@ -184,7 +205,7 @@ class Submission {
                          .shows_output = shows_output(),
                          .shows_progress = moves() && !(shows_output() && console_.stdout_is_terminal),
                          .shows_notes = notes};
-    const auto end = follow_job(what, console_, backend_, client_, cancelled_);
+    auto end = follow_job(what, console_, backend_, client_, cancelled_);
     if (!end.ok() || !has_ended(*end)) {
       if (notes)
         console_.err(id + " goes on: rainstorm jobs " + id + " tells how far it is, rainstorm fs " +
@@ -193,12 +214,18 @@ class Submission {
       if (!end.ok()) return end.status();
       return static_cast<int>(Exit::kOk);  // its reader left, and what that means is said for all commands alike
     }
+    const bool counts = policy_.quarantines && judge_end(*end).ok();
+    const StatusOr<uint64_t> quarantined = counts ? count_quarantined(id, client_) : uint64_t{0};
+    if (!quarantined.ok()) return quarantined.status();
+    if (counts) (*end)["quarantined"] = *quarantined;
     if (command_.json) (shows_output() ? console_.err : console_.out)(dumped(*end) + "\n");
     RS_RETURN_IF_ERROR(judge_end(*end));
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end));
     if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
-    return static_cast<int>(Exit::kOk);
+    if (*quarantined == 0) return static_cast<int>(Exit::kOk);
+    if (notes) console_.err("quarantined " + grouped(*quarantined) + ": rainstorm dlq ls " + id + "\n");
+    return static_cast<int>(Exit::kQuarantined);
   }
 
   const ClientCommand& command_;
@@ -210,6 +237,7 @@ class Submission {
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
   double rate_ = 0;
+  FailurePolicy policy_;
   std::optional<std::pair<uint64_t, uint64_t>> marks_;
 };
 }  // namespace

@@ -163,6 +163,7 @@ class Upload {
 
   Status commit() {
     RS_CHECK(input_ended_ && sent_bytes() == done_.bytes, "all of the input is committed");
+    if (call_.before_commit) RS_RETURN_IF_ERROR(call_.before_commit(ticket_));
     char crc[16];
     std::snprintf(crc, sizeof crc, "%08x", session_.crc);
     const Json body = {{"pieces", session_.pieces}, {"bytes", session_.bytes}, {"crc32c", crc}};

@@ -17,6 +17,8 @@ struct UploadCall {
   std::string name;
   std::function<bool()> cancelled;            // may be null
   std::function<void(uint64_t sent)> report;  // may be null; from the thread that calls
+  // Called before each try to commit, so that the caller can store the ticket. An error aborts the upload.
+  std::function<Status(const std::string& ticket)> before_commit = nullptr;
 };
 
 // All or nothing; kFsUnknownOutcome where it is not known which. `client` has chosen its node.

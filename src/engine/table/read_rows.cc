@@ -77,7 +77,7 @@ class ReadRowsOperator final : public Operator {
     if (is_blank_line(line)) return false;
     if (line[line.find_first_not_of(" \t")] == '{' && line[line.find_last_not_of(" \t")] == '}') return true;
     return make_error(ErrorId::kBrokenJson, "a record is no whole object of JSON",
-                      {{"tuple", shown_line(line)}, {"next", "--on-error quarantine:FILE keeps such lines aside"}});
+                      {{"tuple", shown_line(line)}, {"next", "--on-error quarantine keeps such lines aside"}});
   }
 
   StatusOr<bool> examine(std::string_view row) {
@@ -104,7 +104,7 @@ class ReadRowsOperator final : public Operator {
                      ", and the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
         {{"tuple", shown_line(row)},
          {"next", absl::StrCat(cells > names_.size() ? "a cell that holds the separator needs quotes; " : "",
-                               "csv:FILE ragged=true takes such rows, --on-error quarantine:FILE keeps them aside")}});
+                               "csv:FILE ragged=true takes such rows, --on-error quarantine keeps them aside")}});
   }
 
   const std::vector<std::string> names_;

@@ -105,7 +105,9 @@ class JobCleanup::Removal {
       const std::vector<TaskId> tasks = former_stage(job, TaskId(first), Epoch(1)).logs;
       for (size_t i = 0; i < tasks.size(); ++i) {
         if (kind == TaskKind::kDurable) remove_log(job, tasks[i]);
-        if (kind == TaskKind::kSink) end_session(job, job.outputs[i % job.outputs.size()], tasks[i]);
+        if (kind != TaskKind::kSink) continue;
+        const bool is_quarantine = job.graph.tasks[first].sink->refused;
+        end_session(job, is_quarantine ? *job.quarantine : job.outputs[i % job.outputs.size()], tasks[i]);
       }
       first += size;
     }

@@ -53,6 +53,8 @@ void Submission::begin() {
   StatusOr<JobSpec> parsed = parse_job(request_.text);
   if (!parsed.ok()) return finish(parsed.status());
   parsed_ = *std::move(parsed);
+  if (request_.max_line_bytes > kLargestLineLimitBytes)
+    return finish(make_error(ErrorId::kBadValue, "max_line_bytes: a line has at most 16 MiB"));
   if (parsed_.source.kind != SourceSpec::Kind::kHydfs || parsed_.sink.kind == SinkSpec::Kind::kFile)
     return finish(
         make_error(ErrorId::kBadScheme, "a job on the cluster reads and writes files of the cluster",
@@ -171,13 +173,20 @@ void Submission::plan() {
   record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
   if (request_.classic && record_.output.ends_with('/'))
     return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
+  if (record_.output == quarantine_name(job_.id))
+    return finish(
+        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "name another file"}}));
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
-  const ClusterOptions options{.tasks = std::clamp(living, 1u, kMostTasksByDefault),
-                               .classic = request_.classic,
-                               .emit_changes = request_.emit_changes,
-                               .rate = request_.rate,
-                               .output = record_.output};
+  const ClusterOptions options{
+      .tasks = std::clamp(living, 1u, kMostTasksByDefault),
+      .classic = request_.classic,
+      .emit_changes = request_.emit_changes,
+      .rate = request_.rate,
+      .output = record_.output,
+      .quarantine = request_.quarantine ? quarantine_name(job_.id) : "",
+      .max_line_bytes = request_.max_line_bytes > 0 ? request_.max_line_bytes : kDefaultLineLimitBytes,
+      .program_limits = {request_.batch_timeout_ms, request_.program_memory_bytes, request_.program_processes}};
   StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, inputs_, options);
   if (!plan.ok()) return finish(plan.status());
   io::Random& random = host_.deps().random;
@@ -238,12 +247,18 @@ Status Submission::fit_ranges(std::vector<Scaling::Range>* ranges) const {
   }
 }
 
+// The quarantine is made like an output, and then kept apart from them.
 void Submission::find_outputs() {
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].sink && output_of(job_, TaskId(task)) == nullptr)
       job_.outputs.push_back({.name = job_.graph.tasks[task].sink->path});
   outputs_.emplace(files(), &job_, [this](const Status& status) {
     if (!status.ok()) return finish(status);
+    if (request_.quarantine) {
+      RS_CHECK(job_.outputs[0].name == quarantine_name(job_.id), "the quarantine's sink comes before the others");
+      job_.quarantine = job_.outputs[0];
+      job_.outputs.erase(job_.outputs.begin());
+    }
     if (job_.outputs.size() == 1) record_.output_begin = job_.outputs[0].begin;
     write_spec();
   });

@@ -1,0 +1,190 @@
+// The quarantine of `rainstorm submit`. A replay is a job of its own on the cluster. Each record of the ledger is a
+// numbered file, so that of two commands only one can create the next.
+#include <algorithm>
+
+#include "api/target.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "cli/client/download.h"
+#include "cli/client/jobs.h"
+#include "cli/client/submit.h"
+#include "cli/client/upload.h"
+#include "cli/dlq/store.h"
+#include "control/job_record.h"
+#include "control/submitted_job.h"
+#include "engine/file_view.h"
+#include "plan/job_text.h"
+
+namespace rs {
+namespace {
+std::string ledger_file(const std::string& job, size_t number) {
+  return quarantine_name(job) + ".dlq/" + std::to_string(number);
+}
+
+// It takes a copy of the client, since it may be called in the middle of another upload.
+Status upload_bytes(const UploadCall& call, std::string bytes, ApiClient client, const ClientBackend& backend) {
+  LocalInput input = LocalInput::of(std::move(bytes));
+  return upload(call, &input, &client, backend).status();
+}
+
+// A folder is known by its first part.
+StatusOr<Json> stat_output(const std::string& output, ApiClient* client) {
+  return ask_json(
+      {.target = "/api/v1/files/" + encode_component(output.ends_with('/') ? output + "part-00001" : output)}, client);
+}
+
+class ClusterDlq final : public DlqStore {
+ public:
+  ClusterDlq(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client,
+             const std::function<bool()>& cancelled)
+      : id_(command.words[0]),
+        command_(command),
+        console_(console),
+        backend_(backend),
+        client_(client),
+        cancelled_(cancelled) {}
+
+  StatusOr<DlqContents> load() override {
+    RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    client_->stream_to_file();
+    std::string records;
+    Status status = fetch(next_record(), &records);
+    for (; status.ok(); status = fetch(next_record(), &records)) ++records_;
+    if (error_id(status) != ErrorId::kFileMissing) return status;
+    StatusOr<std::vector<DlqRecord>> ledger = decode_ledger(records);
+    if (!ledger.ok()) return ledger.status();
+    DlqContents contents{.ledger = *std::move(ledger)};
+    status = fetch(quarantine_name(id_), &contents.rows);
+    if (error_id(status) == ErrorId::kFileMissing)
+      return make_error(ErrorId::kNoQuarantine, "the cluster has no quarantine of " + id_,
+                        {{"next", "a job gets one with rainstorm submit --on-error quarantine"}});
+    RS_RETURN_IF_ERROR(status);
+    for (const DlqRecord& record : contents.ledger) track_ticket(record);
+    job_ = job_in(contents.ledger);
+    if (job_.line.empty()) RS_RETURN_IF_ERROR(ask_for_job());
+    contents.job = {.line = job_.line};
+    if (!job_.output.empty() && !job_.output.starts_with(kJobFolder)) contents.job.output = "hydfs:" + job_.output;
+    return contents;
+  }
+
+  Status record(const DlqRecord& record) override {
+    const Status status = upload_bytes({.name = next_record()}, encode_dlq_record(record), *client_, backend_);
+    if (status.ok()) {
+      ++records_;
+      track_ticket(record);
+    }
+    if (error_id(status) != ErrorId::kFileExists) return status;
+    return make_error(ErrorId::kReplayRefused, "another dlq command has changed the quarantine of " + id_,
+                      {{"next", "rainstorm dlq ls " + id_}});
+  }
+
+  // This is `rainstorm submit` with the lines as its standard input.
+  StatusOr<std::string> run(JobSpec stages, const std::string& lines) override {
+    ClientCommand submit{.kind = ClientCommand::Kind::kSubmit, .words = {one_line(stages)}, .quiet = true};
+    submit.failure = command_.failure;
+    submit.failure.max_line = "16MiB";
+    std::string result;
+    Console console = console_;
+    console.out = [&result](std::string_view bytes) { result += bytes; };
+    console.out_fault = [] { return std::error_code(); };
+    ClientBackend backend = backend_;
+    backend.std_in = [&lines] { return std::make_unique<RewoundFile>(nullptr, lines, true); };
+    const Status status = run_submit(submit, console, backend, client_, cancelled_).status();
+    client_->set_cancelled(cancelled_);
+    RS_RETURN_IF_ERROR(status);
+    return result;
+  }
+
+  StatusOr<uint64_t> claim_output() override {
+    const StatusOr<Json> file = stat_output(job_.output, client_);
+    if (!file.ok() && error_id(file.status()) != ErrorId::kFileMissing) return file.status();
+    if (job_.output_identity.empty()) return cannot_append("it is not known which file " + id_ + " wrote");
+    if (file.ok() && text_in(*file, "id") == job_.output_identity) return number_in(*file, "size");
+    return cannot_append("hydfs:" + job_.output + " is no longer the file that the job wrote");
+  }
+
+  // An upload commits only once its ticket is in the ledger, and the next begins only once that one can't commit (H18).
+  Status deliver(const DlqDecision& decision) override {
+    RS_CHECK(!job_.output.empty() && !decision.result.empty(), "the output was claimed, and something is owed to it");
+    UploadCall call{.kind = "append", .name = job_.output};
+    if (call.name.ends_with('/')) {
+      call.name += "part-replayed";
+      const Status made = upload_bytes({.name = call.name}, "", *client_, backend_);
+      if (error_id(made) != ErrorId::kFileExists) RS_RETURN_IF_ERROR(made);
+    }
+    const StatusOr<bool> written = ticket_.empty() ? false : settle_upload(call.name, ticket_, client_);
+    if (error_id(written.status()) == ErrorId::kFsUnknownOutcome)
+      return cannot_append("the cluster can't tell whether an interrupted replay has reached it");
+    if (!written.ok() || *written) return written.status();
+    call.before_commit = [this](const std::string& ticket) {
+      if (ticket.empty()) return cannot_append("this node runs an earlier version");
+      if (ticket != ticket_) RS_RETURN_IF_ERROR(record(DlqUpload{ticket}));
+      failpoint("dlq.committing");
+      return Ok();
+    };
+    return upload_bytes(call, decision.result, *client_, backend_);
+  }
+
+ private:
+  std::string next_record() const { return ledger_file(id_, records_ + 1); }
+
+  void track_ticket(const DlqRecord& record) {
+    if (const auto* begun = std::get_if<DlqUpload>(&record)) ticket_ = begun->ticket;
+    if (std::holds_alternative<DlqDelivered>(record)) ticket_.clear();
+  }
+
+  // For a job that was submitted through the API, and so began no ledger.
+  Status ask_for_job() {
+    const StatusOr<Json> told = ask_job(id_, client_);
+    if (!told.ok()) return error_id(told.status()) == ErrorId::kNoJob ? Ok() : told.status();
+    if (text_in(*told, "text").size() < kMostRecordText) job_.line = text_in(*told, "text");
+    job_.output = text_in(*told, "output");
+    return Ok();
+  }
+
+  Status fetch(const std::string& name, std::string* to) {
+    const auto take = [to](std::string_view bytes) {
+      to->append(bytes);
+      return Ok();
+    };
+    return download({.name = name, .bytes = take}, client_).status();
+  }
+
+  const std::string id_;
+  const ClientCommand& command_;
+  const Console& console_;
+  const ClientBackend& backend_;
+  ApiClient* const client_;
+  const std::function<bool()>& cancelled_;
+  size_t records_ = 0;
+  DlqJob job_;
+  std::string ticket_;  // Of the last upload of a result that is not known to be delivered.
+};
+}  // namespace
+
+std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Console& console,
+                                      const ClientBackend& backend, ApiClient* client,
+                                      const std::function<bool()>& cancelled) {
+  return std::make_unique<ClusterDlq>(command, console, backend, client, cancelled);
+}
+
+Status begin_cluster_ledger(const std::string& job, const std::string& line, const std::string& output,
+                            ApiClient* client, const ClientBackend& backend) {
+  RS_CHECK(!job.empty() && !line.empty(), "the job was submitted");
+  const StatusOr<Json> file = stat_output(output, client);
+  if (!file.ok()) return file.status();
+  const DlqJob record{.line = line, .output = output, .output_identity = text_in(*file, "id")};
+  return upload_bytes({.name = ledger_file(job, 1)}, encode_dlq_record(record), *client, backend);
+}
+
+StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client) {
+  uint64_t rows = 0;
+  const auto count = [&rows](std::string_view bytes) {
+    rows += static_cast<uint64_t>(std::ranges::count(bytes, '\n'));
+    return Ok();
+  };
+  RS_RETURN_IF_ERROR(download({.name = quarantine_name(job), .bytes = count}, client).status());
+  return rows;
+}
+}  // namespace rs

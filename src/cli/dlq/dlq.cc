@@ -1,0 +1,345 @@
+#include "cli/dlq/dlq.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/failpoint.h"
+#include "base/hash.h"
+#include "cli/dlq/store.h"
+#include "cli/format.h"
+#include "cli/json.h"
+#include "cli/table.h"
+#include "cli/values.h"
+#include "embedded/state_folder.h"
+#include "engine/quarantine_row.h"
+#include "engine/text/utf8_bytes.h"
+#include "plan/identity.h"
+#include "plan/plan.h"
+#include "plan/words.h"
+
+namespace rs {
+namespace {
+struct DlqEntry {
+  uint64_t number = 0, hash = 0;
+  QuarantineRow row;
+  std::string status = "waiting";  // or "replayed", "dropped"
+  bool appended = false;           // Its result is in the output, so it is never replayed again.
+  bool waits() const { return status == "waiting"; }
+};
+using DlqEntries = std::vector<const DlqEntry*>;
+
+// Bad lines are likely to hold bytes that a terminal would act on.
+std::string escape_controls(std::string_view bytes, size_t most = SIZE_MAX) {
+  std::string text;
+  for (const char c : as_utf8(bytes.substr(0, most))) {
+    const bool is_control = static_cast<unsigned char>(c) < ' ' || c == '\x7f';
+    text += is_control ? absl::CHexEscape(std::string(1, c)) : std::string(1, c);
+  }
+  return bytes.size() > most ? text + "..." : text;
+}
+
+std::string entry_json(const DlqEntry& entry) {
+  const QuarantineRow& row = entry.row;
+  JsonObject json;
+  json.number("id", entry.number).text("status", entry.status).text("place", row.place);
+  json.text("code", absl::StrCat("RS", row.code)).text("reason", row.reason);
+  if (row.stage > 0) json.number("stage", row.stage).text("stderr", row.last_words);
+  json.text("line", row.line);
+  if (as_utf8(row.line) != row.line) json.text("line_base64", absl::Base64Escape(row.line));
+  return json.str() + "\n";
+}
+
+class DlqCommand {
+ public:
+  DlqCommand(const ClientCommand& command, const Console& console, DlqStore* store)
+      : command_(command), console_(console), store_(*store), name_(quote_word(command.words[0])) {}
+
+  Status run() {
+    using Kind = ClientCommand::Kind;
+    RS_RETURN_IF_ERROR(load());
+    const StatusOr<DlqEntries> chosen = choose();
+    if (!chosen.ok()) return chosen.status();
+    if (command_.kind == Kind::kDlqReplay) return replay(*chosen);
+    if (command_.kind == Kind::kDlqDrop) return drop(*chosen);
+    if (command_.kind == Kind::kDlqList && !command_.json) {
+      list(*chosen);
+    } else {
+      for (const DlqEntry* entry : *chosen)
+        console_.out(command_.json ? entry_json(*entry) : command_.raw ? entry->row.line + "\n" : page(*entry));
+    }
+    if (undelivered_) tell("note: a replay was interrupted; rainstorm dlq replay " + name_ + " completes it");
+    return Ok();
+  }
+
+ private:
+  void tell(const std::string& text) const {
+    if (!command_.quiet && !command_.json) console_.err(text + "\n");
+  }
+
+  Status load() {
+    StatusOr<DlqContents> contents = store_.load();
+    if (!contents.ok()) return contents.status();
+    output_ = contents->job.output;
+    if (!contents->job.line.empty()) job_ = parse_job(contents->job.line).value_or(JobSpec{});
+    in_batches_ = contents->in_batches;
+    for (std::string_view rest = contents->rows; rest.find('\n') != rest.npos;) {
+      const std::string_view text = rest.substr(0, rest.find('\n'));
+      rest.remove_prefix(text.size() + 1);
+      std::optional<QuarantineRow> row = parse_quarantine_row(text);
+      if (!row) return damaged(entries_.size() + 1, "is not PLACE<tab>WHY<tab>LINE");
+      entries_.push_back({entries_.size() + 1, hash64(text), *std::move(row)});
+    }
+    for (const DlqRecord& record : contents->ledger) {
+      if (std::holds_alternative<DlqDelivered>(record)) undelivered_.reset();
+      const auto* decision = std::get_if<DlqDecision>(&record);
+      if (decision == nullptr) continue;
+      if (!decision->result.empty()) undelivered_ = *decision;
+      for (const auto& [number, hash] : decision->rows) {
+        if (number == 0 || number > entries_.size() || entries_[number - 1].hash != hash)
+          return damaged(number, "has changed since it was replayed or dropped");
+        entries_[number - 1].status = decision->replayed ? "replayed" : "dropped";
+        entries_[number - 1].appended |= !decision->result.empty();
+      }
+    }
+    return Ok();
+  }
+
+  Status damaged(uint64_t number, const char* what) const {
+    return make_error(ErrorId::kQuarantineDamaged, absl::StrCat("line ", number, " of ", name_, " ", what),
+                      {{"next", "rainstorm explain RS3212"}});
+  }
+
+  // The lines that the command names; if it names none, those that wait.
+  StatusOr<DlqEntries> choose() const {
+    std::set<uint64_t> named;
+    for (size_t i = 1; i < command_.words.size(); ++i) {
+      uint64_t number = 0;
+      if (!absl::SimpleAtoi(command_.words[i], &number) || number == 0 || number > entries_.size())
+        return make_error(ErrorId::kNoQuarantine, name_ + " has no line " + command_.words[i],
+                          {{"next", "rainstorm dlq ls " + name_}});
+      named.insert(number);
+    }
+    DlqEntries chosen;
+    for (const DlqEntry& entry : entries_) {
+      if (named.empty() ? entry.waits() || command_.all : named.contains(entry.number)) chosen.push_back(&entry);
+    }
+    return chosen;
+  }
+
+  void list(const DlqEntries& entries) const {
+    constexpr size_t kCellBytes = 60;
+    if (entries.empty()) return tell("no line waits in " + name_);
+    Table table = {{"ID", "STATUS", "PLACE", "WHY", "LINE"}};
+    for (const DlqEntry* entry : entries) {
+      const QuarantineRow& row = entry->row;
+      const std::string last = row.last_words.substr(row.last_words.rfind('\n') + 1);
+      table.push_back({std::to_string(entry->number), entry->status,
+                       escape_controls(row.place.substr(row.place.rfind('/') + 1)),
+                       escape_controls(last.empty() ? row.reason : row.reason + ": " + last, kCellBytes),
+                       escape_controls(row.line, kCellBytes)});
+    }
+    console_.out(aligned(table));
+  }
+
+  bool knows_stage(const QuarantineRow& row) const { return row.stage > 0 && row.stage <= job_.stages.size(); }
+
+  std::string page(const DlqEntry& entry) const {
+    constexpr size_t kPageBytes = 2000;
+    const QuarantineRow& row = entry.row;
+    std::string text =
+        absl::StrCat("line ", entry.number, ", ", entry.status, "\n   where    ", escape_controls(row.place), "\n");
+    if (knows_stage(row))
+      absl::StrAppend(&text, "   stage    ", escape_controls(job_.stages[row.stage - 1].text), "\n");
+    absl::StrAppend(&text, "   why      RS", row.code, " ", escape_controls(row.reason), "\n");
+    const std::vector<std::string> words = absl::StrSplit(row.last_words, '\n', absl::SkipEmpty());
+    for (const std::string& line : words)
+      absl::StrAppend(&text, &line == words.data() ? "   stderr   " : "            ", escape_controls(line), "\n");
+    return absl::StrCat(text, "   tuple    ", escape_controls(row.line, kPageBytes), "\n");
+  }
+
+  static DlqDecision decide(const DlqEntries& entries, bool replayed) {
+    RS_CHECK(std::ranges::none_of(entries, &DlqEntry::appended), "a line reaches the output once");
+    DlqDecision decision{.replayed = replayed};
+    for (const DlqEntry* entry : entries) decision.rows.emplace_back(entry->number, entry->hash);
+    return decision;
+  }
+
+  Status drop(DlqEntries entries) {
+    if ((command_.words.size() > 1) == command_.all)
+      return make_error(ErrorId::kUsage, "dlq drop takes either the ids of lines or --all",
+                        {{"next", "rainstorm dlq ls " + name_}});
+    std::erase_if(entries, std::not_fn(&DlqEntry::waits));
+    if (!entries.empty()) RS_RETURN_IF_ERROR(store_.record(decide(entries, false)));
+    if (command_.json) console_.out(JsonObject().number("dropped", entries.size()).str() + "\n");
+    tell("dropped " + count_of(entries.size(), "line", "lines"));
+    return Ok();
+  }
+
+  bool prints() const { return command_.print || !command_.through.empty() || output_.empty(); }
+
+  Status replay(DlqEntries entries) {
+    if (undelivered_) RS_RETURN_IF_ERROR(complete_interrupted());
+    if (const size_t done = std::erase_if(entries, std::mem_fn(&DlqEntry::appended)); done > 0)
+      tell("skipped " + count_of(done, "line", "lines") + " that an earlier replay has appended");
+    std::map<uint32_t, DlqEntries> by_stage;
+    for (const DlqEntry* entry : entries) {
+      if (command_.through.empty() && !knows_stage(entry->row)) return needs_stages(*entry);
+      by_stage[command_.through.empty() ? entry->row.stage : 0].push_back(entry);
+    }
+    DlqDecision decision = decide(entries, true);
+    for (const auto& [stage, group] : by_stage) RS_RETURN_IF_ERROR(run_from(stage, group, &decision.result));
+    const auto made = static_cast<uint64_t>(std::ranges::count(decision.result, '\n'));
+    if (!entries.empty()) RS_RETURN_IF_ERROR(commit(std::move(decision)));
+    if (command_.json)
+      (prints() ? console_.err : console_.out)(
+          JsonObject().number("replayed", entries.size()).number("tuples_out", made).str() + "\n");
+    tell("replayed " + count_of(entries.size(), "line", "lines") +
+         (prints() ? "" : "; " + grouped(made) + " appended to " + output_));
+    return Ok();
+  }
+
+  Status needs_stages(const DlqEntry& entry) const {
+    const char* why = entry.row.stage == 0 ? " would be refused again by the job's own stages"
+                                           : " is of a job that is no longer known";
+    return make_error(ErrorId::kReplayRefused, absl::StrCat("line ", entry.number, why),
+                      {{"next", absl::StrCat("rainstorm dlq replay ", name_, " ", entry.number,
+                                             " --through 'STAGE | ...'; or drop it")}});
+  }
+
+  // The job's stages from this one on; 0: those of --through.
+  StatusOr<JobSpec> stages_from(uint32_t stage) const {
+    if (stage == 0) {
+      StatusOr<JobSpec> given = parse_job(command_.through);
+      if (!given.ok() ||
+          (given->source.kind == SourceSpec::Kind::kStdin && given->source.format == TableFormat::kNone &&
+           given->sink.kind == SinkSpec::Kind::kStdout && !given->sink.csv))
+        return given;
+      return make_error(ErrorId::kUsage, "--through takes stages, without a source or a sink",
+                        {{"next", "--through 'STAGE | ...' > FILE"}});
+    }
+    RS_CHECK(stage <= job_.stages.size(), "the job has this stage");
+    JobSpec rest{.stages = {job_.stages.begin() + stage - 1, job_.stages.end()}};
+    for (StageSpec& each : rest.stages) {
+      each.parallel = in_batches_ || each.parallel > 0 ? 1 : 0;
+      each.parallel_most = 0;
+    }
+    return rest;
+  }
+
+  // More lines can be added to an output only if each stage treats each line by itself.
+  Status check_appendable(const JobSpec& stages) {
+    const StatusOr<JobPlan> plan = plan_job(stages, {}, {});
+    if (!plan.ok()) return plan.status();
+    const auto folds = [](const TaskSpec& task) { return task.fold.has_value(); };
+    if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
+      return cannot_append("a later stage works on all lines together");
+    return job_.sink.csv ? cannot_append("the output is a table") : store_.claim_output().status();
+  }
+
+  Status run_from(uint32_t stage, const DlqEntries& entries, std::string* result) {
+    const StatusOr<JobSpec> stages = stages_from(stage);
+    if (!stages.ok()) return stages.status();
+    if (!prints()) RS_RETURN_IF_ERROR(check_appendable(*stages));
+    // The source drops this mark. Without it, it might take the first line for a mark or for a compressed file.
+    std::string lines(kByteOrderMark);
+    for (const DlqEntry* entry : entries) absl::StrAppend(&lines, entry->row.line, "\n");
+    const StatusOr<std::string> made = store_.run(*stages, lines);
+    if (made.ok()) *result += *made;
+    if (!error_id(made.status())) return made.status();
+    ErrorReport report = report_of(made.status());
+    report.details.emplace_back("note",
+                                "nothing was replayed; rainstorm dlq replay " + name_ + " ID ... takes single lines");
+    return make_error(report.row->id, report.message, report.details);
+  }
+
+  Status print(const std::string& result) {
+    console_.out(result);
+    if (!console_.out_fault()) return Ok();
+    return make_error(ErrorId::kUnsaid, "standard output can't be written: " + console_.out_fault().message());
+  }
+
+  // E15: a result for the output is recorded before it is appended, so the next replay can finish the work.
+  Status commit(DlqDecision decision) {
+    if (prints()) RS_RETURN_IF_ERROR(print(std::exchange(decision.result, "")));
+    if (decision.result.empty()) return store_.record(decision);
+    const StatusOr<uint64_t> size = store_.claim_output();
+    if (!size.ok()) return size.status();
+    decision.offset = *size;
+    RS_RETURN_IF_ERROR(store_.record(decision));
+    failpoint("dlq.recorded");
+    RS_RETURN_IF_ERROR(store_.deliver(decision));
+    failpoint("dlq.delivered");
+    return store_.record(DlqDelivered{});
+  }
+
+  Status complete_interrupted() {
+    RS_CHECK(!undelivered_->result.empty(), "only a result is owed");
+    Status status = output_.empty() ? cannot_append("the job is no longer known") : store_.claim_output().status();
+    if (status.ok()) status = store_.deliver(*undelivered_);
+    if (error_id(status) == ErrorId::kReplayRefused && command_.print) status = print(undelivered_->result);
+    RS_RETURN_IF_ERROR(status);
+    tell("completed the interrupted replay of " + count_of(undelivered_->rows.size(), "line", "lines"));
+    return store_.record(DlqDelivered{});
+  }
+
+  const ClientCommand& command_;
+  const Console& console_;
+  DlqStore& store_;
+  const std::string name_;
+  JobSpec job_;  // It has no stages if it is not known.
+  std::string output_;
+  bool in_batches_ = true;
+  std::vector<DlqEntry> entries_;
+  std::optional<DlqDecision> undelivered_;
+};
+
+bool looks_like_job_id(const std::string& word) {
+  return word.size() > 1 && word[0] == 'j' && word.find_first_not_of("0123456789", 1) == word.npos;
+}
+
+// `word` is the file itself, or the state of its job.
+StatusOr<std::string> find_quarantine(const std::string& word, const Console& console, io::Directory* files) {
+  if (files->stat(word).value_or(io::FileStat{}).type == io::FileStat::Type::kRegular)
+    return quarantine_path(absolute_path(word, console.working_directory));
+  if (const StatusOr<std::string> folder = state_folder(console, word); folder.ok()) {
+    const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
+    if (job && !job->quarantine.empty()) return job->quarantine;
+  }
+  return make_error(ErrorId::kNoQuarantine, "there is no quarantine " + quote_word(word),
+                    {{"next", "name its file, the state of its job, or a job of the cluster such as j12"}});
+}
+}  // namespace
+
+Status cannot_append(const std::string& why) {
+  return make_error(ErrorId::kReplayRefused, "a replay can't be appended to the output: " + why,
+                    {{"next", "--print writes the result of these lines to standard output"}});
+}
+
+bool is_dlq(ClientCommand::Kind kind) {
+  return kind >= ClientCommand::Kind::kDlqList && kind <= ClientCommand::Kind::kDlqDrop;
+}
+
+StatusOr<int> run_dlq(const ClientCommand& command, const Console& console, const ClientBackend& backend,
+                      ApiClient* client, const std::function<bool()>& cancelled) {
+  RS_CHECK(is_dlq(command.kind) && !command.words.empty(), "the command names a quarantine");
+  std::unique_ptr<DlqStore> store;
+  if (looks_like_job_id(command.words[0])) {
+    store = cluster_dlq(command, console, backend, client, cancelled);
+  } else {
+    const StatusOr<std::string> path = find_quarantine(command.words[0], console, backend.directory);
+    if (!path.ok()) return path.status();
+    store = local_dlq(*path, command, console, backend);
+  }
+  const Status status = DlqCommand(command, console, store.get()).run();
+  if (status.ok()) return 0;
+  return error_id(status) || absl::IsCancelled(status) ? status
+                                                       : make_error(ErrorId::kIo, std::string(status.message()));
+}
+}  // namespace rs

@@ -1,0 +1,133 @@
+// The quarantine of `rainstorm run`. A replay is a job of its own in this process.
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/dlq/store.h"
+#include "embedded/output_lock.h"
+#include "embedded/run.h"
+#include "embedded/state.h"
+#include "engine/chunk.h"
+#include "plan/job_text.h"
+#include "plan/words.h"
+
+namespace rs {
+namespace {
+class LocalDlq final : public DlqStore {
+ public:
+  LocalDlq(std::string path, const ClientCommand& command, const Console& console, const ClientBackend& backend)
+      : path_(std::move(path)), command_(command), console_(console), backend_(backend), files_(*backend.directory) {}
+
+  StatusOr<DlqContents> load() override {
+    using Kind = ClientCommand::Kind;
+    if (command_.kind == Kind::kDlqReplay || command_.kind == Kind::kDlqDrop)
+      RS_RETURN_IF_ERROR(lock(ledger_path(path_), &ledger_lock_));
+    StatusOr<std::vector<DlqRecord>> ledger = read_ledger(path_, &files_);
+    if (!ledger.ok()) return ledger.status();
+    StatusOr<std::string> rows = io::read_whole(path_, SIZE_MAX, &files_);
+    if (!rows.ok()) return rows.status();
+    job_ = job_in(*ledger);
+    least_bytes_ = most_bytes_ = job_.output_bytes;
+    for (const DlqRecord& record : *ledger) track_size(record);
+    return DlqContents{*std::move(rows), *std::move(ledger), job_, !job_.state.empty()};
+  }
+
+  Status record(const DlqRecord& record) override {
+    RS_CHECK(ledger_lock_ != nullptr, "one command at a time changes the ledger");
+    StatusOr<std::vector<DlqRecord>> ledger = read_ledger(path_, &files_);
+    if (!ledger.ok()) return ledger.status();
+    if (job_in(*ledger).id != job_.id) return make_error(ErrorId::kReplayRefused, "another job has replaced " + path_);
+    ledger->push_back(record);
+    track_size(record);
+    return write_ledger(path_, *ledger, &files_);
+  }
+
+  StatusOr<std::string> run(JobSpec stages, const std::string& lines) override {
+    RS_CHECK(ledger_lock_ != nullptr, "the lock covers the scratch files too");
+    if (command_.through.empty() && job_.folder != console_.working_directory)
+      return make_error(ErrorId::kReplayRefused, "the job ran in another folder, where its programs are looked up",
+                        {{"next", "cd " + quote_word(job_.folder)}});
+    const std::string in = ledger_path(path_) + ".in", out = ledger_path(path_) + ".out";
+    stages.source = {.kind = SourceSpec::Kind::kFile, .paths = {{in}}};
+    stages.sink = {.kind = SinkSpec::Kind::kFile, .path = out};
+    Status status = write_scratch(in, lines);
+    if (status.ok()) status = write_scratch(out, "");
+    if (status.ok()) status = run_to_end(stages);
+    StatusOr<std::string> result = status.ok() ? io::read_whole(out, SIZE_MAX, &files_) : status;
+    for (const std::string& path : {in, out}) files_.remove(path).IgnoreError();
+    return result;
+  }
+
+  StatusOr<uint64_t> claim_output() override {
+    const StatusOr<StateInfo> state = job_.state.empty() ? StateInfo{.status = "finished"} : read_state(job_.state);
+    if (state.ok() && state->status != "finished") return cannot_append("the job has not finished");
+    if (!output_lock_) RS_RETURN_IF_ERROR(lock(job_.output, &output_lock_));
+    const StatusOr<io::FileStat> stat = files_.stat(job_.output);
+    const bool fits = stat.ok() && stat->size >= least_bytes_ && stat->size <= most_bytes_;
+    if (fits && !job_.output_identity.empty() && output_fingerprint(job_, &files_) == job_.output_identity)
+      return stat->size;
+    return cannot_append(job_.output + " is no longer the file that the job wrote");
+  }
+
+  // Writing the same bytes at the same offset can be repeated.
+  Status deliver(const DlqDecision& decision) override {
+    RS_CHECK(output_lock_ != nullptr, "the output was claimed");
+    const StatusOr<std::unique_ptr<io::File>> file = files_.open(job_.output, io::OpenMode::kReadWrite);
+    if (!file.ok()) return file.status();
+    std::string there(decision.result.size(), '\0');
+    const StatusOr<io::ReadResult> read = (*file)->read(decision.offset, there);
+    if (!read.ok()) return read.status();
+    // After a power loss, bytes that were not synced may read as NULs.
+    const auto is_ours = [](char found, char written) { return found == written || found == '\0'; };
+    if ((*file)->size().value_or(0) < decision.offset ||
+        !std::equal(there.begin(), there.end(), decision.result.begin(), is_ours))
+      return cannot_append(job_.output + " was changed during a replay");
+    RS_RETURN_IF_ERROR((*file)->pwrite(decision.offset, decision.result));
+    return (*file)->fdatasync();
+  }
+
+ private:
+  void track_size(const DlqRecord& record) {
+    if (const auto* decision = std::get_if<DlqDecision>(&record)) most_bytes_ += decision->result.size();
+    if (std::holds_alternative<DlqDelivered>(record)) least_bytes_ = most_bytes_;
+  }
+
+  Status lock(const std::string& path, std::unique_ptr<OutputLock>* held) {
+    StatusOr<std::unique_ptr<OutputLock>> taken = OutputLock::take(path, backend_.random(), &files_);
+    if (!taken.ok()) return taken.status();
+    *held = *std::move(taken);
+    return Ok();
+  }
+
+  Status write_scratch(const std::string& path, const std::string& bytes) {
+    files_.remove(path).IgnoreError();
+    const StatusOr<std::unique_ptr<io::File>> file = files_.open_like(path, io::OpenMode::kCreateNew, path_);
+    return file.ok() ? (*file)->append(bytes) : file.status();
+  }
+
+  Status run_to_end(const JobSpec& job) {
+    FailurePolicy policy;
+    RS_RETURN_IF_ERROR(read_failure_options(command_.failure, &policy));
+    const RunOptions options{.job = job,
+                             .line = one_line(job),
+                             .working_directory = console_.working_directory,
+                             .max_line_bytes = kLargestLineLimitBytes,
+                             .program_limits = policy.limits};
+    const StatusOr<RunReport> report = run_job(options, {});
+    return report.ok() && report->end != RunEnd::kFinished ? absl::CancelledError("interrupted") : report.status();
+  }
+
+  const std::string path_;
+  const ClientCommand& command_;
+  const Console& console_;
+  const ClientBackend& backend_;
+  io::Directory& files_;
+  DlqJob job_;
+  uint64_t least_bytes_ = 0, most_bytes_ = 0;  // The size of the output, by the ledger.
+  std::unique_ptr<OutputLock> ledger_lock_, output_lock_;
+};
+}  // namespace
+
+std::unique_ptr<DlqStore> local_dlq(const std::string& path, const ClientCommand& command, const Console& console,
+                                    const ClientBackend& backend) {
+  return std::make_unique<LocalDlq>(path, command, console, backend);
+}
+}  // namespace rs
