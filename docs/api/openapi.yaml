@@ -89,6 +89,24 @@ paths:
         "202": { description: begun, content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/meta/recover:
+    post:
+      summary: Refill an empty or restored meta store from the nodes' copies. The warnings of /api/v1/status say what it waits for.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                without: { type: array, items: { type: string }, description: "nodes that are gone for good" }
+      responses:
+        "202":
+          description: begun
+          content:
+            application/json:
+              schema: { type: object, required: [without], properties: { without: { type: array, items: { type: string } } } }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/leave:
     post:
       summary: Leave the cluster; the process goes on, and can join again. Done when the presence of /api/v1/node is "out".

@@ -6,7 +6,7 @@ namespace rs {
 using Handler = StatusOr<ApiReply>(const ApiRequest& request, const NodeService& node);
 inline constexpr int64_t kErrorMs = 3'000;  // so long an error may still become the status of the answer
 
-Handler get_health, get_metrics, get_status, get_config;                                         // handlers_status.cc
+Handler get_health, get_metrics, get_status, get_config, post_recover_meta;                      // handlers_status.cc
 Handler get_self, get_nodes, get_suspects, get_events, post_join, post_leave;                    // handlers_members.cc
 Handler get_protocol, put_protocol, get_drop, put_drop;                                          // handlers_protocol.cc
 Handler post_grep, get_logs;                                                                     // handlers_logs.cc

@@ -88,6 +88,20 @@ StatusOr<ApiReply> get_status(const ApiRequest&, const NodeService& node) {
   return reply;
 }
 
+StatusOr<ApiReply> post_recover_meta(const ApiRequest& request, const NodeService& node) {
+  const auto body = read_object(request.http, {"without"});
+  if (!body.ok()) return body.status();
+  const Json given = body->contains("without") ? body->at("without") : Json::array();
+  if (!given.is_array()) return bad_field("without", "a list of nodes");
+  std::vector<std::string> without;
+  for (const Json& name : given) {
+    if (!name.is_string()) return bad_field("without", "a list of nodes");
+    without.push_back(name.get<std::string>());
+  }
+  RS_RETURN_IF_ERROR(node.status.recover_meta(without));
+  return json_reply({{"without", given}}, 202);
+}
+
 StatusOr<ApiReply> get_config(const ApiRequest&, const NodeService& node) {
   Json values = Json::array();
   for (const ConfigValue& value : node.status.config())

@@ -155,6 +155,8 @@ class StatusService {
   virtual NodeStatus status() = 0;
   virtual std::vector<ConfigValue> config() = 0;
   virtual void measure(MetricSheet* sheet) = 0;  // writes all values of now
+  // Begins to refill the meta store from the nodes' copies, without waiting for the named nodes.
+  virtual Status recover_meta(const std::vector<std::string>&) { return absl::UnimplementedError("no meta store"); }
 };
 
 class AccessService;

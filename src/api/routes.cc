@@ -52,6 +52,7 @@ std::span<const Route> api_routes() {
       {"PUT", "/api/v1/drop", Access::kUser, kBody, {}, put_drop},
       {"GET", "/api/v1/status", Access::kUser, 0, {}, get_status},
       {"GET", "/api/v1/config", Access::kUser, 0, {}, get_config},
+      {"POST", "/api/v1/meta/recover", Access::kUser, kBody, {}, post_recover_meta},
       {"POST", "/api/v1/grep", Access::kUser, kBody, {}, post_grep},
       {"GET", "/api/v1/logs", Access::kUser, 0, {"lines", "follow"}, get_logs},
       {"GET", "/api/v1/files", Access::kUser, 0, {"prefix", "store"}, get_files},

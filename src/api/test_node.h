@@ -55,6 +55,7 @@ class FakeNode final : public MemberService, public ProtocolService, public LogS
     joined_by = seeds;
     return answer("join");
   }
+  Status recover_meta(const std::vector<std::string>&) override { return answer("recover meta"); }
   Status leave() override { return answer("leave"); }
 
   MemberProtocol protocol() override { return now; }

@@ -25,6 +25,9 @@ rainstorm node drop [P] [--all]  throw away a part of what is received: 0.3 or
                                  30%; --all: on every node
 rainstorm node watch             each join, leave, suspicion, refutation,
                                  failure, switch and drop as it happens
+rainstorm node recover-meta [LOST-NODE ...]
+                                 refill an empty or restored meta store from
+                                 the nodes' copies (docs/meta-store.md)
 rainstorm node run [OPTIONS]     be a node (rainstorm help node-run)
 rainstorm node init              set up real machines (rainstorm help machines)
 

@@ -48,7 +48,7 @@ folder. `rainstorm config show --origin` says where each value is from.
   cluster-name     --cluster-name, RAINSTORM_CLUSTER_NAME
                    rainstorm; nodes with another cluster name are ignored
   meta.host        --meta-host, RAINSTORM_META_HOST
-                   the first of join, or itself: the node with the meta store
+                   the nodes agree on one; the node with the meta store
   meta.etcd        --meta-etcd, RAINSTORM_META_ETCD
                    none; the members of an etcd (3.4 or later) as the meta store
   files.copies     --files-copies, RAINSTORM_FILES_COPIES

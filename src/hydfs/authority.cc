@@ -17,7 +17,6 @@ constexpr uint8_t kRecordFormat = 1;
 constexpr size_t kMaxMembers = 16;
 constexpr char kFounded[] = "hydfs/founded";
 constexpr char kCopies[] = "hydfs/copies";
-constexpr char kGroupPrefix[] = "hydfs/group/";
 constexpr char kReplicaPrefix[] = "hydfs/replica/";
 constexpr char kStorePrefix[] = "hydfs/store/";
 

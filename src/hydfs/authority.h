@@ -22,6 +22,7 @@
 
 namespace rs::hydfs {
 constexpr std::string_view kMetaPrefix = "hydfs/";
+constexpr char kGroupPrefix[] = "hydfs/group/";
 
 Uuid initial_replica(const Uuid& store, GroupId group);
 std::string encode_record(const ViewRecord& record);

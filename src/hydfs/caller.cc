@@ -13,6 +13,7 @@ constexpr int64_t kFirstPauseNs = 2'000'000, kLongestPauseNs = 50'000'000;
 constexpr int64_t kGoneNs = 100'000'000;
 constexpr int64_t kFullNs = 500'000'000;      // until a full disk is tried again, with all bytes of the append
 constexpr int64_t kAnswerNs = 2'000'000'000;  // until an unanswered question is asked again, and longer each time
+constexpr int64_t kCommandPatienceNs = 60'000'000'000;
 }  // namespace
 
 CallId Caller::call(Ask ask, const CallOptions& options, Done done) {
@@ -96,10 +97,11 @@ void Caller::look_for_news() {
 void Caller::attempt(CallId id, Call* call) {
   call->pause_ns = std::clamp(call->pause_ns * 2, kFirstPauseNs, kLongestPauseNs);
   again(id, call, call->pause_ns);
-  if (!host_.authority().ready()) {
-    call->waits_for = "the meta store";
-    return;
-  }
+  // Only an operator can mend a wrong store, so a command is told at once. A job waits.
+  if (needs_meta(*call) && call->options.patience_ns <= kCommandPatienceNs &&
+      error_id(host_.meta_health()) == ErrorId::kMetaRefused)
+    return finish(id, gave_up(*call));
+  if (!host_.authority().ready()) return;
   const ViewRecord& record = host_.authority().record(call->ask.group);
   if (record.view.value == 0 && !call->options.node) return attempt_unfounded(id, call);
   if (!call->options.node && is_lost(call->ask.group)) return finish(id, gave_up(*call));
@@ -183,10 +185,10 @@ std::string Caller::waits_for(const Call& call) const {
   if (!call.waits_for.empty()) return call.waits_for;
   if (!host_.authority().ready()) return "the meta store";
   const ViewRecord& record = host_.authority().record(call.ask.group);
-  const std::vector<Uuid> living = host_.living();
   const size_t n = host_.copies();
   if (record.view.value == 0 && !call.options.node)
-    return absl::StrCat("waits for nodes: ", living.size(), " of at least ", std::min<size_t>(n, 2), " are there");
+    return absl::StrCat("waits for nodes: ", host_.registered_nodes(), " of at least ", std::min<size_t>(n, 2),
+                        " are there");
   const size_t alive = record.members.size() - absent(record).size();
   if (call.options.node || alive == record.members.size())
     return absl::StrCat(host_.name_of(call.options.node.value_or(record.primary)), " does not answer");
@@ -212,6 +214,11 @@ bool Caller::is_lost(GroupId group) const {
          });
 }
 
+// True if only the meta store can tell whom to ask.
+bool Caller::needs_meta(const Call& call) const {
+  return !host_.authority().ready() || (!call.options.node && host_.authority().record(call.ask.group).view.value == 0);
+}
+
 Status Caller::gave_up(const Call& call) const {
   const GroupId group = call.ask.group;
   const ViewRecord& record = host_.authority().record(group);
@@ -221,6 +228,18 @@ Status Caller::gave_up(const Call& call) const {
                       {{"where", where}, {"next", "remove files (rainstorm fs rm), or free space on that node"}});
   if (is_lost(group))
     return make_error(ErrorId::kReplicasLost, absl::StrCat("all replicas of ", where, " are lost"), {{"where", where}});
+  // Without the store no member can be replaced, so it is the first thing to mend.
+  Status meta = host_.meta_health();
+  const bool lacks_nodes = std::holds_alternative<SubmitAsk>(call.ask.body) &&
+                           host_.registered_nodes() < std::min<size_t>(host_.copies(), 2);
+  if (meta.ok() && needs_meta(call) && !lacks_nodes)
+    meta = absl::UnavailableError("the meta store has not answered in time");
+  if (!meta.ok() && (needs_meta(call) || !call.options.node)) {
+    if (error_id(meta) && call.sent == 0) return meta;
+    return make_error(
+        ErrorId::kMetaAway, std::string(meta.message()),
+        {{"where", where}, {"waits for", "the meta store"}, {"next", "rainstorm status says where it is"}});
+  }
   const std::string waited = waits_for(call);
   const std::vector<std::string> missing = absent(record);
   const bool few = record.members.size() - missing.size() < std::min<size_t>(host_.copies(), 2);

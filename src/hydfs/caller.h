@@ -62,6 +62,7 @@ class Caller {  // the host's thread
   void finish(CallId id, StatusOr<Reply> reply);
   void again(CallId id, Call* call, int64_t pause_ns);
   void look_for_news();
+  bool needs_meta(const Call& call) const;
   bool is_lost(GroupId group) const;
   std::vector<std::string> absent(const ViewRecord& record) const;  // members that membership does not see, by name
   std::string waits_for(const Call& call) const;                    // for people

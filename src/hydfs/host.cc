@@ -18,6 +18,8 @@ constexpr size_t kAppendBytes = size_t{1} << 20;
 constexpr int64_t kStillNs = 3'000'000'000;  // a disk that finishes nothing for so long
 constexpr int64_t kSlowNs = 30'000'000'000;  // a disk that was slow and is not used any more may be well again
 constexpr int64_t kTellNs = 1'000'000;  // the next entries are likely to come sooner, and to save a message each way
+// After its start a node waits so long to hear of other nodes at all, and for those that it has heard of.
+constexpr int64_t kUnheardNodesNs = 1'000'000'000, kStartingNodesNs = 5'000'000'000;
 
 Uuid store_uuid(uint64_t store) {
   std::string bytes;
@@ -69,6 +71,25 @@ std::set<GroupId> Host::groups() const {
   for (const auto& [group, cell] : cells_)
     if (cell.replica.row().replica != Uuid() && cell.replica.row().view.value > 0) here.insert(group);
   return here;
+}
+
+bool Host::can_list(GroupId group) const {
+  const auto found = cells_.find(group);
+  if (found == cells_.end()) return registered_;
+  const Replica& replica = found->second.replica;
+  return replica.log().end().value == 0 || replica.commit().value > 0;
+}
+
+std::string Host::unknown_to(const io::MetaKeys& keys) const {
+  Authority found;
+  found.take(io::MetaSnapshot{std::string(kMetaPrefix), {}, io::keys_below(keys, kMetaPrefix)});
+  std::map<GroupId, ViewNumber> views;
+  for (const auto& [group, disk] : recovered_) views[group] = disk.row.view;
+  for (const auto& [group, each] : cells_) views[group] = each.replica.row().view;
+  for (const auto& [group, view] : views)
+    if (view > found.record(group).view || (view.value > 0 && found.store(options_.node) == Uuid()))
+      return absl::StrCat("its replica of placement group ", group.value, " in view ", view.value);
+  return "";
 }
 
 std::vector<Uuid> Host::living() const { return {alive_.begin(), alive_.end()}; }
@@ -141,7 +162,11 @@ NodeHealth Host::health() {
 
 void Host::hear_meta() {
   for (const io::MetaEvent& event : deps_.meta.take()) {
-    if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) learn(authority_.take(*snapshot));
+    if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) {
+      const std::set<GroupId> all = authority_.take(*snapshot);
+      registered_ &= authority_.store(options_.node) != Uuid();  // A node without files may change its store (L7).
+      learn(all);
+    }
     if (const auto* change = std::get_if<io::MetaChange>(&event)) learn(authority_.take(*change));
     if (const auto* committed = std::get_if<io::MetaCommitted>(&event)) hear_meta(*committed);
   }
@@ -161,6 +186,7 @@ void Host::hear_meta(const io::MetaCommitted& committed) {
 void Host::register_store() {
   if (authority_.store(options_.node) == store_ && authority_.copies() > 0) {
     registered_ = true;
+    registered_ns_ = deps_.clock.now_ns();
     if (copies() != options_.copies)
       log_event(LogLevel::kWarn, "copies of files are the cluster's",
                 {{"cluster", copies()}, {"setting", options_.copies}});
@@ -187,11 +213,26 @@ void Host::learn(const std::set<GroupId>& changed) {
   }
 }
 
+// Nodes that start together appear in membership and in the meta store one by one.
+bool Host::expects_more_nodes(GroupId group, size_t targets) const {
+  RS_CHECK(registered_, "the wait begins when this node has registered");
+  std::set<Uuid> heard_of = alive_;
+  for (const auto& [node, replica] : authority_.registered(group))
+    if (lives(node)) heard_of.insert(node);
+  return deps_.clock.now_ns() - registered_ns_ < (heard_of.size() > targets ? kStartingNodesNs : kUnheardNodesNs);
+}
+
 void Host::found_group(GroupId group) {
   const std::vector<Uuid> nodes = around(group).targets;
   if (!registered_ || nodes.size() < std::min<size_t>(copies(), 2)) return;
+  if (founding_.contains(group) || (nodes.size() < copies() && expects_more_nodes(group, nodes.size()))) return;
   const std::vector<Uuid> first(nodes.begin(), nodes.begin() + static_cast<int64_t>(std::min(nodes.size(), copies())));
-  if (std::optional<io::MetaTransaction> found = authority_.found(group, first)) deps_.meta.commit(*std::move(found));
+  std::optional<io::MetaTransaction> found = authority_.found(group, first);
+  if (!found) return;
+  founding_.insert(group);
+  calls_[deps_.meta.commit(*std::move(found))] = [this, group](const StatusOr<io::Revision>&) {
+    founding_.erase(group);
+  };
 }
 
 void Host::confirm_unfounded(std::function<void(bool)> done) {
@@ -227,7 +268,8 @@ void Host::see(std::shared_ptr<const membership::MemberView> view) {
 bool Host::lives(const Uuid& node) const {
   if (view_ == nullptr || alive_.count(node) > 0) return true;
   const auto listed = [&](const membership::ListedMember& each) { return each.member.id.node == node; };
-  return view_->presence != membership::Presence::kIn &&
+  const bool starts = deps_.clock.now_ns() - registered_ns_ < kStartingNodesNs;
+  return (starts || view_->presence != membership::Presence::kIn) &&
          std::none_of(view_->members.begin(), view_->members.end(), listed);
 }
 
@@ -553,7 +595,7 @@ int64_t Host::step() {
   for (auto& [group, each] : cells_) {
     if (registered_ && !ending_) tick(group, &each, now_ns);
     while (each.dirty) work(group, &each);
-    if (!ending_) next_ns = std::min(next_ns, each.tick_ns);
+    if (registered_ && !ending_) next_ns = std::min(next_ns, each.tick_ns);
   }
   hear_links();
   return std::min(next_ns, copying_.next_ns());

@@ -27,6 +27,7 @@
 #include "io/clock.h"
 #include "io/network.h"
 #include "membership/view.h"
+#include "meta/identity.h"
 #include "meta/meta_store.h"
 
 namespace rs::hydfs {
@@ -66,6 +67,13 @@ class Host {
   // nodes that stop one by one would leave files on whoever stops last.
   void end() { ending_ = true; }
   void found_group(GroupId group);  // proposes its first record, if it has none
+
+  // L7: names a replica of this node that a store with these keys does not know; empty: it knows them all.
+  std::string unknown_to(const io::MetaKeys& keys) const;
+  size_t registered_nodes() const { return around(GroupId()).targets.size(); }  // That live, and can take replicas.
+  Status meta_health() const { return deps_.meta.health(); }
+  // False after a start, until the replica here has heard what is committed: it would show too few files.
+  bool can_list(GroupId group) const;
 
   Links& links() { return links_; }
   const Authority& authority() const { return authority_; }
@@ -131,6 +139,7 @@ class Host {
   bool may_send(GroupId group, const Cell& cell, const Uuid& node);
   bool window_open(const Cell& cell, const Replica::Peer& peer) const;
   void tick(GroupId group, Cell* cell, int64_t now_ns);
+  bool expects_more_nodes(GroupId group, size_t targets) const;
   bool lives(const Uuid& node) const;
   Around around(GroupId group) const;
 
@@ -152,6 +161,8 @@ class Host {
   std::vector<std::function<void(bool)>> unconfirmed_;  // who asks whether groups have no record
   bool confirming_ = false;                             // a transaction for others is under way
   bool registering_ = false, registered_ = false, ending_ = false;
+  int64_t registered_ns_ = 0;
+  std::set<GroupId> founding_;  // Their first records are under way.
   Status disk_;
   DiskState own_disk_;
   DiskNews disks_;

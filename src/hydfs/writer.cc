@@ -42,7 +42,7 @@ bool decides(EntryKind kind) {
 }
 
 Status unknown(const std::string& name, const Status& why) {
-  if (error_id(why) == ErrorId::kFsNoSpace) return why;  // it was refused
+  if (error_id(why) == ErrorId::kFsNoSpace || error_id(why) == ErrorId::kMetaRefused) return why;  // it was refused
   return make_error(ErrorId::kFsUnknownOutcome,
                     absl::StrCat("it is not known whether ", name, " was written: ", report_of(why).message),
                     {{"name", name}});

@@ -51,7 +51,9 @@ MetaCall MetaClient::grant(int64_t ttl_ms) {
 void MetaClient::revoke(LeaseId lease) { leases_.revoke(lease); }
 
 std::vector<MetaEvent> MetaClient::take() {
-  for (MetaCommitted& committed : session_.take()) events_.push_back(std::move(committed));
+  for (MetaCommitted& committed : session_.take()) unsaved_.push_back(std::move(committed));
+  for (; !unsaved_.empty() && unsaved_.front().revision.value_or(Revision()) <= line_->saved(); unsaved_.pop_front())
+    events_.push_back(std::move(unsaved_.front()));
   for (MetaEvent& event : leases_.take()) events_.push_back(std::move(event));
   return std::exchange(events_, {});
 }

@@ -1,6 +1,7 @@
 // A MetaStore over a line: transactions with their outcomes (session.h), leases (leases.h), watches that go on where
 // they broke off. The same for all stores. One thread.
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -61,6 +62,7 @@ class MetaClient final : public MetaStore {
   MetaLeases leases_;
   std::map<std::string, Watch> watches_;
   std::vector<MetaEvent> events_;
+  std::deque<MetaCommitted> unsaved_;  // see MetaLine::saved
   MetaCall last_call_;
   MetaAskId last_ask_, session_ask_, probe_;
   std::map<MetaAskId, int64_t> open_;  // questions but watches -> when they are taken for lost

@@ -12,9 +12,8 @@ constexpr size_t kMostWatches = 256;
 
 MetaHost::MetaHost(MetaTable table, MetaJournal* journal, Runner* runner, Clock* clock)
     : table_(std::move(table)), journal_(*journal), runner_(*runner), clock_(*clock) {
-  RS_CHECK(journal_.last() == journal_.durable(), "what was recovered is durable");
-  durable_ = journal_.durable();
-  durable_revision_ = table_.revision();
+  written_.push_back({journal_.last(), table_.revision()});
+  advance();
   expiry_.all(table_, clock_.now_ns());
 }
 

@@ -114,7 +114,7 @@ StatusOr<Contents> read_contents(std::string_view bytes, const MetaTableLimits& 
 // disk, whatever the system's cache shows.
 StatusOr<MetaJournal::Recovered> MetaJournal::recover(const MetaJournalOptions& options, Directory* directory) {
   Contents contents{MetaTable(options.table), 0, false};
-  const StatusOr<std::unique_ptr<File>> file = directory->open(options.folder + "/journal", OpenMode::kRead);
+  const StatusOr<std::unique_ptr<File>> file = directory->open(options.folder + options.name, OpenMode::kRead);
   if (file.ok()) {
     const StatusOr<std::string> bytes = read_file(file->get());
     if (!bytes.ok()) return bytes.status();
@@ -128,7 +128,12 @@ StatusOr<MetaJournal::Recovered> MetaJournal::recover(const MetaJournalOptions& 
                       contents.tail_was_cut};
   MetaJournal& journal = *recovered.journal;
   journal.last_ = contents.number + 1;
-  RS_RETURN_IF_ERROR(journal.begin_file(journal.last_, recovered.table.encode()));
+  const Status begun = journal.begin_file(journal.last_, recovered.table.encode());
+  if (absl::IsResourceExhausted(begun)) {
+    journal.replace(recovered.table);
+    return recovered;
+  }
+  RS_RETURN_IF_ERROR(begun);
   journal.queue_.done(journal.last_, false);
   return recovered;
 }
@@ -140,7 +145,7 @@ uint64_t MetaJournal::put(MetaGroup group) {
 }
 
 Status MetaJournal::begin_file(uint64_t number, const std::string& table) {
-  const std::string path = options_.folder + "/journal", temporary = path + ".new";
+  const std::string path = options_.folder + options_.name, temporary = path + ".new";
   if (directory_.stat(temporary).ok()) RS_RETURN_IF_ERROR(directory_.remove(temporary));
   StatusOr<std::unique_ptr<File>> file = directory_.open(temporary, OpenMode::kCreateNew);
   if (!file.ok()) return file.status();
@@ -165,10 +170,11 @@ Status MetaJournal::write(const std::vector<MetaGroup>& groups) {
     if (groups[i].is_table) from = i + 1;
   if (from > 0) {
     const Status begun = begin_file(groups[from - 1].number, groups[from - 1].body);
-    if (!absl::IsResourceExhausted(begun)) RS_RETURN_IF_ERROR(begun);
+    if (!absl::IsResourceExhausted(begun) || !file_) RS_RETURN_IF_ERROR(begun);
     if (!begun.ok()) from = 0;  // the old file goes on, and has an empty group where the table would have begun
   }
   if (from == groups.size()) return Ok();
+  RS_CHECK(file_, "a journal begins with a table");
   std::string bytes;
   for (size_t i = from; i < groups.size(); ++i)
     put_group(&bytes, {GroupKind::kCommands, groups[i].number, synced_, groups[i].is_table ? "" : groups[i].body});

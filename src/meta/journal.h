@@ -22,6 +22,7 @@ struct MetaJournalOptions {
   size_t growth_bytes = size_t{4} << 20;  // that the file may have beyond twice the table
   MetaTableLimits table;
   DiskGauge space = nullptr;  // where the folder is
+  std::string name = "/journal";
 };
 
 class MetaJournal final : public Loop {
@@ -32,7 +33,7 @@ class MetaJournal final : public Loop {
     bool tail_was_cut = false;
   };
   // A folder without a journal: an empty table. kDataLoss: it is damaged where it was durable once;
-  // kFailedPrecondition: of another version.
+  // kFailedPrecondition: of another version. On a full disk the table is not durable until there is room.
   static StatusOr<Recovered> recover(const MetaJournalOptions& options, Directory* directory);
 
   // Each answers the number that durable() must reach. The owner then wakes the loop.

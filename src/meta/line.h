@@ -15,5 +15,7 @@ class MetaLine {
   virtual std::vector<MetaReply> take() = 0;
   virtual int64_t step() = 0;   // as MetaStore::step
   virtual Status health() = 0;  // OK, or why nothing can be sent
+  // A client keeps the success of a later transaction to itself, and goes on with the next one meanwhile (guard.h).
+  virtual Revision saved() const { return Revision(UINT64_MAX); }
 };
 }  // namespace rs::io

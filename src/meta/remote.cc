@@ -17,7 +17,7 @@ bool MetaServer::handle(const NetEvent& event) {
   if (const auto* closed = std::get_if<Closed>(&event)) {
     const auto asker = askers_.find(closed->connection);
     if (asker == askers_.end()) return false;
-    host_.detach(asker->second.peer);
+    host_->detach(asker->second.peer);
     askers_.erase(asker);
     return true;
   }
@@ -26,15 +26,26 @@ bool MetaServer::handle(const NetEvent& event) {
 }
 
 void MetaServer::serve(const Received& received) {
-  const auto [asker, is_new] = askers_.try_emplace(received.connection);
-  if (is_new) asker->second.peer = host_.attach();
   const StatusOr<MetaAsk> ask = decode_meta_ask(received.frame);
-  if (!ask.ok() || !host_.ask(asker->second.peer, *ask)) drop(received.connection);
+  const auto* read = ask.ok() ? std::get_if<MetaRead>(&ask->question) : nullptr;
+  if (read != nullptr && read->key == kMetaOfferKey && offer) {
+    const MetaReply answer = MetaAnswer{ask->id, Ok(), 0, MetaEntry{read->key, offer(), Revision(1)}};
+    return network_.send(received.connection, encode(answer)).IgnoreError();
+  }
+  if (host_ == nullptr) return network_.close(received.connection);
+  const auto [asker, is_new] = askers_.try_emplace(received.connection);
+  if (is_new) asker->second.peer = host_->attach();
+  if (!ask.ok() || !host_->ask(asker->second.peer, *ask)) drop(received.connection);
+}
+
+void MetaServer::serve_from(MetaHost* host) {
+  while (host != host_ && !askers_.empty()) drop(askers_.begin()->first);
+  host_ = host;
 }
 
 void MetaServer::drop(ConnectionId connection) {
   RS_CHECK(askers_.count(connection) == 1, "who is dropped was there");
-  host_.detach(askers_.at(connection).peer);
+  host_->detach(askers_.at(connection).peer);
   askers_.erase(connection);
   network_.close(connection);
 }
@@ -44,7 +55,7 @@ void MetaServer::pump() {
   for (auto& [connection, asker] : askers_) {
     for (;;) {
       if (asker.refused.empty())
-        for (const MetaReply& reply : host_.take(asker.peer, kPumpBytes)) asker.refused.push_back(encode(reply));
+        for (const MetaReply& reply : host_->take(asker.peer, kPumpBytes)) asker.refused.push_back(encode(reply));
       if (asker.refused.empty()) break;
       const Status sent = network_.send(connection, asker.refused.front());
       if (sent.ok()) {

@@ -12,9 +12,13 @@
 #include "meta/line.h"
 
 namespace rs::io {
+constexpr char kMetaOfferKey[] = "meta/offer";  // Reading it asks the node (election.h), and not its store.
+
 class MetaServer {
  public:
-  MetaServer(Network* network, MetaHost* host) : network_(*network), host_(*host) {}
+  MetaServer(Network* network, MetaHost* host) : network_(*network), host_(host) {}
+  std::function<std::string()> offer;
+  void serve_from(MetaHost* host);     // nullptr: this node serves no store, and hangs up on who asks for it
   bool handle(const NetEvent& event);  // false: it belongs to another connection
   void pump();                         // after host.step(): sends what can be said now
 
@@ -27,7 +31,7 @@ class MetaServer {
   void drop(ConnectionId connection);
 
   Network& network_;
-  MetaHost& host_;
+  MetaHost* host_;
   std::map<ConnectionId, Asker> askers_;
 };
 
@@ -46,6 +50,7 @@ class RemoteMetaLine final : public MetaLine {
   std::vector<MetaReply> take() override { return std::exchange(replies_, {}); }
   int64_t step() override { return link_.tick(deps_.clock->now_ns()); }
   Status health() override;
+  const Link& link() const { return link_; }
 
  private:
   void lost(const Status& why);

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "meta/identity.h"
 
 namespace rs::io {
 using absl::StatusCode;
@@ -60,6 +61,12 @@ void MetaSession::heard(const MetaAnswer& answer) {
 void MetaSession::heard_transaction(const MetaAnswer& answer) {
   RS_CHECK(!waiting_.empty() && !doubtful_, "a transaction is under way, and no other is in doubt");
   if (answer.status.code() == StatusCode::kUnavailable) return doubt();
+  // After a recovery of the store (L7) the key is gone or in a new era. The call waits until the session is open again.
+  const bool recovered = !answer.entry || era_of(answer.entry->modified) != era_of(at_);
+  if (answer.status.code() == StatusCode::kFailedPrecondition && recovered) {
+    swap_token_ = token();
+    return look(answer.entry);
+  }
   const Call call = std::move(waiting_.front());
   waiting_.pop_front();
   if (answer.status.ok()) {
@@ -67,9 +74,9 @@ void MetaSession::heard_transaction(const MetaAnswer& answer) {
     return settle(call, at_);
   }
   if (answer.status.code() != StatusCode::kFailedPrecondition) return settle(call, answer.status);
-  if (answer.entry && answer.entry->modified == at_) return settle(call, answer.status);
+  if (answer.entry->modified == at_) return settle(call, answer.status);
   step_ = Step::kRead;
-  if (answer.entry && answer.entry->value == call.token) {  // a line has delivered it twice
+  if (answer.entry->value == call.token) {  // a line has delivered it twice
     at_ = answer.entry->modified;
     step_ = Step::kOpen;
     return settle(call, at_);
@@ -89,11 +96,13 @@ void MetaSession::doubt() {
 
 void MetaSession::look(const std::optional<MetaEntry>& entry) {
   const Revision modified = entry ? entry->modified : Revision();
-  if (entry && doubtful_ && entry->value == doubtful_->token) {
+  // A token of an earlier era proves nothing: the recovery may have dropped its transaction.
+  const bool proves = entry && era_of(modified) == era_of(at_);
+  if (proves && doubtful_ && entry->value == doubtful_->token) {
     settle(*std::exchange(doubtful_, std::nullopt), modified);
     return open(modified);
   }
-  if (entry && entry->value == swap_token_) return open(modified);
+  if (proves && entry->value == swap_token_) return open(modified);
   if (modified != at_) foreign_ = true;
   at_ = modified;
   step_ = Step::kSwap;
@@ -105,7 +114,7 @@ void MetaSession::open(Revision at) {
   if (!doubtful_) return;
   const Call call = *std::exchange(doubtful_, std::nullopt);
   if (foreign_)
-    settle(call, absl::UnavailableError("another process uses this session of the meta store"));
+    settle(call, absl::UnavailableError("the meta store was recovered, or another process uses this session of it"));
   else
     settle(call, absl::AbortedError("the meta store's answer was lost; it did not happen, and will not"));
 }

@@ -23,9 +23,12 @@ class SimMetaLine final : public MetaLine {
 
 std::unique_ptr<MetaStore> SimMeta::attach(SimProcess* process, const Uuid& client, std::function<void()> wake,
                                            Clock* clock) {
-  auto line = std::make_unique<SimMetaLine>(this, plug(process->id, client, std::move(wake)));
-  return std::make_unique<MetaClient>(MetaClientOptions{.client = client}, std::move(line),
+  return std::make_unique<MetaClient>(MetaClientOptions{.client = client}, line(process->id, client, std::move(wake)),
                                       clock != nullptr ? clock : &world_.clock, &process->random);
+}
+
+std::unique_ptr<MetaLine> SimMeta::line(ProcessId process, const Uuid& client, std::function<void()> wake) {
+  return std::make_unique<SimMetaLine>(this, plug(process, client, std::move(wake)));
 }
 
 uint64_t SimMeta::plug(ProcessId process, const Uuid& client, std::function<void()> wake) {
@@ -56,7 +59,9 @@ void SimMeta::send(uint64_t tap, const MetaAsk& ask) {
   counts_.lost_asks += !cut && lost ? 1 : 0;
   if (!cut && !lost) {
     counts_.late += late ? 1 : 0;
-    return after(way, [this, tap, ask] { arrive(tap, ask); });
+    return after(way, [this, tap, ask, replaced = replaced_] {
+      if (replaced == replaced_ || std::holds_alternative<MetaWatch>(ask.question)) arrive(tap, ask);
+    });
   }
   if (std::holds_alternative<MetaWatch>(ask.question))
     after(way, [this, tap, id = ask.id] { reply(tap, MetaUnseen{id}); });
@@ -93,6 +98,7 @@ void SimMeta::arrive(uint64_t tap, const MetaAsk& ask) {
 void SimMeta::watch(uint64_t tap, MetaAskId id, const MetaWatch& ask) {
   Tap* to = reached(tap);
   if (to == nullptr) return;
+  if (cut_.contains(to->client) || (admits && !admits(to->client))) return reply(tap, MetaUnseen{id});
   to->watches[id] = {ask.prefix, ask.after, ask.after.value != 0};
   after(way_ns(), [this, tap, id] { show(tap, id); });
 }
@@ -160,6 +166,17 @@ void SimMeta::up() {
   RS_CHECK(std::exchange(down_, false), "it was down");
   expiry_.all(table_, world_.clock.now_ns());
   run_leases();
+}
+
+MetaTable SimMeta::replace(MetaTable table) {
+  world_.trace.add("meta replaced", table.revision().value);
+  ++replaced_;
+  for (auto& [tap, to] : taps_)
+    for (const auto& [id, watch] : std::exchange(to.watches, {})) reply(tap, MetaUnseen{id});
+  std::swap(table, table_);
+  expiry_.all(table_, world_.clock.now_ns());
+  run_leases();
+  return table;
 }
 
 void SimMeta::compact() {

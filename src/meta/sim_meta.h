@@ -1,4 +1,4 @@
-// The meta store of a simulated world: a table in memory that nothing can harm, and the ways to it, on which all goes
+// The meta store of a simulated world: a table in memory, and the ways to it, on which all goes
 // wrong that can. The clients are the real ones (meta/client.h). Each fault is counted.
 //
 //   delay         a question, and an answer, takes a random time
@@ -10,6 +10,7 @@
 //   full          transactions and new leases are refused
 //   compaction    the history goes; a watch that has not seen all of it gets a snapshot
 //   ended lease   as if the client had not been heard for its time
+//   replaced      it comes back with another table: an empty one, another cluster's, or a backup
 #pragma once
 #include <functional>
 #include <map>
@@ -47,11 +48,15 @@ class SimMeta {
   std::unique_ptr<MetaStore> attach(SimProcess* process, const Uuid& client, std::function<void()> wake,
                                     Clock* clock = nullptr);
 
+  std::unique_ptr<MetaLine> line(ProcessId process, const Uuid& client, std::function<void()> wake);
+
   SimMetaFaults faults;
-  void cut_off(const Uuid& client);  // its watches end
+  std::function<bool(const Uuid&)> admits;  // If set, only these clients can begin a watch.
+  void cut_off(const Uuid& client);         // its watches end
   void mend(const Uuid& client);
   void down();
   void up();
+  MetaTable replace(MetaTable table);  // Returns the old one. Watches end, and questions under way are lost.
   void compact();
   void end_lease(LeaseId lease);
   const MetaTable& table() const { return table_; }
@@ -100,6 +105,6 @@ class SimMeta {
   std::map<uint64_t, Tap> taps_;
   std::set<Uuid> cut_;
   bool down_ = false;
-  uint64_t last_tap_ = 0;
+  uint64_t last_tap_ = 0, replaced_ = 0;
 };
 }  // namespace rs::io

@@ -99,7 +99,7 @@ class Chaos {
           if (const auto* done = std::get_if<MetaCommitted>(&event))
             client.told.emplace_back(client.asked.at(done->call), done->revision);
       }
-      world_.scheduler.post(std::max(next_ns, world_.clock.now_ns()), [] {});
+      if (alarms_.insert(next_ns).second) world_.scheduler.post(next_ns, [] {});
       world_.scheduler.step();
     }
   }
@@ -107,6 +107,7 @@ class Chaos {
   SimWorld world_;
   SimMeta meta_{&world_};
   SimRandom draws_;
+  std::set<int64_t> alarms_;
   std::vector<Client> clients_;
 };
 

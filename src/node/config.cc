@@ -352,7 +352,7 @@ const std::vector<SettingRow>& setting_rows() {
       {"api", "RAINSTORM_API", "none", false, "TCP address of the API, besides the socket"},
       {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "where tasks listen, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes of another one are not spoken to"},
-      {"meta.host", "RAINSTORM_META_HOST", "", false, "node that keeps the meta store; else the first of join"},
+      {"meta.host", "RAINSTORM_META_HOST", "", false, "node that keeps the meta store; else the nodes agree on one"},
       {"meta.etcd", "RAINSTORM_META_ETCD", "", false,
        "addresses of an etcd that is the meta store; else a node keeps it"},
       {"files.copies", "RAINSTORM_FILES_COPIES", "3", false, "replicas of each file: 3, or 1; as the cluster was made"},

@@ -35,7 +35,7 @@ struct NodeConfig {
   io::Endpoint listen;                    // of datagrams and connections of nodes
   std::vector<io::Endpoint> join;         // seeds
   std::optional<io::Endpoint> api;        // besides the socket in the node's folder
-  std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the first seed, or this node
+  std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the nodes agree on one
   std::vector<io::Endpoint> meta_etcd;    // members of the etcd that is the meta store; empty: the embedded one
   uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only
   std::string cluster_name;

@@ -71,7 +71,7 @@ class Daemon final : public io::Loop, public StatusService {
     for (io::NetEvent& event : network_->take())
       if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
-    const int64_t meta_ns = meta_->step();
+    const int64_t meta_ns = meta_->step(*core_->members().view());
     if (stopping_ && (stop_now_ || core_->members().view()->presence == membership::Presence::kOut))
       return close_disks();
     if (!files().host().disk().ok()) return disk_failed();
@@ -99,6 +99,7 @@ class Daemon final : public io::Loop, public StatusService {
     return now;
   }
   std::vector<ConfigValue> config() override { return config_.values; }
+  Status recover_meta(const std::vector<std::string>& without) override { return meta_->recover(without); }
   void measure(MetricSheet* sheet) override {
     measure_membership(*core_->members().view(), core_->members().metrics(), sheet);
     measure_network(network_->metrics(), sheet);
@@ -258,15 +259,17 @@ class Daemon final : public io::Loop, public StatusService {
     return Ok();
   }
 
-  // Without an etcd the meta store lives on one node: the first one that all are told to join.
   Status open_meta() {
-    const io::Endpoint& self = listens_;
-    const io::Endpoint host = config_.meta_host      ? *config_.meta_host
-                              : config_.join.empty() ? self
-                                                     : config_.join.front();
-    const auto wake = [this] { runner_->wake(this); };
-    const NodeMetaOptions options{
-        identity_->uuid(), config_.cluster_name, config_.meta_etcd, self, host, paths_.folder + "/meta", wake};
+    const NodeMetaOptions options{.node = identity_->uuid(),
+                                  .name = config_.name,
+                                  .cluster = config_.cluster_name,
+                                  .etcd = config_.meta_etcd,
+                                  .self = listens_,
+                                  .seeds = config_.join,
+                                  .host = config_.meta_host,
+                                  .folder = paths_.folder,
+                                  .wake = [this] { runner_->wake(this); },
+                                  .unknown_to = [this](const auto& keys) { return files().host().unknown_to(keys); }};
     StatusOr<std::unique_ptr<NodeMeta>> meta =
         NodeMeta::open(options, {clock_.get(), random_.get(), directory_.get(), network_.get(), runner_.get()});
     if (!meta.ok()) return folder_refused(options.folder, meta.status());

@@ -102,6 +102,8 @@ class Client {
         return protocol();
       case Kind::kDrop:
         return drop();
+      case Kind::kRecoverMeta:
+        return recover_meta();
       case Kind::kJoin:
         return join();
       case Kind::kLeave:
@@ -155,6 +157,14 @@ class Client {
     JsonObject body;
     body.text("mode", mode).boolean("suspicion", suspicion == "suspect");
     return print_change(api_.ask("PUT", "/api/v1/protocol", body.str()), protocol_text);
+  }
+
+  Status recover_meta() {
+    const nlohmann::json body = {{"without", command_.words}};
+    const std::string text = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    return print_change(api_.ask("POST", "/api/v1/meta/recover", text), [](std::string_view) -> StatusOr<std::string> {
+      return std::string("the recovery has begun; until it is done, `rainstorm status` says what it waits for\n");
+    });
   }
 
   Status drop() {

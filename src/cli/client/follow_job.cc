@@ -79,7 +79,7 @@ class JobFollower {
     const auto id = error_id(round);
     const bool passes = id == ErrorId::kNoJob ||  // the node that leads has not heard of it yet
                         id == ErrorId::kUnreachable || id == ErrorId::kTimedOut || id == ErrorId::kFsTimedOut ||
-                        id == ErrorId::kNoQuorum;
+                        id == ErrorId::kNoQuorum || id == ErrorId::kMetaAway;
     if (!passes || now_ms - heard_ms_ > kPatientMs) return round;
     client_->choose(ApiClient::Whose::kAny).IgnoreError();  // none answers: perhaps the next time
     return Ok();

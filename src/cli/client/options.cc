@@ -52,6 +52,7 @@ const std::vector<Form>& forms() {
       {"node", "protocol", Kind::kProtocol, 0, 2, "node protocol [gossip|ping suspect|nosuspect]", {}},
       {"node", "drop", Kind::kDrop, 0, 1, "node drop [FRACTION] [--all]", {"--all"}},
       {"node", "watch", Kind::kWatch, 0, 0, "node watch", {}},
+      {"node", "recover-meta", Kind::kRecoverMeta, 0, kAny, "node recover-meta [LOST-NODE ...]", {}},
       {"status", "", Kind::kStatus, 0, 0, "status", {}},
       {"config", "show", Kind::kConfig, 0, 0, "config show [--origin]", {"--origin"}},
       {"logs", "", Kind::kLogs, 0, 1, "logs [JOB] [-f] [--lines N]", {"--follow", "--lines"}},

@@ -19,6 +19,7 @@ struct ClientCommand {
     kSuspects,
     kProtocol,
     kDrop,
+    kRecoverMeta,
     kWatch,
     kStatus,
     kConfig,

@@ -39,6 +39,8 @@ class Health final : public FileOperation {
 
   FileStep next() override {
     if (left_ > 0) return {};
+    // Without the meta store nothing is known of the files; local_health() still reports the disk.
+    if (!deps_.fs.host().authority().ready()) return {.kind = FileStep::Kind::kEnd, .health = health_};
     if (std::exchange(told_, true)) return {.kind = FileStep::Kind::kEnd};
     look_at_records();
     for (const auto& [number, group] : unwell_) health_.unwell.push_back(group);

@@ -79,7 +79,7 @@ class Walk : public Operation {
       if (reply->more) page(group, reply->files.back().name);
     };
     if (!raw_) return calls_.call(std::move(ask), told);
-    if (deps_.fs.host().groups().count(group) > 0)
+    if (deps_.fs.host().groups().count(group) > 0 || !deps_.fs.host().can_list(group))
       calls_.call_node(deps_.fs.host().options().node, std::move(ask), told);
   }
 
@@ -257,7 +257,9 @@ class Usage final : public Operation {
  public:
   Usage(const Deps& deps, const FileOrder& order) : Operation(deps, order) {
     for (const Uuid& node : deps.fs.host().living()) nodes_.push_back(node);
-    begin_node();
+    // This node answers once it knows the groups; before that all nodes would seem to store nothing.
+    calls_.call_node(deps.fs.host().options().node, {0, hydfs::GroupId(0), hydfs::HealthAsk()},
+                     [this](const StatusOr<hydfs::Reply>& reply) { reply.ok() ? begin_node() : end(reply.status()); });
   }
 
  private:

@@ -107,7 +107,6 @@ StatusOr<SettingTexts> with_defaults(const MachineSetup& setup, const std::optio
   settings.try_emplace("name", io::host_name());
   settings.try_emplace("api", io::Endpoint{address.kind, address.host, kDefaultApiPort}.text());
   if (seed) settings["join"] = seed->text();
-  if (!seed && !settings.contains("meta.etcd")) settings["meta.host"] = address.text();
   return settings;
 }
 

@@ -29,6 +29,7 @@ const std::map<std::string, FileFaults::Deed>& FileFaults::deeds() {
 
 void FileFaults::begin(int64_t weather_ns) {
   for (const std::string& name : workload_.table->faults) {
+    if (StoreFaults::has(name) && workload_.fault(name).high == 0) continue;
     const uint64_t times = workload_.fault(name).draw(&random_);
     for (uint64_t i = 0; i < times; ++i)
       cluster_.later(static_cast<int64_t>(random_.below(static_cast<uint64_t>(weather_ns))),
@@ -39,7 +40,8 @@ void FileFaults::begin(int64_t weather_ns) {
 void FileFaults::strike(const std::string& name) {
   if (mended_) return;
   if (waits_for_moment(name)) return static_cast<void>(waiting_.insert(name));
-  if ((this->*deeds().at(name))(some_node())) return static_cast<void>(++counts_[name]);
+  if (StoreFaults::has(name) ? store_.strike(name) : (this->*deeds().at(name))(some_node()))
+    return static_cast<void>(++counts_[name]);
   cluster_.later(between_ms(50, 250), [this, name] { strike(name); });
 }
 
@@ -309,6 +311,7 @@ bool FileFaults::truncate(size_t node) {
 
 void FileFaults::mend() {
   mended_ = true;
+  store_.mend();
   cluster_.wire().heal();
   cluster_.wire().usual.breaks = 0;
   meta_up();

@@ -29,7 +29,7 @@
 //   torn         the end of a dead node's newest segment is gone, at any byte
 //   truncate     a dead node's segment ends in the middle
 //
-// And some wait for their moment (file_moments.h).
+// Some wait for their moment (file_moments.h), and some replace the meta store (store_faults.h).
 #pragma once
 #include <map>
 #include <set>
@@ -38,6 +38,7 @@
 
 #include "sim/files/file_cluster.h"
 #include "sim/files/file_watch.h"
+#include "sim/files/store_faults.h"
 #include "sim/files/workload.h"
 
 namespace rs::sim {
@@ -95,6 +96,7 @@ class FileFaults {
   FileCluster& cluster_;
   FileWatch& watch_;
   io::SimRandom random_;
+  StoreFaults store_{&cluster_};
   std::map<std::string, uint64_t> counts_;
   std::multiset<std::string> waiting_;                   // for their moment
   std::map<hydfs::GroupId, hydfs::LogIndex> committed_;  // when it was last looked at

@@ -28,12 +28,30 @@ FileLife::FileLife(FileHome* home, io::SimWire* wire, io::SimMeta* meta, const F
   network.wake = wake;
   network_ = wire->attach(home->host, process_.id, std::move(network), &process_.random);
   RS_CHECK(network_->listen(home->address).ok(), "one life at a time");
-  meta_ = meta->attach(&process_, home->node, wake, &clock_);
+  opened_ = attach(meta, options.guarded, deps);
+  if (!opened_.ok()) return;
   hydfs::HostOptions host = options.host;
   host.node = home->node;
   files_.emplace(host, hydfs::HostDeps{clock_, process_.random, *network_, *meta_, *store_}, std::move(found));
   process_.runner->start(store_.get(), home->name + " store");
   process_.runner->start(this, home->name);
+}
+
+Status FileLife::attach(io::SimMeta* meta, bool guarded, const hydfs::StoreDeps& disk) {
+  std::unique_ptr<io::MetaLine> line = meta->line(process_.id, home_.node, disk.wake);
+  if (guarded) {
+    auto copy = io::MetaCopy::open(disk.folder, {disk.directory, disk.runner, disk.space, disk.wake});
+    if (!copy.ok()) return copy.status();
+    copy_ = *std::move(copy);
+    const auto unknown_to = [this](const io::MetaKeys& keys) { return files_->host().unknown_to(keys); };
+    guard_.emplace(io::MetaUser{home_.node, home_.name, hydfs::kGroupPrefix, {}, unknown_to},
+                   io::MetaGuard::Deps{copy_.get(), &clock_, &process_.random, disk.wake});
+    guard_->use(std::move(line), "simulated");
+    line = guard_->client_line();
+  }
+  meta_ = std::make_unique<io::MetaClient>(io::MetaClientOptions{.client = home_.node}, std::move(line), &clock_,
+                                           &process_.random);
+  return Ok();
 }
 
 FileLife::~FileLife() = default;

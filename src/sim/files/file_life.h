@@ -14,6 +14,7 @@
 #include "io/runner.h"
 #include "io/sim/wire.h"
 #include "io/sim/world.h"
+#include "meta/guard.h"
 #include "meta/sim_meta.h"
 
 namespace rs::sim {
@@ -46,6 +47,7 @@ class HomeClock final : public io::Clock {  // monotonic, and wrong
 struct FileLifeOptions {
   hydfs::HostOptions host;
   hydfs::StoreOptions store;
+  bool guarded = false;  // The node checks its meta store and keeps a copy of it, as a daemon does (L7).
 };
 
 class FileLife final : public io::Loop {
@@ -63,12 +65,16 @@ class FileLife final : public io::Loop {
 
   const Status& opened() const { return opened_; }
   hydfs::FileSystem& files() { return *files_; }
+  io::MetaGuard& guard() { return guard_.value(); }
+  const io::MetaCopy& meta_copy() const { return *copy_; }
   const FileHome& home() const { return home_; }
   const io::NetworkMetrics& network() const { return network_->metrics(); }
   io::ProcessId process() const { return process_.id; }
   bool tail_was_cut() const { return tail_was_cut_; }
 
  private:
+  Status attach(io::SimMeta* meta, bool guarded, const hydfs::StoreDeps& disk);
+
   FileHome& home_;
   io::SimWorld& world_;
   const std::function<void(FileLife&)> stepped_;
@@ -78,6 +84,8 @@ class FileLife final : public io::Loop {
   bool tail_was_cut_ = false;
   std::unique_ptr<hydfs::Store> store_;
   std::unique_ptr<io::Network> network_;
+  std::unique_ptr<io::MetaCopy> copy_;
+  std::optional<io::MetaGuard> guard_;
   std::unique_ptr<io::MetaStore> meta_;
   std::optional<hydfs::FileSystem> files_;
   std::vector<Command> commands_;

@@ -117,6 +117,33 @@ TEST_F(FileSystemTest, ACallSaysWhatItWaitedFor) {
   EXPECT_EQ(status.message().substr(0, 37), "waits for a copy: 1 of 3 replicas ali");
 }
 
+TEST_F(FileSystemTest, ASilentMetaStoreIsNamed) {
+  start(4);
+  cluster->meta().down();
+  const Status status = ask(0, propose_create(writer.file, kName)).status();
+  EXPECT_EQ(error_id(status), ErrorId::kMetaAway);
+  EXPECT_EQ(status.message().substr(0, 31), "the meta store has not answered");
+}
+
+TEST_F(FileSystemTest, TheFirstFileWaitsForANodeThatStartsAMomentLater) {
+  cluster.emplace(&world, FileLifeOptions(), 10 * kMillisecond);
+  for (size_t node = 0; node < 2; ++node) cluster->boot(cluster->add());
+  cluster->later(500 * kMillisecond, [this] { cluster->boot(cluster->add()); });
+  make_file();
+  EXPECT_EQ(record().members.size(), 3U);
+}
+
+TEST_F(FileSystemTest, ANodeThatHasJustStartedListsItsFiles) {
+  start(3);
+  make_file();
+  for (size_t node = 0; node < 3; ++node) {
+    cluster->crash(node);
+    cluster->boot(node);
+    const hydfs::LookAsk list{"", false, "", std::nullopt, true};
+    EXPECT_EQ(ask(node, list, {.node = cluster->home(node).node})->files.size(), 1U);
+  }
+}
+
 TEST_F(FileSystemTest, ADeadNodeIsNotWaitedFor) {
   start(3);
   make_file();

@@ -74,6 +74,7 @@ class FilesRun {
     FileLifeOptions options;
     const size_t nodes = knob("nodes");
     options.host.copies = std::min<size_t>(knob("copies"), nodes);
+    options.guarded = StoreFaults::any_in(workload_);
     options.host.room.least_free_bytes = 0;  // disks are small here
     options.host.copy_bytes_per_s = knob("copy_kb") << 10;
     options.store.segment_bytes = knob("segment_kb") << 10;

@@ -28,11 +28,11 @@ const WeatherTable& table() {
           {"segment_kb", {16, 256}},
           {"copy_kb", {50, 100'000}},  // a second, to learners
       },
-      {"crash",       "crash_at",    "crash_all",     "power_loss",   "pause",         "split",
-       "one_way",     "cut_meta",    "meta_down",     "compact",      "slow_disk",     "rumour",
-       "join",        "clock",       "sync_error",    "new_disk",     "flip",          "flip_live",
-       "flip_both",   "torn",        "truncate",      "die_synced",   "die_committed", "die_two",
-       "die_staging", "die_copying", "power_copying", "learner_disk", "full_disk",     "flip_many"}};
+      {"crash",      "crash_at",      "crash_all",  "power_loss",  "pause",       "split",         "one_way",
+       "cut_meta",   "meta_down",     "compact",    "slow_disk",   "rumour",      "join",          "clock",
+       "sync_error", "new_disk",      "flip",       "flip_live",   "flip_both",   "torn",          "truncate",
+       "die_synced", "die_committed", "die_two",    "die_staging", "die_copying", "power_copying", "learner_disk",
+       "full_disk",  "flip_many",     "meta_other", "meta_empty",  "meta_gone",   "meta_restored"}};
   return kTable;
 }
 }  // namespace
