@@ -35,7 +35,8 @@ std::string encode_start(const TaskStart& start) {
 
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
   StartBytes read;
-  const bool whole = read_fields(bytes, &read);
+  // During an upgrade an older node starts this binary. It sends neither last_port nor key_file.
+  const bool whole = read_fields(bytes, &read) || read_fields(std::string(bytes).append(2, '\0'), &read);
   const StatusOr<io::Endpoint> node = io::parse_endpoint(read.node), listen = io::parse_endpoint(read.listen);
   if (!whole || !node.ok() || !listen.ok())
     return make_error(ErrorId::kStateDamaged, "what a task is to start with can't be read");

@@ -104,7 +104,8 @@ Status ApiClient::choose_named(const std::string& node, std::vector<std::string>
 // *names with those that it knows. Empty: there is no such node, or nobody to ask.
 StatusOr<std::string> ApiClient::address_of(const std::string& node, std::vector<std::string>* names) {
   const std::string entry = console_.environment("RAINSTORM_NODE").value_or("");
-  if (is_address(entry) && console_.environment("RAINSTORM_TOKEN")) {
+  if ((is_address(entry) || (names->empty() && !entry.empty() && entry != node)) &&
+      console_.environment("RAINSTORM_TOKEN")) {
     RS_RETURN_IF_ERROR(use_address(entry, entry));
   } else if (!names->empty() && backend_.directory->stat(cluster_.machine_config()).ok()) {
     RS_RETURN_IF_ERROR(choose_first(*names));
@@ -124,15 +125,23 @@ StatusOr<std::string> ApiClient::address_of(const std::string& node, std::vector
                     {{"next", "rainstorm node ls"}});
 }
 
+void ApiClient::list_all_nodes(std::vector<std::string>* names) {
+  cluster_ = find_cluster(command_.cluster, console_.environment, console_.working_directory).value_or(cluster_);
+  address_of("", names).IgnoreError();
+}
+
+// tls:// asks for TLS also on loopback, where a tunnel to another machine may begin.
 Status ApiClient::use_address(const std::string& name, const std::string& address) {
-  const auto endpoint = backend_.resolve(address);
+  constexpr std::string_view kTls = "tls://";
+  const auto endpoint = backend_.resolve(address.substr(address.starts_with(kTls) ? kTls.size() : 0));
   if (!endpoint.ok()) return make_error(ErrorId::kBadValue, "--node " + std::string(endpoint.status().message()));
   name_ = name;
   endpoint_ = *endpoint;
+  tls_ = address.starts_with(kTls) || io::is_remote(endpoint_);
   token_ = std::string(absl::StripAsciiWhitespace(console_.environment("RAINSTORM_TOKEN").value_or("")));
   if (io::is_secret(token_)) return Ok();
   if (!token_.empty()) return make_error(ErrorId::kApiToken, "RAINSTORM_TOKEN is not a token of 64 hexadecimal digits");
-  if (!io::is_remote(endpoint_)) {
+  if (!tls_) {
     const StatusOr<std::string> token = backend_.token(cluster_);
     token_ = token.value_or("");
     return absl::IsNotFound(token.status()) ? Ok() : token.status();
@@ -158,6 +167,7 @@ Status ApiClient::choose_first(const std::vector<std::string>& names) {
 }
 
 Status ApiClient::use(const std::string& name) {
+  tls_ = false;
   name_ = name;
   const auto endpoint = io::parse_endpoint("unix:" + cluster_.node(name).api_socket);
   if (!endpoint.ok()) return make_error(ErrorId::kUnreachable, std::string(endpoint.status().message()));
@@ -196,7 +206,7 @@ StatusOr<io::HttpAnswer> ApiClient::call(io::HttpCall* wanted, const io::HttpRea
   constexpr int kLeastError = 300;
   if (!token_.empty() && io::find_header(wanted->headers, "Authorization").empty())
     wanted->headers.emplace_back("Authorization", "Bearer " + token_);
-  if (io::is_remote(endpoint_)) wanted->tls_key = token_verifier(token_);
+  wanted->tls_key = tls_ ? token_verifier(token_) : "";
   if (!wanted->body.empty() && io::find_header(wanted->headers, "Content-Type").empty())
     wanted->headers.emplace_back("Content-Type", "application/json");
   auto answer = backend_.call(endpoint_, *wanted, reader, cancelled);
@@ -213,7 +223,9 @@ Status ApiClient::told(const Status& status) const {
                       {{"where", reason}, {"next", "--node picks another one"}});
   if (absl::IsUnauthenticated(status))
     return make_error(ErrorId::kApiToken, name_ + " does not accept the token: it is wrong or revoked",
-                      {{"next", "check RAINSTORM_TOKEN, and that the port is the API's (7080 by default)"}});
+                      {{"next",
+                        "check RAINSTORM_TOKEN, and that the port is the API's (7080 by default). A node that has just "
+                        "started accepts tokens once it has reached another one"}});
   if (absl::IsDataLoss(status))
     return make_error(ErrorId::kApiAnswer, reason,
                       {{"next", "nodes meet at another port than the API's: --node takes a node's name too"}});

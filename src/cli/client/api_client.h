@@ -29,6 +29,9 @@ class ApiClient {
   // Asks the node for the other machines of its cluster, so that change_to_another() knows them when it is gone.
   void learn_machines();
 
+  // On real machines, replaces the names of the local nodes with those of all. Not for a client that has chosen.
+  void list_all_nodes(std::vector<std::string>* names);
+
   // The answer of a call that succeeded. kUnreachable, kTimedOut, or what the node itself says.
   StatusOr<std::string> ask(const std::string& method, const std::string& target, const std::string& body = "");
   // As ask(), of any call: its own time limit, and what else it carries. *status: of the answer.
@@ -66,6 +69,7 @@ class ApiClient {
   ClusterFolder cluster_;
   std::string name_, token_;
   io::Endpoint endpoint_;
+  bool tls_ = false;
   std::vector<std::pair<std::string, std::string>> machines_;  // name and API address; the next to try is first
 };
 }  // namespace rs

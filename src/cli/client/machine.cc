@@ -166,7 +166,7 @@ class MachineCommand {
   StatusOr<int> revoke_token() {
     RS_ASSIGN_OR_RETURN(answer, change("DELETE", "/api/v1/tokens/" + encode_component(command_.words[0])));
     say(answer, "revoked " + command_.words[0] + " on " + names_in(answer, "confirmed") + "\n");
-    return warn_of_missing(answer, "a node accepts the token until it is back in the cluster");
+    return warn_of_missing(answer, "a node that runs but is cut off still accepts the token");
   }
 
   StatusOr<int> list_tokens() {
@@ -207,9 +207,11 @@ bool is_machine_command(const ClientCommand& command, const Console& console, co
     if (is_setup_option(option)) return true;
   if (command.words.empty() || !command.node.empty() || !console.environment("RAINSTORM_NODE").value_or("").empty())
     return false;
-  if (const auto seed = io::parse_endpoint(command.words[0]); seed.ok() && !io::is_remote(*seed)) return false;
+  const auto seed = io::parse_endpoint(command.words[0]);
   const auto cluster = find_cluster(command.cluster, console.environment, console.working_directory);
-  return cluster.ok() && backend.node_names(*cluster).value_or(std::vector<std::string>{}).empty();
+  if (!cluster.ok() || (seed.ok() && !io::is_remote(*seed))) return false;
+  if (!seed.ok() && backend.directory->stat(cluster->machine_config()).ok()) return true;  // It says "set up already".
+  return backend.node_names(*cluster).value_or(std::vector<std::string>{}).empty();
 }
 
 StatusOr<int> run_machine_command(const ClientCommand& command, const Console& console, const ClientBackend& backend,

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "cli/client/api_client.h"
 #include "cli/client/classic.h"
 #include "cli/client/client.h"
 #include "cli/client/shell_completion.h"
@@ -118,7 +119,7 @@ class ShellLoop {
     code_ = run_client(command, console_, backend_, cancelled);
   }
 
-  // A node is one of the cluster's folder, or an endpoint.
+  // A node is one of the cluster's folder, one on another machine, or an endpoint.
   StatusOr<std::vector<std::string>> multiappend(const std::vector<std::string>& words) const {
     std::vector<std::string> names;
     if (const auto cluster = find_cluster(shell_.cluster, console_.environment, console_.working_directory);
@@ -127,6 +128,7 @@ class ShellLoop {
       if (!found.ok()) return found.status();
       names = *found;
     }
+    ApiClient(shell_, console_, backend_).list_all_nodes(&names);
     return modern_multiappend({words.begin() + 1, words.end()}, [&](const std::string& word) {
       return std::find(names.begin(), names.end(), word) != names.end() || io::parse_endpoint(word).ok();
     });

@@ -35,7 +35,7 @@ class Call {
     if (!socket.ok()) return socket.status();
     socket_ = *std::move(socket);
     RS_RETURN_IF_ERROR(connected());
-    RS_RETURN_IF_ERROR(is_remote(to_) ? send_encrypted() : send(call_head(call_), call_.body));
+    RS_RETURN_IF_ERROR(!call_.tls_key.empty() ? send_encrypted() : send(call_head(call_), call_.body));
     RS_RETURN_IF_ERROR(receive());
     return std::move(answer_);
   }

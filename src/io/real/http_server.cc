@@ -85,11 +85,11 @@ class Door : public std::enable_shared_from_this<Door> {
     sessions_.push_back(start_session(house_, std::move(socket), at(), std::move(place)));
   }
 
-  // Strangers who connect and say nothing must not keep people out: the oldest one gives up its place.
+  // Strangers and idle connections must not keep people out: the oldest one gives up its place.
   void make_room() {
     std::erase_if(sessions_, [](const auto& session) { return session.expired(); });
-    for (; *connections_ >= house_.options.limits.connections && !sessions_.empty(); sessions_.pop_front())
-      if (const auto session = sessions_.front().lock()) session->close_if_stranger();
+    for (size_t i = 0; i < sessions_.size() && *connections_ >= house_.options.limits.connections; ++i)
+      if (const auto session = sessions_[i].lock()) session->give_way();
   }
 
   // What fits into the socket's buffer, and no memory of ours.
@@ -105,7 +105,7 @@ class Door : public std::enable_shared_from_this<Door> {
   const BoundSocket listener_;
   asio::posix::stream_descriptor waiter_;  // borrows listener_
   asio::steady_timer pause_;
-  std::deque<std::weak_ptr<HttpSession>> sessions_;  // that may be strangers, oldest first
+  std::deque<std::weak_ptr<HttpSession>> sessions_;  // oldest first
   const std::shared_ptr<size_t> connections_ = std::make_shared<size_t>(0);
 };
 

@@ -46,8 +46,8 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void write(std::string bytes) override;
   void finish() override;
   void cut() override;
-  void close_if_stranger() override {
-    if (tls_ && !tls_->established()) close();
+  void give_way() override {
+    if (tls_ && (!tls_->established() || (state_ == State::kReading && !begun_))) close();
   }
 
  private:
@@ -230,7 +230,7 @@ bool RealSession::accept_head() {
 }
 
 void RealSession::ask() {
-  keep_alive_ = parser_.keep_alive();
+  keep_alive_ = parser_.keep_alive() && !(tls_ && tls_->key_was_retired());
   chunked_ = parser_.is_http11();
   HttpRequest request = body_length_ > 0 ? parser_.take_head() : parser_.take();
   if (std::exchange(body_length_, 0) > 0) request.body = std::exchange(body_, {});

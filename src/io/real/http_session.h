@@ -28,7 +28,7 @@ class HttpSession {
   virtual void write(std::string bytes) = 0;
   virtual void finish() = 0;
   virtual void cut() = 0;
-  virtual void close_if_stranger() = 0;  // A stranger has not finished the TLS handshake.
+  virtual void give_way() = 0;  // With TLS, closes unless a client that has proved a key is being served.
 };
 
 // Lives until its connection ends; `place` is held as long. At a Unix socket the peer is of the same user.

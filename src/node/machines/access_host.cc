@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/time.h"
@@ -31,13 +32,40 @@ AccessHost::AccessHost(Options options, Deps deps)
     log_event(LogLevel::kError, "tokens cannot be read: none is accepted until another node sends them",
               {{"file", options_.tokens_file}});
   }
+  read_peers();
+  tokens_in_doubt_ = !peers_.empty() && !credentials_.tokens.empty();
   apply();
   see_members();
 }
 
+void AccessHost::read_peers() {
+  const std::vector<std::string> lines = absl::StrSplit(deps_.read(options_.peers_file).value_or(""), '\n');
+  for (const std::string& line : lines) {
+    const std::pair<std::string, std::string> words = absl::StrSplit(line, ' ');
+    const StatusOr<io::Endpoint> address = io::parse_endpoint(words.first);
+    if (address.ok() && words.first != options_.self.address) peers_[*address] = words.second;
+  }
+  saved_peers_ = peers_;
+}
+
+void AccessHost::write_peers() {
+  if (peers_ == saved_peers_) return;
+  std::string text;
+  for (const auto& [address, name] : peers_) absl::StrAppend(&text, address.text(), " ", name, "\n");
+  if (deps_.write(options_.peers_file, text).ok()) saved_peers_ = peers_;  // Else it is tried again in a second.
+}
+
 int64_t AccessHost::step() {
-  if (deps_.clock.now_ns() >= read_key_ns_) read_key_file();
+  if (deps_.clock.now_ns() >= read_key_ns_) {
+    read_key_file();
+    write_peers();
+  }
   see_members();
+  const auto agrees = [this](const auto& peer) { return is_current(peer.first); };
+  if (tokens_in_doubt_ && (peers_.empty() || std::ranges::any_of(peers_, agrees))) {
+    tokens_in_doubt_ = false;
+    apply();
+  }
   advance_key();
   return std::min(read_key_ns_, checks_.step());
 }
@@ -51,6 +79,11 @@ void AccessHost::read_key_file() {
                       : text.ok() ? options_.key_file + " holds no key"
                                   : std::string(text.status().message());
   if (!ring || *ring == credentials_.ring) return;
+  if (ring->step < credentials_.ring.step) {  // Tasks read the file too, so it is put right.
+    log_event(LogLevel::kWarn, "key file holds an older key: the newer one is written back");
+    key_file_trouble_ = std::string(deps_.write(options_.key_file, credentials_.ring.text()).message());
+    return;
+  }
   credentials_.ring = *ring;
   log_event(LogLevel::kInfo, "key file changed", {{"key", key().fingerprint}, {"step", ring->step}});
   apply();
@@ -76,7 +109,9 @@ Status AccessHost::save(const Credentials& newer) {
   }
   save_trouble_ = std::string(saved.message());
   apply();
-  return saved.ok() ? saved : make_error(ErrorId::kNodeFolder, "the change cannot be saved: " + save_trouble_);
+  return saved.ok() ? saved
+                    : make_error(ErrorId::kNodeFolder, "the change cannot be saved: " + save_trouble_,
+                                 {{"next", "repeat the command on another node, with --node"}});
 }
 
 void AccessHost::apply() {
@@ -84,7 +119,8 @@ void AccessHost::apply() {
   valid_.clear();
   for (const std::string& key : credentials_.ring.keys) valid_[token_verifier(machine_token(key))] = {"cluster key"};
   for (const StoredToken& token : credentials_.tokens)
-    if (!token.info.revoked && !revoked_.contains(token.verifier)) valid_[token.verifier] = token.info;
+    if (!tokens_in_doubt_ && !token.info.revoked && !revoked_.contains(token.verifier))
+      valid_[token.verifier] = token.info;
   std::vector<std::string> verifiers;
   for (const auto& [verifier, info] : valid_) verifiers.push_back(verifier);
   deps_.use_keys(credentials_.ring.keys, std::move(verifiers));
@@ -113,7 +149,13 @@ void AccessHost::see_members() {
     if (check_members && member.standing.state != membership::State::kLeft)
       targets[address] = {member.name, lives(member) ? member.id.generation.value : 0};
     if (awaited_ && lives(member)) awaited_->insert(address);
+    if (!check_members || !lives(member) || peers_[address] == member.name) continue;
+    std::erase_if(peers_, [&name = member.name](const auto& peer) { return peer.second == name; });  // It has moved.
+    peers_[address] = member.name;
   }
+  write_peers();
+  for (const auto& [address, name] : peers_)
+    members_.try_emplace(address, membership::Member{.name = name, .standing = {membership::State::kLeft}});
   checks_.set_targets(targets);
 }
 
@@ -128,9 +170,14 @@ PeerMessage AccessHost::answer(const PeerMessage& request) {
   if (const auto tokens = decode_tokens(request.tokens); ring && tokens) {
     Credentials merged = credentials_;
     merged.merge({*ring, *tokens});
+    for (StoredToken& token : merged.tokens) token.info.revoked |= revoked_.contains(token.verifier);
     save(merged).IgnoreError();  // The digest tells the sender, who tries again.
   }
-  PeerMessage answer{.digest = digest_};
+  // A node that could not save a revocation must not vouch for its old tokens.
+  const auto unsaved = [this](const StoredToken& token) {
+    return !token.info.revoked && revoked_.contains(token.verifier);
+  };
+  PeerMessage answer{.digest = std::ranges::any_of(credentials_.tokens, unsaved) ? "" : digest_};
   if (request.candidate == 0) return answer;
   std::vector<std::string> seeds = {options_.self.address};
   answer.names = {options_.self.name};
@@ -166,6 +213,7 @@ Status AccessHost::replace_key(bool force) {
                       {{"next", "start them, or go on without them: rainstorm key replace --force"}});
   if (!credentials_.ring.replacing())
     RS_RETURN_IF_ERROR(save({credentials_.ring.next(&deps_.random), credentials_.tokens}));
+  std::erase_if(peers_, [&](const auto& peer) { return !living.contains(peer.first); });
   awaited_ = std::move(living);
   advance_key();
   return Ok();
@@ -210,7 +258,7 @@ StatusOr<std::string> AccessHost::create_token(const std::string& name, bool rea
   Credentials newer = credentials_;
   newer.merge({.tokens = {{token_verifier(token), {name, read_only, deps_.clock.wall_ns()}}}});
   RS_RETURN_IF_ERROR(save(newer));
-  RS_CHECK(authenticate(token).has_value(), "a new token works at once on this node");
+  RS_CHECK(tokens_in_doubt_ || authenticate(token), "a new token works at once on this node");
   log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", read_only ? "read-only" : "full"}});
   return token;
 }
@@ -241,6 +289,7 @@ std::vector<std::string> AccessHost::warnings() const {
   std::vector<std::string> lines = checks_.warnings();
   if (credentials_.ring.replacing())
     lines.push_back("the key is being replaced, and the old one still works; rainstorm key replace finishes that");
+  if (tokens_in_doubt_) lines.push_back("tokens are refused until another node confirms that none was revoked");
   if (!key_file_trouble_.empty()) lines.push_back("the key file cannot be used: " + key_file_trouble_);
   if (!save_trouble_.empty()) lines.push_back("a change of the key or the tokens cannot be saved: " + save_trouble_);
   return lines;

@@ -16,7 +16,7 @@ class AccessHost final : public AccessService {
   struct Options {
     MachineFacts self;
     io::KeyRing ring;  // from key_file
-    std::string key_file, tokens_file;
+    std::string key_file, tokens_file, peers_file;
     std::vector<io::Endpoint> seeds;
     std::vector<std::pair<std::string, std::string>> settings;  // that a machine takes over when it joins
   };
@@ -49,6 +49,8 @@ class AccessHost final : public AccessService {
   void apply();
   void read_key_file();
   void see_members();
+  void read_peers();
+  void write_peers();
   void advance_key();
   bool is_current(const io::Endpoint& address) const;
   PeerMessage request(const PeerChecks::Target& to, const PeerChecks::Result& last) const;
@@ -62,6 +64,11 @@ class AccessHost final : public AccessService {
   std::set<std::string> revoked_;           // Verifiers. A revocation holds even if the disk refuses it.
   std::string key_file_trouble_, save_trouble_;
   int64_t read_key_ns_ = 0;
+  bool tokens_in_doubt_ = false;  // After a start, until a peer has the same: one may have been revoked meanwhile.
+
+  // The names of all nodes that were seen alive, by address. Membership forgets them at a restart and after a while,
+  // but they still need a new key, and still accept a revoked token.
+  std::map<io::Endpoint, std::string> peers_, saved_peers_;
 
   std::shared_ptr<const membership::MemberView> view_;  // that members_ was made from
   std::map<io::Endpoint, membership::Member> members_;  // the others, each in its latest life

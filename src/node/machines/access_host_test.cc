@@ -44,10 +44,13 @@ struct AccessNode final : io::Loop {
       disk->files[path] = bytes;
       return Ok();
     };
-    access.emplace(AccessHost::Options{{disk->version, name, address(i).text()}, disk->ring(), "key", "tokens"},
-                   AccessHost::Deps{world.clock, process.random, *network, [this] { return members->view(); }, read,
-                                    write, [this](const auto& keys, const auto&) { members->set_keys(keys); }});
-    EXPECT_TRUE(members->join({address((i + 1) % 3), address((i + 2) % 3)}).ok());
+    access.emplace(
+        AccessHost::Options{{disk->version, name, address(i).text()}, disk->ring(), "key", "tokens", "peers"},
+        AccessHost::Deps{world.clock, process.random, *network, [this] { return members->view(); }, read, write,
+                         [this](const auto& keys, const auto&) { members->set_keys(keys); }});
+    std::vector<io::Endpoint> seeds;  // the earlier machines, as after `node init` and `node join`
+    for (uint32_t before = 0; before < i; ++before) seeds.push_back(address(before));
+    EXPECT_TRUE(members->join(seeds).ok());
     process.runner->start(this, name);
   }
   ~AccessNode() override { world.crash(process.id); }
@@ -144,7 +147,7 @@ TEST(AccessHost, DatagramsPassWhileNodesAreOneStepApart) {
 
 TEST(AccessHost, ARevocationReachesANodeThatWasDownAndOneWithAFullDisk) {
   AccessCluster c(2);
-  const std::string token = c[0].create_token("ann", true).value();
+  const std::string token = c[0].create_token("ann", true).value(), other = c[1].create_token("bob", true).value();
   ASSERT_TRUE(c.run([&] { return c.agreed(); }));
   c.nodes[2].reset();
   c.disks[0].full = true;
@@ -153,11 +156,31 @@ TEST(AccessHost, ARevocationReachesANodeThatWasDownAndOneWithAFullDisk) {
   EXPECT_FALSE(c[0].authenticate(token));
   EXPECT_FALSE(c[1].machines()[0].current);
   c.restart(2);
-  EXPECT_TRUE(c[2].authenticate(token).value().read_only);
-  EXPECT_FALSE(c[2].authenticate(token_verifier(token)));
+  EXPECT_FALSE(c.run([&] { return c.nodes[2]->access->authenticate(token).has_value(); }, 5 * kSecond));
+  EXPECT_TRUE(c[2].authenticate(other));
+  EXPECT_FALSE(c[2].authenticate(token_verifier(other)));
   c.disks[0].full = false;
   ASSERT_TRUE(c.run([&] { return c.agreed(); }));
   for (size_t i = 0; i < 3; ++i) EXPECT_FALSE(c[i].authenticate(token));
+}
+
+TEST(AccessHost, ANodeThatRestartsAloneRemembersWhomANewKeyWouldLockOut) {
+  AccessCluster c(4);
+  c.wire.split({io::HostId(1)});
+  c.restart(0);
+  c.pass(kSecond);
+  EXPECT_TRUE(report_of(c[0].replace_key(false)).message.ends_with("down: m1, m2"));
+  EXPECT_TRUE(c[0].replace_key(true).ok());
+  EXPECT_TRUE(c[0].replace_key(false).ok());
+}
+
+TEST(AccessHost, ARestoredKeyFileDoesNotBringTheOldKeyBack) {
+  AccessCluster c(5);
+  ASSERT_TRUE(c[0].replace_key(false).ok());
+  ASSERT_TRUE(c.run([&] { return c.agreed() && c.disks[0].ring().step == 3; }));
+  c.disks[0].files["key"] = AccessDisk().files["key"];
+  c.world.scheduler.run([&, end_ns = c.world.clock.now_ns() + 2 * kSecond] { return c.world.clock.now_ns() > end_ns; });
+  EXPECT_EQ(c.disks[0].ring(), c.disks[1].ring());
 }
 
 TEST(AccessHost, BothSidesNameAnotherVersion) {

@@ -194,6 +194,12 @@ StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
   report->embedded_meta = config.meta_etcd.empty();
   report->members = found.members;
   report->warnings = found.warnings;
+  const auto is_down = [](const io::Endpoint& at) {
+    return absl::IsUnavailable(io::http_call(at, {.target = "/version", .answer_ms = 1000}).status());
+  };
+  if (!setup.seeds.empty() && !config.meta_etcd.empty() && std::ranges::all_of(config.meta_etcd, is_down))
+    report->warnings.push_back("the cluster's etcd does not answer at " + config.meta_etcd[0].text() +
+                               " on this machine");
   if (!io::is_remote(config.listen))
     report->warnings.push_back(config.listen.host + " is loopback: no other machine can join");
   return report;
@@ -209,10 +215,11 @@ StatusOr<MachineReport> start_machine(const ClusterFolder& cluster) {
   RS_RETURN_IF_ERROR(folder_refused(node.folder, make_durably(node.folder, local_directory())));
   local_directory()->remove(node.errors).IgnoreError();
   RS_ASSIGN_OR_RETURN(program, io::own_program());
-  // The folder and the name are options, because the variables for them may be set for commands in this shell.
-  RS_ASSIGN_OR_RETURN(ended, io::start_detached({program, "node", "run", "--config", cluster.machine_config(), "--dir",
-                                                 cluster.path, "--name", config.name},
-                                                node.errors));
+  // Variables of this shell must neither override node.yaml nor reach the programs of jobs.
+  std::vector<std::string> argv = {"env", "-u", "RAINSTORM_TOKEN"};
+  for (const SettingRow& row : setting_rows()) argv.insert(argv.end(), {"-u", std::string(row.variable)});
+  argv.insert(argv.end(), {program, "node", "run", "--config", cluster.machine_config(), "--dir", cluster.path});
+  RS_ASSIGN_OR_RETURN(ended, io::start_detached(argv, node.errors));
   if (!holds_within(kStartPatienceMs, [&] { return ended() || !ask_self(node).empty(); }))
     return make_error(ErrorId::kTimedOut, "the node is still starting", {{"next", "see " + node.log}});
   if (!ended()) {

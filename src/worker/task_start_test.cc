@@ -1,0 +1,14 @@
+#include <gtest/gtest.h>
+
+#include "worker/task_process.h"
+
+namespace rs {
+namespace {
+TEST(TaskStart, OfANodeWithoutTlsIsStillRead) {
+  const auto start = decode_start("\3job\6record\1\2\7unix:/n\7unix:/t\3log\1p\2n1");
+  ASSERT_TRUE(start.ok()) << start.status();
+  EXPECT_EQ(start->name, "n1");
+  EXPECT_EQ(start->key_file, "");
+}
+}  // namespace
+}  // namespace rs
