@@ -84,7 +84,7 @@ def halves(tree):
         if not source.module or source.is_unit_test or source.is_fixture:
             continue
         for line, name in source.includes:
-            if name.startswith('"io/real/') and source.module not in ("embedded", "node", "worker", "main", "sim") \
+            if name.startswith('"io/real/') and source.module not in ("embedded", "spark", "node", "worker", "main", "sim") \
                     and not source.path.startswith(REAL):
                 yield source.path, line, "only who puts a process together knows the real half of io"
 

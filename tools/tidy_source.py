@@ -80,9 +80,9 @@ class Source:
 
     @property
     def module(self):
-        """The module of a file below src/, else ""."""
+        """The module of a file below src/, else "". Python has none: the rules for modules are about C++."""
         parts = self.path.split("/")
-        return parts[1] if parts[0] == "src" and len(parts) > 2 else ""
+        return parts[1] if parts[0] == "src" and len(parts) > 2 and not self.is_python else ""
 
     @cached_property
     def without_comments(self):

@@ -15,6 +15,8 @@
 #include "cli/values.h"
 #include "node/variables.h"
 #include "plan/words.h"
+#include "spark/program.h"
+#include "spark/submit.h"
 
 namespace rs {
 namespace {
@@ -33,6 +35,7 @@ class Commands {
   int run();
   int plan();
   int save();
+  int export_spark();
   int check();
   int completion();
   int list_states();
@@ -65,6 +68,8 @@ int Commands::dispatch(const std::vector<std::string>& arguments) {
       return invocation_.plan ? plan() : run();
     case Command::kSave:
       return save();
+    case Command::kExport:
+      return export_spark();
     case Command::kCheck:
       return check();
     case Command::kCompletion:
@@ -151,6 +156,15 @@ int Commands::save() {
   return 0;
 }
 
+int Commands::export_spark() {
+  const auto program = spark_program(invocation_.run, *backend_.client.directory);
+  if (!program.ok()) return fail(program.status());
+  ProgressLine line(console_);
+  if (!invocation_.quiet)
+    for (const std::string& note : program->notes) watch(&line).note(note);
+  return say(invocation_.json ? JsonObject().text("program", program->text).str() + "\n" : program->text);
+}
+
 int Commands::check() {
   for (const Status& fault : invocation_.faults) fail(fault);
   if (!invocation_.faults.empty()) return static_cast<int>(Exit::kCheckFailed);
@@ -185,7 +199,9 @@ RunWatch Commands::watch(ProgressLine* line) {
 
 int Commands::run() {
   ProgressLine line(console_);
-  const auto report = backend_.run(invocation_.run, watch(&line));
+  const auto report = invocation_.spark_master.empty()
+                          ? backend_.run(invocation_.run, watch(&line))
+                          : run_on_spark(invocation_.run, invocation_.spark_master, watch(&line));
   line.clear();
   if (!report.ok()) return fail(report.status());
   return end_of_run(*report);

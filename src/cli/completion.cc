@@ -99,7 +99,8 @@ std::vector<CommandNode> command_tree() {
   const auto add = [&](const std::string& words, List next, const std::string& command) {
     tree.push_back({words, std::move(next), option_names(command)});
   };
-  CommandNode top{"", {"run", "check", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
+  CommandNode top{
+      "", {"run", "check", "export", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
   std::vector<CommandNode> commands;  // with the actions of each
   for (const ClientForm& form : client_forms()) {
     const std::string command(form.command), action(form.action);
@@ -123,6 +124,7 @@ std::vector<CommandNode> command_tree() {
   add("dev", {"cluster", "kill", "pause", "resume", "start", "stop"}, "dev");
   const std::vector<std::string_view> topics = help_topics();
   add("help", {topics.begin(), topics.end()}, "help");
+  add("export", {"spark"}, "export");
   add("completion", {"bash", "zsh", "fish"}, "completion");
   for (const char* command : {"run", "check", "explain", "version"}) add(command, {}, command);
   tree.push_back(std::move(top));

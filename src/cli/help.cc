@@ -24,11 +24,11 @@ constexpr size_t kColumns = 80;
 constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
-constexpr std::array kPages = {
-    kRunPage,        kSubmitPage,  kJobsPage, kDlqPage,     kPipelinePage,   kVerbsPage,    kTablesPage,
-    kJobFilePage,    kStatePage,   kNodePage, kNodeRunPage, kNodeConfigPage, kMachinesPage, kStatusPage,
-    kConfigPage,     kLogsPage,    kGrepPage, kFsPage,      kShellPage,      kDevPage,      kExplainPage,
-    kCompletionPage, kVersionPage, kExitPage, kErrorsPage,  kManPage};
+constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kDlqPage,     kPipelinePage,   kVerbsPage,
+                               kTablesPage,     kJobFilePage,  kStatePage,  kSparkPage,   kNodePage,       kNodeRunPage,
+                               kNodeConfigPage, kMachinesPage, kStatusPage, kConfigPage,  kLogsPage,       kGrepPage,
+                               kFsPage,         kShellPage,    kDevPage,    kExplainPage, kCompletionPage, kVersionPage,
+                               kExitPage,       kErrorsPage,   kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -104,6 +104,7 @@ std::vector<std::string_view> help_topics() {
 
 StatusOr<std::string> help_page(std::string_view topic) {
   if (topic.empty() || topic == "help") return overview();
+  if (topic == "export") topic = kSparkPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

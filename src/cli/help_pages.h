@@ -20,7 +20,7 @@ Kill the second one and run it again: it goes on where it was.
 
 Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
           node, dev, fs, status, config, logs, grep, shell, explain, help,
-          dlq, token, key, completion, version.
+          dlq, token, key, export, completion, version.
 More: rainstorm help
 )";
 
@@ -57,6 +57,8 @@ command goes on where it was.
   --temp-dir DIR    where sort puts these files: $TMPDIR, or /tmp
   --profile[=F.svg] at the end, show how long each task worked, was blocked and
                     had no input; with a file name also as a picture
+  --engine spark[=MASTER]
+                    run it on Apache Spark (see: rainstorm help spark)
   --save FILE.yaml  only write the job and its options to a file; - prints them
   -q, --quiet       errors only
   --json            the end of the run, and errors, as one JSON object
@@ -199,6 +201,25 @@ at once. Without --state every output file does.
 
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
   rainstorm state show wc
+)"};
+
+inline constexpr HelpPage kSparkPage = {"spark", "the same job on Apache Spark",
+                                        R"(rainstorm export spark 'JOB'                 print it as a PySpark program
+rainstorm run --engine spark[=MASTER] 'JOB'  run it by spark-submit
+
+JOB may be a job file. MASTER is local[*] unless it is given. spark-submit is
+taken from $SPARK_HOME/bin, or else from PATH (pip install pyspark). Executors
+must see the inputs and programs at the same paths as this machine.
+
+tail: becomes Structured Streaming, which needs Spark 4 and pyarrow. Its logs
+may only grow: a rotation stops the job. --state X keeps the checkpoint in the
+folder X.spark.
+
+Refused: hydfs:, --rate, --on-error quarantine, --fresh, --plan, --profile, and
+without tail: also --state and --emit changes. docs/spark.md has the full list.
+
+  rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
+  rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'
 )"};
 
 inline constexpr HelpPage kExplainPage = {"explain", "what an error code means, and what to do",

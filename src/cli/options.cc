@@ -28,15 +28,15 @@ struct Raw : FailureOptions {
   std::vector<std::string> words;  // positional
   bool help = false, version = false, json = false, quiet = false;
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
-  std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile;
+  std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile, engine;
   std::string config_file, folder, meta;
   bool detach = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
 };
 
-constexpr std::array<std::string_view, 15> kCommands = {"run",    "check",  "state",      "node",    "dev",
-                                                        "status", "config", "logs",       "grep",    "shell",
-                                                        "fs",     "help",   "completion", "explain", "version"};
+constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     "check",   "state",  "node",  "dev",
+                                                        "status", "config",     "logs",    "grep",   "shell", "fs",
+                                                        "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
 constexpr std::array<std::string_view, 10> kJobCommands = {"dlq",    "submit", "jobs", "stop",  "rescale",
                                                            "events", "tasks",  "top",  "token", "key"};
@@ -76,6 +76,7 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_option("--state", raw->state)->check([](const std::string& name) {
     return name.empty() ? std::string("--state needs a name or a folder") : std::string();
   });
+  run->add_option("--engine", raw->engine);
   run->add_option("--rate", raw->rate);
   run->add_option("--emit", raw->emit);
   run->add_option("--stdin", raw->stdin_mode);
@@ -287,6 +288,20 @@ Status read_save(const Raw& raw, Invocation* to) {
   return Ok();
 }
 
+Status read_engine(const Raw& raw, Invocation* to) {
+  constexpr std::string_view kWithMaster = "spark=";
+  if (raw.engine == "spark") to->spark_master = "local[*]";
+  if (raw.engine.starts_with(kWithMaster)) to->spark_master = raw.engine.substr(kWithMaster.size());
+  if (to->spark_master.empty()) return raw.engine == "embedded" ? Ok() : only("--engine", raw.engine, "spark");
+  const std::string other = raw.plan               ? "--plan"
+                            : !raw.profile.empty() ? "--profile"
+                            : !raw.save.empty()    ? "--save"
+                                                   : "";
+  if (other.empty()) return Ok();
+  return make_error(ErrorId::kOptionClash, other + " does not go with --engine spark",
+                    {{"next", "leave one out; rainstorm export spark 'JOB' prints what Spark would run"}});
+}
+
 Status read_run(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
   RunOptions& run = to->run;
   if (raw.words.empty() && raw.state.find_first_of("|>:") != std::string::npos)
@@ -307,8 +322,17 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
   to->plan = raw.plan;
+  RS_RETURN_IF_ERROR(read_engine(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
   return raw.save.empty() ? Ok() : read_save(raw, to);
+}
+
+Status read_export(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
+  if (raw.words.size() != 2 || raw.words[0] != "spark")
+    return usage("export takes the word spark and one job", "rainstorm export spark 'JOB' > job.py");
+  raw.words.erase(raw.words.begin());
+  to->command = Command::kExport;
+  return read_run(std::move(raw), console, files, to);
 }
 
 Status read_check(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
@@ -415,6 +439,7 @@ Status read_command(const std::string& name, const Raw& raw, const Console& cons
   }
   if (raw.version) return to->command = Command::kVersion, Ok();
   if (name == "run") return to->command = Command::kRun, read_run(raw, console, files, to);
+  if (name == "export") return read_export(raw, console, files, to);
   if (name == "check") return read_check(raw, console, files, to);
   if (name == "state") return read_state(raw, to);
   if (name == "node") return read_node(raw, to);
@@ -434,6 +459,9 @@ bool is_option(const std::string& word) { return word.size() > 1 && word[0] == '
 // The command may stand behind options of its own, so a word that names one is it before any other word.
 std::string take_command(std::vector<std::string>* arguments) {
   auto first = std::find_first_of(arguments->begin(), arguments->end(), kCommands.begin(), kCommands.end());
+  const bool names_state =
+      first != arguments->end() && *first == "export" && first != arguments->begin() && first[-1] == "--state";
+  if (names_state) first = std::find(first, arguments->end(), "run");
   if (first == arguments->end()) first = std::ranges::find_first_of(*arguments, kJobCommands);
   if (first == arguments->end()) first = std::find_if_not(arguments->begin(), arguments->end(), is_option);
   if (first == arguments->end()) return {};

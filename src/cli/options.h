@@ -16,6 +16,7 @@ struct Invocation {
     kHelp,
     kRun,
     kSave,
+    kExport,
     kCheck,
     kCompletion,
     kExplain,
@@ -32,7 +33,8 @@ struct Invocation {
   bool quiet = false;
   bool plan = false;                   // kRun: draw it, do nothing
   std::optional<std::string> profile;  // kRun: say where the time went; a name: also as a picture, into that file
-  RunOptions run;                      // kRun, kSave
+  RunOptions run;                      // kRun, kSave, kExport
+  std::string spark_master;            // kRun; empty: the embedded engine runs the job
   std::string save, saved;             // kSave: the file, and what it is to hold
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 

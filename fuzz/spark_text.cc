@@ -1,0 +1,21 @@
+// Any text stays within its Python literal, and any valid pattern is translated or refused.
+#include <cstdint>
+#include <string_view>
+
+#include "base/check.h"
+#include "engine/text/regex.h"
+#include "spark/python_regex.h"
+#include "spark/python_text.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  using rs::Regex;
+  static const Regex kLiteral(R"(\A[br]?"(?:[^"\\\x00-\x1f]|\\[ -~])*"\z)", Regex::Prefer::kFirst);
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  RS_CHECK(kLiteral.matches(rs::python_bytes(text)) && kLiteral.matches(rs::python_str(text)), "it is one literal");
+  rs::python_comment(text);
+  rs::python_glob(text);
+  if (size > 40 || !Regex(text, Regex::Prefer::kFirst, Regex::Unit::kCharacters).ok()) return 0;
+  const rs::StatusOr<std::string> regex = rs::python_regex(text);
+  RS_CHECK(!regex.ok() || kLiteral.matches(*regex), "a pattern is one literal");
+  return 0;
+}

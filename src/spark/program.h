@@ -1,0 +1,27 @@
+// Writes a job as a PySpark program that needs nothing of RainStorm (docs/spark.md).
+#pragma once
+#include <string>
+#include <vector>
+
+#include "embedded/run.h"
+#include "io/file.h"
+
+namespace rs {
+struct SparkProgram {
+  std::string text;
+  std::vector<std::string> notes;  // What a person should know of it.
+};
+
+// What `run --engine spark` adds. An exported program has none of it.
+struct SparkLaunch {
+  bool monitored = false;  // The program reports to us (python/monitor.py).
+  std::string stdin_copy;  // A file that holds standard input.
+  std::string checkpoint;
+};
+
+// Refuses options, sources and sinks that have no equal on Spark (kNotInSpark). Reads nothing.
+Status check_for_spark(const RunOptions& options);
+
+// Reads pattern files and the beginnings of the inputs. Only a table's files have to exist.
+StatusOr<SparkProgram> spark_program(const RunOptions& options, io::Directory& files, const SparkLaunch& launch = {});
+}  // namespace rs

@@ -1,0 +1,63 @@
+// What the programs compute is compared with the embedded engine by test/spark/run.
+#include "spark/program.h"
+
+#include <gtest/gtest.h>
+
+#include "base/error.h"
+#include "io/real/real.h"
+#include "spark/python_regex.h"
+#include "spark/python_text.h"
+
+namespace rs {
+namespace {
+StatusOr<SparkProgram> exported(const std::string& line, RunOptions options = {}) {
+  options.job = parse_job(line).value();
+  options.working_directory = "/";
+  return spark_program(options, *io::real_directory());
+}
+
+void expect_refused(const std::string& line, const std::string& name, const RunOptions& options = {}) {
+  const Status status = exported(line, options).status();
+  ASSERT_EQ(error_id(status), ErrorId::kNotInSpark) << line;
+  EXPECT_NE(report_of(status).message.find(name), std::string::npos) << status;
+}
+
+TEST(SparkProgram, RefusesByName) {
+  expect_refused("hydfs:a | count", "hydfs:");
+  expect_refused("file:a > hydfs:b", "hydfs:");
+  expect_refused("file:a > file:/dev/stdout", "descriptor");
+  expect_refused("csv:- | count", "standard input");
+  expect_refused("tail:a | sort", "`sort`");
+  expect_refused("tail:a | ./mine", "`./mine`");
+  expect_refused("where '1 ~ a\\B'", "\\B");
+  expect_refused("by 2 | count 1", "`count 1`");
+  expect_refused("file:[a\\*]", "brackets");
+  expect_refused("file:a > file:b", "--state", {.state = "s"});
+  expect_refused("tail:a > file:b", "--fresh", {.state = "s", .fresh = true});
+  expect_refused("count", "--emit", {.emit_changes = true});
+  expect_refused("count", "quarantine", {.quarantine = "q"});
+  expect_refused("count", "--max-line", {.max_line_bytes = 10});
+  expect_refused("2x cat", "--batch-timeout", {.program_limits = {.timeout_ms = 1}});
+  expect_refused("count", "--rate", {.rate = 1});
+}
+
+TEST(SparkProgram, HoldsOnlyWhatTheJobNeeds) {
+  const std::string text = exported("file:a | grep json_field | words | 2-16x count").value().text;
+  EXPECT_NE(text.find("def read_files("), text.npos);
+  for (const char* absent : {"def json_field(", "Decimal", "Mailbox", "sqlite3", "ainstorm", "RainStorm"})
+    EXPECT_EQ(text.find(absent), text.npos) << absent;
+}
+
+TEST(PythonText, StaysInItsLiteralOrComment) {
+  EXPECT_EQ(python_bytes("\"\\\n\xff"), R"(b"\"\\\n\xff")");
+  EXPECT_EQ(python_str("ä\r\xff\u2028\xed\xa0\x80"), R"("ä\r\udcff\U00002028\udced\udca0\udc80")");
+  EXPECT_EQ(python_comment("a\nb\r\f"), R"(# a\nb\r\x0c)");
+}
+
+TEST(PythonRegex, ListsWhatRe2Matches) {
+  EXPECT_EQ(python_regex(R"(^/api/(v1|\d+)/"{,2}\z)").value(), R"(r"^/api/(?:v1|[0-9]+)/\x22\{,2\}$")");
+  EXPECT_EQ(python_regex("((?i)k)k").value(), R"(r"(?:[Kk\u212a])k")");
+  for (const char* without : {"a*(?i)+", "a)(b", "\\C", "^*"}) EXPECT_FALSE(python_regex(without).ok()) << without;
+}
+}  // namespace
+}  // namespace rs

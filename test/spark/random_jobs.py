@@ -1,0 +1,103 @@
+"""Random jobs over the input on which two implementations are most likely to differ. A seed gives one job."""
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from random import Random
+from shlex import quote
+
+from comparison import Case
+
+LETTERS = [*"aaabbbAB  \t,,01._-\"'\\\r\v\0\x1c\x85\xa0äÄßkK\u212aſı٣😀\u2028\ufeff", "\udcff", "\udce4"]
+NUMBERS = ["1", "2", "-2", "1.0", "1.50", "-0", "-0.00", "+.5", "5.", "1e3", "2.5E-3", "0e9", "007", "", "-", " 3 ", "9" * 25,
+           "1e-9"]
+ODD_NUMBERS = ["1,5", "1.234", "1,234", "1.234,5", "1,234.5", "1 234", "1'234.5", "1\xa0234,5", "\u22125", "0,123", "1,2345", "x",
+               "1_0", "nan", "٣", "1e", ".", "9" * 38, "9" * 39, "1e38", "1e-38", "1 \t", "\t1.5", "1.234.567", "2026-01-02"]
+POSIX_ATOMS = [*"aabbA. ,äk", "[ab]", "[^a]", "[[:alpha:]]", "[[:space:]]", r"\w", r"\W", r"\s", r"\.", "(a|ab)", "(b|)"]
+RE2_ATOMS = POSIX_ATOMS + [r"\d", r"\S", r"\pL", r"\p{Lu}", r"\x{e4}", r"\141", "(?i:k)", "(?i)s", "[]a]", "a{,2}", "(?P<i>a)"]
+SIGNS = ["=", "!=", "<", "<=", ">", ">="]
+FOLDS = ["sum", "avg", "min", "max"]
+
+
+class Dice(Random):
+    def one(self, *choices: str) -> str:
+        return self.choice(choices)
+
+    def text(self, most: int = 8) -> str:
+        return "".join(self.choices(LETTERS, k=self.randint(0, most)))
+
+    def word(self) -> str:
+        return quote(self.text(2).replace("\0", "") or "a")
+
+    def number(self) -> str:
+        return self.choice(NUMBERS if self.random() < 0.97 else ODD_NUMBERS)
+
+    def pattern(self, atoms: list[str]) -> str:
+        body = "".join(atom + self.one("", "", "", "*", "+", "?", "{2}") for atom in self.sample(atoms, self.randint(1, 3)))
+        return self.one("", "", "^", r"\b") + body + self.one("", "", "$", r"\b", "|b")
+
+    def lines_job(self) -> tuple[str, str]:
+        def stage() -> str:
+            field, flags = self.one("1", "2", "tsv:1", "tsv:2", "csv:1", "csv:2"), self.one("", "i", "v", "w", "x", "iw", "vi")
+            return self.one(
+                f"grep -E{flags} -e {quote(self.pattern(POSIX_ATOMS))}", f"grep -F{flags} -e {self.word()} -e {self.word()}",
+                f"replace -E {quote(self.pattern(POSIX_ATOMS))} '<&>'", f"replace {self.word()} {self.word()}",
+                "where " + quote(f"{field} ~ {self.pattern(RE2_ATOMS)}"), f"where {field}!=a", "words", f"by {field}",
+                "cut " + self.one("-b 2-3,5-", "-f 2", "-s -d, -f 1,3-", "-da -f -2"), "transform csv:2,1",
+                self.one("sort", "sort -r", "tac", "sort -k2"))
+        lines = [self.text() for _ in range(60)]
+        stages = " | ".join(stage() for _ in range(self.randint(1, 3)))
+        return ("\n".join(line for line in lines if line.count('"') != 1),
+                "file:in | " + stages + self.one("", "", " | count", " | distinct", " | count | top 5"))
+
+    def numbers_job(self) -> tuple[str, str]:
+        text = "".join(self.one(*"abcd") + "\t" + self.number() + self.one("\n", "\r\n") for _ in range(12))
+        return text, "file:in | " + self.one(f"by 1 | {self.one(*FOLDS)} tsv:2", "grep [0-9] | top 7",
+                                             f"where 'tsv:2 {self.one(*SIGNS)} {self.one('1', '0', '1.5')}'")
+
+    def marks_job(self) -> tuple[str, str]:
+        made = "".join(self.choices(["1", "234", "234", "0", ".", ",", " ", "'", "-", "e", "\t", "\u2212"], k=self.randint(1, 5)))
+        source = "csv:in header=1 separator=semicolon decimal=" + self.one("point", "comma", "auto", "plain")
+        return (f"k;n\na;{self.one(made, self.choice(ODD_NUMBERS))}\n",
+                source + " | " + self.one("sum n", "avg n", "where n!=1234", "where 'n<y'", "where 'n>2025-01-01'"))
+
+    def csv_job(self) -> tuple[str, str]:
+        separator, end, mark = self.one(*",;\t|"), self.one("\n", "\n", "\r\n", "\r"), self.one('"', '"', "'")
+
+        def cell(text: str) -> str:
+            if self.random() < 0.7 and not text.lstrip(" ").startswith(mark) and not set(text) & {separator, "\n", "\r"}:
+                return text
+            return self.one("", " ") + mark + text.replace(mark, mark * 2) + mark + self.one("", " ")
+        rows = [[self.text(1), self.one("", "", "=", "-", "+1e", "x\n", "\n\n") + self.text(4), self.number()] for _ in range(12)]
+        rows.insert(5, self.choice([[""], ["", "", ""], ["k", "t", "n"]]))
+        text = self.one("", "\ufeff") + end.join(separator.join(map(cell, row)) for row in [["k", "t", "n"], *rows])
+        source = f"csv:in header=1 separator={quote(separator)} quote={'single' if mark == chr(39) else 'double'}"
+        stages = self.one("identity", "select t,k", "select t", f"by k | {self.one(*FOLDS)} n", "by k,t | count | top 4",
+                          "distinct", "count t", "by k | where 'n>0' | replace a b | select n | sum n", "where k=z | count")
+        options = self.one("", "", " encoding=utf-8", " encoding=latin-1", " quote=none ragged=true")
+        source = source.split(" quote")[0] if "quote" in options else source
+        return text, f"{source}{options} | {stages}" + self.one("", " > csv:out", " > csv:- separator=tab formulas=keep")
+
+    def json_job(self) -> tuple[str, str]:
+        def scalar() -> str:
+            text = self.text(3) + self.one("", "\n", "]", "},")
+            spelled = json.dumps(text, ensure_ascii=self.random() < (0.05 if "\\udc" in ascii(text) else 0.5))
+            return self.one(spelled, spelled, "null", "true", "false", "1.50", "-0", "1E2", "12345678901234567890123")
+
+        def record() -> str:
+            entries = [self.one(f'"a.b":{scalar()}', f'"a":{{"b":{scalar()}}}', f'"a":{scalar()}', f'"l":[1,{scalar()}]')
+                       for _ in range(self.randint(0, 4))]
+            return "{" + ", ".join(entries) + "}"
+        records = [record() for _ in range(10)]
+        if self.random() < 0.4:
+            return "\n \n".join(records), "file:in | " + self.one("count json:.a.b", "where json:.l[1]!=null")
+        text = self.one("\r\n".join(records), "[\n" + ",\n".join(records) + "]", "\n".join(records).replace("{", "{\n"))
+        return text, "json:in | " + self.one("identity", "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
+
+
+def random_case(seed: int, folder: Path) -> Case:
+    dice = Dice(seed)
+    text, job = dice.choice([dice.lines_job, dice.lines_job, dice.numbers_job, dice.marks_job, dice.csv_job, dice.json_job])()
+    (folder / "case").mkdir(exist_ok=True)
+    (folder / "case/in").write_bytes(text.encode(errors="surrogateescape"))
+    return Case(f"seed {seed}", [job], folder / "case")
