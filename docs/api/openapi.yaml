@@ -546,7 +546,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drain:
     post:
-      summary: Move the tasks of a node to others. It gets none until it is restarted. Repeat this until `tasks` is 0.
+      summary: Move the tasks of a node to others. It gets none until it is restarted. /api/v1/tasks shows when they have moved.
       requestBody:
         required: true
         content:
@@ -563,7 +563,7 @@ paths:
               schema:
                 type: object
                 required: [node, drained, tasks]
-                properties: { node: { type: string }, drained: { type: boolean }, tasks: { type: integer } }
+                properties: { node: { type: string }, drained: { type: boolean }, tasks: { type: integer }, warning: { type: string } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/tasks/kill:
     post:

@@ -89,15 +89,18 @@ StatusOr<ApiReply> one_job(const JobAnswer& answer) {
   return json_reply(json_of(answer.jobs[0]));
 }
 
+Json with_meta_warning(Json answer, const MetaWhere& meta) {
+  if (meta.store == "embedded")
+    answer["warning"] =
+        "the meta store is embedded in one node" + (meta.at.empty() ? "" : " (" + meta.at[0] + ")") +
+        ", a single point of failure: while it is down no task is replaced. An etcd avoids that: --meta-etcd";
+  return answer;
+}
+
 StatusOr<ApiReply> new_job(const JobAnswer& answer, const MetaWhere& meta) {
   constexpr int kCreated = 201;
   RS_CHECK(answer.jobs.size() == 1, "a submission makes one job");
-  Json job = json_of(answer.jobs[0]);
-  if (meta.store == "embedded")
-    job["warning"] =
-        "the meta store is embedded in one node" + (meta.at.empty() ? "" : " (" + meta.at[0] + ")") +
-        ", a single point of failure: while it is down no task is replaced. An etcd avoids that: --meta-etcd";
-  ApiReply reply = json_reply(job);
+  ApiReply reply = json_reply(with_meta_warning(json_of(answer.jobs[0]), meta));
   reply.status = kCreated;
   return reply;
 }
@@ -242,8 +245,9 @@ StatusOr<ApiReply> post_drain(const ApiRequest& request, const NodeService& node
   const auto drained = read_boolean(*body, "drained", true);
   if (!drained.ok()) return drained.status();
   const JobOrder order{.kind = JobOrder::Kind::kDrain, .drain = *drained, .node = *name};
-  return begin(node, order, [order](const JobAnswer& answer) -> StatusOr<ApiReply> {
-    return json_reply({{"node", order.node}, {"drained", order.drain}, {"tasks", answer.tasks.size()}});
+  return begin(node, order, [order, meta = node.status.status().meta](const JobAnswer& answer) -> StatusOr<ApiReply> {
+    return json_reply(
+        with_meta_warning({{"node", order.node}, {"drained", order.drain}, {"tasks", answer.tasks.size()}}, meta));
   });
 }
 

@@ -41,6 +41,7 @@ class FakeJobs final : public JobService {
   int slow = 0;        // so many times nothing, before each answer
   std::function<void(JobInfo*)> on_submit = [](JobInfo*) {};
   std::function<void()> on_list = [] {};  // somebody asks for a job, or for all: time goes on
+  std::function<void()> on_tasks = [] {};
   std::function<void()> wake = [] {};
 
  private:
@@ -66,6 +67,8 @@ class FakeJobs final : public JobService {
     if (order.kind == Kind::kSubmit) return JobAnswer{{add(order.request)}, {}};
     if (order.kind == Kind::kKill) return kill(order);
     if (order.kind == Kind::kList) on_list();
+    if (order.kind == Kind::kTasks) on_tasks();
+    if (order.kind == Kind::kDrain) return JobAnswer{{}, tasks};
     JobInfo* const job = find(order.job);
     if (!order.job.empty() && job == nullptr)
       return make_error(ErrorId::kNoJob, "there is no job " + order.job, {{"next", "rainstorm jobs"}});

@@ -50,7 +50,7 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   next.former_processes += next.processes.size();
   ProcessCounts others = facts.running;
   for (const Assignment& process : std::exchange(next.processes, {})) --others[process.node];
-  assign_processes(&next, next.next->processes, facts.living, std::move(others));
+  assign_processes(&next, next.next->processes, facts.usable, std::move(others));
   if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
   next.next.reset();
   return next;
@@ -104,7 +104,7 @@ bool fails_for_good(const ProcessReport& report, Assignment* process) {
 // Why a process that has not exited must leave its node; empty: it may stay.
 std::string reason_to_move(const JobFacts& facts, const Uuid& node, const ProcessReport* report) {
   if (facts.lost.contains(node)) return "its node is lost";
-  if (std::ranges::count(facts.living, node) > 0) return "";
+  if (std::ranges::count(facts.usable, node) > 0) return "";
   if (facts.drained.contains(node)) return "its node is drained";
   const bool unstarted = report != nullptr && report->pid == 0;
   return unstarted && facts.full.contains(node) ? "the disk of its node is full" : "";
@@ -116,7 +116,7 @@ uint64_t state_bytes_of(const ProcessReport* report) {
 
 // Takes processes from the nodes with the most of this job. Those with the least state go, as they start soonest.
 std::vector<ReplacedProcess> surplus_processes(const JobFacts& facts) {
-  RS_CHECK(!facts.living.empty(), "there is a node to compare with");
+  RS_CHECK(!facts.usable.empty(), "there is a node to compare with");
   std::map<Uuid, std::set<std::pair<uint64_t, uint32_t>>> movable;
   for (uint32_t i = 0; i < facts.reports.size(); ++i)
     movable[facts.record.processes[i].node].emplace(state_bytes_of(facts.reports[i]), i);
@@ -124,7 +124,7 @@ std::vector<ReplacedProcess> surplus_processes(const JobFacts& facts) {
   count_processes(facts.record, &counts);
   std::vector<ReplacedProcess> surplus;
   for (;;) {
-    const auto [least, most] = std::ranges::minmax(facts.living, {}, [&](const Uuid& node) { return counts[node]; });
+    const auto [least, most] = std::ranges::minmax(facts.usable, {}, [&](const Uuid& node) { return counts[node]; });
     if (counts[most] < counts[least] + 2) return surplus;
     auto& there = movable[most];
     RS_CHECK(!there.empty(), "a node that got a process gives none away");
@@ -146,7 +146,7 @@ void assign_anew(const JobFacts& facts, JobDecision* decision) {
   }
   for (const ReplacedProcess& replaced : decision->replaced) {
     Assignment& process = decision->next.processes[replaced.process.value];
-    process.node = choose_node(facts.living, of_job, of_all, process.node);
+    process.node = choose_node(facts.usable, of_job, of_all, process.node);
     process.incarnation = Incarnation(++decision->next.minted);
     ++of_job[process.node];
     ++of_all[process.node];
@@ -189,7 +189,7 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
     end_job(&decision.next, JobState::kFinished, "", facts.wall_ns);
     return decision;
   }
-  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.living.empty()) {
+  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty()) {
     decision.next = next_layout(facts, *last);
     return decision;
   }
@@ -213,7 +213,7 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
     }
   }
   replace_unreachable(facts, &decision.replaced);
-  if (facts.living.empty()) return std::nullopt;
+  if (facts.usable.empty()) return std::nullopt;
   if (decision.replaced.empty() && facts.balances) decision.replaced = surplus_processes(facts);
   if (decision.replaced.empty()) return std::nullopt;
   assign_anew(facts, &decision);

@@ -17,12 +17,12 @@ constexpr uint32_t kMostFailures = 4;  // of a process' own without a new epoch 
 struct JobFacts {
   const JobRecord& record;
   std::vector<const ProcessReport*> reports;  // by ProcessId, of the incarnations in the record; nullptr: none came
-  const std::vector<Uuid>& living;            // nodes that can take processes, in the order in which equal ones do
+  const std::vector<Uuid>& usable;            // nodes that can take processes, in the order in which equal ones do
   const std::set<Uuid>& lost;                 // nodes that have failed or left
   const ProcessCounts& running;               // processes of all jobs
   int64_t wall_ns = 0;
-  std::set<Uuid> drained = {}, full = {};  // nodes; they count only if they are not among the living
-  bool balances = false;                   // processes move until no living node has two more than another
+  std::set<Uuid> drained = {}, full = {};  // nodes, which are usable only if there is no better one
+  bool balances = false;                   // processes move until no usable node has two more than another
 };
 
 struct ReplacedProcess {

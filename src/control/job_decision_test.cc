@@ -26,7 +26,7 @@ class JobDecisionTest : public testing::Test {
     for (const ProcessReport& report : reports_) reports.push_back(report.incarnation.value == 0 ? nullptr : &report);
     ProcessCounts running;
     count_processes(record_, &running);
-    return decide({record_, reports, living_, lost_, running, 77});
+    return decide({record_, reports, living_, lost_, running, 77, {}, full_, balances_});
   }
   std::vector<uint32_t> replaced() {
     std::vector<uint32_t> all;
@@ -46,10 +46,29 @@ class JobDecisionTest : public testing::Test {
   JobRecord record_{.id = "j1"};
   ProcessReport reports_[3];
   std::vector<Uuid> living_ = kNodes;
-  std::set<Uuid> lost_;
+  std::set<Uuid> lost_, full_;
+  bool balances_ = false;
 };
 
 TEST_F(JobDecisionTest, AHealthyJobIsLeftAlone) { EXPECT_EQ(decision(), std::nullopt); }
+
+TEST_F(JobDecisionTest, AFullDiskMovesOnlyWhatHasNotStartedAndCanGoElsewhere) {
+  full_ = {kNodes[0], kNodes[1]};
+  report(0, State::kRunning).pid = 4711;
+  report(1, State::kStarting);
+  EXPECT_EQ(decision(), std::nullopt) << "no node is better";
+  living_ = {kNodes[2]};
+  EXPECT_EQ(replaced(), std::vector<uint32_t>{1});
+}
+
+TEST_F(JobDecisionTest, BalancingLeavesTheLargestStateWhereItIs) {
+  for (Assignment& process : record_.processes) process.node = kNodes[0];
+  report(1, State::kRunning).tasks = {{.state_bytes = 1000}};
+  balances_ = true;
+  EXPECT_EQ(replaced(), (std::vector<uint32_t>{0, 2}));
+  record_ = decision()->next;
+  EXPECT_EQ(decision(), std::nullopt);
+}
 
 TEST_F(JobDecisionTest, ASilentNodeIsNotALostOne) {
   for (ProcessReport& report : reports_) report = {};

@@ -123,7 +123,7 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
     if (node.drained) around.drained.insert(node.node);
     if (node.full) around.full.insert(node.node);
   }
-  around.living = usable_nodes(facts.nodes);
+  around.usable = usable_nodes(facts.nodes);
   for (const auto& [id, job] : facts.jobs.all()) count_processes(job.record, &around.running);
   std::erase_if(missing_ns_, [&](const auto& node) { return listed.count(node.first) > 0; });
   for (const auto& [node, processes] : around.running) {
@@ -137,10 +137,14 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
 // Jobs are balanced once after each return. Doing it at all times would move a process back to where it just failed.
 void Leader::note_returns(const LeaderFacts& facts) {
   std::set<std::pair<Uuid, uint64_t>> usable;
-  for (const ClusterNode& node : facts.nodes)
-    if (node.state != ClusterNode::State::kLost && !node.drained && !node.full)
-      usable.emplace(node.node, node.generation);
-  if (!std::ranges::includes(usable_, usable))
+  bool returned = false;
+  for (const ClusterNode& node : facts.nodes) {
+    if (node.state == ClusterNode::State::kLost || node.drained || node.full) continue;
+    usable.emplace(node.node, node.generation);
+    // A new leader takes over the returns that its predecessor had no time to act on.
+    returned |= begun_ ? !usable_.contains({node.node, node.generation}) : facts.now_ns - node.since_ns < kProbationNs;
+  }
+  if (returned)
     for (const auto& [id, known] : facts.jobs.all()) jobs_[id].balance_ns = facts.now_ns + kProbationNs;
   usable_ = std::move(usable);
 }
@@ -164,7 +168,7 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
   RS_CHECK(job.decided < known.revision || job.retry_ns > 0,
            "a record is followed by one decision, until it is refused");
   const bool balances = (facts.now_ns >= job.balance_ns || broken(Variant::kAlwaysBalanced)) && !is_changing(record);
-  const JobFacts about{record,        reports(record), around.living, around.lost, around.running,
+  const JobFacts about{record,        reports(record), around.usable, around.lost, around.running,
                        facts.wall_ns, around.drained,  around.full,   balances};
   std::optional<JobDecision> decision = decide(about);
   if (!decision) {

@@ -73,7 +73,7 @@ class Leader {
  private:
   struct Around {  // the cluster, as step() finds it
     std::set<Uuid> lost, drained, full;
-    std::vector<Uuid> living;
+    std::vector<Uuid> usable;
     ProcessCounts running;
   };
   struct Job {

@@ -14,6 +14,7 @@ struct ClusterNode {                                       // as this node sees 
   std::string name;
   State state = State::kAlive;
   uint64_t generation = 0;  // rises when it starts or joins again
+  int64_t since_ns = 0;     // when its state last changed
   bool drained = false;
   bool full = false;  // its disk takes no appends, so it starts no process
 };

@@ -112,27 +112,45 @@ class JobCommands {
     return Ok();
   }
 
-  // Returns when the node has no task any more. The request may be repeated, and tells how many are left.
+  // Until the node has no task, and the successors run. One that can't start is no reason to fail.
+  Status await_empty(const std::string& node) {
+    for (const int64_t until_ms = backend_.now_ms() + kNodeDrainMs;; backend_.nap(kDrainPollMs)) {
+      const auto answer = ask_json({.target = "/api/v1/tasks"}, client_);
+      if (!answer.ok()) return answer.status();
+      bool empty = true, all_run = true;
+      for (const Json& task : list_in(*answer, "tasks")) {
+        empty &= text_in(task, "node") != node;
+        all_run &= text_in(task, "state") == "running" || text_in(task, "state") == "finished";
+      }
+      const bool late = backend_.now_ms() >= until_ms;
+      if (empty && (all_run || late)) return Ok();
+      if (cancelled_ && cancelled_()) return absl::CancelledError("the drain goes on");
+      if (late)
+        return make_error(ErrorId::kTimedOut, node + " still has tasks; the drain goes on",
+                          {{"next", "rainstorm jobs says what they wait for"}});
+    }
+  }
+
   Status drain_node() {
     RS_CHECK(command_.words.size() == 1, "the parser asks for a node");
     const std::string& node = command_.words[0];
-    const io::HttpCall call{
-        .method = "POST", .target = "/api/v1/drain", .body = dumped({{"node", node}, {"drained", !command_.undo}})};
-    const int64_t until_ms = backend_.now_ms() + kNodeDrainMs;
-    auto answer = ask_json(call, client_);
-    while (answer.ok() && !command_.undo && number_in(*answer, "tasks") > 0) {
-      if (cancelled_ && cancelled_()) return absl::CancelledError("the drain goes on");
-      if (backend_.now_ms() >= until_ms)
-        return make_error(ErrorId::kTimedOut, node + " still has tasks; the drain goes on",
-                          {{"next", "rainstorm jobs says what they wait for"}});
-      backend_.nap(kDrainPollMs);
-      answer = ask_json(call, client_);
-    }
+    auto answer = ask_json(
+        {.method = "POST", .target = "/api/v1/drain", .body = dumped({{"node", node}, {"drained", !command_.undo}})},
+        client_);
     if (!answer.ok()) return answer.status();
+    if (!command_.undo && number_in(*answer, "tasks") > 0) {
+      RS_RETURN_IF_ERROR(await_empty(node));
+      (*answer)["tasks"] = 0;
+    }
     if (command_.json) console_.out(dumped(*answer) + "\n");
-    if (!command_.json && !command_.quiet)
-      console_.out(node + (command_.undo ? " takes tasks again\n"
-                                         : " has no tasks, and gets none until it is restarted; its files stay\n"));
+    if (command_.json || command_.quiet) return Ok();
+    if (command_.undo) {
+      console_.out(node + " takes tasks again\n");
+      return Ok();
+    }
+    console_.out(node + " has no tasks, and gets none until it is restarted\n");
+    console_.err("note: its files stay; stop it only while rainstorm status calls them all whole\n");
+    if (answer->contains("warning")) console_.err("warning: " + text_in(*answer, "warning") + "\n");
     return Ok();
   }
 

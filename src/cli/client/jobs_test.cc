@@ -49,6 +49,20 @@ TEST_F(JobsCommandTest, TheListSaysWhatAJobWaitsFor) {
   EXPECT_NE(err.find("error[RS1400]: there is no job j3"), std::string::npos) << err;
 }
 
+TEST_F(JobsCommandTest, DrainReturnsWhenTheNodeHasNoTask) {
+  add("hydfs:a");
+  EXPECT_EQ((*this)({"node", "drain", "n1", "--undo"}), 0) << err;
+  EXPECT_EQ(out, "n1 takes tasks again\n");
+  int asked = 0;
+  jobs().on_tasks = [&] {
+    if (++asked == 3) jobs().tasks.clear();
+  };
+  EXPECT_EQ((*this)({"node", "drain", "n1"}), 0) << err;
+  EXPECT_EQ(asked, 3);
+  EXPECT_TRUE(out.starts_with("n1 has no tasks")) << out;
+  EXPECT_EQ((*this)({"node", "drain"}), static_cast<int>(Exit::kUsage));
+}
+
 TEST_F(JobsCommandTest, StopReturnsWhenTheJobHasEnded) {
   add("hydfs:a");
   EXPECT_EQ((*this)({"stop", "j1"}), 0) << err;

@@ -145,7 +145,7 @@ void JobHost::see_members() {
   nodes_.clear();
   for (const membership::ListedMember& listed : view->members) {
     const ClusterNode node{listed.member.id.node, listed.member.name, state_of(listed.member.standing.state),
-                           listed.member.id.generation.value};
+                           listed.member.id.generation.value, listed.updated_ns};
     const auto known =
         std::find_if(nodes_.begin(), nodes_.end(), [&](const ClusterNode& other) { return other.node == node.node; });
     if (known == nodes_.end())
@@ -153,6 +153,13 @@ void JobHost::see_members() {
     else if (node.state < known->state)
       *known = node;  // an earlier life of the same node is listed too
   }
+}
+
+std::vector<Uuid> JobHost::living() const {
+  std::vector<Uuid> living;
+  for (const ClusterNode& node : nodes_)
+    if (node.state != ClusterNode::State::kLost) living.push_back(node.node);
+  return living;
 }
 
 bool JobHost::is_full(const Uuid& node) const {
@@ -306,7 +313,7 @@ bool JobHost::start(const ProcessOrder& order) {
     worker_.exited(order, {"the job's record does not name it any more", false});
     return true;
   }
-  if (is_full(options_.node) && !broken(Variant::kFullDiskCounts)) return false;
+  if ((is_full(options_.node) || now_ns() < start_ns_) && !broken(Variant::kFullDiskCounts)) return false;
   Status trouble;
   const std::shared_ptr<const SubmittedJob> job = files_.find(known->record, &trouble);
   if (trouble.ok() && !job) return false;
@@ -315,8 +322,9 @@ bool JobHost::start(const ProcessOrder& order) {
     worker_.hear(now_ns(), {.job = order.job, .process = order.process, .incarnation = order.incarnation});
   } else {
     files_.forget(order.job);  // it is tried again
-    // A disk can fill between two measurements.
+    // A disk can fill between two measurements, or run out of inodes.
     const bool counts = !absl::IsResourceExhausted(trouble) || broken(Variant::kFullDiskCounts);
+    if (!counts) start_ns_ = now_ns() + kSecond;
     worker_.exited(order, {absl::StrCat("it can't be started: ", report_of(trouble).message), counts});
   }
   return true;

@@ -66,7 +66,7 @@ class JobHost {
   void forget(io::MetaCall call) { commits_.erase(call); }  // who asked has ended: it happens or not, untold
 
   const KnownJobs& jobs() const { return known_; }
-  std::vector<Uuid> living() const { return usable_nodes(nodes_); }  // that get new processes
+  std::vector<Uuid> living() const;  // The nodes that are not lost. Processes go to usable_nodes() alone.
   const std::vector<ClusterNode>& nodes() const { return nodes_; }
   const ClusterNode* node_named(const std::string& name) const;  // nullptr: there is none
   std::vector<std::string> warnings() const;                     // for `rainstorm status`
@@ -138,6 +138,7 @@ class JobHost {
   JobChildren children_;
   JobCleanup cleanup_;
   std::vector<ProcessOrder> starting_;
+  int64_t start_ns_ = 0;                    // a start failed for lack of room, and the next one waits until then
   std::map<std::string, JobVersion> told_;  // what the processes of each job here know
 
   uint64_t last_question_ = 0;

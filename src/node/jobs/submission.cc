@@ -288,7 +288,7 @@ void Submission::write_record() {
   for (const InputFile& input : inputs_) record_.input_bytes += input.at_start.size;
   ProcessCounts running;
   for (const auto& [id, job] : host_.jobs().all()) count_processes(job.record, &running);
-  const std::vector<Uuid> living = host_.living();
+  const std::vector<Uuid> living = usable_nodes(host_.nodes());
   if (living.empty()) return finish(no_member());  // this node has left meanwhile
   assign_processes(&record_, job_.processes.size(), living, std::move(running));
   committing_ = host_.commit(swap_record(record_, {}), [this](const Status& status) {

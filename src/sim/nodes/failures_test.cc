@@ -45,6 +45,9 @@ class FailuresTest : public NodesTest {
     const std::vector<const TaskLife*> tasks = cluster.tasks().living();
     cluster.tasks().end(**std::ranges::find(tasks, cluster.home(node).host, &TaskLife::host), 9);
   }
+  void depose_leader() {
+    for (const auto& [lease, ttl_ms] : std::map(cluster.meta().table().leases())) cluster.meta().end_lease(lease);
+  }
   void restart(size_t node) {
     cluster.leave(node);
     pass(kSecond);
@@ -79,7 +82,7 @@ TEST_F(FailuresTest, TheDeathOfTheLeadersNodeCostsLessThanItsLease) {
 TEST_F(FailuresTest, OutputGoesOnWhileNobodyLeads) {
   start_job(15);
   cluster.meta().faults.full = true;
-  for (const auto& [lease, ttl_ms] : std::map(cluster.meta().table().leases())) cluster.meta().end_lease(lease);
+  depose_leader();
   for (int second = 0; second < 10; ++second) EXPECT_TRUE(flows_within(kSecond)) << second;
   EXPECT_FALSE(cluster.leader());
   EXPECT_EQ(waits_for(), "a node to lead the jobs (the meta store is out of space); what runs goes on meanwhile");
@@ -170,10 +173,12 @@ TEST_P(FailureRuleTest, ARestartEndsADrain) {
   EXPECT_EQ(tasks_on(other) > 0, holds());
 }
 
-TEST_P(FailureRuleTest, ATaskThatDiesMovesNoOther) {
+TEST_P(FailureRuleTest, NeitherATaskThatDiesNorANewLeaderMovesOthers) {
   const ScopedVariant variant(unless_it_holds(Variant::kAlwaysBalanced));
-  start_job(20);
+  start_job(30);
   kill_task_on(other);
+  pass(10 * kSecond);
+  depose_leader();
   pass(12 * kSecond);
   EXPECT_EQ(record().minted == 7, holds());
 }
