@@ -136,7 +136,8 @@ class JobsRun {
                              .programs = knob("programs"),
                              .rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds),
                              .mark = scales ? knob("mark") : 0,
-                             .oddity = oddity};
+                             .oddity = oddity,
+                             .size = workload_.knob("job_size").high};
       jobs_.push_back(random_job(folder, inputs, habits, &knobs_));
     }
   }

@@ -65,7 +65,7 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
   if (job.request.classic && habits.mark > 0) job.request.marks = {habits.mark / 2, habits.mark};
   job.request.text = absl::StrCat("hydfs:", folder);
   Workload as_reference{.stages = {{.kind = Kind::kSource, .what = "identity"}}};
-  const uint64_t stages = job.lies ? 2 : random->between(habits.oddity == Oddity::kOverloaded ? 2 : 1, 3);
+  const uint64_t stages = job.lies ? 2 : random->between(habits.oddity == Oddity::kOverloaded ? 2 : 1, habits.size);
   const bool counts = job.lies || (habits.oddity != Oddity::kNondeterministic && random->coin());
   for (uint64_t stage = 1; stage <= stages; ++stage) {
     const bool counted = stage == stages && counts;
@@ -75,7 +75,8 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
     as_reference.stages.push_back(counted ? StageSpec{.kind = Kind::kFold, .what = running ? "changes" : "count"}
                                           : line_stage(stage + counts == stages, habits, random));
     as_reference.edges.push_back({stage - 1, stage});
-    absl::StrAppend(&job.request.text, " | ", random->between(1, 3), "x ", as_typed(as_reference.stages.back().what));
+    absl::StrAppend(&job.request.text, " | ", random->between(1, habits.size), "x ",
+                    as_typed(as_reference.stages.back().what));
   }
   absl::StrAppend(&job.request.text, " > hydfs:");
 

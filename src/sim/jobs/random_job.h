@@ -34,6 +34,7 @@ struct JobHabits {
   double rate = 0;
   uint64_t mark = 0;  // a classic job scales: each task gets at most so many tuples/s, and half of it at least
   Oddity oddity = Oddity::kNone;
+  uint64_t size = 3;  // the most stages, and the most tasks of each; at least 2
 };
 
 std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random);

@@ -8,6 +8,7 @@ const WeatherTable& table() {
       {
           {"nodes", {3, 4}},
           {"jobs", {1, 3}},
+          {"job_size", {3, 3}},  // JobHabits::size
           {"inputs", {1, 2}},
           {"lines", {100, 1000}},  // of an input
           {"seconds", {0, 6}},     // that a job lasts at least; 0: it has no rate
