@@ -91,6 +91,12 @@ class JobFaults:
         eventually("all are alive", lambda: self.cluster.see(self.cluster.names, self.cluster.names, "alive"))
         eventually("all files are whole", lambda: "all whole" in (said := self.cluster.run("status").stdout) or said, 120)
 
+    def check_assertions(self) -> None:
+        """A task that aborts is replaced like any other, so only its log tells."""
+        for path in glob.glob(self.cluster.path("*", "errors")) + glob.glob(self.cluster.path("*", "log", "jobs", "*", "*")):
+            found = re.search(rb"check failed.*|\bsignal (?:6|11)\b", read_if_there(path))
+            check(not found, f"{path}: {found and found[0]!r}")
+
     def leader(self) -> str:
         """The node that began to lead last."""
         terms = [(0, "")]
