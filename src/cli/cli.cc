@@ -260,12 +260,13 @@ int Commands::remove_state() {
 }
 
 int Commands::run_node() {
+  DaemonOptions options{.version = RAINSTORM_VERSION};
   for (const UnknownVariable& variable : unknown_variables(console_.variables)) {
     if (variable.misspelt)
       return fail(make_error(ErrorId::kNodeConfig, variable.message, {{"next", "rainstorm help node-config"}}));
-    console_.err("warning: " + variable.message + "\n");
+    if (variable.near) options.warnings.push_back(variable.message);
+    if (!invocation_.json) console_.err("warning: " + variable.message + "\n");
   }
-  DaemonOptions options{.version = RAINSTORM_VERSION};
   options.sources = {invocation_.settings, console_.environment, invocation_.config_file, console_.working_directory};
   options.ready = [this](const DaemonReady& ready) {
     console_.out(invocation_.json ? ready_json(ready) : invocation_.quiet ? "" : ready_text(ready));
@@ -290,7 +291,7 @@ int run_cli(const std::vector<std::string>& arguments, const Console& console, c
   RS_CHECK(console.out && console.err && console.out_fault && console.environment, "a console is whole");
   Commands commands(console, backend);
   const bool speaks_to_node = is_client_command(arguments);
-  if (speaks_to_node)
+  if (speaks_to_node && std::count(arguments.begin(), arguments.end(), "--json") == 0)
     for (const UnknownVariable& variable : unknown_variables(console.variables))
       if (variable.misspelt) console.err("warning: " + variable.message + "\n");
   return commands.end(speaks_to_node ? run_client(arguments, console, backend.client) : commands.dispatch(arguments));

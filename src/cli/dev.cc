@@ -7,7 +7,7 @@
 #include "cli/format.h"
 #include "cli/json.h"
 #include "node/dev_cluster.h"
-#include "node/full_disk.h"
+#include "node/refusing_api.h"
 
 namespace rs {
 namespace {
@@ -62,8 +62,8 @@ class Dev {
     const std::string& name = invocation_.words[1];
     if (action == "start") {
       RS_RETURN_IF_ERROR(start_dev_node(cluster_, name));
-      if (const Status full = check_room(cluster_.node(name)); !full.ok())
-        console_.err("warning: " + report_of(full).message + " for room\n");
+      if (const Status refusal = refusal_of(cluster_.node(name)); !refusal.ok())
+        console_.err("warning: " + report_of(refusal).message + "\n");
       return done("started", Ok(), name);
     }
     if (action == "kill") return done("killed", order_dev_node(cluster_, name, DevOrder::kKill), name);

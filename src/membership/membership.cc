@@ -19,7 +19,7 @@ std::string protocol_text(const Protocol& protocol) {
                       protocol.suspicion ? " suspect" : " nosuspect");
 }
 
-// `members` are sorted by name. Two that live at different addresses are both kept: they merely share a name.
+// `members` are sorted by name. Nodes on two machines, or living ones at two ports, merely share their name.
 void mark_replaced(std::vector<ListedMember>* members) {
   const auto rank = [](const ListedMember& listed) {
     const State state = listed.member.standing.state;
@@ -28,6 +28,7 @@ void mark_replaced(std::vector<ListedMember>* members) {
   for (auto a = members->begin(); a != members->end(); ++a) {
     for (auto b = a + 1; b != members->end() && b->member.name == a->member.name; ++b) {
       RS_CHECK(a->member.id.node != b->member.id.node, "a node has one row");
+      if (a->member.id.address.host != b->member.id.address.host) continue;
       ListedMember& older = rank(*a) < rank(*b) ? *a : *b;
       older.replaced |= final(older.member.standing.state) || a->member.id.address == b->member.id.address;
     }

@@ -62,7 +62,8 @@ void Membership::on_alive(int64_t now_ns, const io::Endpoint& from, const Member
     if (member.id.address != options_.address) {
       // A copy of this node may be listed in its place. It is outbid once, or the two would take turns for ever.
       watch_duplicate(self_, member);
-      if (member.id.generation > duplicates_.pairs().at(options_.node).members[1].id.generation) return;
+      const Member& first_seen = duplicates_.pairs().at(options_.node).members[1];
+      if (member.id.generation > first_seen.id.generation) return;
     }
     if (member.id != self_.id && member.id.generation >= self_.id.generation) die(now_ns, member.id.generation, from);
     return;

@@ -13,6 +13,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/real/subtree.h"
+#include "node/copied_node.h"
 #include "node/file_api.h"
 #include "node/full_disk.h"
 #include "node/jobs/job_api.h"
@@ -28,6 +29,7 @@ namespace {
 constexpr int64_t kSignalPollNs = 100'000'000;
 
 Status cannot_listen(const io::Endpoint& at, const Status& why) {
+  if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
   return make_error(ErrorId::kNodeListen, absl::StrCat("can't listen at ", at.text(), ": ", why.message()),
                     {{"next", "end what listens there, or choose another address with --listen"}});
 }
@@ -50,6 +52,7 @@ class Daemon final : public io::Loop, public StatusService {
     io::catch_signals();
     RS_RETURN_IF_ERROR(open_node_log());
     RS_RETURN_IF_ERROR(open_network());
+    if (const StatusOr<bool> copy = wait_if_copy(); !copy.ok() || *copy) return copy.status();
     if (const Status opened = open_services(); !opened.ok()) {
       close_disks();
       runner_->join();
@@ -89,6 +92,7 @@ class Daemon final : public io::Loop, public StatusService {
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("drops ", drop * 100, " % of the datagrams it receives"));
+    now.warnings.insert(now.warnings.end(), options_.warnings.begin(), options_.warnings.end());
     for (const std::string& pair : members.view()->duplicates)
       now.warnings.push_back(pair + " have one identity: stop the copy, and start it with an empty folder");
     if (!members.unsaved().empty())
@@ -128,6 +132,8 @@ class Daemon final : public io::Loop, public StatusService {
 
   Status open_node_log() {
     const LogTarget target{paths_.log, config_.log_bytes, config_.log_files};
+    const Status created = directory_->open(paths_.log, io::OpenMode::kCreate).status();
+    if (absl::IsResourceExhausted(created)) return created;  // open_log() does not tell this from other failures.
     const Status opened = open_log(target, config_.log_level);
     if (!opened.ok()) return folder_refused(paths_.log_root, absl::PermissionDeniedError(opened.message()));
     started_wall_ns_ = clock_->wall_ns();
@@ -157,6 +163,17 @@ class Daemon final : public io::Loop, public StatusService {
     if (!logs.ok()) return folder_refused(paths_.log_root, logs.status());
     logs_ = *std::move(logs);
     return Ok();
+  }
+
+  // Returns true, after INT or TERM, if this folder is a copy of that of a running node.
+  StatusOr<bool> wait_if_copy() {
+    membership::Codec codec(config_.cluster_name, secrets_.key);
+    codec.set_keys(secrets_.ring.keys);
+    const membership::Member self{{identity_->uuid(), listens_, membership::Generation(1)}, config_.name};
+    CopyCheck check{paths_, self, codec, *network_, *directory_};
+    RS_ASSIGN_OR_RETURN(original, check.find_original());
+    if (original) check.stay_out(*original, config_.join, options_.waits);
+    return original.has_value();
   }
 
   // From here on loops run that must end before this does.

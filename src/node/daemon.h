@@ -17,8 +17,9 @@ struct DaemonReady {
 struct DaemonOptions {
   ConfigSources sources;  // read again at SIGHUP
   std::string version;
+  std::vector<std::string> warnings;              // for `status`
   std::function<void(const DaemonReady&)> ready;  // called once the node listens at all its addresses
-  std::function<void(const Status&)> waits;       // called before that if the node must wait for room on its disk
+  std::function<void(const Status&)> waits;       // called if it can't serve: its disk is full, or it is a copy
 };
 
 // Returns when the node has ended: after INT or TERM, which it leaves the cluster for, and at once after a second one.

@@ -9,6 +9,7 @@ std::vector<RingMember> FileApi::ring() {
   std::vector<RingMember> ring;
   const auto view = deps_.view();  // it must live as long as its members are looked at
   for (const membership::ListedMember& listed : view->members) {
+    if (listed.replaced) continue;
     const membership::Member& member = listed.member;
     ring.push_back({member.name, member.id.text(), member.id.address.text(),
                     membership::state_name(member.standing.state),

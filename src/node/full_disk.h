@@ -9,7 +9,4 @@ namespace rs {
 // Holds the node's lock, and answers each request with kNodeDiskFull, which `tell` hears first. `refusal` is the write
 // that failed. Returns true when another try is worthwhile, and false after INT or TERM.
 bool wait_for_room(const NodePaths& node, const Status& refusal, const std::function<void(const Status&)>& tell);
-
-// Returns kNodeDiskFull if the node waits for room now.
-Status check_room(const NodePaths& node);
 }  // namespace rs

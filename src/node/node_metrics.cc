@@ -60,14 +60,19 @@ void measure_files(const FilesHealth& health, MetricSheet* sheet) {
     repairs += group.copy_bytes > 0;
     fewest = std::min(fewest, group.replicas);
   }
-  sheet->gauge("files_groups", "Placement groups that the cluster has used.", of(health.groups));
-  sheet->gauge("files_groups_not_whole", "Groups of the cluster that lack a sound replica.", of(health.unwell.size()));
-  sheet->gauge("files_replicas_wanted", "Replicas that each group should have.", of(health.copies));
-  sheet->gauge("files_replicas_fewest", "Replicas of the group that has the fewest.", of(fewest));
-  sheet->gauge("files_replicas_in_doubt", "Replicas on this node that must be mended.", of(in_doubt));
-  sheet->gauge("files_repairs", "Groups that this node is copying to another.", of(repairs));
-  sheet->gauge("files_repair_bytes", "Bytes that this node has left to copy.", of(health.copy_bytes));
-  sheet->gauge("files_repair_bytes_per_second", "Speed of those copies.", of(health.copy_bytes_per_s));
+  const bool known = health.copies > 0;
+  sheet->gauge("files_known", "0 until the meta store has told this node of the groups.", known ? 1 : 0);
+  if (known) {
+    sheet->gauge("files_groups", "Placement groups that the cluster has used.", of(health.groups));
+    sheet->gauge("files_groups_not_whole", "Groups of the cluster that lack a sound replica.",
+                 of(health.unwell.size()));
+    sheet->gauge("files_replicas_wanted", "Replicas that each group should have.", of(health.copies));
+    sheet->gauge("files_replicas_fewest", "Replicas of the group that has the fewest.", of(fewest));
+    sheet->gauge("files_replicas_in_doubt", "Replicas on this node that must be mended.", of(in_doubt));
+    sheet->gauge("files_repairs", "Groups that this node is copying to another.", of(repairs));
+    sheet->gauge("files_repair_bytes", "Bytes that this node has left to copy.", of(health.copy_bytes));
+    sheet->gauge("files_repair_bytes_per_second", "Speed of those copies.", of(health.copy_bytes_per_s));
+  }
   const FilesHealth::Disk& disk = health.disks.front();
   sheet->counter("files_bad_records", "Records on this disk that failed their checksum.", of(disk.bad_records));
   sheet->gauge("files_scrubbed_ratio", "Progress of the present check of this disk.", of(disk.scrubbed_percent) / 100);

@@ -6,8 +6,8 @@
 namespace rs {
 struct UnknownVariable {
   std::string message;
-  // It is near to a known one. Others may belong to the user's scripts, or to Kubernetes (RAINSTORM_SERVICE_HOST).
-  bool misspelt = false;
+  bool near = false;      // It resembles a known one, but may belong to the user's scripts, as RAINSTORM_NODES does.
+  bool misspelt = false;  // It can hardly be anything else.
 };
 std::vector<UnknownVariable> unknown_variables(const std::vector<std::string>& names);
 }  // namespace rs

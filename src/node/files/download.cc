@@ -64,7 +64,7 @@ class Download final : public FileDownload {
   bool find_node() {
     const auto view = deps_.view();  // it must live as long as its members are looked at
     for (const membership::ListedMember& listed : view->members)
-      if (listed.member.name == order_.replica) node_ = listed.member.id.node;
+      if (listed.member.name == order_.replica && !listed.replaced) node_ = listed.member.id.node;
     if (!node_) end(make_error(ErrorId::kNoNode, absl::StrCat("the cluster has no node ", order_.replica)));
     return node_.has_value();
   }

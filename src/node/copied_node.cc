@@ -1,0 +1,67 @@
+#include "node/copied_node.h"
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/time.h"
+#include "io/durable_file.h"
+#include "io/real/signals.h"
+#include "membership/duplicates.h"
+#include "node/refusing_api.h"
+
+namespace rs {
+namespace {
+// Returns the members that have introduced themselves. Connections are closed; their owners dial again.
+std::vector<membership::Member> take_introductions(io::Network* network, const membership::Codec& codec) {
+  std::vector<membership::Member> members;
+  for (const io::NetEvent& event : network->take()) {
+    if (const auto* accepted = std::get_if<io::Accepted>(&event)) network->close(accepted->connection);
+    const auto* datagram = std::get_if<io::Datagram>(&event);
+    if (datagram == nullptr) continue;
+    const auto content = codec.open_datagram(datagram->bytes, [](uint16_t) { return std::nullopt; });
+    if (!content) continue;
+    for (const membership::Update& update : content->updates) {
+      const auto* alive = std::get_if<membership::Alive>(&update);
+      if (alive && alive->member.id.address == datagram->from) members.push_back(alive->member);
+    }
+  }
+  return members;
+}
+}  // namespace
+
+StatusOr<std::optional<membership::Member>> CopyCheck::find_original() {
+  constexpr int kQuestions = 5;
+  constexpr size_t kMostAddressBytes = 256;
+  const std::string saved = io::read_whole(paths.folder + "/address", kMostAddressBytes, &directory).value_or("");
+  const StatusOr<io::Endpoint> former = io::parse_endpoint(saved.substr(0, saved.find('\n')));
+  if (former.ok() && *former == self.id.address) return std::nullopt;
+  for (int i = 0; i < kQuestions && former.ok() && former->kind == self.id.address.kind; ++i) {
+    const membership::Message question = membership::WhoAreYou{self.id.tag()};
+    network.send_datagram(*former, codec.seal_datagram(encode(question)));
+    io::nap_ns(60 * kMillisecond);
+    for (const membership::Member& member : take_introductions(&network, codec))
+      if (member.id.node == self.id.node) return member;
+  }
+  RS_RETURN_IF_ERROR(replace_durably(paths.folder, "/address", self.id.address.text() + "\n", &directory));
+  return std::nullopt;
+}
+
+void CopyCheck::stay_out(const membership::Member& original, std::vector<io::Endpoint> seeds,
+                         const std::function<void(const Status&)>& tell) {
+  RS_CHECK(original.id.node == self.id.node, "both claim to be one node");
+  RS_CHECK(self.id.generation <= original.id.generation, "the copy does not take the original's place");
+  const std::string text = membership::Duplicates::Pair{.members = {original, self}}.text() + " have one identity";
+  const Status why = make_error(ErrorId::kNodeBusy, text + ": the copy stays out of the cluster",
+                                {{"next", "stop this node, remove " + paths.folder + ", and start it again"}});
+  log_event(LogLevel::kWarn, "duplicate", {{"node", original.name}, {"detail", text}});
+  RefusingApi api(paths, why);
+  if (tell) tell(why);
+  seeds.push_back(original.id.address);
+  const membership::Message news = membership::News{self.id.tag()};
+  const std::string datagram = codec.seal_datagram(encode(news, encode(membership::Update(membership::Alive{self}))));
+  do {
+    for (const io::Endpoint& to : seeds) network.send_datagram(to, datagram);
+    take_introductions(&network, codec);
+  } while (api.serve(400 * kMillisecond));
+}
+}  // namespace rs
