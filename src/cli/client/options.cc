@@ -21,7 +21,7 @@ struct Form {
   std::vector<std::string_view> options;  // besides those of every command
 };
 
-constexpr std::initializer_list<std::string_view> kReplayOptions = {"--print", "--through", "--batch-timeout",
+const std::initializer_list<std::string_view> kReplayOptions = {"--print", "--through", "--batch-timeout",
                                                                     "--program-memory", "--program-processes"};
 constexpr std::array<std::string_view, 8> kSetupOptions = {
     "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
