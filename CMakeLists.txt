@@ -24,6 +24,12 @@ rs_module(cli      USES node spark)
 target_compile_definitions(cli PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 rs_module(sim      USES node embedded)
 
+if(RS_SANITIZE)  # These take longest to optimize, and the sanitized tests spend little time in them.
+  foreach(module api cli node plan spark)
+    target_compile_options(${module} PRIVATE -O0 $<$<CXX_COMPILER_ID:GNU>:-Wno-return-type>)
+  endforeach()
+endif()
+
 add_executable(rainstorm src/main/main.cc)
 target_link_libraries(rainstorm PRIVATE cli)
 add_executable(rainstorm_sim src/main/sim_main.cc)
