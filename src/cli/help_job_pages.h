@@ -69,6 +69,7 @@ to the job's output exactly once. If a line fails again, nothing is replayed.
 
 run, submit and replay take limits for each run of a program, with all that it
 forks. A program that exceeds one is killed, which counts as a failed try.
+The defaults hold on a cluster, and elsewhere once one limit is set.
 
   --batch-timeout TIME   for one batch. Default: 10 minutes without CPU time
   --program-memory SIZE  default: half of the machine's

@@ -14,6 +14,7 @@ io::ChildLimits child_limits(const ProgramLimits& limits) {
 }
 
 io::ChildSpec batch_command(const ProgramSpec& program, const ProgramLimits& limits) {
+  if (limits == ProgramLimits()) return {.argv = program.argv, .env = program.env};
   io::ChildSpec command{.argv = program.argv, .env = program.env, .limits = child_limits(limits)};
   if (limits.timeout_ms == 0) command.limits->idle_ns = kHungMinutes * 60 * kSecond;
   return command;

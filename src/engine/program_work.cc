@@ -258,6 +258,8 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
   // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
   if (world.on_cluster && !maker->has_quarantine()) policy.tries = 1;
   if (world.on_cluster) policy.output_bytes = kClusterOutputBytes;
+  // A node is shared with other jobs. One limit that is set brings the defaults of the others.
+  if (world.on_cluster && policy.limits.processes == 0) policy.limits.processes = io::ChildLimits().processes;
   if (policy.limits.memory_bytes > 0)
     policy.output_bytes = std::max<uint64_t>(policy.limits.memory_bytes, 2 * kLongestMadeLineBytes);
   policy.failed_epoch = world.failed_epoch;
