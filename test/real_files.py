@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from real_cluster import PATIENCE_S, check, eventually
+from real_cluster import PATIENCE_S, Failed, check, eventually
 
 COPIES = 3
 
@@ -42,7 +42,12 @@ def misplaced(cluster, node):
     alive = [name for _, name, state in members if state == "alive"]
     wanted = {each["name"]: (successors(each["ring_id"], members), each["size"]) for each in rows(cluster, node, "fs", "ls")}
     for name in alive:
-        stored = {each["name"]: each["size"] for each in rows(cluster, name, "fs", "ls", "--store")}
+        try:
+            stored = {each["name"]: each["size"] for each in rows(cluster, name, "fs", "ls", "--store")}
+        except Failed as failure:
+            if "has just started" not in str(failure):
+                raise
+            return str(failure)
         for file, (nodes, size) in wanted.items():
             if (name in nodes) != (file in stored):
                 return f"{name} {'lacks' if name in nodes else 'has a stray'} {file}"
