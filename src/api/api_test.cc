@@ -73,7 +73,9 @@ TEST_F(ApiTest, WithTheTokenOrByTheSocketEveryRouteIsOpen) {
       EXPECT_NE(answer->status, 401) << route.path;
       EXPECT_NE(answer->status, 405) << route.path;
       if (route.path.find('{') != std::string_view::npos) continue;
-      const bool begins = route.path == "/api/v1/join" || route.path == "/api/v1/leave";  // all others need a body
+      // All others need a body.
+      const bool begins =
+          route.path == "/api/v1/join" || route.path == "/api/v1/leave" || route.path == "/api/v1/meta/recover";
       EXPECT_EQ(answer->status, route.method == "GET" ? 200 : begins ? 202 : 400) << route.path;
       EXPECT_EQ(io::find_header(answer->headers, "x-content-type-options"), "nosniff");
     }

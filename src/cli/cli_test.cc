@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "cli/client/options.h"
@@ -380,7 +381,8 @@ TEST(Cli, EveryCommandHasItsPageAndIsInTheManPage) {
     if (node.words == "dev" || node.words == "state")
       for (const std::string& action : node.next) commands.push_back(node.words + " " + action);
   }
-  const std::string man = *help_page("man"), synopsis = man.substr(0, man.find(".SH RUN"));
+  const std::string man = *help_page("man"),
+                    synopsis = absl::StrReplaceAll(man.substr(0, man.find(".SH RUN")), {{"\\-", "-"}});
   for (const std::string& command : commands) {
     EXPECT_NE(synopsis.find("rainstorm " + command), std::string::npos) << command;
     EXPECT_NE(short_help().find(command.substr(0, command.find(' '))), std::string::npos) << command;

@@ -82,8 +82,8 @@ Leadership::Act Leadership::decide(int64_t now_ns, const std::vector<HeardMember
   const bool enough = is_member && 2 * static_cast<size_t>(heard) >= members.size();
   if (leads()) return enough ? Act::kNone : Act::kGiveBack;
   const bool majority = 2 * static_cast<size_t>(heard) > members.size();
-  const bool held = key_->holder && !(broken(Variant::kKeyByMembership) && !members[*key_->holder]);
-  const int64_t free_ns = !held ? changed_ns_ : majority ? holder_failed_ns(now_ns, listed) : kNever;
+  if (broken(Variant::kKeyByMembership) && enough && key_->holder && !members[*key_->holder]) return Act::kTake;
+  const int64_t free_ns = !key_->holder ? changed_ns_ : majority ? holder_failed_ns(now_ns, listed) : kNever;
   return enough && now_ns - turn(members) * kLeaderTurnNs >= free_ns ? Act::kTake : Act::kNone;
 }
 }  // namespace rs

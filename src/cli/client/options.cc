@@ -22,7 +22,7 @@ struct Form {
 };
 
 const std::initializer_list<std::string_view> kReplayOptions = {"--print", "--through", "--batch-timeout",
-                                                                    "--program-memory", "--program-processes"};
+                                                                "--program-memory", "--program-processes"};
 constexpr std::array<std::string_view, 8> kSetupOptions = {
     "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
 
