@@ -11,6 +11,7 @@
 #include "io/real/processes.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "node/refusing_api.h"
 
 namespace rs {
 namespace {
@@ -85,7 +86,13 @@ Status DevCluster::start(int nodes, DevMeta store) {
   if (store == DevMeta::kEtcd) etcd_.emplace(cluster_, children_.get(), directory_.get(), clock_.get());
   if (etcd_) etcd_->tend();  // the nodes wait for it, and nobody for them
   for (const std::string& name : dev_names(nodes)) RS_RETURN_IF_ERROR(launch(name));
-  for (auto& [name, node] : nodes_) RS_RETURN_IF_ERROR(await_ready(&node));
+  for (auto& [name, node] : nodes_) {
+    RS_RETURN_IF_ERROR(await_ready(&node));
+    const Status refusal = refusal_of(cluster_.node(name));
+    if (!refusal.ok())
+      return make_error(ErrorId::kDevStart, absl::StrCat("node ", name, " did not start"),
+                        {{"stderr", report_of(refusal).message}, {"next", "mend that, and start the cluster again"}});
+  }
   return Ok();
 }
 
@@ -108,7 +115,7 @@ Status DevCluster::launch(const std::string& name) {
   return Ok();
 }
 
-// The line that says that it listens is all that a node ever writes to its stdout.
+// A node writes a line to its stdout when it listens, or when it finds that it can't serve.
 Status DevCluster::await_ready(Running* node) {
   RS_CHECK(node->child != nullptr, "only what was launched can become ready");
   std::string said;

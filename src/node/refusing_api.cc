@@ -34,6 +34,8 @@ Status refusal_of(const NodePaths& node) {
   const auto socket = io::parse_endpoint("unix:" + node.api_socket);
   if (!socket.ok()) return Ok();
   const auto answer = io::http_call(*socket, {.target = "/healthz", .answer_ms = 1'000});
-  return !answer.ok() || answer->status == kHealthy ? Ok() : problem_status(*answer);
+  if (!answer.ok() || answer->status == kHealthy) return Ok();
+  const Status problem = problem_status(*answer);
+  return error_id(problem) == ErrorId::kUnreachable ? Ok() : problem;  // It merely has too many connections.
 }
 }  // namespace rs
