@@ -167,12 +167,25 @@ TEST(ControlWorld, JobsEndWhateverHappens) {
     EXPECT_GT(counts[what], 10u) << what << " happened too rarely to prove anything";
 }
 
+TEST(ControlWorld, TwoHalvesDoNotTakeTheKeyFromEachOther) {
+  const auto leaders = [] {
+    ControlWorld world(1, 4);
+    world.run(2 * kSecond);
+    world.second_half = {2, 3};
+    world.split_ns = world.now_ns();
+    world.run(30 * kSecond);
+    return world.counts["leaders"];
+  };
+  EXPECT_EQ(leaders(), 1u);
+  const ScopedVariant broken(Variant::kKeyByMembership);
+  EXPECT_GT(leaders(), 10u);
+}
+
 // These tests would show it if a rule were broken.
 TEST(ControlWorld, BrokenRulesAreCaught) {
   for (const Variant variant :
        {Variant::kAssignedNotRunning, Variant::kRecordByWatchAlone, Variant::kReportWithoutIncarnation,
-        Variant::kKeyByMembership, Variant::kLeaderWithoutStore, Variant::kDrainedByPacerAlone,
-        Variant::kDeletedAfterFirst}) {
+        Variant::kLeaderWithoutStore, Variant::kDrainedByPacerAlone, Variant::kDeletedAfterFirst}) {
     const ScopedVariant broken(variant);
     std::string breach;
     for (uint64_t seed = 1; breach.empty() && seed <= 200; ++seed) breach = Trouble(seed).run();
