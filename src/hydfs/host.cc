@@ -77,8 +77,8 @@ bool Host::can_list(GroupId group) const {
   const auto found = cells_.find(group);
   if (found == cells_.end()) return registered_;
   const Replica& replica = found->second.replica;
-  // A stray replica is told no commit index any more; it only waits to be dropped.
-  if (registered_ && !replica.member()) return true;
+  // A replica whose group is whole without it is told no commit index any more; it only waits to be dropped.
+  if (registered_ && !replica.member() && replica.record().members.size() >= copies()) return true;
   return replica.log().end().value == 0 || replica.commit().value > 0;
 }
 

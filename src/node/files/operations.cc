@@ -71,9 +71,11 @@ class Walk : public Operation {
   }
 
  private:
-  void page(hydfs::GroupId group, const std::string& after) {
+  void page(hydfs::GroupId group, const std::string& after, int tries = 1) {
     hydfs::Ask ask{0, group, hydfs::LookAsk{order_.name, false, after, std::nullopt, raw_}};
-    const auto told = [this, group](const StatusOr<hydfs::Reply>& reply) {
+    const auto told = [this, group, after, tries](const StatusOr<hydfs::Reply>& reply) {
+      constexpr int64_t kTryMs = 3'000;  // So long a call to one node waits. One that has just started may need longer.
+      if (!reply.ok() && raw_ && order_.patience_ms >= kTryMs * (tries + 1)) return page(group, after, tries + 1);
       if (!reply.ok()) return ++silent_, why_ = reply.status(), void();
       for (const hydfs::FileFact& fact : reply->files) facts_.push_back(fact);
       if (reply->more) page(group, reply->files.back().name);
