@@ -2,10 +2,10 @@
 from __future__ import annotations
 
 import sys
-from contextlib import nullcontext
+from contextlib import contextmanager
 from types import SimpleNamespace
-from typing import Any, Callable, Iterable
-from unittest.mock import MagicMock, patch
+from typing import Any, Callable, Iterable, Iterator
+from unittest.mock import MagicMock
 
 
 class ListRdd:
@@ -58,7 +58,17 @@ class ListSession:
         """Nothing runs."""
 
 
-def stand_in_for_spark(wanted: bool) -> Any:
+@contextmanager
+def stand_in_for_spark(wanted: bool) -> Iterator[None]:
+    """Other modules that are imported meanwhile must stay: Spark can't pickle a class whose module is gone."""
     module = MagicMock()
     module.SparkSession.builder.config().getOrCreate = ListSession
-    return patch.dict(sys.modules, {"pyspark": module, "pyspark.sql": module}) if wanted else nullcontext()
+    names = ["pyspark", "pyspark.sql"] if wanted else []
+    real = {name: sys.modules[name] for name in names if name in sys.modules}
+    sys.modules.update(dict.fromkeys(names, module))
+    try:
+        yield
+    finally:
+        for name in names:
+            del sys.modules[name]
+        sys.modules.update(real)
