@@ -227,13 +227,18 @@ bool Host::expects_more_nodes(GroupId group, size_t targets) const {
 void Host::found_group(GroupId group) {
   const std::vector<Uuid> nodes = around(group).targets;
   if (!registered_ || nodes.size() < std::min<size_t>(copies(), 2)) return;
-  if (founding_.contains(group) || (nodes.size() < copies() && expects_more_nodes(group, nodes.size()))) return;
+  if (proposing_.contains(group) || (nodes.size() < copies() && expects_more_nodes(group, nodes.size()))) return;
   const std::vector<Uuid> first(nodes.begin(), nodes.begin() + static_cast<int64_t>(std::min(nodes.size(), copies())));
-  std::optional<io::MetaTransaction> found = authority_.found(group, first);
-  if (!found) return;
-  founding_.insert(group);
-  calls_[deps_.meta.commit(*std::move(found))] = [this, group](const StatusOr<io::Revision>&) {
-    founding_.erase(group);
+  propose(group, authority_.found(group, first));
+}
+
+// Proposals are repeated until they succeed. Unless a group has only one under way, the repetitions come faster than a
+// slow meta store works them off, and every other transaction of the node waits behind them.
+void Host::propose(GroupId group, std::optional<io::MetaTransaction> record) {
+  if (!record) return;
+  RS_CHECK(proposing_.insert(group).second, "a group has one proposal under way");
+  calls_[deps_.meta.commit(*std::move(record))] = [this, group](const StatusOr<io::Revision>&) {
+    proposing_.erase(group);
   };
 }
 
@@ -457,11 +462,10 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
     return answered(group, *answer);
   }
   if (const auto* swap = std::get_if<Swap>(&output)) {
+    if (proposing_.contains(group)) return;
     log_event(LogLevel::kInfo, "group proposes a view",
               {{"group", group.value}, {"view", swap->next.view.value}, {"members", swap->next.members.size()}});
-    if (std::optional<io::MetaTransaction> transaction = authority_.swap(group, *swap))
-      deps_.meta.commit(*std::move(transaction));
-    return;
+    return propose(group, authority_.swap(group, *swap));
   }
   const Register& asked = std::get<Register>(output);
   if (cell->registering) return;  // a start that came twice is one session

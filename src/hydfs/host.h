@@ -141,6 +141,7 @@ class Host {
   void tick(GroupId group, Cell* cell, int64_t now_ns);
   bool expects_more_nodes(GroupId group, size_t targets) const;
   bool lives(const Uuid& node) const;
+  void propose(GroupId group, std::optional<io::MetaTransaction> record);
   Around around(GroupId group) const;
 
   const HostOptions options_;
@@ -162,7 +163,7 @@ class Host {
   bool confirming_ = false;                             // a transaction for others is under way
   bool registering_ = false, registered_ = false, ending_ = false;
   int64_t registered_ns_ = 0;
-  std::set<GroupId> founding_;  // Their first records are under way.
+  std::set<GroupId> proposing_;  // A record of each of these is on its way to the meta store.
   Status disk_;
   DiskState own_disk_;
   DiskNews disks_;

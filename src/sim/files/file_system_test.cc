@@ -125,6 +125,24 @@ TEST_F(FileSystemTest, ASilentMetaStoreIsNamed) {
   EXPECT_EQ(status.message().substr(0, 31), "the meta store has not answered");
 }
 
+TEST_F(FileSystemTest, ProposalsDoNotPileUpWhileTheMetaStoreIsAway) {
+  start(3);
+  make_file();
+  cluster->meta().down();
+  cluster->crash(2);
+  const auto run_for = [this](int64_t ns) {
+    bool over = false;
+    cluster->later(ns, [&over] { over = true; });
+    while (!over) world.scheduler.step();
+  };
+  run_for(12 * kSecond);
+  const uint64_t asks = cluster->meta().counts().asks;
+  cluster->meta().up();
+  run_for(5 * kSecond);
+  EXPECT_EQ(record().members.size(), 2U);
+  EXPECT_LE(cluster->meta().counts().asks - asks, 12U);
+}
+
 TEST_F(FileSystemTest, TheFirstFileWaitsForANodeThatStartsAMomentLater) {
   cluster.emplace(&world, FileLifeOptions(), 10 * kMillisecond);
   for (size_t node = 0; node < 2; ++node) cluster->boot(cluster->add());
