@@ -4,7 +4,7 @@ from __future__ import annotations
 import sys
 from contextlib import contextmanager
 from types import SimpleNamespace
-from typing import Any, Callable, Iterable, Iterator
+from typing import Callable, Iterable, Iterator
 from unittest.mock import MagicMock
 
 
