@@ -116,7 +116,8 @@ class Machine:
     def cpu_seconds(self) -> float:
         """Of all processes that run, and of the children that they have waited for."""
         ticks = 0
-        for path in glob.glob(f"/proc/{self.system.pid}/root/proc/[0-9]*/stat"):
+        file_system = os.path.join("/proc", str(self.system.pid), "root")  # The kernel's link to the files that this host sees.
+        for path in glob.glob(f"{file_system}/proc/[0-9]*/stat"):
             try:
                 with open(path, encoding="utf-8") as file:
                     ticks += sum(map(int, file.read().rsplit(")", 1)[1].split()[11:15]))
