@@ -239,7 +239,22 @@ def a_node_that_has_just_started_lists_its_files(c: Cluster) -> None:
         check(listed == files, f"{name} lists {listed}")
 
 
+def a_node_that_was_replaced_meanwhile_lists_its_files(c: Cluster) -> None:
+    def listed(node: str) -> list[str]:
+        return [row["name"] for row in rows(c, node, "fs", "ls", "--node", node)]
+
+    c.start(4)
+    put(c, "n1", *(f"f{number}" for number in range(20)))
+    eventually("each file has three replicas", lambda: sum(len(listed(name)) for name in c.names) == 60)
+    victim = max(c.names[1:], key=lambda name: len(listed(name)))
+    before = listed(victim)
+    c.run("dev", "kill", victim)
+    eventually("the others have all files", lambda: all(len(listed(name)) == 20 for name in c.names if name != victim))
+    c.run("dev", "start", victim)
+    check((after := listed(victim)) == before, f"{victim} had {before}, and lists {after}")
+
+
 IDENTITY_TESTS = [an_empty_etcd_is_refused_until_it_is_recovered, a_restored_etcd_loses_no_file_and_repeats_no_output,
                   nodes_agree_whatever_they_join, stores_that_were_founded_apart_become_one, two_stores_with_files_are_named,
                   the_embedded_store_outlives_its_node, a_backup_of_the_embedded_store_is_refilled,
-                  a_node_that_has_just_started_lists_its_files]
+                  a_node_that_has_just_started_lists_its_files, a_node_that_was_replaced_meanwhile_lists_its_files]

@@ -74,12 +74,20 @@ std::set<GroupId> Host::groups() const {
 }
 
 bool Host::can_list(GroupId group) const {
+  constexpr int64_t kRejoinNs = 10'000'000'000;
+  if (!registered_) return false;
   const auto found = cells_.find(group);
-  if (found == cells_.end()) return registered_;
-  const Replica& replica = found->second.replica;
-  // A replica whose group is whole without it is told no commit index any more; it only waits to be dropped.
-  if (registered_ && !replica.member() && replica.record().members.size() >= copies()) return true;
-  return replica.log().end().value == 0 || replica.commit().value > 0;
+  const Replica* replica = found == cells_.end() ? nullptr : &found->second.replica;
+  const ViewRecord& record = authority_.record(group);
+  if (record.view.value > 0 && (replica == nullptr || !replica->member())) {
+    Around now = around(group);
+    if (now.disk_is_full) return true;  // It gets no copy, so there is nothing to wait for.
+    now.targets.resize(std::min(now.copies, now.targets.size()));
+    if (now.now_ns - registered_ns_ < kRejoinNs && std::ranges::count(now.targets, options_.node) > 0) return false;
+    // A replica whose group is whole without it is told no commit index any more; it only waits to be dropped.
+    if (record.members.size() >= copies()) return true;
+  }
+  return replica == nullptr || replica->log().end().value == 0 || replica->commit().value > 0;
 }
 
 std::string Host::unknown_to(const io::MetaKeys& keys) const {
@@ -290,6 +298,7 @@ Around Host::around(GroupId group) const {
   around.targets = successors(group, std::move(stores));
   around.alive = [this](const Uuid& node) { return lives(node); };
   around.full = [this](const Uuid& node) { return disk_of(node).room == Room::kNoAppends; };
+  around.disk_is_full = around.full(options_.node);
   around.disk_stands_still = !written_.empty() && around.now_ns - disk_moved_ns_ >= kStillNs;
   around.drags = [this, group](const Uuid& node) {
     std::vector<DiskState> others;

@@ -72,7 +72,8 @@ class Host {
   std::string unknown_to(const io::MetaKeys& keys) const;
   size_t registered_nodes() const { return around(GroupId()).targets.size(); }  // That live, and can take replicas.
   Status meta_health() const { return deps_.meta.health(); }
-  // False after a start, until the replica here has heard what is committed: it would show too few files.
+  // False after a start, until this node has rejoined the group and heard what is committed: it would show too few
+  // files.
   bool can_list(GroupId group) const;
 
   Links& links() { return links_; }

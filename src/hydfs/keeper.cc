@@ -25,6 +25,13 @@ std::set<Uuid> without(std::set<Uuid> all, const std::set<Uuid>& some) {
   for (const Uuid& node : some) all.erase(node);
   return all;
 }
+// A replica outside the view is kept while the group lacks a member, since it shortens the copy. But it hears of no
+// removal, so on a full disk it would block the room that its node needs to become a member again.
+bool needs_no_former_replica(const ViewRecord& record, const Around& around) {
+  if (record.view.value == 0) return false;
+  if (record.members.size() >= std::min(around.copies, around.targets.size())) return true;
+  return around.disk_is_full && std::ranges::count_if(record.members, around.alive, &Member::node) >= 2;
+}
 }  // namespace
 
 bool Keeper::due(int64_t* last_ns, int64_t now_ns, int64_t pause_ns) {
@@ -67,12 +74,11 @@ int64_t Keeper::tick(Replica* replica, const Around& around) {
   } else if (replica->member()) {
     follow(replica, around);
   } else if (replica->row().replica != Uuid() && replica->row().source == Uuid()) {
-    const size_t whole = std::min(around.copies, around.targets.size());
-    const bool stray = replica->record().view.value > 0 && replica->record().members.size() >= whole;
+    const bool stray = needs_no_former_replica(replica->record(), around);
     if (!stray) stray_since_ns_ = 0;
     if (stray && stray_since_ns_ == 0) stray_since_ns_ = around.now_ns;
     if (stray && around.now_ns - stray_since_ns_ >= timing_.stray_ns) replica->forget();
-    return stray ? around.now_ns + timing_.stray_ns : INT64_MAX;
+    return around.now_ns + (stray ? timing_.stray_ns : kSeldomNs);
   }
   const bool busy = !waits_for_.empty() || replica->learner() || replica->row().frozen || !replica->sound() ||
                     trouble_since_ns_ != 0 || doubts_primary_ || (replica->leads() && !replica->serves());

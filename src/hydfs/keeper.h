@@ -42,6 +42,7 @@ struct Around {
   std::function<bool(const Uuid&)> drags;                    // its disk: the members' commits would wait for it alone
   bool disk_stands_still = false;                            // this node's: it has work, and finishes none of it
   std::function<int64_t(const Uuid&)> unreachable_since_ns;  // INT64_MAX: it can be reached, or nobody tried
+  bool disk_is_full = false;                                 // this node's
 };
 
 // What keeps a group from having n replicas, as its primary sees it.
