@@ -119,7 +119,9 @@ class Upload {
       if (backend_.now_ms() - asked_ms_ >= kKeepaliveMs) keep_alive();
       return call_.cancelled && call_.cancelled();
     };
-    auto bytes = input_.read(kMostPiece, waits, std::exchange(spare_, {}));
+    if (spare_.empty()) spare_.emplace_back();
+    auto bytes = input_.read(kMostPiece, waits, std::move(spare_.back()));
+    spare_.pop_back();
     if (!bytes.ok()) return bytes.status();
     input_ended_ = bytes->size() < kMostPiece;
     done_.bytes += bytes->size();
@@ -153,7 +155,7 @@ class Upload {
     session_.crc = crc32c(bytes, session_.crc);
     const uint64_t safe = session_.from + std::min(number_in(*answer, "safe_bytes"), session_.bytes);
     for (; safe_bytes_ + kMostPiece <= safe; safe_bytes_ += kMostPiece) {
-      spare_ = std::move(unsafe_.front());
+      spare_.push_back(std::move(unsafe_.front()));
       unsafe_.pop_front();
       failover_.progressed();
     }
@@ -257,7 +259,7 @@ class Upload {
   bool commit_sent_before_ = false;  // An earlier session was sent the commit, and may yet carry it out.
   uint64_t safe_bytes_ = 0;          // These are staged on the replicas; a multiple of kMostPiece.
   std::deque<std::string> unsafe_;   // The pieces behind them. A node takes at most 18 that are not safe.
-  std::string spare_;                // memory for the next piece
+  std::deque<std::string> spare_;    // The memory of safe pieces is used again, since fresh pages cost faults.
   bool resumed_ = false;             // Parts of an earlier session may still arrive.
   bool input_ended_ = false;
   int64_t asked_ms_ = 0;
