@@ -1,5 +1,5 @@
-// Deliberately broken variants of the rules, for the simulator alone: it proves that its checks bite by switching
-// one on and demanding that a seed catches it. Outside sim/ nothing sets one.
+// Deliberately broken variants of the rules. The simulator proves that its checks bite by switching
+// one on and demanding that a seed catches it. The product never sets one.
 #pragma once
 
 namespace rs {

@@ -32,7 +32,8 @@ const char* happened(JobState state) {
 Leader::Rates rates(const Leader::Pace::Sums& from, const Leader::Pace::Sums& to) {
   RS_CHECK(to.at_ns > from.at_ns, "a time in which something was counted");
   const auto span = static_cast<double>(to.at_ns - from.at_ns);
-  return {static_cast<double>(to.tuples - from.tuples) * kSecond / span,
+  // A source takes back its count of the splits that a new pacer deals again.
+  return {static_cast<double>(to.tuples - std::min(from.tuples, to.tuples)) * kSecond / span,
           static_cast<double>(to.out - from.out) * kSecond / span,
           static_cast<double>(to.busy_ns - from.busy_ns) / span,
           static_cast<double>(to.blocked_ns - from.blocked_ns) / span};
@@ -65,6 +66,7 @@ void measure(const ProcessReport& report, int64_t heard_ns, Leader::Pace* pace) 
 
 void Leader::hear(const Uuid& node, NodeReport report, int64_t now_ns) {
   Listener& listener = listeners_[node] = {.heard_ns = now_ns};
+  reported_ns_[node] = now_ns;
   for (JobVersion& version : report.jobs) listener.versions[version.job] = version;
   for (ProcessReport& process : report.processes) {
     ProcessReport& last = jobs_[process.job].reports[process.process];
@@ -152,6 +154,11 @@ void Leader::note_returns(const LeaderFacts& facts) {
 std::string Leader::unwritten(const JobRecord& record) const {
   const auto job = jobs_.find(record.id);
   return job != jobs_.end() && job->second.deciding_ns <= stepped_ns_ - kRetryNs ? job->second.purpose : "";
+}
+
+bool Leader::is_silent(const Uuid& node) const {
+  const auto last = reported_ns_.find(node);
+  return last != reported_ns_.end() && stepped_ns_ - last->second >= kMissingNs;
 }
 
 void Leader::decide_job(const KnownJob& known, const Around& around, const LeaderFacts& facts, LeaderOrders* orders) {

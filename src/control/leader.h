@@ -69,6 +69,7 @@ class Leader {
   double tuples_per_second(const JobRecord& record, ProcessId process) const;  // that it takes in now
   // The decision that the meta store has not taken for a second or more, for people. Empty: there is none.
   std::string unwritten(const JobRecord& record) const;
+  bool is_silent(const Uuid& node) const;  // It used to report, and has not for 10 s.
 
  private:
   struct Around {  // the cluster, as step() finds it
@@ -108,6 +109,7 @@ class Leader {
   const io::Revision term_;
   std::map<std::string, Job> jobs_;
   std::map<Uuid, Listener> listeners_;
+  std::map<Uuid, int64_t> reported_ns_;         // when the last report of the node came
   std::map<Uuid, int64_t> missing_ns_;          // since when membership does not list the node
   std::set<std::pair<Uuid, uint64_t>> usable_;  // nodes that could take processes at the last step, with generations
   int64_t stepped_ns_ = 0;

@@ -129,10 +129,7 @@ void SourceTask::count_resent(std::string_view lines) {
   resent_bytes_ += lines.size();
   const uint64_t tuples = std::max(resent_tuples_, tuples_ended_) - tuples_ended_;
   const uint64_t bytes = std::max(resent_bytes_, bytes_ended_) - bytes_ended_;
-  for (Counter* counter : {&counters_.tuples_in, &counters_.tuples_before}) counter->add(tuples);
-  for (Counter* counter : {&counters_.bytes_in, &counters_.bytes_before}) counter->add(bytes);
-  tuples_ended_ += tuples;
-  bytes_ended_ += bytes;
+  count_earlier(tuples, bytes);
 }
 
 // E1: the pacer's record of an epoch is durable before another source records it.
@@ -234,7 +231,10 @@ void SourceTask::lose_pacer() {
   });
   for (const Dealt& dealt : queue_) release(dealt.split);
   queue_.clear();
-  std::erase_if(drafts_, [&](const auto& draft) { return draft.first > kept; });
+  for (auto draft = drafts_.upper_bound(kept); draft != drafts_.end(); draft = drafts_.erase(draft)) {
+    counters_.tuples_in.set(counters_.tuples_in.get() - draft->second.tuples);  // Its splits are dealt again.
+    counters_.bytes_in.set(counters_.bytes_in.get() - draft->second.bytes);
+  }
   if (touched) {
     counters_.discards.add(1);
     outbox_.discard_above(kept);

@@ -58,35 +58,54 @@ Status SourceTask::recover(LogContents&& contents) {
   }
   ended_ = last_recorded_;
   if (tail_) RS_RETURN_IF_ERROR(tail_->look(world_.clock->now_ns(), world_.clock->wall_ns()));
-  count_again(*history);
+  restore_counts(*history);
   if (live_ && pacer_->last_split()) RS_RETURN_IF_ERROR(live_->seek_behind(*pacer_->last_split()));
   outbox_.start(base, last_recorded_);
   return Ok();
 }
 
-// The count of an epoch is written after its END and may be lost with a crash: then its lines are counted again.
-void SourceTask::count_again(const TaskHistory& history) {
-  CountedRecord counted = history.counted.value_or(CountedRecord{});
+// The count of an epoch is written after its END, so a crash may lose it. A stream is counted as it comes again.
+void SourceTask::restore_counts(const TaskHistory& history) {
+  const CountedRecord counted = history.counted.value_or(CountedRecord{});
+  count_earlier(counted.tuples, counted.bytes);
   for (const auto& [epoch, logged] : recorded_) {
-    // A stream is counted as it comes again; what comes over a network is not fetched for a number.
-    if (reads_stream() || world_.inputs || epoch <= counted.epoch) continue;
-    for (const Split& split : logged.record.shares[0].splits) {
-      counted.bytes += split.end - split.begin;
-      auto count = [&](std::string_view text) {
-        counted.tuples += count_newlines(text);
-        return Ok();
-      };
-      // Only people want the number: a file that is gone stops the job where its lines are needed, not here.
-      (tail_ ? count(tail_->read_again(logged.record, split, false).value_or("")) : reader_.read(split, count))
-          .IgnoreError();
+    if (reads_stream() || epoch <= counted.epoch || broken(Variant::kLostCountsStayLost)) continue;
+    const std::vector<Split>& splits = logged.record.shares[0].splits;
+    if (!tail_) {
+      std::ranges::copy(world_.inputs ? joined(splits) : splits, std::back_inserter(uncounted_));
+      continue;
     }
+    for (const Split& split : splits)
+      count_earlier(count_newlines(tail_->read_again(logged.record, split, false).value_or("")),
+                    split.end - split.begin);
   }
-  tuples_ended_ = counted.tuples;
-  bytes_ended_ = counted.bytes;
-  counters_.tuples_in.add(counted.tuples);
-  counters_.bytes_in.add(counted.bytes);
-  counters_.tuples_before.add(counted.tuples);
-  counters_.bytes_before.add(counted.bytes);
+  count_again();
+}
+
+// Returns false while some of the input that lost its count is still being fetched.
+bool SourceTask::count_again() {
+  for (; !uncounted_.empty(); uncounted_.pop_front()) {
+    const Split& split = uncounted_.front();
+    if (world_.inputs && !is_at_hand(split)) return false;
+    uint64_t tuples = 0;
+    const auto count = [&tuples](std::string_view text) {
+      tuples += count_newlines(text);
+      return Ok();
+    };
+    // Only people want the number: a file that is gone stops the job where its lines are needed, not here.
+    reader_.read(split, count).IgnoreError();
+    count_earlier(tuples, split.end - split.begin);
+    release(split);
+  }
+  return true;
+}
+
+// Adds input that an earlier incarnation of this task has taken in.
+void SourceTask::count_earlier(uint64_t tuples, uint64_t bytes) {
+  for (Counter* counter : {&counters_.tuples_in, &counters_.tuples_before}) counter->add(tuples);
+  for (Counter* counter : {&counters_.bytes_in, &counters_.bytes_before}) counter->add(bytes);
+  tuples_ended_ += tuples;
+  bytes_ended_ += bytes;
 }
 
 // All receivers said what they have: what they lack of the recorded epochs is made again when they ask.
@@ -127,7 +146,7 @@ void SourceTask::report_drained() {
 
 StatusOr<io::Wake> SourceTask::work() {
   io::Wake wake;
-  if (!outbox_.ready()) return wake;
+  if (!count_again() || !outbox_.ready()) return wake;
   StatusOr<bool> taken = take_resent(&wake);
   if (!taken.ok()) return taken.status();
   if (!*taken) {
@@ -297,7 +316,9 @@ Status SourceTask::finish_epochs() {
     drafts_.erase(epoch);
     SectionWriter counted(log_.get());
     counted.counted({epoch, tuples_ended_, bytes_ended_});
-    counted_.push_back(counted.end());  // rides along with the next commit: nobody waits for it
+    const uint64_t position = counted.end();  // Nobody waits for it: it becomes durable with the next commit.
+    const auto next = recorded_.find(epoch.next());
+    counted_.push_back({position, next == recorded_.end() ? position : next->second.position});
     ended_ = epoch;
     outbox_.pump();
   }
@@ -349,7 +370,7 @@ Epoch SourceTask::oldest_needed() const {
 }
 
 // E9. The last durable record stays: it says where the input goes on, and one that is on its way may be lost though the
-// trim is not. So does the last durable count.
+// trim is not. So do the last durable count and the records of the epochs that it does not cover.
 void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);
@@ -363,7 +384,7 @@ void SourceTask::trim() {
     recorded_.erase(recorded_.begin());
   }
   if (pacer_ && gone.value > 0) pacer_->forget(std::min(gone, Epoch(last_recorded_.value - 1)));
-  while (counted_.size() > 1 && counted_[1] <= log_->durable_end()) counted_.pop_front();
-  if (!recorded_.empty()) log_->trim(std::min(recorded_.begin()->second.position, counted_.front()));
+  while (counted_.size() > 1 && counted_[1].position <= log_->durable_end()) counted_.pop_front();
+  if (!recorded_.empty()) log_->trim(std::min(recorded_.begin()->second.position, counted_.front().needs_from));
 }
 }  // namespace rs

@@ -29,6 +29,10 @@ class SourceTask : public Task, ChunkSink {
     uint64_t tuples = 0, bytes = 0;
     std::optional<PacerClose> close;
   };
+  struct LoggedCount {
+    uint64_t position = 0;
+    uint64_t needs_from = 0;  // The record of the next epoch may stand before it in the log.
+  };
   struct Peer {  // another source, as the pacer knows it
     TaskId task;
     Incarnation incarnation;
@@ -38,7 +42,7 @@ class SourceTask : public Task, ChunkSink {
   };
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
-  bool finished() const override { return outbox_.drained(); }
+  bool finished() const override { return outbox_.drained() && uncounted_.empty(); }
   void control(const Message& message) override;
   void inbox_chunk(size_t, Chunk) override {}
   void inbox_discard() override {}
@@ -79,7 +83,9 @@ class SourceTask : public Task, ChunkSink {
   void settle();
   Status make_again(Epoch epoch);
   Status check_inputs(const std::vector<Split>& splits);
-  void count_again(const TaskHistory& history);
+  void restore_counts(const TaskHistory& history);
+  bool count_again();
+  void count_earlier(uint64_t tuples, uint64_t bytes);
   bool is_pacer() const { return graph_.sources[0] == id_; }
   bool reads_stream() const { return graph_.files.empty() && !tail_; }
   const std::string& input_name(const Split& split);
@@ -107,7 +113,8 @@ class SourceTask : public Task, ChunkSink {
   std::optional<std::pair<Epoch, uint64_t>> recording_;  // record on its way to the disk
   uint64_t tuples_ended_ = 0, bytes_ended_ = 0;          // of all epochs up to ended_, for people
   uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // of a stream, in this life
-  std::deque<uint64_t> counted_ = {0};  // positions of counts: the last durable one, then the newer ones
+  std::deque<LoggedCount> counted_ = {LoggedCount{}};    // the last durable one, then the newer ones
+  std::deque<Split> uncounted_;                          // recorded input whose count was lost in a crash
   ConnectionId pacer_connection_ = 0;
   uint64_t dials_ = 0;
   Incarnation pacer_incarnation_;

@@ -68,6 +68,8 @@ void ChannelWatch::begin_anew() {
   released_.clear();
 }
 
+void ChannelWatch::ignore(ChannelId channel) { acknowledged(channel, Epoch(INT64_MAX)); }
+
 void ChannelWatch::begin_behind(Epoch epoch) {
   for (uint32_t channel = 0; channel < graph_.channels.size(); ++channel) acknowledged(ChannelId(channel), epoch);
 }

@@ -8,13 +8,14 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
 
 namespace rs {
 // What a log and a sink have in common.
 class NodeStores::Store {
  public:
   Store(NodeStores* stores, TaskId task, std::function<void()> woken)
-      : task_(task), stores_(*stores), woken_(std::move(woken)) {
+      : task_(task), woken_(std::move(woken)), stores_(*stores) {
     RS_CHECK(stores_.stores_.emplace(task, this).second, "a task has one log or one output");
   }
   virtual ~Store() { RS_CHECK(stores_.stores_.erase(task_) == 1, "the node's words find a store while it lives"); }
@@ -40,10 +41,10 @@ class NodeStores::Store {
   }
   void refuse() { fail(absl::StatusCode::kDataLoss, "what the node says of a task's log or output does not fit"); }
   const TaskId task_;
+  const std::function<void()> woken_;
 
  private:
   NodeStores& stores_;
-  const std::function<void()> woken_;
   Status condition_ = absl::UnavailableError("the node opens it");
 };
 
@@ -58,6 +59,10 @@ class NodeStores::NodeLog final : public Store, public Log {
     RS_CHECK(contents_ == nullptr, "a log grows when it is open");
     RS_CHECK(record.size() <= kMaxRecordBytes, "the task frames what is larger");
     keep(record.size());
+    if (broken(Variant::kTasksKeepNoLog)) {
+      woken_();
+      return durable_ = ++end_;
+    }
     say(AppendLog{task_, std::move(record)});
     return ++end_;
   }
@@ -72,7 +77,7 @@ class NodeStores::NodeLog final : public Store, public Log {
       live_bytes_ -= sizes_.front();
       sizes_.pop_front();
     }
-    say(TrimLog{task_, before});
+    if (!broken(Variant::kTasksKeepNoLog)) say(TrimLog{task_, before});
   }
   uint64_t live_bytes() override { return live_bytes_; }
   bool wants_snapshot() override { return false; }  // it holds nobody up

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "base/variants.h"
 #include "io/address.h"
 #include "io/seal.h"
 
@@ -222,7 +223,8 @@ Status AccessHost::replace_key(bool force) {
 // The next step is taken only when all have this one, so no node dials with a key that another one refuses.
 void AccessHost::advance_key() {
   while (awaited_ && credentials_.ring.replacing()) {
-    if (!std::ranges::all_of(*awaited_, std::bind_front(&AccessHost::is_current, this))) return;
+    const bool confirmed = std::ranges::all_of(*awaited_, std::bind_front(&AccessHost::is_current, this));
+    if (!confirmed && !broken(Variant::kKeyStepsUnconfirmed)) return;
     if (!save({credentials_.ring.next(&deps_.random), credentials_.tokens}).ok()) break;
   }
   awaited_.reset();

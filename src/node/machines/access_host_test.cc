@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_join.h"
+#include "base/broken.h"
 #include "base/log.h"
 #include "io/sim/wire.h"
 #include "node/frame_types.h"
@@ -76,7 +77,10 @@ struct AccessCluster {
     for (uint32_t i = 0; i < 3; ++i) restart(i);
     EXPECT_TRUE(run([&] { return agreed(); }));
   }
-  ~AccessCluster() { set_log_level(LogLevel::kWarn); }
+  ~AccessCluster() {
+    set_log_level(LogLevel::kWarn);
+    EXPECT_EQ(locked_out, broken(Variant::kKeyStepsUnconfirmed)) << "seed " << world.seed;
+  }
   void restart(uint32_t i) { nodes[i].emplace(&wire, i, &disks[i]); }
   AccessHost& operator[](size_t i) {
     nodes[i]->process.runner->wake(&*nodes[i]);
@@ -94,8 +98,7 @@ struct AccessCluster {
       const std::string files = disks[0].files["key"] + disks[1].files["key"] + disks[2].files["key"];
       if (std::exchange(checked, files) == files) continue;
       for (const AccessDisk& from : disks)
-        for (const AccessDisk& to : disks)
-          EXPECT_EQ(std::ranges::count(to.ring().keys, from.ring().keys[0]), 1) << "seed " << world.seed;
+        for (const AccessDisk& to : disks) locked_out |= std::ranges::count(to.ring().keys, from.ring().keys[0]) != 1;
     }
     return until();
   }
@@ -106,6 +109,7 @@ struct AccessCluster {
 
   io::SimWorld world;
   io::SimWire wire{&world};
+  bool locked_out = false;
   AccessDisk disks[3];
   std::optional<AccessNode> nodes[3];
 };
@@ -133,6 +137,14 @@ TEST(AccessHost, NoCrashSplitOrSecondReplacementLocksANodeOut) {
     EXPECT_NE(c.disks[0].ring().keys[0], AccessDisk().ring().keys[0]);
   }
   EXPECT_GT(interrupted, 10);
+}
+
+TEST(AccessHost, StepsThatNobodyConfirmedAreCaught) {
+  const ScopedVariant variant(Variant::kKeyStepsUnconfirmed);
+  AccessCluster c(1);
+  ASSERT_TRUE(c[0].replace_key(false).ok());
+  c.pass(kSecond);
+  EXPECT_TRUE(c.locked_out);
 }
 
 TEST(AccessHost, DatagramsPassWhileNodesAreOneStepApart) {

@@ -164,6 +164,9 @@ void JobClients::see(const JobRecord& record) {
   } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {
     verdict_.breach(Invariant::kReason, absl::StrCat(record.id, ": ", record.text, ": ", record.reason));
   }
+  if (!reader.stopped && record.totals.tuples_in != reader.expected->input_lines)
+    verdict_.breach(Invariant::kTuplesIn,
+                    absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", reader.expected->input_lines));
   reader.seen = std::exchange(reader.content, {});
   reader.download.reset();
   reader.again_ns = 0;
@@ -198,10 +201,22 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
   reader->download.reset();
   reader->again_ns = world_.clock.now_ns() + kAgainNs;
   if (!reader->ended || !status.ok()) return;
+  if (reader->output == quarantine_name(reader->id)) return end_of_quarantine(reader);
   const std::string wrong = wrong_end(*reader);
   if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ": ", wrong));
   if (!reader->content.starts_with(reader->seen))
     verdict_.breach(Invariant::kSeen, absl::StrCat(reader->job, ": a reader saw ", shown(reader->seen)));
+  reader->whole = !reader->expected->request.quarantine;
+  reader->output = quarantine_name(reader->id);
+  reader->begin = 0;
+  reader->content.clear();
+}
+
+void JobClients::end_of_quarantine(Reader* reader) {
+  const std::string wrong =
+      (reader->stopped ? wrong_part : wrong_whole)(reader->expected->quarantined, reader->content);
+  if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ", its quarantine: ", wrong));
+  quarantined_ += lines_of(reader->content).size();
   reader->whole = true;
 }
 
@@ -229,6 +244,7 @@ void JobClients::look_for_files(Reader* reader, NodeCore& core) {
   for (;;) {
     const FileStep step = reader->listing->next();
     if (step.kind == FileStep::Kind::kNothing) return;
+    if (step.kind == FileStep::Kind::kFile && step.file.name == quarantine_name(reader->id)) continue;
     reader->keeps |= step.kind != FileStep::Kind::kEnd || !step.status.ok();
     if (step.kind == FileStep::Kind::kEnd) break;
   }

@@ -33,7 +33,8 @@ class JobClients {
   void dies(size_t node);
   void look();  // at the records, between two events
   uint64_t submitted() const { return readers_.size(); }
-  uint64_t lies_found() const { return lies_found_; }  // jobs that rightly failed with NONDETERMINISM
+  uint64_t lies_found() const { return lies_found_; }    // jobs that rightly failed with NONDETERMINISM
+  uint64_t quarantined() const { return quarantined_; }  // lines, of all jobs
 
  private:
   struct Input {
@@ -49,8 +50,9 @@ class JobClients {
     std::unique_ptr<JobOperation> operation;
     bool done = false;
   };
-  struct Reader {                 // of the output of one job
-    std::string id, job, output;  // the second is for people
+  struct Reader {         // of the output of one job
+    std::string id, job;  // the second is for people
+    std::string output;   // what it reads now: the job's output, and then its quarantine
     uint64_t begin = 0;
     const RandomJob* expected = nullptr;
     size_t node = 0;
@@ -72,6 +74,7 @@ class JobClients {
   void read(Reader* reader, NodeCore& core);
   void take(Reader* reader, const DownloadPiece& piece);
   void end_of_file(Reader* reader, const Status& status);
+  void end_of_quarantine(Reader* reader);
   std::string wrong_end(const Reader& reader) const;
   void look_for_files(Reader* reader, NodeCore& core);
   void see(const JobRecord& record);
@@ -88,6 +91,6 @@ class JobClients {
   std::map<std::string, Reader> readers_;  // by job
   std::list<Request> requests_;
   io::Revision looked_;
-  uint64_t lies_found_ = 0;
+  uint64_t lies_found_ = 0, quarantined_ = 0;
 };
 }  // namespace rs::sim

@@ -23,6 +23,9 @@ JobWatch::Job::Job(const SubmittedJob& submitted, Epoch begins_behind, const Job
           },
           verdict) {
   channels.begin_behind(begins_behind);
+  for (const std::vector<TaskId>& tasks : job.processes)  // A task reaches its own sink without a network.
+    for (const ChannelId in : job.graph.tasks[tasks.back().value].in)
+      if (job.graph.channels[in.value].from == tasks.front()) channels.ignore(in);
   std::set<ChannelId> all;
   for (uint32_t channel = 0; channel < job.graph.channels.size(); ++channel) all.insert(ChannelId(channel));
   if (is_lying(job.text)) channels.lying(all);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/time.h"
+#include "sim/faulty_operators.h"
 #include "sim/jobs/job_clients.h"
 #include "sim/jobs/job_faults.h"
 #include "sim/jobs/job_watch.h"
@@ -59,6 +60,7 @@ class JobsRun {
     out.counts.insert(faults_.steps().counts().begin(), faults_.steps().counts().end());
     out.counts["jobs"] = clients_.submitted();
     out.counts["jobs that failed for a lying stage"] = clients_.lies_found();
+    out.counts["lines quarantined"] = clients_.quarantined();
     return out;
   }
   Verdict& verdict() { return verdict_; }
@@ -68,6 +70,7 @@ class JobsRun {
   bool over() const { return verdict_.first().has_value(); }
 
   void make_cluster() {
+    world_.children.add("fragile", make_fragile_program());
     cluster_.serve = [this](size_t node, NodeCore& core) { clients_.serve(node, core); };
     cluster_.dies = [this](size_t node) { clients_.dies(node); };
     cluster_.tasks().observers = {&watch_, &faults_.steps(), &faults_};
@@ -120,7 +123,7 @@ class JobsRun {
     for (uint64_t number = knob("jobs"); number > 0; --number) {
       const std::string folder = absl::StrCat("in/", number, "/");
       const uint64_t odd = knob("odd_jobs");
-      const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 3)) : Oddity::kNone;
+      const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 4)) : Oddity::kNone;
       std::vector<InputText> inputs;
       uint64_t lines = 0;
       for (uint64_t file = knob("inputs"); file > 0; --file) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/faulty_operators.h"
 
 namespace rs::sim {
 namespace {
@@ -12,6 +13,7 @@ constexpr const char* kLie = "LIE";
 // A word is its line's key, whatever later stages make of the line: so nothing comes behind it but a count.
 StageSpec line_stage(bool last, const JobHabits& habits, io::SimRandom* random) {
   if (last && habits.oddity == Oddity::kNondeterministic) return {.kind = Kind::kProgram, .what = "nondeterministic"};
+  if (last && habits.oddity == Oddity::kPoisoned) return {.kind = Kind::kProgram, .what = "fragile"};
   if (last && habits.oddity == Oddity::kLying) return {.kind = Kind::kLines, .what = "lie"};
   if (last && habits.oddity == Oddity::kOverloaded) return {.kind = Kind::kLines, .what = "words"};
   if (random->below(100) < habits.programs) return {.kind = Kind::kProgram, .what = "upper"};
@@ -48,6 +50,7 @@ std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random) {
       text += "a\n";
       continue;
     }
+    if (oddity == Oddity::kPoisoned && random->below(6) == 0) text.append(kPoisonWord).append(" ");
     for (uint64_t left = fans_out ? 1'000 : random->below(4); left > 0; --left)
       absl::StrAppend(&text, random->pick(words), " ");
     absl::StrAppend(&text, random->coin() ? absl::StrCat(line) : "", "\n");
@@ -62,6 +65,7 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
   job.request.classic = job.lies || random->below(100) < habits.classic;
   job.request.exactly_once = random->below(4) > 0;
   job.request.rate = habits.rate;
+  job.request.quarantine = habits.oddity == Oddity::kPoisoned;
   if (job.request.classic && habits.mark > 0) job.request.marks = {habits.mark / 2, habits.mark};
   job.request.text = absl::StrCat("hydfs:", folder);
   Workload as_reference{.stages = {{.kind = Kind::kSource, .what = "identity"}}};
@@ -82,7 +86,12 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
 
   std::vector<std::string> contents;
   for (const InputText& input : inputs) contents.push_back(input.content);
-  job.expected = compute_reference(as_reference, contents).back();
+  as_reference.stages.push_back({.kind = Kind::kSink, .what = "refused"});
+  as_reference.edges.push_back({stages - counts, stages + 1});
+  const std::vector<Expected> reference = compute_reference(as_reference, contents);
+  job.input_lines = reference.front().lines.size();
+  job.expected = reference[stages];
+  job.quarantined = reference.back();
   if (job.request.classic && job.expected.compare == Compare::kSequence) {  // it spreads lines between its tasks
     job.expected.compare = Compare::kMultiset;
     std::sort(job.expected.lines.begin(), job.expected.lines.end());

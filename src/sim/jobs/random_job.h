@@ -19,11 +19,13 @@ enum class Oddity {
   kNondeterministic,  // a program that never answers twice alike
   kLying,             // a TRANSPARENT stage that gives other keys in each life: the job is right, or fails
   kOverloaded,        // nine lines in ten have one key, and one line makes 1,000 tuples
+  kPoisoned,          // a program crashes on one line in six, and the job quarantines those
 };
 
 struct RandomJob {
   JobRequest request;  // its text ends before the name of the output
-  Expected expected;
+  Expected expected, quarantined;
+  uint64_t input_lines = 0;
   bool totals = false;  // which are there at the end alone
   bool lies = false;
 };
