@@ -28,9 +28,11 @@ size_t character_bytes(std::string_view text) {
 }
 
 Status refused(std::string_view name, const std::string& why) {
-  return make_error(ErrorId::kFileName, why,
-                    {{"name", absl::CHexEscape(std::string(name.substr(0, 80)))},
-                     {"next", "use UTF-8 without control characters; parts of 1-255 bytes between slashes"}});
+  return make_error(
+      ErrorId::kFileName, why,
+      {{"name", absl::CHexEscape(std::string(name.substr(0, 80)))},
+       {"next", name.ends_with('/') ? "rainstorm fs ls lists the files below a name that ends in a slash"
+                                    : "use UTF-8 without control characters; parts of 1-255 bytes between slashes"}});
 }
 }  // namespace
 

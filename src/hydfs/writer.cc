@@ -11,7 +11,10 @@
 
 namespace rs::hydfs {
 Status missing(const std::string& name) {
-  return make_error(ErrorId::kFileMissing, absl::StrCat("there is no file ", name), {{"name", name}});
+  if (name.starts_with("hydfs:"))
+    return make_error(ErrorId::kFileMissing, "there is no file " + name,
+                      {{"name", name}, {"next", "leave out hydfs:, which only the text of a job needs"}});
+  return make_error(ErrorId::kFileMissing, "there is no file " + name, {{"name", name}});
 }
 
 Status refusal(Verdict::Kind verdict, const std::string& name) {

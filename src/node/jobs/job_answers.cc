@@ -66,6 +66,9 @@ std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
   RS_CHECK(!has_ended(record.state), "the reason of a job that has ended is its error");
   if (const std::string decision = facts.leader.unwritten(record); !decision.empty())
     return absl::StrCat("the meta store, to ", decision, meta_remark(facts.obstacles));
+  for (const Assignment& process : record.processes)
+    if (const std::string node = name_of(facts, process.node); facts.leader.is_silent(process.node))
+      return absl::StrCat("a report from ", node, ", which does not reach the leader; mend its link, or stop ", node);
   const std::string files = file_obstacles(facts.obstacles);
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = facts.leader.report(record, ProcessId(i));
@@ -186,6 +189,9 @@ JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job) {
 
 JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
   JobAnswer answer = tasks_answer(facts, job);
+  std::vector<std::string> lost;
+  for (const ClusterNode& node : facts.nodes)
+    if (node.state == ClusterNode::State::kLost) lost.push_back(node.name);
   for (const JobRecord* record : by_age(facts.jobs)) {
     if (!job.empty() && record->id != job) continue;
     JobInfo& info = answer.jobs.emplace_back(job_info(*record, facts.wall_ns));
@@ -193,6 +199,9 @@ JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
     info.state = "WAITING";
     info.reason =
         absl::StrCat("a node to lead the jobs", meta_remark(facts.obstacles), "; what runs goes on meanwhile");
+    if (2 * lost.size() > facts.nodes.size())
+      info.reason = absl::StrCat("more nodes; down or out of reach: ", absl::StrJoin(lost, ", "),
+                                 ". Its counts are unknown until then");
   }
   return answer;
 }

@@ -64,7 +64,11 @@ void LayoutChange::write() {
       .name = spec_name(seen_.id, seen_.layout + 1, next_.spec), .file = next_.spec, .creates = true};
   options.writer = random_uuid(random.next(), random.next());
   writer_.emplace(&host_.deps().files.fs.caller(), options, [this] {
-    if (writer_ && !writer_->status().ok()) finish(writer_->status());
+    if (!writer_ || writer_->status().ok()) return;
+    const ErrorReport why = report_of(writer_->status());
+    finish(make_error(error_id(writer_->status()).value_or(ErrorId::kFsTimedOut),
+                      job_ + " keeps its tasks: the new layout could not be stored",
+                      {{"why", why.message}, {"next", "repeat the command; nothing has to be settled"}}));
   });
   writer_->append({std::make_shared<const std::string>(encode_job(planned_))}, "",
                   [this](const StatusOr<hydfs::Written>& written) {

@@ -94,9 +94,12 @@ void Submission::prepare(const std::string& name) { files().fs.host().found_grou
 void Submission::step() {
   reserve();
   const bool waits = !finished_ && job_.id.empty();
-  if (waits && host_.deps().clock.now_ns() - begun_ns_ >= kPatienceMs * kMillisecond)
-    return finish(make_error(ErrorId::kFsTimedOut, "the meta store, where a job gets its number, does not answer",
-                             {{"next", "rainstorm status says where it is"}}));
+  if (waits && host_.deps().clock.now_ns() - begun_ns_ >= kPatienceMs * kMillisecond) {
+    const Status health = host_.deps().meta.health();
+    return finish(make_error(ErrorId::kFsTimedOut, "the meta store gave the job no number; the job was not started",
+                             {{"why", health.ok() ? "it does not answer" : std::string(health.message())},
+                              {"next", "rainstorm status says more about the store"}}));
+  }
   while (listing_ && !finished_) {
     FileStep step = listing_->next();
     if (step.kind == FileStep::Kind::kNothing) return;

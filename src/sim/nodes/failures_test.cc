@@ -132,6 +132,25 @@ TEST_F(FailuresTest, NodesThatReturnGetTheirShareAgain) {
   expect_exact_end();
 }
 
+TEST_F(FailuresTest, ALivingNodeThatDoesNotReachTheLeaderIsNamed) {
+  start_job(5);
+  const io::HostId one = cluster.home(other).host, two = cluster.home(leader).host;
+  cluster.wire().faults(one, two).blocked = cluster.wire().faults(two, one).blocked = true;
+  pass(12 * kSecond);
+  EXPECT_TRUE(waits_for().starts_with("a report from " + cluster.home(other).name)) << waits_for();
+  cluster.crash(other);
+  expect_exact_end();
+}
+
+TEST_F(FailuresTest, TheLastNodeNamesThoseThatAreDown) {
+  start_job(10);
+  for (const size_t node : {leader, other}) cluster.crash(node);
+  pass(8 * kSecond);
+  EXPECT_TRUE(waits_for().starts_with("more nodes; down or out of reach: n")) << waits_for();
+  for (const size_t node : {leader, other}) cluster.boot(node);
+  expect_exact_end();
+}
+
 TEST_F(FailuresTest, SlowDisksAreNamed) {
   start_job(10);
   world.disk.latency().sync_ns = 6 * kSecond;
