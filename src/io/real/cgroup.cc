@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -71,6 +73,19 @@ bool ProgramCgroup::remove() {
     return false;
   });
   return folders_.empty();
+}
+
+void adopt_delegated_cgroup() {
+  if (environment("RAINSTORM_CGROUP") != "self") return;
+  ::unsetenv("RAINSTORM_CGROUP");
+  std::ifstream memberships("/proc/self/cgroup");
+  for (std::string line; std::getline(memberships, line);) {
+    if (!line.starts_with("0::")) continue;
+    const std::string own = "/sys/fs/cgroup" + line.substr(3), below = own + "/main";
+    if (pids_in(own + "/cgroup.procs") != std::vector{::getpid()}) return;  // It is shared, or v1 is mounted there.
+    ::mkdir(below.c_str(), 0755);
+    if (set_control(below + "/cgroup.procs", "0")) ::setenv("RAINSTORM_CGROUP", own.c_str(), 1);
+  }
 }
 
 std::string limits_without_cgroup() {

@@ -25,6 +25,11 @@ class ProgramCgroup {
   bool limits_memory_ = false, limits_processes_ = false;
 };
 
+// RAINSTORM_CGROUP=self says that the v2 cgroup in which this process was started is delegated to it. Only a cgroup
+// without processes can limit those below it, so the process moves one level down, and the variable becomes the path.
+// Call it before the first thread or child.
+void adopt_delegated_cgroup();
+
 // A sentence for the user that names the limits which no cgroup enforces here. Empty if there are none. It may fork, so
 // call it before the first thread.
 std::string limits_without_cgroup();
