@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "engine/bisection.h"
 
 namespace rs {
 namespace {
@@ -98,7 +99,8 @@ bool fails_for_good(const ProcessReport& report, Assignment* process) {
   RS_CHECK(report.state == State::kExited && report.own_failure, "lost nodes and kills do not count");
   process->failures = report.epoch > process->epoch ? 1 : process->failures + 1;
   process->epoch = std::max(process->epoch, report.epoch);
-  return process->failures >= kMostFailures;
+  // Each successor of a program that fails on all lines would quarantine some more, and so seem to get on for ever.
+  return process->failures >= kMostFailures || report.failure.find(kFailsOnAllLines) != std::string::npos;
 }
 
 // Why a process that has not exited must leave its node; empty: it may stay.
@@ -198,12 +200,13 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
     const ProcessReport* report = facts.reports[i];
     if (report != nullptr && report->state == State::kExited) {
       if (report->own_failure && fails_for_good(*report, &decision.next.processes[i])) {
-        const std::string name = process_name(report, process);
+        std::string name = process_name(report, process);
+        if (decision.next.processes[i].failures >= kMostFailures)
+          absl::StrAppend(&name, ", which failed ", kMostFailures, " times without getting on");
         decision.next.totals = totals_of(record, facts.reports);
         const size_t line = std::min(report->failure.find('\n'), report->failure.size());
         end_job(&decision.next, JobState::kFailed,
-                absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, ", which failed ", kMostFailures,
-                             " times without getting on", report->failure.substr(line)),
+                absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, report->failure.substr(line)),
                 facts.wall_ns);
         return decision;
       }

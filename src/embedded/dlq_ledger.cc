@@ -1,5 +1,8 @@
 #include "embedded/dlq_ledger.h"
 
+#include <algorithm>
+#include <set>
+
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
@@ -94,5 +97,26 @@ Status begin_ledger(const std::string& quarantine, DlqJob job, io::Directory* di
   if (job_in(*ledger) == job) return Ok();
   ledger->front() = std::move(job);  // The job resumes, so what was decided about its lines stands.
   return write_ledger(quarantine, *ledger, directory);
+}
+
+StatusOr<std::string> set_waiting_lines_aside(const std::string& quarantine, io::Directory* directory) {
+  if (directory->stat(quarantine).value_or(io::FileStat{}).size == 0) return std::string();
+  const std::vector<DlqRecord> ledger = read_ledger(quarantine, directory).value_or(std::vector<DlqRecord>());
+  std::set<std::pair<uint64_t, uint64_t>> decided;
+  for (const DlqRecord& record : ledger)
+    if (const auto* decision = std::get_if<DlqDecision>(&record))
+      decided.insert(decision->rows.begin(), decision->rows.end());
+  if (!decided.empty()) {
+    RS_ASSIGN_OR_RETURN(rows, io::read_whole(quarantine, SIZE_MAX, directory));
+    if (std::cmp_equal(std::ranges::count(rows, '\n'), decided.size())) return std::string();
+  }
+  std::string aside = quarantine;
+  for (int number = 1; directory->stat(aside).ok(); ++number) aside = quarantine + ".old" + std::to_string(number);
+  // The ledger is copied first, so the rows have it under either name after a crash.
+  directory->remove(ledger_path(aside)).IgnoreError();
+  if (!ledger.empty()) RS_RETURN_IF_ERROR(write_ledger(aside, ledger, directory));
+  RS_RETURN_IF_ERROR(directory->rename(quarantine, aside));
+  RS_RETURN_IF_ERROR(directory->sync(io::folder_of(aside)));
+  return aside;
 }
 }  // namespace rs

@@ -49,4 +49,7 @@ StatusOr<std::vector<DlqRecord>> read_ledger(const std::string& quarantine, io::
 Status write_ledger(const std::string& quarantine, const std::vector<DlqRecord>& records, io::Directory* directory);
 // Replaces the ledger of any other job. A job without a state that has quarantined nothing leaves none.
 Status begin_ledger(const std::string& quarantine, DlqJob job, io::Directory* directory);
+// Renames a quarantine in which lines wait to QUARANTINE.old1, .old2 and so on, with its ledger. Returns the new path,
+// or an empty one if no line waits.
+StatusOr<std::string> set_waiting_lines_aside(const std::string& quarantine, io::Directory* directory);
 }  // namespace rs

@@ -108,6 +108,7 @@ class EmbeddedRun {
     note_limits();
     quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(take_further_quarantines());
+    RS_RETURN_IF_ERROR(keep_earlier_quarantines());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
@@ -442,6 +443,17 @@ class EmbeddedRun {
     }
     const std::string note = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
     if (!note.empty()) watch_.note(note);
+  }
+
+  // A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name,
+  // and what they read from a stream exists nowhere else.
+  Status keep_earlier_quarantines() {
+    if (state_ || options_.overwrite || !site_.quarantine.ends_with("/rainstorm.quarantine")) return Ok();
+    for (const std::string& path : quarantines_) {
+      RS_ASSIGN_OR_RETURN(aside, set_waiting_lines_aside(path, directory_.get()));
+      if (!aside.empty() && watch_.note) watch_.note("lines that an earlier run quarantined now wait in " + aside);
+    }
+    return Ok();
   }
 
   // Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.

@@ -9,6 +9,8 @@
 namespace rs {
 constexpr int kProgramTries = 4;
 constexpr int kPoisonInARow = 100;  // After so many lines the program has to show that it still works.
+// If it does not, its error has these words. The leader knows the case by them.
+constexpr char kFailsOnAllLines[] = " lines in a row, so no line is to blame";
 
 struct ProgramHistory {   // It spans batches, since those of a live job are short.
   std::string good_line;  // The last one that passed; empty if none has.

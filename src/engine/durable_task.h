@@ -39,7 +39,6 @@ struct ProgramPolicy {
   uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
   Maker* quarantine = nullptr;         // Takes the lines on which the program fails. Null: they fail the task.
   uint32_t stage = 1;                  // Its number in the job as that was written.
-  Epoch failed_epoch = {};             // TaskWorld
 };
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, Maker* maker);
 std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,

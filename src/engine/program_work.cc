@@ -165,8 +165,6 @@ class ProgramWork : public EpochWork {
     process_.reset();
     std::string batch;
     for (const std::string_view part : input()) batch += part;
-    // Otherwise each new task of a broken program would quarantine another 100 lines, and so make progress for ever.
-    if (closing_.front().epoch == policy_.failed_epoch) history_.poison_in_a_row = kPoisonInARow - 1;
     bisection_.emplace(std::move(batch), &history_);
   }
 
@@ -176,9 +174,9 @@ class ProgramWork : public EpochWork {
     const std::string_view piece = bisection_->input();
     const Bisection::Finding finding = bisection_->failed();
     if (finding == Bisection::Finding::kBroken) {
-      const std::string when =
-          piece.empty() ? "also without any input" : absl::StrCat("on over ", kPoisonInARow, " lines in a row");
-      return give_up(absl::StrCat(failure, ", ", when, ", so no line is to blame"), last_words);
+      const std::string when = piece.empty() ? "also without any input, so no line is to blame"
+                                             : absl::StrCat("on over ", kPoisonInARow, kFailsOnAllLines);
+      return give_up(absl::StrCat(failure, ", ", when), last_words);
     }
     if (finding == Bisection::Finding::kNothingYet) return Ok();
     const size_t offset = bisection_->offset_of(piece);
@@ -262,7 +260,6 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
   if (world.on_cluster && policy.limits.processes == 0) policy.limits.processes = io::ChildLimits().processes;
   if (policy.limits.memory_bytes > 0)
     policy.output_bytes = std::max<uint64_t>(policy.limits.memory_bytes, 2 * kLongestMadeLineBytes);
-  policy.failed_epoch = world.failed_epoch;
   policy.stage += graph.stages_before;
   for (uint32_t id = 1; id <= task.value; ++id) {
     if (begins_group(graph.tasks[id])) policy.stage += static_cast<uint32_t>(graph.tasks[id - 1].stages.size());

@@ -62,6 +62,5 @@ struct TaskWorld {
   io::File* stream_in = nullptr;   // SourcePolicy::Input::kStream
   io::File* stream_out = nullptr;  // SinkMode::kStream
   bool on_cluster = false;         // A task that fails is started again, and only the task itself bounds its memory.
-  Epoch failed_epoch = {};         // Where an earlier incarnation last failed by its own fault; 0: none did.
 };
 }  // namespace rs

@@ -149,8 +149,6 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   .sinks = &stores_,
                   .inputs = &inputs_,
                   .on_cluster = true};
-  const Assignment& assigned = record.processes[start_.process.value];
-  if (assigned.failures > 0) world.failed_epoch = assigned.epoch.next();
   for (const TaskId task : job_.processes[start_.process.value]) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     world.former = former_stage(job_, task, record.begins_behind);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/job_render.h"
+#include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 
 namespace rs {
@@ -56,6 +57,8 @@ class JobCommands {
     const auto job = ask_job(command_.words[0], client_);
     if (!job.ok()) return job.status();
     console_.out(command_.json ? dumped(*job) + "\n" : job_text(*job));
+    if (const std::string id = text_in(*job, "job"); !command_.json && has_quarantined(id, client_))
+      console_.out("it has quarantined lines: rainstorm dlq ls " + id + " --all\n");
     return Ok();
   }
 

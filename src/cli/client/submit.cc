@@ -25,6 +25,15 @@ namespace rs {
 namespace {
 constexpr int64_t kSubmitAnswerMs = 20'000;  // a node itself gives up after 15 s without any progress
 
+// A job appends to its output, so repeating one that has not finished would repeat lines.
+Status with_output_note(const Status& why, const std::string& output) {
+  if (output.starts_with(".jobs/")) return why;
+  ErrorReport report = report_of(why);
+  report.details.emplace_back("note", "what it wrote stays in hydfs:" + output +
+                                          ", and a new job appends to that: first remove it, or name another output");
+  return make_error(report.row->id, report.message, report.details);
+}
+
 class Submission {
  public:
   Submission(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client,
@@ -43,12 +52,15 @@ class Submission {
     const auto submitted = submit(*shipped);
     if (!submitted.ok()) return submitted.status();
     if (policy_.quarantines)  // The job runs even if this fails.
-      begin_cluster_ledger(text_in(*submitted, "job"), command_.words[0], text_in(*submitted, "output"), client_,
-                           backend_)
+      begin_cluster_ledger(
+          text_in(*submitted, "job"),
+          {.line = command_.words[0], .folder = console_.working_directory, .output = text_in(*submitted, "output")},
+          client_, backend_)
           .IgnoreError();
     if (command_.detach) return leave(*submitted);
     return follow(*submitted);
   }
+  uint64_t tuples_in() const { return tuples_in_; }
 
  private:
   bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
@@ -219,7 +231,8 @@ class Submission {
     if (!quarantined.ok()) return quarantined.status();
     if (counts) (*end)["quarantined"] = *quarantined;
     if (command_.json) (shows_output() ? console_.err : console_.out)(dumped(*end) + "\n");
-    RS_RETURN_IF_ERROR(judge_end(*end));
+    if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, output);
+    tuples_in_ = number_in(*end, "tuples_in");
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end));
     if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
@@ -237,14 +250,18 @@ class Submission {
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
   double rate_ = 0;
+  uint64_t tuples_in_ = 0;
   FailurePolicy policy_;
   std::optional<std::pair<uint64_t, uint64_t>> marks_;
 };
 }  // namespace
 
 StatusOr<int> run_submit(const ClientCommand& command, const Console& console, const ClientBackend& backend,
-                         ApiClient* client, const std::function<bool()>& cancelled) {
+                         ApiClient* client, const std::function<bool()>& cancelled, uint64_t* tuples_in) {
   RS_CHECK(command.words.size() == 1, "one job");
-  return Submission(command, console, backend, client, cancelled).run();
+  Submission submission(command, console, backend, client, cancelled);
+  StatusOr<int> code = submission.run();
+  if (tuples_in != nullptr) *tuples_in = submission.tuples_in();
+  return code;
 }
 }  // namespace rs

@@ -14,6 +14,7 @@
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "engine/file_view.h"
+#include "engine/text/scan.h"
 #include "plan/job_text.h"
 
 namespace rs {
@@ -86,14 +87,21 @@ class ClusterDlq final : public DlqStore {
     submit.failure.max_line = "16MiB";
     std::string result;
     Console console = console_;
+    // `./p` means the job's own program, and not one of that name here. Another machine has only its own folder.
+    if (command_.through.empty() && !job_.folder.empty() && backend_.directory->stat(job_.folder).ok())
+      console.working_directory = job_.folder;
     console.out = [&result](std::string_view bytes) { result += bytes; };
     console.out_fault = [] { return std::error_code(); };
     ClientBackend backend = backend_;
     backend.std_in = [&lines] { return std::make_unique<RewoundFile>(nullptr, lines, true); };
-    const Status status = run_submit(submit, console, backend, client_, cancelled_).status();
+    uint64_t read = 0;
+    const Status status = run_submit(submit, console, backend, client_, cancelled_, &read).status();
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(status);
-    return result;
+    if (read >= count_newlines(lines)) return result;
+    return make_error(ErrorId::kReplayRefused,
+                      "the job of this replay was drained before it had read all lines; none was replayed",
+                      {{"next", "repeat the command"}});
   }
 
   StatusOr<uint64_t> claim_output() override {
@@ -169,13 +177,18 @@ std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Consol
   return std::make_unique<ClusterDlq>(command, console, backend, client, cancelled);
 }
 
-Status begin_cluster_ledger(const std::string& job, const std::string& line, const std::string& output,
-                            ApiClient* client, const ClientBackend& backend) {
-  RS_CHECK(!job.empty() && !line.empty(), "the job was submitted");
-  const StatusOr<Json> file = stat_output(output, client);
+Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend) {
+  RS_CHECK(!job.empty() && !record.line.empty(), "the job was submitted");
+  const StatusOr<Json> file = stat_output(record.output, client);
   if (!file.ok()) return file.status();
-  const DlqJob record{.line = line, .output = output, .output_identity = text_in(*file, "id")};
+  record.output_identity = text_in(*file, "id");
   return upload_bytes({.name = ledger_file(job, 1)}, encode_dlq_record(record), *client, backend);
+}
+
+bool has_quarantined(const std::string& job, ApiClient* client) {
+  const StatusOr<Json> file =
+      ask_json({.target = "/api/v1/files/" + encode_component(quarantine_name(job)), .answer_ms = 1'000}, client);
+  return file.ok() && number_in(*file, "size") > 0;
 }
 
 StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client) {

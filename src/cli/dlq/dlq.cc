@@ -202,7 +202,17 @@ class DlqCommand {
           JsonObject().number("replayed", entries.size()).number("tuples_out", made).str() + "\n");
     tell("replayed " + count_of(entries.size(), "line", "lines") +
          (prints() ? "" : "; " + grouped(made) + " appended to " + output_));
+    if (entries.empty() && !prints()) name_printed_lines();
     return Ok();
+  }
+
+  void name_printed_lines() const {
+    std::string ids;
+    for (const DlqEntry& entry : entries_)
+      if (entry.status == "replayed" && !entry.appended) absl::StrAppend(&ids, " ", entry.number);
+    if (!ids.empty())
+      tell("note: some lines were only printed, or gave no result; to append them: rainstorm dlq replay " + name_ +
+           ids);
   }
 
   Status needs_stages(const DlqEntry& entry) const {

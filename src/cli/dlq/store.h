@@ -37,7 +37,7 @@ std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Consol
 
 Status cannot_append(const std::string& why);  // kReplayRefused
 // Records the line and the output of a job that was just submitted. Without that its replays can only be printed.
-Status begin_cluster_ledger(const std::string& job, const std::string& line, const std::string& output,
-                            ApiClient* client, const ClientBackend& backend);
+Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend);
+bool has_quarantined(const std::string& job, ApiClient* client);  // Also false if that takes over a second to learn.
 StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client);
 }  // namespace rs
