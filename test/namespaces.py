@@ -3,6 +3,7 @@ hang on a switch that lives in a namespace too, so nothing touches the host's ne
 """
 from __future__ import annotations
 
+import contextlib
 import glob
 import json
 import os
@@ -10,7 +11,7 @@ import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from real_cluster import check, eventually
@@ -106,6 +107,23 @@ class Machine:
     def block(self, match: str, verdict: str = "drop") -> None:
         self.network.configure("nft 'add table inet faults; add chain inet faults in { type filter hook input priority 0; };"
                                f"add rule inet faults in iifname eth0 {match} counter {verdict}'")
+
+    @contextlib.contextmanager
+    def far_away(self, delay_ms: int, jitter_ms: int) -> Iterator[None]:
+        """Delays and reorders its packets in both directions. VDE does that in user space, since not every kernel has netem."""
+        switch, hub = self.lab.switch, tempfile.mkdtemp(dir=self.lab.folder)
+        switch.configure("ip link add name far type bridge; ip link set far up; ip tuntap add mode tap name ta;"
+                         "ip tuntap add mode tap name tb; ip link set ta master far up; ip link set tb master sw up")
+        with contextlib.ExitStack() as processes:
+            for command in (f"vde_switch --hub --tap ta --sock {hub}", f"wirefilter -v {hub}:tap://tb -d {delay_ms}+{jitter_ms}"):
+                process = subprocess.Popen([*switch.in_network, *command.split()], env={"PATH": SYSTEM_PATH},
+                                           stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+                processes.callback(processes.enter_context(process).kill)
+                eventually("the hub listens", lambda: os.path.exists(f"{hub}/ctl"))
+            switch.configure(f"ip link set dev {self.name} master far")
+            yield
+            switch.configure(f"ip link set dev {self.name} master sw")
+        switch.configure("ip link del far; ip link del ta; ip link del tb")
 
     def blocked_packets(self) -> int:
         return sum(map(int, re.findall(r"packets (\d+)", self.network.configure("nft list ruleset"))))
