@@ -19,6 +19,10 @@ target_link_libraries(bench_nodes PRIVATE sim)
 add_executable(bench_hydfs hydfs.cc)
 target_link_libraries(bench_hydfs PRIVATE node)
 
+# RainStorm without the logs of tasks, measured by bench/failures.py.
+add_executable(bench_unlogged unlogged.cc ${CMAKE_SOURCE_DIR}/src/main/main.cc)
+target_link_libraries(bench_unlogged PRIVATE cli)
+
 # All contestants on small inputs: only that they run and agree, never how fast.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_report_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/report_test.py)

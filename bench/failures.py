@@ -3,7 +3,7 @@
   ./dev bench failures          all (the machine should do nothing else); its part of bench/RESULTS.md
   ./dev bench failures --short  one round of each without Flink, into build/bench
   --rounds N --peer-rounds N    how often each fault comes, for RainStorm and for Flink (20)
-  --rows a,b                    only these of none, node, pause, lease, leader, leader-tasks, tasks, drain
+  --rows a,b                    only these of none, node, pause, lease, leader, leader-files, leader-tasks, tasks, drain
   -k WORD                       only the part with this word in its name (own_gaps, flink_gaps, price), into build/bench
 """
 from __future__ import annotations
@@ -22,6 +22,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 from typing import TypeVar
+from urllib.parse import quote
 
 sys.dont_write_bytecode = True
 import engines  # noqa: E402
@@ -32,7 +33,7 @@ from job_faults import Heal, JobFaults, kill  # noqa: E402
 from job_times import RunningCluster, scratch  # noqa: E402
 from jobs import GOT, TASKS, right_answer  # noqa: E402
 from parts import measure_parts  # noqa: E402
-from place import ROOT, say  # noqa: E402
+from place import ROOT, Place, say  # noqa: E402
 from real_cluster import check, eventually  # noqa: E402
 from report import number, table, verdict  # noqa: E402
 
@@ -45,11 +46,13 @@ ROWS = {  # the title, and the seconds to reach: median, worst
     "node": ("`kill -9` of a node with tasks", 2, 5),
     "pause": ("a node stands still with its tasks", 5, 5),
     "lease": ("the leader is deposed, and its node lives", NO_GAP_S, None),
-    "leader": ("`kill -9` of the leader: it has replicas, and no tasks", NO_GAP_S, None),
+    "leader": ("`kill -9` of the leader, with neither tasks nor files of the job (10 nodes)", NO_GAP_S, None),
+    "leader-files": ("`kill -9` of the leader, with replicas of the job's files", NO_GAP_S, None),
     "leader-tasks": ("`kill -9` of the leader, with tasks", 2, 5),
     "tasks": ("`kill -9` of all tasks at once", 2, 2),
     "drain": ("`node drain`", None, None),
 }
+WITHOUT_TASKS = ("leader", "leader-files")
 T = TypeVar("T")
 
 
@@ -83,12 +86,13 @@ def gap_row(name: str, gaps: list[float]) -> list[str]:
 
 
 class CountingJob(JobFaults):  # type: ignore[misc]
-    """A job for one round, on a cluster that is whole. It has more processes than there are nodes, so each node has one."""
+    """A job for one round, on a cluster that is whole. It has six processes, so each of five nodes has one."""
 
-    def __init__(self, cluster: RunningCluster, source: str) -> None:
+    def __init__(self, cluster: RunningCluster, place: Place) -> None:
         super().__init__(cluster)
         self.await_whole()
-        self.output, self.size = cluster.new_name(), 0
+        source = cluster.make(place, b"".join(b"k%d\n" % (i % KEYS) for i in range(200 * RATE)))
+        self.source, self.output, self.size = source, cluster.new_name(), 0
         self.id = cluster.submit("--emit", "changes", "--rate", f"{RATE}/s", f"hydfs:{source} | {STAGES} > hydfs:{self.output}")
 
     def committed(self, node: str) -> int:
@@ -99,11 +103,22 @@ class CountingJob(JobFaults):  # type: ignore[misc]
         self.cluster.run("node", "drain", node)
         return lambda: self.cluster.run("node", "drain", "--undo", node)
 
+    def leader_has_its_files(self) -> bool:
+        self.running_tasks()
+        listed = self.cluster.run("fs", "ls", "--json", f".jobs/{self.id}/log/").stdout.splitlines()
+        names = [self.source, self.output, *(json.loads(line)["name"] for line in listed)]
+        files = [self.cluster.call("n1", "GET", f"/api/v1/files/{quote(name, safe='')}") for name in names]
+        return self.leader() in {replica["node"] for file in files for replica in file["replicas"]}
+
+    def remove(self) -> None:
+        for name in (self.source, self.output):
+            self.cluster.run("fs", "rm", name)
+
     def gap(self, row: str) -> float:
         hosts, leader = {task["node"] for task in self.running_tasks()}, self.leader()
         victim = leader if row.startswith("leader") else random.choice(sorted(hosts - {leader}))
-        check(victim in hosts, f"{victim} has tasks")
-        if row == "leader":
+        check(victim in hosts or row in WITHOUT_TASKS, f"{victim} has tasks")
+        if row in WITHOUT_TASKS:
             self.drain(leader)
             self.running_tasks()
         reader = next(name for name in self.up() if name != victim)
@@ -115,7 +130,7 @@ class CountingJob(JobFaults):  # type: ignore[misc]
 
         def fault() -> object:
             heal = faults.get(row, lambda: self.end_nodes([victim]))()
-            if row == "leader":
+            if row in WITHOUT_TASKS:
                 self.running_tasks()  # Only the next leader can say so.
             return heal
         seconds, heal = longest_gap(lambda: self.committed(reader), fault, 20)
@@ -125,22 +140,34 @@ class CountingJob(JobFaults):  # type: ignore[misc]
         return seconds
 
     def check_counts(self, node: str) -> None:
-        """The output is that of the first lines of the input, each counted once. A source that died reports too few."""
+        """The output is that of the first lines of the input, each counted once."""
         end = json.loads(self.cluster.run("stop", "--drain", "--json", self.id, "--node", node).stdout)
         lines = self.cluster.run("fs", "cat", self.output, "--node", node).stdout.splitlines()
         last = {key: int(count) for key, count in map(str.split, lines)}
-        wanted = collections.Counter(f"k{i % KEYS}" for i in range(max(sum(last.values()), end["tuples_in"])))
+        wanted = collections.Counter(f"k{i % KEYS}" for i in range(end["tuples_in"]))
         check(end["state"] == "FINISHED" and last == wanted and len(set(lines)) == len(lines), f"wrong counts: {end}")
-        self.cluster.run("fs", "rm", self.output, "--node", node)
+        self.remove()
+
+
+def job_for(row: str, cluster: RunningCluster, place: Place) -> CountingJob:
+    """Names decide where files lie, so jobs are started until one fits the row."""
+    for tries in range(1, 500):
+        job = CountingJob(cluster, place)
+        if row not in WITHOUT_TASKS or job.leader_has_its_files() == (row == "leader-files"):
+            return job
+        cluster.run("stop", job.id)
+        job.remove()
+        if tries % 5 == 0:
+            job.revoke_leases()  # The next leader may have less of the ring.
+    raise RuntimeError(f"no job fits the row {row}")
 
 
 def own_gaps(options: argparse.Namespace) -> Iterator[str]:
     """The gap in committed output"""
     rows = []
     for row in options.rows:
-        with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster:
-            source = cluster.make(place, b"".join(b"k%d\n" % (i % KEYS) for i in range(200 * RATE)))
-            rows.append(gap_row(row, [CountingJob(cluster, source).gap(row) for _ in range(options.rounds)]))
+        with scratch(options) as place, RunningCluster(options.binary, 10 if row == "leader" else NODES) as cluster:
+            rows.append(gap_row(row, [job_for(row, cluster, place).gap(row) for _ in range(options.rounds)]))
     yield f"`{STAGES}` with running values, {RATE:,} tuples/s, {NODES} nodes and an etcd. The most seconds for which " \
         "a reader got nothing new. Each round has a new job with little state; its counts were right.\n\n" + table(HEAD, rows)
 
@@ -177,31 +204,32 @@ def price(options: argparse.Namespace) -> Iterator[str]:
     """The price of exactly-once"""
     task = TASKS[-1]
     seconds: dict[str, list[float]] = collections.defaultdict(list)
-    with scratch(options) as place, RunningCluster(options.binary, 3) as cluster:
+    baseline = os.path.join(os.path.dirname(options.binary), "bench", "bench_unlogged")
+    with scratch(options) as place, RunningCluster(options.binary, 3) as exact, RunningCluster(baseline, 3) as unlogged:
         texts = Texts(place, 8 if options.short else 100)
         if texts.name == "generated":
             place.build_bounds()
         text = texts.copies(1 if options.short else 10)
         right, size = right_answer(place, text, task), os.path.getsize(place.path(text))
-        cluster.run("fs", "put", "-q", place.path(text), "text")
-        line = f"hydfs:text | {task.stages}"
-        ways = {"3 nodes, exactly once": ["submit", line], "3 nodes, `--at-least-once`": ["submit", "--at-least-once", line],
-                "one process without a state": ["run", f"file:{place.path(text)} | {task.stages.replace('3x ', '')}"]}
-        for name in list(ways) * (2 if options.short else 8):
+        clusters = {"exactly once": exact, "without logs": unlogged}
+        for cluster in clusters.values():
+            cluster.run("fs", "put", "-q", place.path(text), "text")
+        for name, cluster in list(clusters.items()) * (2 if options.short else 21):
             with open(place.path(GOT), "wb") as got:
                 begun = time.monotonic()
-                subprocess.run([cluster.binary, *ways[name], "-q"], env=cluster.environment, stdout=got, check=True)
+                subprocess.run(cluster.argv("submit", "-q", f"hydfs:text | {task.stages}"), env=cluster.environment,
+                               stdout=got, check=True)
                 seconds[name].append(time.monotonic() - begun)
             check(digest(place.path(GOT), "sorted") == right, f"{name}: a wrong answer")
         texts.clean()
     warm = {name: times[1:] for name, times in seconds.items()}
-    exact = median(next(iter(warm.values())))
-    rows = [[name, str(len(times)), number(median(times)), f"{number(min(times))}-{number(max(times))}",
-             f"{exact / median(times) - 1:+.0%}"] for name, times in warm.items()]
-    yield f"`{task.stages}` on {size / 1e6:,.0f} MB ({texts.kind}); the aim is 10 % at most. `--at-least-once` commits in the " \
-        "same way (docs/design/0007-at-least-once.md), so it differs by noise alone. One process without a state commits " \
-        "nothing; that difference is an upper bound, which includes reading from HyDFS and starting processes.\n\n" + \
-        table(["", "runs", "median, s", "range", "exactly once takes longer by"], rows)
+    percent = 100 * (median(warm["exactly once"]) / median(warm["without logs"]) - 1)
+    rows = [[name, str(len(times)), number(median(times)), f"{number(min(times))}-{number(max(times))}"]
+            for name, times in warm.items()]
+    yield f"`{task.stages}` on {size / 1e6:,.0f} MB ({texts.kind}), 3 nodes, in turns. The baseline is a build whose tasks " \
+        "neither write their logs nor wait for them (`bench/unlogged.cc`); it still encodes the records and computes the " \
+        "digests. `--at-least-once` is no baseline, since it commits in the same way.\n\n" + \
+        table(["", "runs", "median, s", "range"], rows) + f"\n\nThe price is {percent:+.1f} % ({verdict(percent, 10, False)})."
 
 
 INTRODUCTION = """\
