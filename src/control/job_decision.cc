@@ -97,10 +97,11 @@ void replace_unreachable(const JobFacts& facts, std::vector<ReplacedProcess>* re
 // Counts a failure of the process' own. True: there were too many.
 bool fails_for_good(const ProcessReport& report, Assignment* process) {
   RS_CHECK(report.state == State::kExited && report.own_failure, "lost nodes and kills do not count");
-  process->failures = report.epoch > process->epoch ? 1 : process->failures + 1;
+  // Each successor of a program that fails on all lines quarantines some more of them, which is no progress.
+  const bool got_on = report.epoch > process->epoch && report.failure.find(kFailsOnAllLines) == std::string::npos;
+  process->failures = got_on ? 1 : process->failures + 1;
   process->epoch = std::max(process->epoch, report.epoch);
-  // Each successor of a program that fails on all lines would quarantine some more, and so seem to get on for ever.
-  return process->failures >= kMostFailures || report.failure.find(kFailsOnAllLines) != std::string::npos;
+  return process->failures >= kMostFailures;
 }
 
 // Why a process that has not exited must leave its node; empty: it may stay.
@@ -200,13 +201,12 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
     const ProcessReport* report = facts.reports[i];
     if (report != nullptr && report->state == State::kExited) {
       if (report->own_failure && fails_for_good(*report, &decision.next.processes[i])) {
-        std::string name = process_name(report, process);
-        if (decision.next.processes[i].failures >= kMostFailures)
-          absl::StrAppend(&name, ", which failed ", kMostFailures, " times without getting on");
+        const std::string name = process_name(report, process);
         decision.next.totals = totals_of(record, facts.reports);
         const size_t line = std::min(report->failure.find('\n'), report->failure.size());
         end_job(&decision.next, JobState::kFailed,
-                absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, report->failure.substr(line)),
+                absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, ", which failed ", kMostFailures,
+                             " times without getting on", report->failure.substr(line)),
                 facts.wall_ns);
         return decision;
       }

@@ -41,6 +41,7 @@ Leader::Rates rates(const Leader::Pace::Sums& from, const Leader::Pace::Sums& to
 
 // Reports take a while, and not always the same: the clock of the process tells how long it took for what it counted.
 // Of a process that starts nothing counts yet: a source goes on from what its earlier lives had read.
+// The few epochs that it counts again may raise its first rate.
 void measure(const ProcessReport& report, int64_t heard_ns, Leader::Pace* pace) {
   Leader::Pace::Sums sums{.at_ns = report.at_ns != 0 ? report.at_ns : heard_ns};
   if (!report.tasks.empty()) {

@@ -370,7 +370,7 @@ Epoch SourceTask::oldest_needed() const {
 }
 
 // E9. The last durable record stays: it says where the input goes on, and one that is on its way may be lost though the
-// trim is not. So do the last durable count and the records of the epochs that it does not cover.
+// trim is not. Also kept are the last durable count and the records of the epochs that it does not cover.
 void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);

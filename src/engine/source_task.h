@@ -31,7 +31,7 @@ class SourceTask : public Task, ChunkSink {
   };
   struct LoggedCount {
     uint64_t position = 0;
-    uint64_t needs_from = 0;  // The record of the next epoch may stand before it in the log.
+    uint64_t needs_from = 0;  // The log is kept from here: this count, or the next epoch's record if earlier.
   };
   struct Peer {  // another source, as the pacer knows it
     TaskId task;

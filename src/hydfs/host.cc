@@ -74,7 +74,7 @@ std::set<GroupId> Host::groups() const {
 }
 
 bool Host::can_list(GroupId group) const {
-  constexpr int64_t kRejoinNs = 10'000'000'000;
+  constexpr int64_t kRejoinNs = 10'000'000'000;  // For so long after a start, a list waits for groups to come back.
   if (!registered_) return false;
   const auto found = cells_.find(group);
   const Replica* replica = found == cells_.end() ? nullptr : &found->second.replica;

@@ -25,8 +25,8 @@ std::set<Uuid> without(std::set<Uuid> all, const std::set<Uuid>& some) {
   for (const Uuid& node : some) all.erase(node);
   return all;
 }
-// A replica outside the view is kept while the group lacks a member, since it shortens the copy. But it hears of no
-// removal, so on a full disk it would block the room that its node needs to become a member again.
+// A replica outside the view is kept while the group lacks a member, since it shortens the copy. But it is not told
+// when files are deleted, so on a full disk it would block the room that its node needs to become a member again.
 bool needs_no_former_replica(const ViewRecord& record, const Around& around) {
   if (record.view.value == 0) return false;
   if (record.members.size() >= std::min(around.copies, around.targets.size())) return true;

@@ -30,7 +30,7 @@ Status with_output_note(const Status& why, const std::string& output) {
   if (output.starts_with(".jobs/")) return why;
   ErrorReport report = report_of(why);
   report.details.emplace_back("note", "what it wrote stays in hydfs:" + output +
-                                          ", and a new job appends to that: first remove it, or name another output");
+                                          ", and a new job appends to that: name another output to avoid repeats");
   return make_error(report.row->id, report.message, report.details);
 }
 

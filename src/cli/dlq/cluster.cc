@@ -87,9 +87,11 @@ class ClusterDlq final : public DlqStore {
     submit.failure.max_line = "16MiB";
     std::string result;
     Console console = console_;
-    // `./p` means the job's own program, and not one of that name here. Another machine has only its own folder.
+    // `./p` means the program in the job's folder. If this machine lacks that folder, the current one is used.
     if (command_.through.empty() && !job_.folder.empty() && backend_.directory->stat(job_.folder).ok())
       console.working_directory = job_.folder;
+    if (console.working_directory != console_.working_directory && !command_.quiet && !command_.json)
+      console_.err("note: programs are taken from " + job_.folder + ", where the job was submitted\n");
     console.out = [&result](std::string_view bytes) { result += bytes; };
     console.out_fault = [] { return std::error_code(); };
     ClientBackend backend = backend_;

@@ -209,7 +209,8 @@ class DlqCommand {
   void name_printed_lines() const {
     std::string ids;
     for (const DlqEntry& entry : entries_)
-      if (entry.status == "replayed" && !entry.appended) absl::StrAppend(&ids, " ", entry.number);
+      if (entry.status == "replayed" && !entry.appended && knows_stage(entry.row))
+        absl::StrAppend(&ids, " ", entry.number);
     if (!ids.empty())
       tell("note: some lines were only printed, or gave no result; to append them: rainstorm dlq replay " + name_ +
            ids);
