@@ -37,6 +37,10 @@ Host::Host(const HostOptions& options, const HostDeps& deps, Recovered found)
       cache_(kCacheBytes),
       copying_(options.copy_bytes_per_s) {
   RS_CHECK(options.node != Uuid() && options.copies >= 1, "a node, and at least one copy");
+  for (const auto& [group, disk] : recovered_) bad_records_ += disk.holes.size();
+  if (bad_records_ > 0 || found.tail_was_cut)
+    log_event(LogLevel::kWarn, "the disk has bad or torn records; the other replicas replace them",
+              {{"bad", bad_records_}});
   deps_.meta.watch(std::string(kMetaPrefix));
 }
 
