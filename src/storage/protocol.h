@@ -1,0 +1,198 @@
+// The storage protocol: the requests with which sources, sinks and commands read and write the streams and files of a
+// cluster (docs/formats/storage.md). A request depends on no session, and can be repeated at any node.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/status.h"
+#include "base/time.h"
+#include "base/uuid.h"
+
+namespace rs::storage {
+constexpr size_t kMaxTextBytes = size_t{1} << 20;      // Of one Read, and of text, token and spans of one Append.
+constexpr size_t kMaxTokenBytes = size_t{256} << 10;   // Of a writer's token.
+constexpr size_t kMaxLabelBytes = 1024;                // Of a writer's label, a log's name and an idempotency key.
+constexpr size_t kMaxAppendBytes = size_t{256} << 20;  // Of all parts of one append to a stream.
+constexpr int64_t kWatchNs = kSecond;                  // A watch without news is answered after this time.
+
+// A stream deletes its oldest lines when either limit is exceeded. Zero means no limit.
+struct Retention {
+  int64_t age_ns = 0;
+  uint64_t bytes = 0;
+  bool operator==(const Retention&) const = default;
+};
+constexpr Retention kDefaultRetention{.age_ns = int64_t{7} * 24 * 3600 * kSecond};
+
+// A stream or a file. With an id, one that was removed and created again under the same name counts as missing.
+struct Target {
+  enum class Kind : uint8_t { kStream, kFile };
+  Kind kind = Kind::kStream;
+  std::string name;
+  Uuid id = {};
+};
+
+// Creates the target with the id that the caller drew, so a repeat succeeds. Answered with Info.
+struct Create {
+  Target target;
+  Retention retention = kDefaultRetention;  // Streams only.
+  bool may_exist = false;                   // If true, an existing target is the answer and stays as it is.
+};
+
+// Answered with Info that includes every append acknowledged before the request.
+struct Stat {
+  Target target;
+  std::optional<int64_t> time_ns = {};  // Streams only: asks for Info::offset_at_time.
+  bool with_writers = false;            // Streams only: asks for Info::writers.
+};
+
+struct SetRetention {  // Answered with Info.
+  Target target;
+  Retention retention;
+};
+
+struct Remove {  // Streams only. Answered with the Info that the stream had.
+  Target target;
+};
+
+// Answered with Bytes: at least one byte unless `offset` is the end, and at most `length`. The offsets of a stream
+// count the bytes of its lines since it was created. Fails with kStreamExpired if retention has deleted `offset`.
+struct Read {
+  Target target;
+  uint64_t offset = 0;
+  uint32_t length = 0;
+};
+
+// Answered with Range as soon as the stream ends after `end`, or else after kWatchNs.
+struct WatchStream {
+  Target target;
+  uint64_t end = 0;
+};
+
+// Answered with FileChanges as soon as a matching file has been created or appended to since `cursor`, or else after
+// kWatchNs. A name that ends in a slash matches all files below it. With an empty cursor every file counts as new.
+struct WatchFiles {
+  std::vector<std::string> names;
+  Uuid watcher;  // Drawn by the caller. A watch replaces the earlier ones of its watcher.
+  std::string cursor = {};
+};
+
+struct WriterId {
+  Uuid id;
+  uint64_t epoch = 0;  // A higher epoch of the same id fences the lower ones: they fail with kFsFenced.
+};
+
+// Fences the writer's lower epochs, and is then answered with WriterState. Reopening with the same epoch is harmless.
+struct OpenWriter {
+  Target target;
+  WriterId writer;
+  std::string label;  // Streams only: the name of the writer's partition, such as a job or a host.
+  bool temporary =
+      false;  // The writer is forgotten a day after its last append. Otherwise it stays until it is closed.
+};
+
+// Fences the writer for good and frees its token. Answered with WriterState.
+struct CloseWriter {
+  Target target;
+  WriterId writer;
+};
+
+// A run of an append's lines that came from one log.
+struct Span {
+  std::string log;  // Empty if it is not known.
+  uint64_t bytes = 0;
+  bool operator==(const Span&) const = default;
+};
+inline size_t span_cost(const Span& span) { return span.log.size() + 16; }  // Counts toward kMaxTextBytes.
+
+// One part of an append. Parts are sent in order, each after the answer to the one before. The last part commits all of
+// them together with the token. An append to a stream consists of whole lines. Answered with Appended.
+struct Append {
+  Target target;
+  // Either an open writer and its last sequence number plus one, or no writer: then `upload` groups the parts.
+  WriterId writer = {};
+  uint64_t sequence = 0;
+  Uuid upload = {};
+  uint32_t part = 0;
+  bool last = true;
+  std::string text = {};
+
+  // The other fields count in the last part only, and all but the token for streams only.
+  std::string token = {};
+  std::vector<Span> spans = {};              // Empty, or they cover the text of all parts.
+  std::optional<int64_t> watermark_ns = {};  // The writer's promise about the event times of later lines.
+  std::string label = {};                    // Without a writer: the producer, which names the partition.
+  std::string key = {};                      // Without a writer: the idempotency key, or empty.
+};
+
+// The order is part of the format.
+using Request =
+    std::variant<Create, Stat, SetRetention, Remove, Read, WatchStream, WatchFiles, OpenWriter, CloseWriter, Append>;
+
+struct Range {
+  uint64_t first = 0, end = 0;  // Of the bytes that can be read. In a stream both are line boundaries.
+  uint64_t expiring = 0;        // The bytes before this offset have used up three quarters of their retention.
+};
+
+struct WriterInfo {
+  std::string label;
+  int64_t last_append_ns = 0;  // Wall time.
+  std::optional<int64_t> watermark_ns = {};
+};
+
+struct Info {
+  Uuid id;
+  Range range;  // A file has only an end. The other fields are for streams.
+  Retention retention = {};
+  uint64_t first_line = 0, end_line = 0;  // The numbers of lines before range.first and range.end.
+  int64_t oldest_ns = 0, newest_ns = 0;   // Append times of the retained lines; zero if there are none.
+  uint64_t offset_at_time = 0;            // Of the first retained line appended at or after Stat::time_ns, or the end.
+  std::vector<WriterInfo> writers = {};   // The most recent ones, at most 256.
+};
+
+struct Bytes {
+  std::string text;
+};
+
+struct FileChange {
+  Uuid id;
+  std::string name;
+  uint64_t size = 0;  // Committed bytes. A later answer may report an older size.
+};
+struct FileChanges {
+  std::vector<FileChange> files;
+  std::string cursor;
+};
+
+struct WriterState {
+  uint64_t sequence = 0;  // Of the writer's last append in any epoch; zero if it has none.
+  std::string token = {};
+};
+
+struct Appended {
+  enum class Outcome : uint8_t {
+    kStaged,     // The part was accepted; send the next one.
+    kCommitted,  // All parts are durable. A repeat gets the same answer.
+    kRestart,    // The earlier parts were lost in a failover; send the append again from part 0.
+  };
+  Outcome outcome = Outcome::kCommitted;
+  uint64_t offset = 0, bytes = 0, lines = 0;  // kCommitted, streams only.
+};
+
+// The order is part of the format.
+using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended>;
+
+const Target* target_of(const Request& request);  // Null for WatchFiles.
+
+// True if the request may or may not have been carried out, and repeating it later can succeed.
+bool is_transient(const Status& status);
+
+std::string encode(Request request);
+std::string encode(StatusOr<Reply> reply);  // An error keeps its code, message and details.
+// Both check the limits above. A request fails with kApiRequest; a reply with the error it carries, or kApiAnswer.
+StatusOr<Request> decode_request(std::string_view bytes);
+StatusOr<Reply> decode_reply(std::string_view bytes);
+}  // namespace rs::storage
