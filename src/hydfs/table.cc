@@ -310,12 +310,14 @@ const FileRow* Table::find_name(std::string_view name, LogIndex commit) const {
   return nullptr;
 }
 
-std::vector<const FileRow*> Table::files(LogIndex commit) const {
-  std::vector<const FileRow*> all;
-  for (const auto& [id, file] : files_)
-    if (file.exists(commit)) all.push_back(&file);
-  std::sort(all.begin(), all.end(), [](const FileRow* a, const FileRow* b) { return a->name < b->name; });
-  return all;
+std::vector<const FileRow*> Table::files(LogIndex commit) const { return files_below("", commit); }
+
+std::vector<const FileRow*> Table::files_below(std::string_view prefix, LogIndex commit) const {
+  std::vector<const FileRow*> found;
+  for (auto name = names_.lower_bound(prefix); name != names_.end() && name->first.starts_with(prefix); ++name)
+    for (const Uuid& id : name->second)
+      if (const FileRow* file = find(id); file->exists(commit)) found.push_back(file);
+  return found;
 }
 
 uint64_t Table::next_offset(const Uuid& file) const {

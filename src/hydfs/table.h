@@ -73,6 +73,8 @@ class Table {
   const FileRow* find(const Uuid& file) const;
   const FileRow* find_name(std::string_view name, LogIndex commit) const;  // nullptr: none at that index
   std::vector<const FileRow*> files(LogIndex commit) const;                // by name
+  // The files whose names begin with `prefix`, by name. Files with other names cost no time.
+  std::vector<const FileRow*> files_below(std::string_view prefix, LogIndex commit) const;
   uint64_t next_offset(const Uuid& file) const;
 
   // The EXPIREs of clients' sessions whose last entry stands at `upto` or before: at most `most` of them. Each call

@@ -298,5 +298,22 @@ TEST_F(TableTest, OfTwoStagedCreatesTheFirstToEndHasTheName) {
   EXPECT_EQ(admit(second).kind, Kind::kRepeat);
   EXPECT_EQ(table_.find_name("f", table_.folded())->id, kOther);
 }
+
+TEST_F(TableTest, ListsTheFilesBelowAPrefixAtACommitIndex) {
+  uint64_t id = 0;
+  for (const char* name : {"a/2", "a", "a0", "a/1", "b/1"}) take(create(Uuid{9, ++id}, name));
+  const LogIndex before = table_.folded();
+  take(head(EntryKind::kDelete, Uuid{9, 1}, {}));
+  take(create(Uuid{9, ++id}, "a/3"));
+  const auto names = [&](std::string_view prefix, LogIndex commit) {
+    std::string all;
+    for (const FileRow* file : table_.files_below(prefix, commit)) all += file->name + " ";
+    return all;
+  };
+  EXPECT_EQ(names("a/", before), "a/1 a/2 ");
+  EXPECT_EQ(names("a/", table_.folded()), "a/1 a/3 ");
+  EXPECT_EQ(names("", before), "a a/1 a/2 a0 b/1 ");
+  EXPECT_EQ(names("c", before), "");
+}
 }  // namespace
 }  // namespace rs::hydfs
