@@ -10,7 +10,7 @@
 #include "engine/aggregate.h"
 #include "engine/aggregate/payload.h"
 #include "engine/test_emitter.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 #include "given_text.h"
 
 namespace rs {

@@ -6,9 +6,9 @@
 #include <random>
 
 #include "base/check.h"
-#include "engine/text/literal.h"
-#include "engine/text/scan.h"
 #include "engine/verbs/verbs.h"
+#include "format/text/literal.h"
+#include "format/text/scan.h"
 #include "given_text.h"
 
 namespace rs {

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "engine/text/regex.h"
+#include "format/text/regex.h"
 #include "spark/python_regex.h"
 #include "spark/python_text.h"
 

@@ -2,10 +2,10 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "engine/file_view.h"
-#include "engine/packed_file.h"
 #include "engine/source_pipeline.h"
-#include "engine/table/record_view.h"
+#include "format/file_view.h"
+#include "format/packed_file.h"
+#include "format/table/record_view.h"
 #include "plan/plan.h"
 #include "plan/table/recognize.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/text/regex.h"
+#include "format/text/regex.h"
 #include "io/real/find_program.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"

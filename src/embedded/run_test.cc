@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "engine/pack.h"
+#include "format/pack.h"
 #include "io/real/scratch_folder.h"
 
 namespace rs {

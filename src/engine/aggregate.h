@@ -13,34 +13,9 @@
 
 #include "base/ids.h"
 #include "engine/batch.h"
-#include "engine/table/dialect.h"
+#include "format/field_spec.h"
 
 namespace rs {
-struct JsonStep {  // into an object by name, or into an array
-  std::string name;
-  int64_t index = -1;  // from 0; < 0: by name
-  bool operator==(const JsonStep&) const = default;
-};
-using JsonPath = std::vector<JsonStep>;
-
-struct TableColumn {
-  uint32_t number = 0;  // Of a cell, from 1; 0: the value of JSON at `path`.
-  JsonPath path = {};
-};
-
-// Which part of a line: the line, each word, awk's field N, CSV or TSV column N (1-based), a value of JSON, cell N of a
-// table's row, or some columns of it as a row of kResultDialect.
-struct FieldSpec {
-  enum class Kind { kLine, kWords, kAwk, kCsv, kTsv, kJson, kCell, kColumns };
-  Kind kind = Kind::kLine;
-  uint32_t column = 0;
-  JsonPath path = {};
-  CsvDialect dialect = {};                 // kCell, kColumns
-  DecimalMark mark = DecimalMark::kPoint;  // kCell
-  std::vector<TableColumn> columns = {};   // kColumns
-  bool former_rules = false;               // See Graph::former_text_rules.
-};
-
 struct AggregateSpec {
   enum class Fold { kCount, kDistinct, kSum, kAverage, kMin, kMax, kTop };
   Fold fold = Fold::kCount;

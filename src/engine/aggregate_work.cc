@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "engine/durable_task.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "engine/program_error.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 io::ChildLimits child_limits(const ProgramLimits& limits) {

@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "engine/text/field.h"
-#include "engine/text/scan.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/time.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 #include "io/sim/children.h"
 
 namespace rs {

@@ -7,12 +7,11 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "format/line_limit.h"
 
 namespace rs {
 constexpr size_t kChunkBytes = 256u << 10;  // a payload is closed when it reaches this; a long line may exceed it
-constexpr size_t kDefaultLineLimitBytes = 1u << 20;   // of a line, if the job says nothing else
-constexpr size_t kLargestLineLimitBytes = 16u << 20;  // what it may say
-constexpr size_t kKeyRoom = 4096;  // a stage may make so much more of a line: a key with its value behind it
+constexpr size_t kKeyRoom = 4096;           // a stage may make so much more of a line: a key with its value behind it
 constexpr size_t kLongestMadeLineBytes = 2 * kLargestLineLimitBytes;  // A longer one fits no frame between tasks.
 
 enum class PayloadKind : uint8_t {

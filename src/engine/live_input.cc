@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "engine/chunk.h"
 #include "engine/tail/tail.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

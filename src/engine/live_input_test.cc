@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "engine/chunk.h"
-#include "engine/pack.h"
 #include "engine/tail/tail.h"
+#include "format/pack.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 

@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/aggregate/payload.h"
-#include "engine/text/field.h"
-#include "engine/text/scan.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
 
 namespace rs {
 Maker::Maker(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)

@@ -13,7 +13,7 @@
 #include "engine/durable_task.h"
 #include "engine/place.h"
 #include "engine/program_error.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

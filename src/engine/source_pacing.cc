@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/variants.h"
 #include "engine/source_task.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "engine/place.h"
 #include "engine/split_reader.h"
-#include "engine/text/field.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {

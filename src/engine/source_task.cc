@@ -9,7 +9,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/place.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

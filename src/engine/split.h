@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/table/dialect.h"
+#include "format/table/dialect.h"
 #include "io/file.h"
 
 namespace rs {

@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "engine/chunk.h"
-#include "engine/table/record_view.h"
-#include "engine/text/scan.h"
+#include "format/table/record_view.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

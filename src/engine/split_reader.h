@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/chunk.h"
-#include "engine/packed_file.h"
 #include "engine/split.h"
+#include "format/packed_file.h"
 #include "io/file.h"
 
 namespace rs {

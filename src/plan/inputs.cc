@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/packed_file.h"
+#include "format/packed_file.h"
 #include "plan/words.h"
 
 namespace rs {

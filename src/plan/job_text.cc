@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/text/utf8_bytes.h"
+#include "format/text/utf8_bytes.h"
 #include "plan/parse_job.h"
 #include "plan/plan.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/pack.h"
+#include "format/pack.h"
 
 namespace rs::sim {
 FaultInjector::FaultInjector(const Workload& workload, io::SimWorld* world, const Job& job, EngineHost* host,

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/pack.h"
 #include "engine/tail/tail.h"
 #include "engine/verbs/verbs.h"
+#include "format/pack.h"
 #include "sim/faulty_operators.h"
 
 namespace rs::sim {

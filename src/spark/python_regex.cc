@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/text/regex.h"
-#include "engine/text/utf8_bytes.h"
+#include "format/text/regex.h"
+#include "format/text/utf8_bytes.h"
 
 namespace rs {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/text/regex.h"
+#include "format/text/regex.h"
 
 namespace rs {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "embedded/output_lock.h"
 #include "embedded/run_site.h"
-#include "engine/packed_file.h"
+#include "format/packed_file.h"
 #include "io/path.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"

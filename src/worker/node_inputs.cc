@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/packed_file.h"
 #include "engine/split_reader.h"
+#include "format/packed_file.h"
 
 namespace rs {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/file_view.h"
-#include "engine/packed_file.h"
-#include "engine/table/record_view.h"
+#include "format/file_view.h"
+#include "format/packed_file.h"
+#include "format/table/record_view.h"
 
 namespace rs {
 namespace {

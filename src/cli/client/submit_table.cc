@@ -2,8 +2,8 @@
 
 #include "base/error.h"
 #include "cli/client/download.h"
-#include "engine/packed_file.h"
-#include "engine/table/record_view.h"
+#include "format/packed_file.h"
+#include "format/table/record_view.h"
 #include "plan/cluster_check.h"
 #include "plan/inputs.h"
 #include "plan/table/recognize.h"

@@ -13,8 +13,8 @@
 #include "cli/dlq/store.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
-#include "engine/file_view.h"
-#include "engine/text/scan.h"
+#include "format/file_view.h"
+#include "format/text/scan.h"
 #include "plan/job_text.h"
 
 namespace rs {

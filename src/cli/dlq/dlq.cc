@@ -19,7 +19,7 @@
 #include "cli/values.h"
 #include "embedded/state_folder.h"
 #include "engine/quarantine_row.h"
-#include "engine/text/utf8_bytes.h"
+#include "format/text/utf8_bytes.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/words.h"

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "engine/aggregate/decimal.h"
+#include "format/decimal.h"
 
 namespace rs::aggregate {
 Status not_a_number(std::string_view text, NumberFault fault, std::string_view line,

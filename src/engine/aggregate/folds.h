@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "engine/aggregate/decimal.h"
 #include "engine/aggregate/payload.h"
+#include "format/decimal.h"
 
 namespace rs::aggregate {
 // Lines without a number are counted under a key that no line can have, so the count is as exact through crashes as the

@@ -3,8 +3,8 @@
 #include "engine/aggregate/by_key.h"
 #include "engine/aggregate/folds.h"
 #include "engine/aggregate/upserter.h"
-#include "engine/text/field.h"
-#include "engine/text/scan.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
 
 namespace rs::aggregate {
 namespace {

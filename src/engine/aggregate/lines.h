@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "engine/aggregate/decimal.h"
 #include "engine/aggregate/key.h"
+#include "format/decimal.h"
 
 namespace rs::aggregate {
 constexpr size_t kPieceBytes = size_t{256} << 10;      // a longer line is a piece of its own

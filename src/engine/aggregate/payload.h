@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "engine/aggregate/decimal.h"
 #include "engine/aggregate/key.h"
+#include "format/decimal.h"
 
 namespace rs::aggregate {
 constexpr size_t kMaxVarint = 10;

@@ -6,7 +6,7 @@
 #include "engine/aggregate/faults.h"
 #include "engine/aggregate/lines.h"
 #include "engine/aggregate/payload.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs::aggregate {
 namespace {

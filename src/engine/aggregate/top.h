@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/aggregate.h"
-#include "engine/aggregate/decimal.h"
+#include "format/decimal.h"
 
 namespace rs::aggregate {
 class TopLines {

@@ -3,9 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/table/cells.h"
-#include "engine/text/field.h"
 #include "engine/verbs/operators.h"
+#include "format/table/cells.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {

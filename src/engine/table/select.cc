@@ -1,9 +1,9 @@
 // The operators that write each row anew: `select`, and the last one before a csv: sink.
 #include "base/check.h"
-#include "engine/table/cells.h"
-#include "engine/table/column_reader.h"
-#include "engine/text/field.h"
 #include "engine/verbs/operators.h"
+#include "format/table/cells.h"
+#include "format/table/column_reader.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {

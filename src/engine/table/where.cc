@@ -4,12 +4,12 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/aggregate/faults.h"
-#include "engine/table/cell_number.h"
-#include "engine/table/cells.h"
-#include "engine/text/field.h"
-#include "engine/text/regex.h"
 #include "engine/verbs/operators.h"
 #include "engine/verbs/programs.h"
+#include "format/table/cell_number.h"
+#include "format/table/cells.h"
+#include "format/text/field.h"
+#include "format/text/regex.h"
 
 namespace rs {
 namespace {

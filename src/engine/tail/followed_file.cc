@@ -6,7 +6,7 @@
 #include "base/variants.h"
 #include "engine/split_reader.h"
 #include "engine/tail/content.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

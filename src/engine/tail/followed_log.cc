@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/packed_file.h"
 #include "engine/tail/closed_files.h"
 #include "engine/tail/content.h"
+#include "format/packed_file.h"
 #include "io/path.h"
 
 namespace rs {

@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
-#include "engine/packed_file.h"
 #include "engine/tail/content.h"
+#include "format/packed_file.h"
 #include "io/path.h"
 
 namespace rs {

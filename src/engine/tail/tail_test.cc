@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/pack.h"
 #include "engine/tail/closed_files.h"
+#include "format/pack.h"
 #include "io/sim/world.h"
 
 namespace rs {

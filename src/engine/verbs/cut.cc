@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "base/check.h"
-#include "engine/text/literal.h"
 #include "engine/verbs/operators.h"
+#include "format/text/literal.h"
 
 namespace rs {
 namespace {

@@ -2,13 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdio>
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
 
 #include "base/check.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {
@@ -91,25 +88,6 @@ Argv program_of(const Argv& argv) {
   const StatusOr<ParsedVerb> parsed = parse_verb(argv);
   if (!parsed.ok() || !std::holds_alternative<StandIn>(*parsed)) return {};
   return std::get<StandIn>(*parsed).argv;
-}
-
-std::string run_program(const Argv& argv, std::string_view text) {
-  const std::string input = testing::TempDir() + "/rs_verbs_" + std::to_string(getpid());
-  std::ofstream(input, std::ios::binary) << text;
-  std::string command = "LC_ALL=C";
-  for (const std::string& word : argv) {
-    command += " '";
-    for (char c : word) command += c == '\'' ? std::string("'\\''") : std::string(1, c);
-    command += "'";
-  }
-  FILE* pipe = popen((command + " < '" + input + "' 2>&1").c_str(), "r");
-  RS_CHECK(pipe != nullptr, "a shell runs");
-  std::string output;
-  char buffer[4096];
-  for (size_t n; (n = fread(buffer, 1, sizeof buffer, pipe)) > 0;) output.append(buffer, n);
-  pclose(pipe);
-  std::filesystem::remove(input);
-  return output;
 }
 
 std::string random_lines(Dice& dice, std::string_view alphabet, size_t lines) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/verbs/verbs.h"
+#include "format/test_program.h"
 
 namespace rs {
 using Argv = std::vector<std::string>;
@@ -29,9 +30,6 @@ Answer drive(Operator& op, std::string_view text, Dice* dice = nullptr, bool key
 
 std::optional<Verb> built_in(const Argv& argv);  // nullopt: a program stands in, or an error
 Argv program_of(const Argv& argv);               // what stands in; empty if none does
-
-// The program's standard output, with LC_ALL=C; `text` is its input.
-std::string run_program(const Argv& argv, std::string_view text);
 
 // Lines over a small alphabet, with empty ones, NUL and high bytes, '\r', and now and then a long one.
 std::string random_lines(Dice& dice, std::string_view alphabet, size_t lines);

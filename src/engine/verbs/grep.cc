@@ -4,11 +4,11 @@
 #include <optional>
 
 #include "base/check.h"
-#include "engine/text/byte_set.h"
-#include "engine/text/literal.h"
-#include "engine/text/regex.h"
-#include "engine/text/scan.h"
 #include "engine/verbs/operators.h"
+#include "format/text/byte_set.h"
+#include "format/text/literal.h"
+#include "format/text/regex.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

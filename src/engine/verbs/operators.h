@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "engine/batch.h"
-#include "engine/text/buffer.h"
-#include "engine/text/scan.h"
 #include "engine/verbs/selection.h"
 #include "engine/verbs/verbs.h"
+#include "format/text/buffer.h"
+#include "format/text/scan.h"
 
 namespace rs {
 std::unique_ptr<Operator> make_identity();

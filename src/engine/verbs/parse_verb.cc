@@ -6,9 +6,9 @@
 
 #include "base/error.h"
 #include "engine/table/where.h"
-#include "engine/text/json_field.h"
 #include "engine/verbs/programs.h"
 #include "engine/verbs/verbs.h"
+#include "format/text/json_field.h"
 
 namespace rs {
 namespace {

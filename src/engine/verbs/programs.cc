@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/text/pattern_fault.h"
-#include "engine/text/regex.h"
 #include "engine/verbs/operators.h"
 #include "engine/verbs/options.h"
+#include "format/text/pattern_fault.h"
+#include "format/text/regex.h"
 
 namespace rs {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/text/literal.h"
-#include "engine/text/regex.h"
 #include "engine/verbs/operators.h"
+#include "format/text/literal.h"
+#include "format/text/regex.h"
 
 namespace rs {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "engine/batch.h"
-#include "engine/text/scan.h"
+#include "format/text/scan.h"
 
 namespace rs {
 inline std::string_view text_of(const Batch& batch, Run run) {

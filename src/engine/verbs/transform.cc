@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/text/field.h"
 #include "engine/verbs/operators.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {

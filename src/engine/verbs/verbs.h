@@ -11,7 +11,7 @@
 #include "base/status.h"
 #include "engine/aggregate.h"
 #include "engine/batch.h"
-#include "engine/text/pattern.h"
+#include "format/text/pattern.h"
 
 namespace rs {
 struct Identity {};

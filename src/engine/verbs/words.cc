@@ -4,8 +4,8 @@
 #include <deque>
 
 #include "base/check.h"
-#include "engine/text/field.h"
 #include "engine/verbs/operators.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/text/kernels.h"
+#include "format/text/kernels.h"
 
 namespace rs {
 MatchCount::MatchCount(const GrepCommand& command, const std::string& label)

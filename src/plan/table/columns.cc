@@ -11,10 +11,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
-#include "engine/table/cells.h"
 #include "engine/table/where.h"
-#include "engine/text/json_field.h"
 #include "engine/verbs/programs.h"
+#include "format/table/cells.h"
+#include "format/text/json_field.h"
 
 namespace rs {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/table/cell_number.h"
-#include "engine/table/cells.h"
-#include "engine/table/record_view.h"
-#include "engine/text/field.h"
-#include "engine/text/scan.h"
+#include "format/table/cell_number.h"
+#include "format/table/cells.h"
+#include "format/table/record_view.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
-#include "engine/table/cells.h"
+#include "format/table/cells.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "engine/table/dialect.h"
+#include "format/table/dialect.h"
 
 namespace rs {
 enum class TableFormat { kNone, kCsv, kJson };

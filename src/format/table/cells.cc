@@ -1,0 +1,127 @@
+#include "format/table/cells.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "base/check.h"
+#include "format/text/utf8_bytes.h"
+
+namespace rs {
+namespace {
+// Bytes 0x80 to 0x9f of Windows-1252; all others are their own code points.
+constexpr std::u16string_view kWindowsLetters = u"€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
+static_assert(kWindowsLetters.size() == 32);
+
+constexpr uint64_t kEachByte = 0x0101010101010101;
+static_assert(std::endian::native == std::endian::little);
+
+// Sets the top bit of each byte of `word` that equals `c`, and no other bit.
+uint64_t bytes_equal(uint64_t word, char c) {
+  constexpr uint64_t kLowBits = 0x7f * kEachByte;
+  word ^= static_cast<uint8_t>(c) * kEachByte;
+  return ~(((word & kLowBits) + kLowBits) | word | kLowBits);
+}
+
+void put_quoted(std::string_view value, char quote, std::string* out) {
+  RS_CHECK(quote != '\0', "the dialect has quotes");
+  *out += quote;
+  for (const char c : value) out->append(c == quote ? 2 : 1, c);
+  *out += quote;
+}
+
+bool is_formula(std::string_view value) {
+  value.remove_prefix(std::min(value.find_first_not_of("\t\r\v"), value.size()));
+  if (value.size() < 2) return false;
+  if (value[0] != '+' && value[0] != '-') return value[0] == '=' || value[0] == '@';
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  for (size_t i = 1; i < value.size(); ++i) {  // A signed number, however it is spelled, is none.
+    const char c = value[i], before = value[i - 1];
+    const bool exponent = ((c | 32) == 'e' && is_digit(before)) || ((c == '+' || c == '-') && (before | 32) == 'e');
+    if (!is_digit(c) && !exponent && (c & 0x80) == 0 && std::string_view(".,' %$").find(c) == value.npos) return true;
+  }
+  return false;
+}
+}  // namespace
+
+bool CellReader::quoted(const char* begin, std::string* scratch, std::string_view* value) {
+  const char quote = dialect_.quote;
+  const char* at = std::find(begin, end_, quote);
+  *value = {begin, at};
+  for (bool first = true; end_ - at >= 2 && at[1] == quote; first = false) {  // A doubled quote stands for one.
+    if (first) scratch->assign(*value);
+    begin = at + 1;
+    at = std::find(at + 2, end_, quote);
+    *value = scratch->append(begin, at);
+  }
+  const bool closed = at != end_;
+  at += closed;
+  while (at != end_ && *at == ' ') ++at;
+  broken_ = !closed || (at != end_ && *at != dialect_.separator);
+  more_ = !broken_ && at != end_;
+  at_ = at + more_;
+  return !broken_;
+}
+
+// Counts separators eight bytes at a time. Cells with a quote, and the last few bytes, are left to next().
+size_t CellReader::skip(size_t cells, std::string* scratch) {
+  size_t left = cells;
+  for (std::string_view cell; left > 0 && more_; left -= next(scratch, &cell)) {
+    const char* begin = at_;  // Of the cell that is open.
+    uint64_t word = 0, quotes = 0;
+    for (const char* at = at_; end_ - at >= 8 && quotes == 0; at += 8) {
+      std::memcpy(&word, at, 8);
+      quotes = bytes_equal(word, dialect_.quote);
+      uint64_t ends = bytes_equal(word, dialect_.separator) & (quotes - 1) & ~quotes;  // Before the first quote.
+      const size_t count = (ends >> 7) * kEachByte >> 56;
+      if (count >= left) {
+        while (--left > 0) ends &= ends - 1;
+        at_ = at + std::countr_zero(ends) / 8 + 1;
+        return cells;
+      }
+      left -= count;
+      begin = ends == 0 ? begin : at + std::bit_width(ends) / 8;
+    }
+    at_ = begin;
+  }
+  return cells - left;
+}
+
+std::vector<std::string> split_cells(std::string_view row, CsvDialect dialect) {
+  std::vector<std::string> cells;
+  CellReader reader(row, dialect);
+  std::string scratch;
+  for (std::string_view cell; reader.next(&scratch, &cell);) cells.emplace_back(cell);
+  if (reader.broken()) cells.clear();
+  return cells;
+}
+
+bool needs_quotes(std::string_view value, CsvDialect dialect) {
+  if (value.empty() || dialect.quote == '\0') return false;
+  return value.front() == dialect.quote || value.front() == ' ' || value.back() == ' ' ||
+         value.find(dialect.separator) != value.npos;
+}
+
+void put_cell(std::string_view value, CsvDialect dialect, std::string* out) {
+  if (needs_quotes(value, dialect)) return put_quoted(value, dialect.quote, out);
+  *out += value;
+}
+
+void put_file_cell(std::string_view value, char separator, bool guard, std::string* out) {
+  if (guard && is_formula(value)) return put_file_cell(std::string("'").append(value), separator, false, out);
+  if (std::ranges::any_of(value, [](char c) { return c == '"' || c == '\r' || c == kCellBreak; }))
+    return put_quoted(value, '"', out);
+  put_cell(value, {separator}, out);
+}
+
+void put_as_utf8(std::string_view row, Encoding encoding, std::string* out) {
+  if (encoding == Encoding::kUtf8 || (encoding == Encoding::kAuto && is_utf8(row))) {
+    *out += row;
+    return;
+  }
+  for (const char c : row) {
+    const auto byte = static_cast<uint8_t>(c);
+    char bytes[4];
+    out->append(bytes, write_utf8(byte >= 0x80 && byte < 0xa0 ? kWindowsLetters[byte - 0x80] : byte, bytes));
+  }
+}
+}  // namespace rs

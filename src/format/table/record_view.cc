@@ -1,0 +1,113 @@
+#include "format/table/record_view.h"
+
+#include <algorithm>
+#include <cstring>
+#include <deque>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "format/file_view.h"
+
+namespace rs {
+namespace {
+class RecordView final : public FileView {
+ public:
+  RecordView(std::unique_ptr<io::File> text, const RecordLayout& layout)
+      : FileView(std::move(text)), first_(layout), scanner_(layout) {}
+
+  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
+    while (!marks_.empty() && marks_.back().offset() > offset) marks_.pop_back();
+    if (scanner_.offset() > offset) scanner_ = marks_.empty() ? first_ : marks_.back();
+    while (scanner_.offset() < offset) {
+      skipped_.resize(kSkipBytes);
+      StatusOr<io::ReadResult> got = scan({skipped_.data(), std::min(kSkipBytes, offset - scanner_.offset())});
+      if (!got.ok() || got->kind != io::ReadResult::Kind::kData) return got;
+    }
+    RS_CHECK(scanner_.offset() == offset, "the scanner has seen each byte before the read, and none behind");
+    return scan(to);
+  }
+
+ private:
+  static constexpr uint64_t kSkipBytes = 128u << 10;
+  static constexpr size_t kMostMarks = 4096;
+
+  StatusOr<io::ReadResult> scan(std::span<char> to) {
+    if (marks_.empty() || marks_.back().offset() < scanner_.offset()) marks_.push_back(scanner_);
+    if (marks_.size() > kMostMarks) marks_.pop_front();
+    StatusOr<io::ReadResult> got = file_->read(scanner_.offset(), to);
+    if (got.ok()) scanner_.rewrite(to.first(got->size));
+    if (got.ok() && got->kind == io::ReadResult::Kind::kEof && scanner_.in_array())
+      return make_error(ErrorId::kBrokenJson, "the input begins an array, and does not end it");
+    return got;
+  }
+
+  const RecordScanner first_;
+  RecordScanner scanner_;
+  std::deque<RecordScanner> marks_;  // The scanner as it was before each recent read, for readers that go back.
+  std::string skipped_;
+};
+}  // namespace
+
+void RecordScanner::rewrite(std::span<char> piece) {
+  const uint64_t above = layout_.offset - std::min(layout_.offset, offset_);
+  offset_ += piece.size();
+  piece = piece.subspan(std::min<uint64_t>(above, piece.size()));
+  if (layout_.kind == RecordLayout::Kind::kCsv) rewrite_csv(piece.data(), piece.data() + piece.size());
+  if (layout_.kind == RecordLayout::Kind::kJson)
+    for (char& c : piece) rewrite_json(c);
+}
+
+// Goes from quote to quote, and takes for an opening one what CellReader does.
+void RecordScanner::rewrite_csv(char* at, char* const end) {
+  const char quote = layout_.dialect.quote, separator = layout_.dialect.separator;
+  RS_CHECK(quote != separator && separator != ' ', "quotes, separators and spaces can be told apart");
+  if (layout_.cr_ends_rows) std::replace(at, end, '\r', '\n');
+  State state = state_;
+  for (; at != end && quote != '\0'; ++at) {
+    if (state == State::kQuoted) {
+      for (; at != end && *at != quote; ++at)
+        if (*at == '\n') *at = kCellBreak;
+      if (at == end) break;
+      state = State::kBehindQuote;
+      continue;
+    }
+    const char* const begin = at;
+    at = static_cast<char*>(std::memchr(at, quote, end - at));
+    if (at == nullptr) at = end;
+    const char* last = at;
+    while (last != begin && last[-1] == ' ') --last;
+    if (last != begin) state = last[-1] == separator || last[-1] == '\n' ? State::kCellStart : State::kPlain;
+    if (at != begin && state == State::kBehindQuote) state = State::kPlain;
+    if (at == end) break;
+    if (state != State::kPlain) state = State::kQuoted;
+  }
+  state_ = state;
+}
+
+void RecordScanner::rewrite_json(char& c) {
+  if (state_ == State::kEscaped) {
+    state_ = State::kQuoted;
+  } else if (state_ == State::kQuoted) {
+    if (c == '\\') state_ = State::kEscaped;
+    if (c == '"') state_ = State::kPlain;
+  } else if (c == '"') {
+    state_ = State::kQuoted;
+  } else if (depth_ == 0 && c == (in_array_ ? ']' : '[')) {
+    c = in_array_ ? '\n' : ' ';
+    in_array_ = !in_array_;
+  } else if (c == '{' || c == '[') {
+    ++depth_;
+  } else if (c == '}' || c == ']') {
+    depth_ -= depth_ > 0;
+  } else if (c == '\n' || c == '\r') {
+    c = depth_ > 0 || in_array_ ? ' ' : '\n';
+  } else if (c == ',' && depth_ == 0) {
+    c = '\n';
+  }
+}
+
+std::unique_ptr<io::File> record_view(std::unique_ptr<io::File> text, const RecordLayout& layout) {
+  if (layout.kind == RecordLayout::Kind::kLines) return text;
+  return std::make_unique<RecordView>(std::move(text), layout);
+}
+}  // namespace rs
