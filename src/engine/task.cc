@@ -48,7 +48,7 @@ Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& wor
 
 Status Task::start() {
   senders_ = current_senders();
-  const bool logs = spec().kind != TaskKind::kTransparent && (!spec().sink || spec().sink->mode != SinkMode::kToken);
+  const bool logs = spec().kind != TaskKind::kTransparent;
   if (logs && !log_) {
     StatusOr<std::unique_ptr<Log>> log = world_.logs->open(id_, self_, &found_, woken_);
     if (!log.ok()) return log.status();

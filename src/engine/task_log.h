@@ -80,7 +80,7 @@ struct FinalRecord {
   uint64_t inode = 0, length = 0, digest = 0;
 };
 
-// What a sink that has no log writes beside the bytes of an epoch, which is inbox.last (E12).
+// What a token sink writes beside the bytes of an epoch, which is inbox.last (E12).
 struct TokenRecord {
   uint64_t tuples = 0;  // written so far, this epoch included
   InboxState inbox;

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "engine/task_log.h"
 
 namespace rs {
 namespace {
@@ -21,19 +20,25 @@ TokenSinkTask::TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, co
     in_order_ &= graph.tasks[graph.channels[in.value].from.value].kind != TaskKind::kTransparent;
 }
 
-Status TokenSinkTask::recover(LogContents&&) {
-  if (!sink_) sink_ = world_.sinks->open(id_, self_, spec().sink->path, &last_token_, woken_);
+// Log and output are each read after they were fenced, so one of them covers all that a predecessor acknowledged.
+Status TokenSinkTask::recover(LogContents&& contents) {
+  if (!sink_) {  // Only the first call brings the log's contents.
+    StatusOr<TaskHistory> history = read_history(std::move(contents));
+    if (!history.ok()) return history.status();
+    recovered_.inbox.last = world_.former.last;
+    if (history->synced) recovered_ = {history->synced->tuples, std::move(history->synced->inbox)};
+    sink_ = world_.sinks->open(id_, self_, spec().sink->path, &last_token_, woken_);
+  }
   RS_RETURN_IF_ERROR(sink_->status());
-  InboxState state{.last = world_.former.last};
   if (!last_token_.empty()) {
     StatusOr<TokenRecord> token = decode_token(last_token_);
     if (!token.ok()) return token.status();
-    state = std::move(token->inbox);
-    counters_.tuples_out.add(token->tuples);
+    if (token->inbox.last > recovered_.inbox.last) recovered_ = *std::move(token);
   }
+  counters_.tuples_out.add(recovered_.tuples);
   outbox_.start(Epoch(0), Epoch(0));
-  const Epoch committed = state.last;
-  inbox_.start(std::move(state), committed, senders_);
+  const Epoch committed = recovered_.inbox.last;
+  inbox_.start(std::move(recovered_.inbox), committed, senders_);
   return Ok();
 }
 
@@ -56,14 +61,38 @@ void TokenSinkTask::inbox_discard() {
 
 StatusOr<io::Wake> TokenSinkTask::work() {
   RS_RETURN_IF_ERROR(sink_->status());
+  acknowledge_committed();
+  while (inbox_.complete() && pending_.size() < kAppendsAtOnce) close_epoch();
+  log_empty_epochs();
+  write_ahead();
+  const bool durable_at_once = logging_ && logging_->position <= log_->durable_end();  // A log that keeps nothing.
+  return io::Wake{durable_at_once ? io::Wake::Kind::kAgain : io::Wake::Kind::kIdle};
+}
+
+// A durable record replaces all earlier records, and so does a committed append.
+void TokenSinkTask::acknowledge_committed() {
+  const uint64_t durable = log_->durable_end();
+  if (logging_ && logging_->position <= durable) {
+    inbox_.durable(logging_->epoch);
+    log_->trim(logging_->position);
+    logging_.reset();
+  }
   const uint64_t committed = sink_->committed();
   while (!pending_.empty() && pending_.front().appends <= committed) {
     inbox_.durable(pending_.front().epoch);
+    log_->trim(durable + 1);
     pending_.pop_front();
   }
-  while (inbox_.complete() && pending_.size() < kAppendsAtOnce) close_epoch();
-  write_ahead();
-  return io::Wake{};
+}
+
+// A record states that all epochs up to its own are committed, so it waits for the appends before it. One record covers
+// all the empty epochs that closed meanwhile.
+void TokenSinkTask::log_empty_epochs() {
+  if (!unlogged_ || logging_ || (!pending_.empty() && !broken(Variant::kEmptyLoggedEarly))) return;
+  unlogged_ = false;
+  SectionWriter writer(log_.get());
+  writer.synced({.tuples = counters_.tuples_out.get(), .inbox = inbox_.state()});
+  logging_ = Logging{inbox_.state().last, broken(Variant::kEmptyNotLogged) ? log_->durable_end() : writer.end()};
 }
 
 // The output has the order of the input: what no channel can bring anything before any more is written.
@@ -85,7 +114,6 @@ void TokenSinkTask::write_ahead() {
   sink_->write(std::move(bytes));
 }
 
-// An epoch without output is appended too: its acknowledgement must outlive this task.
 void TokenSinkTask::close_epoch() {
   std::vector<Chunk> chunks = std::exchange(overlay_, {});  // before close() hands over chunks of the next epoch
   sort_by_split(&chunks);
@@ -98,10 +126,11 @@ void TokenSinkTask::close_epoch() {
     counters_.tuples_out.add(chunk.tuples);
     if (chunk.bytes() > 0) bytes.push_back(chunk.payload);
   }
+  unlogged_ = !wrote && bytes.empty();  // Otherwise this append also commits the empty epochs before it.
+  if (unlogged_) return;
   std::string token = encode_token({counters_.tuples_out.get(), inbox_.state()});
   if (broken(Variant::kAppendWithoutToken)) token.clear();
-  const bool appends = wrote || !bytes.empty() || !broken(Variant::kEmptyNotAppended);
-  if (appends) ++appends_, sink_->append(std::move(token), std::move(bytes));
-  pending_.push_back({inbox_.state().last, appends_});
+  sink_->append(std::move(token), std::move(bytes));
+  pending_.push_back({inbox_.state().last, ++appends_});
 }
 }  // namespace rs

@@ -16,6 +16,7 @@ class Output : public SinkStore {
   }
   std::string content, token, open_;  // open_: written, and of no append yet
   uint64_t appends = 0;
+  uint64_t uncommitted = 0;  // So many of the last appends are not reported as committed.
 
  private:
   struct Handle : Sink {
@@ -31,7 +32,7 @@ class Output : public SinkStore {
       ++to.appends;
       ++done;
     }
-    uint64_t committed() override { return done; }
+    uint64_t committed() override { return done - std::min(done, to.uncommitted); }
     Status status() override { return Ok(); }
     Output& to;
     uint64_t done = 0;
@@ -67,6 +68,10 @@ class TokenSinkTaskTest : public TaskRig {
                      .digest = std::exchange(digests_[channel], 0),
                      .time_ns = 1});
     run();
+  }
+  void end_both(uint64_t number) {
+    end(0, number);
+    end(1, number);
   }
   Output output_;
   uint32_t got_[2] = {};
@@ -104,8 +109,57 @@ TEST_F(TokenSinkTaskTest, ADiscardedEpochLeavesNothing) {
   EXPECT_EQ(decode_token(output_.token)->tuples, 2u);
   live();
   end(0, 2);
+  bring(1, lines(2, 1, "more\n"));
   end(1, 2);
-  EXPECT_EQ(decode_token(output_.token)->tuples, 2u) << "the next life counts on";
+  EXPECT_EQ(decode_token(output_.token)->tuples, 3u) << "the next life counts on";
+}
+
+TEST_F(TokenSinkTaskTest, EmptyEpochsShareARecordAndAppendNothing) {
+  for (uint64_t epoch = 1; epoch <= 5; ++epoch) end_both(epoch);
+  EXPECT_EQ(acknowledged(0), 0u);
+  sync();
+  EXPECT_EQ(acknowledged(0), 1u);
+  sync();
+  EXPECT_EQ(acknowledged(0), 5u);
+  EXPECT_EQ(records(), 1u);
+  EXPECT_EQ(output_.appends, 0u);
+  live();
+  EXPECT_EQ(acknowledged(0), 5u);
+}
+
+TEST_F(TokenSinkTaskTest, AnEmptyEpochWaitsForTheAppendsBeforeIt) {
+  output_.uncommitted = 1;
+  bring(0, lines(1, 0, "one\n"));
+  end_both(1);
+  end_both(2);
+  EXPECT_EQ(records(), 0u);
+  output_.uncommitted = 0;
+  run();
+  sync();
+  EXPECT_EQ(acknowledged(0), 2u);
+}
+
+TEST_F(TokenSinkTaskTest, TheNextLifeTakesTheLaterToken) {
+  bring(0, lines(1, 0, "one\n"));
+  end_both(1);
+  end_both(2);
+  sync();
+  live();
+  EXPECT_EQ(acknowledged(0), 2u) << "from the log";
+  output_.uncommitted = 1;  // The record is not trimmed yet.
+  bring(0, lines(3, 1, "three\n"));
+  end_both(3);
+  live();
+  EXPECT_EQ(acknowledged(0), 3u) << "from the output";
+  EXPECT_EQ(decode_token(output_.token)->tuples, 2u);
+}
+
+TEST_F(TokenSinkTaskTest, ACommittedAppendTrimsTheLog) {
+  end_both(1);
+  sync();
+  bring(0, lines(2, 0, "two\n"));
+  end_both(2);
+  EXPECT_EQ(records(), 0u);
 }
 
 struct SendersWithoutOrder : TokenSinkTaskTest {

@@ -14,11 +14,13 @@ namespace rs {
 // What a log and a sink have in common.
 class NodeStores::Store {
  public:
-  Store(NodeStores* stores, TaskId task, std::function<void()> woken)
-      : task_(task), woken_(std::move(woken)), stores_(*stores) {
-    RS_CHECK(stores_.stores_.emplace(task, this).second, "a task has one log or one output");
+  Store(NodeStores* stores, TaskId task, Kind kind, std::function<void()> woken)
+      : task_(task), woken_(std::move(woken)), stores_(*stores), kind_(kind) {
+    RS_CHECK(stores_.stores_.emplace(std::pair(task, kind), this).second, "a task has one log and one output at most");
   }
-  virtual ~Store() { RS_CHECK(stores_.stores_.erase(task_) == 1, "the node's words find a store while it lives"); }
+  virtual ~Store() {
+    RS_CHECK(stores_.stores_.erase({task_, kind_}) == 1, "the node's words find a store while it lives");
+  }
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
 
@@ -45,13 +47,14 @@ class NodeStores::Store {
 
  private:
   NodeStores& stores_;
+  const Kind kind_;
   Status condition_ = absl::UnavailableError("the node opens it");
 };
 
 class NodeStores::NodeLog final : public Store, public Log {
  public:
   NodeLog(NodeStores* stores, TaskId task, LogContents* contents, std::function<void()> woken)
-      : Store(stores, task, std::move(woken)), contents_(contents) {
+      : Store(stores, task, Kind::kLog, std::move(woken)), contents_(contents) {
     say(OpenLog{task});
   }
 
@@ -117,7 +120,7 @@ class NodeStores::NodeLog final : public Store, public Log {
 class NodeStores::NodeSink final : public Store, public Sink {
  public:
   NodeSink(NodeStores* stores, TaskId task, std::string* last_token, std::function<void()> woken)
-      : Store(stores, task, std::move(woken)), last_token_(last_token) {
+      : Store(stores, task, Kind::kSink, std::move(woken)), last_token_(last_token) {
     say(OpenSink{task});
   }
 
@@ -182,8 +185,12 @@ void NodeStores::handle(NodeMessage message) {
       },
       message);
   if (!task) return;  // nothing that a node says
-  const auto store = stores_.find(*task);
-  if (store != stores_.end()) store->second->take(std::move(message));
+  const auto deliver = [&](Kind kind, NodeMessage content) {
+    if (const auto store = stores_.find({*task, kind}); store != stores_.end()) store->second->take(std::move(content));
+  };
+  if (std::holds_alternative<StoreFailed>(message)) deliver(Kind::kSink, message);  // It ends both stores of the task.
+  const bool of_sink = std::holds_alternative<SinkOpened>(message) || std::holds_alternative<SinkCommitted>(message);
+  deliver(of_sink ? Kind::kSink : Kind::kLog, std::move(message));
 }
 
 bool NodeStores::open() const {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "engine/log.h"
 #include "engine/sink.h"
@@ -15,7 +16,7 @@ class NodeStores final : public LogStore, public SinkStore {
  public:
   explicit NodeStores(std::function<void(NodeMessage)> say) : say_(std::move(say)) {}  // to the node
 
-  // One log or output for each task; what is opened must end before this does.
+  // At most one log and one output for each task; what is opened must end before this does.
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
                                       std::function<void()> woken) override;
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
@@ -30,7 +31,8 @@ class NodeStores final : public LogStore, public SinkStore {
   class Store;
   class NodeLog;
   class NodeSink;
+  enum class Kind { kLog, kSink };
   const std::function<void(NodeMessage)> say_;
-  std::map<TaskId, Store*> stores_;  // each takes itself out
+  std::map<std::pair<TaskId, Kind>, Store*> stores_;  // each takes itself out
 };
 }  // namespace rs

@@ -260,7 +260,7 @@ class TestCluster final : public io::Loop {
     const Incarnation writer = clients_.at(connection).incarnation;
     const StoreFailed fenced{task, absl::StatusCode::kFailedPrecondition, "a newer writer has taken over"};
     if (writer < store.writer) return send(connection, fenced), false;
-    if (clients_.contains(store.owner)) send(store.owner, fenced);
+    if (store.owner != connection && clients_.contains(store.owner)) send(store.owner, fenced);
     store.owner = connection;
     store.writer = writer;
     store.staged.clear();

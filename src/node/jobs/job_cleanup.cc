@@ -84,7 +84,7 @@ class JobCleanup::Removal {
     if (record_.loads_from != Uuid()) remove_former(*job);
     for (uint32_t id = 0; id < job->graph.tasks.size() && has_ended(record_.state); ++id) {
       const TaskKind kind = job->graph.tasks[id].kind;
-      if (kind == TaskKind::kSource || kind == TaskKind::kDurable) remove_log(*job, TaskId(id));
+      if (kind != TaskKind::kTransparent) remove_log(*job, TaskId(id));
       if (kind == TaskKind::kSink && !broken(Variant::kCleanedWithoutFence))
         end_session(*job, *output_of(*job, TaskId(id)), TaskId(id));
     }
@@ -104,7 +104,7 @@ class JobCleanup::Removal {
       const TaskKind kind = job.graph.tasks[first].kind;
       const std::vector<TaskId> tasks = former_stage(job, TaskId(first), Epoch(1)).logs;
       for (size_t i = 0; i < tasks.size(); ++i) {
-        if (kind == TaskKind::kDurable) remove_log(job, tasks[i]);
+        if (kind == TaskKind::kDurable || kind == TaskKind::kSink) remove_log(job, tasks[i]);
         if (kind != TaskKind::kSink) continue;
         const bool is_quarantine = job.graph.tasks[first].sink->refused;
         end_session(job, is_quarantine ? *job.quarantine : job.outputs[i % job.outputs.size()], tasks[i]);

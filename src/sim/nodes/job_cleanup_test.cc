@@ -54,8 +54,8 @@ class JobCleanupTest : public testing::Test {
 
   // Each task writes, and its process stays: it is a zombie when the job has ended.
   void write() {
-    for (uint32_t task = 0; task < 2; ++task) {
-      logs.push_back(*stores.open(TaskId(task), Incarnation(task + 1), &contents[task], [] {}));
+    for (uint32_t task = 0; task < 3; ++task) {
+      logs.push_back(*stores.open(TaskId(task), record.processes[task > 0].incarnation, &contents[task], [] {}));
       ASSERT_TRUE(fs.run([&] { return logs.back()->status().ok(); }));
       logs.back()->append("a record");
       ASSERT_TRUE(fs.run([&] { return logs.back()->durable_end() == 1; }));
@@ -129,7 +129,7 @@ class JobCleanupTest : public testing::Test {
   TestTaskStores stores{&fs, output};
   JobRecord record;
   Leader reports{io::Revision(1)};
-  LogContents contents[2];
+  LogContents contents[3];
   std::vector<std::unique_ptr<Log>> logs;
   uint64_t revision = 0;
   size_t leader = fs.client;  // its node
@@ -140,7 +140,7 @@ const std::vector<std::string> kThatStays = {"in", "out"};
 
 TEST_F(JobCleanupTest, OnlyTheOutputStaysAndNoZombieWritesAgain) {
   write();
-  ASSERT_EQ(names().size(), 8U) << "output, spec, two inputs, and two files for each log";
+  ASSERT_EQ(names().size(), 10U) << "output, spec, two inputs, and two files for each log";
   clean_for(5 * kSecond);
   EXPECT_EQ(names(), kThatStays);
   logs[0]->append("ghost");
@@ -194,7 +194,7 @@ TEST_F(JobCleanupTest, TheNextLeaderFinishesWhatWasBegun) {
   for (int i = 0; i < 200 && names().size() > 2; ++i) {  // each gets a little further
     clean_for((i + 1) * kMillisecond);
     const size_t left = names().size();
-    interrupted += left > 2 && left < 8;
+    interrupted += left > 2 && left < 10;
   }
   EXPECT_GT(interrupted, 0U) << "some leader stopped in the middle";
   EXPECT_EQ(names(), kThatStays);
