@@ -428,6 +428,16 @@ paths:
         "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         "202": { description: "under way: ask again", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/storage:
+    post:
+      summary: One request of the storage protocol (docs/formats/storage.md), with which jobs and commands read and write.
+      description: A read-only token may send Stat, Read, WatchStream and WatchFiles.
+      requestBody:
+        required: true
+        content: { application/octet-stream: { schema: { type: string, format: binary } } }
+      responses:
+        "200": { description: "the encoded reply or error", content: { application/octet-stream: { schema: { type: string, format: binary } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/check:
     get:
       summary: Compare all replicas byte by byte. A row for each sound file, a problem for each other.

@@ -29,12 +29,14 @@ Status check_parameters(const Route& route, const ApiTarget& target) {
   return Ok();
 }
 
-// A log query is a POST only because its arguments need a body.
-bool only_reads(const Route& route) { return route.method == "GET" || route.path == "/api/v1/grep"; }
+// A log query is a POST only because its arguments need a body. The storage handler checks each request itself.
+bool only_reads(const Route& route) {
+  return route.method == "GET" || route.path == "/api/v1/grep" || route.path == "/api/v1/storage";
+}
 
-// Submitting work and changing the cluster leave a line of who asked; the pieces of an upload do not.
+// Requests that submit work or change the cluster are logged with their caller. Those that carry data are not.
 void audit(const Route& route, const std::string& by, const StatusOr<ApiReply>& reply) {
-  if (route.method == "GET" || route.body_bytes == kPieceBytes) return;
+  if (route.method == "GET" || route.body_bytes > kMostRequestBytes) return;
   log_event(LogLevel::kInfo, "request",
             {{"method", route.method},
              {"path", route.path},
@@ -136,7 +138,7 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
     return make_error(ErrorId::kApiToken, "the token is missing, wrong or revoked",
                       {{"next", "Authorization: Bearer TOKEN, from rainstorm token create or the file `token`"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
-  ApiRequest asked{*request, *target, uploads_, {}};
+  ApiRequest asked{*request, *target, uploads_, {}, caller && caller->read_only};
   for (const std::string_view word : match->words) {
     auto decoded = decode_component(word);
     if (!decoded.ok()) return decoded.status();

@@ -14,4 +14,5 @@ Handler get_files, get_file, delete_file, post_merge, get_check, get_usage, get_
 Handler get_content;                                                                             // handlers_content.cc
 Handler get_jobs, post_job, get_job, post_stop, post_rescale, get_tasks, post_kill, post_drain;  // handlers_jobs.cc
 Handler post_upload, get_upload, delete_upload, put_piece, post_commit, post_settle;             // handlers_uploads.cc
+Handler post_storage;                                                                            // handlers_storage.cc
 }  // namespace rs

@@ -74,6 +74,11 @@ StatusOr<FileService*> files_of(const NodeService& node) {
   return make_error(ErrorId::kNotYet, "this node has no file system", {{"next", "ask a node that stores files"}});
 }
 
+StatusOr<storage::Service*> storage_of(const NodeService& node) {
+  if (node.storage != nullptr) return node.storage;
+  return make_error(ErrorId::kNotYet, "this node has no streams", {{"next", "ask a node that stores files"}});
+}
+
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text) {
   uint64_t value = 0;
   const char* end = text.data() + text.size();

@@ -18,7 +18,8 @@ Json problem_json(const Status& status);  // as the body of an answer that tells
 
 // The body of a request as an object whose fields are all among `fields`; kApiRequest. No body: an empty object.
 StatusOr<Json> read_object(const io::HttpRequest& request, const std::vector<std::string_view>& fields);
-StatusOr<FileService*> files_of(const NodeService& node);  // kNotYet: it has none
+StatusOr<FileService*> files_of(const NodeService& node);         // kNotYet: it has none
+StatusOr<storage::Service*> storage_of(const NodeService& node);  // kNotYet: it has none
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text);
 StatusOr<bool> read_flag(std::string_view name, const std::string* text);  // nullptr: not given, false. Empty: true
 Status bad_field(std::string_view name, std::string_view wanted);          // "fraction: a number from 0 to 1 is wanted"

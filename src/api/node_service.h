@@ -12,6 +12,7 @@
 #include "api/file_service.h"
 #include "api/job_service.h"
 #include "base/status.h"
+#include "storage/service.h"
 
 namespace rs {
 enum class NodeState { kAlive, kSuspect, kFailed, kLeft };
@@ -170,6 +171,7 @@ struct NodeService {
   FileService* files = nullptr;  // nullptr: this node has no file system
   JobService* jobs = nullptr;    // nullptr: this node runs no jobs
   AccessService* access = nullptr;
+  storage::Service* storage = nullptr;
 };
 
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"

@@ -71,6 +71,7 @@ std::span<const Route> api_routes() {
       {"DELETE", "/api/v1/uploads/{id}", Access::kUser, 0, {}, delete_upload},
       {"PUT", "/api/v1/uploads/{id}/{piece}", Access::kUser, kPieceBytes, {}, put_piece},
       {"POST", "/api/v1/uploads/{id}/commit", Access::kUser, kBody, {}, post_commit},
+      {"POST", "/api/v1/storage", Access::kUser, kStorageRequestBytes, {}, post_storage},
       {"GET", "/api/v1/check", Access::kUser, 0, {"prefix"}, get_check},
       {"GET", "/api/v1/usage", Access::kUser, 0, {"prefix"}, get_usage},
       {"GET", "/api/v1/ring", Access::kUser, 0, {}, get_ring},

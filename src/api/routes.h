@@ -55,12 +55,14 @@ struct ApiRequest {
   const ApiTarget& target;
   UploadSessions& uploads;
   std::vector<std::string> words;                             // of the path, decoded: what stands for {name}, in order
+  bool read_only = false;                                     // The token may change nothing.
   const std::string* parameter(std::string_view name) const;  // nullptr: not given
 };
 
 enum class Access { kAnybody, kUser };  // kUser: of the token, or of the Unix socket
 
 inline constexpr size_t kMostRequestBytes = 64 << 10;  // of a body
+inline constexpr size_t kStorageRequestBytes = storage::kMaxTextBytes + (8 << 10);
 
 struct Route {
   std::string_view method, path;  // of the path a part in braces stands for any word but none

@@ -27,6 +27,7 @@ class Caller {  // the host's thread
  public:
   // Of the Reply's kinds those that are answers: kDone, kRefused (never kGap), kFiles, kBytes, kNoFile. kNoQuorum,
   // kFsTimedOut, kReplicasLost: nobody could say, and what was waited for. kFsNoSpace: nothing was appended.
+  // A ServiceAsk gets the service's reply, or kNoFile if its group has never been used.
   using Done = std::function<void(StatusOr<Reply>)>;
   Caller(Host* host, Server* server, io::Network* network, io::Clock* clock)
       : host_(*host), server_(*server), network_(*network), clock_(*clock) {}

@@ -27,6 +27,7 @@ class FileSystem {
   }
 
   Host& host() { return host_; }
+  Server& server() { return server_; }
   Caller& caller() { return caller_; }
 
  private:

@@ -37,6 +37,11 @@ struct PutAsk {
     put_token(out, ask.token);
   }
   void operator()(const HealthAsk&) const {}
+  void operator()(const ServiceAsk& ask) const {
+    out->push_back(static_cast<char>(ask.needs));
+    put_varint(out, ask.request->size());
+    if (!is_long(ask.request)) out->append(*ask.request);
+  }
 };
 
 // `rest` is the end of the frame.
@@ -49,6 +54,15 @@ bool take_submit(std::string_view rest, io::Frame* frame, SubmitAsk* ask) {
   ask->payload = end_of(frame, rest.size());
   return ask->head.name.empty() || check_name(ask->head.name).ok();
 }
+
+bool take_service(ByteReader* in, io::Frame* frame, ServiceAsk* ask) {
+  const auto needs = in->fixed<uint8_t>();
+  const uint64_t size = in->varint();
+  if (!in->ok() || needs > static_cast<uint8_t>(ServiceAsk::Needs::kConfirmedPrimary) || size != in->remaining())
+    return false;
+  *ask = {static_cast<ServiceAsk::Needs>(needs), end_of(frame, size)};
+  return true;
+}
 }  // namespace
 
 io::Frame encode(const Ask& ask) {
@@ -57,6 +71,8 @@ io::Frame encode(const Ask& ask) {
     if (is_long(submit->payload)) frame.tail = submit->payload;
     frame.body.reserve(submit->payload->size() - frame.tail->size() + 512);
   }
+  if (const auto* service = std::get_if<ServiceAsk>(&ask.body); service && is_long(service->request))
+    frame.tail = service->request;
   put_varint(&frame.body, ask.id);
   put_varint(&frame.body, ask.group.value);
   frame.body.push_back(static_cast<char>(ask.body.index()));
@@ -72,7 +88,7 @@ StatusOr<Ask> decode_ask(io::Frame frame) {
   ask.id = in.varint();
   const uint64_t group = in.varint();
   const auto kind = in.fixed<uint8_t>();
-  if (!in.ok() || group >= kGroups || kind > 3) return malformed;
+  if (!in.ok() || group >= kGroups || kind > 4) return malformed;
   ask.group = GroupId(static_cast<uint16_t>(group));
   if (kind == 0) {
     SubmitAsk submit;
@@ -85,6 +101,8 @@ StatusOr<Ask> decode_ask(io::Frame frame) {
     ask.body = HealthAsk();
     return in.done() ? StatusOr<Ask>(std::move(ask)) : malformed;
   }
+  if (kind == 4)
+    return take_service(&in, &frame, &ask.body.emplace<ServiceAsk>()) ? StatusOr<Ask>(std::move(ask)) : malformed;
   const auto flags = in.fixed<uint8_t>();
   if (kind == 1) {
     LookAsk look;
@@ -147,7 +165,7 @@ StatusOr<Reply> decode_reply(const io::Frame& frame) {
   reply.last = Sequence(in.varint());
   reply.more = in.fixed<uint8_t>() != 0;
   const uint64_t files = in.varint();
-  bool ok = kind <= static_cast<uint8_t>(Reply::Kind::kHealth) &&
+  bool ok = kind <= static_cast<uint8_t>(Reply::Kind::kService) &&
             verdict <= static_cast<uint8_t>(Verdict::Kind::kGap) && files <= kMaxFacts;
   for (uint64_t i = 0; ok && i < files; ++i) {
     FileFact file;

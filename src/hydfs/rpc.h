@@ -31,10 +31,21 @@ struct BytesAsk {
   bool raw = false;
 };
 struct HealthAsk {};  // of the node, not of a group
+// A request for the service that the node runs on top of HyDFS (Server::service). It must be idempotent, even while an
+// earlier copy of it is still being handled.
+struct ServiceAsk {
+  enum class Needs : uint8_t {
+    kAnyNode,
+    kPrimary,           // A node that takes itself for the serving primary of the group. It may have been deposed.
+    kConfirmedPrimary,  // The primary, after a read round that began when the request had arrived (H10).
+  };
+  Needs needs = Needs::kPrimary;
+  Payload request;
+};
 struct Ask {
   uint64_t id = 0;  // of the asker
   GroupId group;
-  std::variant<SubmitAsk, LookAsk, BytesAsk, HealthAsk> body;
+  std::variant<SubmitAsk, LookAsk, BytesAsk, HealthAsk, ServiceAsk> body;
 };
 
 struct FileFact {
@@ -55,6 +66,7 @@ struct Reply {
     kFailed,   // this replica can't read it
     kNoSpace,  // a submit is not: `text` says whose disk is full
     kHealth,   // `text`: health.h
+    kService,  // `text`: the reply to a ServiceAsk
   };
   uint64_t id = 0;
   Kind kind = Kind::kMoved;

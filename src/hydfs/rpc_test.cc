@@ -22,7 +22,12 @@ Ask append(const std::string& bytes) {
 std::vector<Ask> questions() {
   const LookAsk one{"a/b", true, "", LogIndex(9), false}, all{"", false, "a/b", std::nullopt, true};
   const BytesAsk bytes{random_uuid(1, 1), 1 << 20, kMaxPayloadBytes, LogIndex(9), false};
-  return {append("bytes"), append(""), {6, GroupId(0), one}, {7, GroupId(1), all}, {8, GroupId(2), bytes}};
+  return {append("bytes"),
+          append(""),
+          {6, GroupId(0), one},
+          {7, GroupId(1), all},
+          {8, GroupId(2), bytes},
+          {9, GroupId(3), ServiceAsk{ServiceAsk::Needs::kConfirmedPrimary, std::string("request")}}};
 }
 Reply answer() {
   Reply reply{.id = 5, .kind = Reply::Kind::kFiles, .verdict = Verdict::Kind::kGap};

@@ -78,6 +78,7 @@ void Server::ask(Ask ask, Done done) {
 void Server::serve(Ask ask, Done done) {
   if (std::holds_alternative<HealthAsk>(ask.body))
     return done({.id = ask.id, .kind = Reply::Kind::kHealth, .text = encode(host_.health())});
+  if (std::holds_alternative<ServiceAsk>(ask.body)) return serve_service(std::move(ask), std::move(done));
   Replica* replica = host_.replica(ask.group);
   Reply moved{.id = ask.id};
   moved.text = host_.waits_for(ask.group);
@@ -118,6 +119,27 @@ void Server::serve(Ask ask, Done done) {
   pending_[id] = {std::move(ask), std::move(done), token ? clock_.now_ns() + kBehindNs : INT64_MAX};
   replica->read(id, token);
   host_.touch(group);
+}
+
+void Server::serve_service(Ask ask, Done done) {
+  using Needs = ServiceAsk::Needs;
+  const Needs needs = std::get<ServiceAsk>(ask.body).needs;
+  const GroupId group = ask.group;
+  Replica* replica = host_.replica(group);
+  if (!service || (needs != Needs::kAnyNode && (replica == nullptr || !replica->serves())))
+    return done({.id = ask.id, .text = host_.waits_for(group)});
+  if (needs != Needs::kConfirmedPrimary) return call_service(ask, std::move(done));
+  const RequestId id(++last_);
+  pending_[id] = {std::move(ask), std::move(done)};
+  replica->read(id, std::nullopt);
+  host_.touch(group);
+}
+
+void Server::call_service(const Ask& ask, Done done) {
+  service(ask.group, std::get<ServiceAsk>(ask.body), [id = ask.id, done = std::move(done)](Reply reply) {
+    reply.id = id;
+    done(std::move(reply));
+  });
 }
 
 int64_t Server::step() {
@@ -173,6 +195,7 @@ void Server::answered(GroupId group, const Answer& answer) {
   // less by now (H10).
   const LogIndex commit = host_.replica(group)->shown();
   if (commit < answer.commit) return pending.done(std::move(reply));
+  if (std::holds_alternative<ServiceAsk>(pending.ask.body)) return call_service(pending.ask, pending.done);
   if (const auto* asked = std::get_if<LookAsk>(&pending.ask.body))
     return look(group, *asked, commit, std::move(reply), pending.done);
   bytes(group, std::get<BytesAsk>(pending.ask.body), commit, std::move(reply), pending.done);

@@ -19,6 +19,10 @@ class Server {  // the host's thread
   using Done = std::function<void(Reply)>;
   Server(Host* host, io::Network* network, io::Clock* clock);
 
+  // Handles each ServiceAsk once this node is what the ask needs. It calls `done` once, at once or later, with any kind
+  // of reply; kMoved makes the caller ask again. The server fills in the reply's id.
+  std::function<void(GroupId group, const ServiceAsk& ask, Done done)> service;
+
   bool handle(io::NetEvent* event);  // false: no question. Else it may take the bytes of the frame
   void ask(Ask ask, Done done);
   int64_t step();
@@ -43,6 +47,8 @@ class Server {  // the host's thread
   };
 
   void serve(Ask ask, Done done);
+  void serve_service(Ask ask, Done done);
+  void call_service(const Ask& ask, Done done);
   void answered(GroupId group, const Answer& answer);
   void look(GroupId group, const LookAsk& look, LogIndex commit, Reply reply, const Done& done);
   void bytes(GroupId group, const BytesAsk& ask, LogIndex commit, Reply reply, const Done& done);

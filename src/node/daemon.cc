@@ -271,7 +271,8 @@ class Daemon final : public io::Loop, public StatusService {
     log_api_.emplace(core_->queries(), core_->members(), paths_.log, directory_.get());
     job_api_.emplace(core_->jobs());
     api_.emplace(*http_,
-                 NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get()},
+                 NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get(),
+                             &core_->storage()},
                  secrets_.token, *clock_);
     return Ok();
   }

@@ -19,8 +19,9 @@ StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& option
   core->file_deps_.emplace(files::Deps{core->files_->files(), deps.clock, deps.random,
                                        [core = core.get()] { return core->members_.view(); },
                                        [core = core.get()] { core->news_ = true; }});
+  core->storage_.emplace(*core->file_deps_);
   core->jobs_.emplace(options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta,
-                                                  deps.children, *core->file_deps_, deps.job_network});
+                                                  deps.children, *core->file_deps_, *core->storage_, deps.job_network});
   return core;
 }
 
@@ -45,10 +46,13 @@ io::Wake NodeCore::step(const std::function<bool()>& serve) {
   queries_.step();
   files_->see(members_.view());
   int64_t next_ns = files_->step();
+  storage_->step();
   const int64_t jobs_ns = jobs_->step();
   const bool more = serve() || jobs_->has_news();
   const bool asked = files_->files().caller().due_ns() <= deps_.clock.now_ns();  // by tasks: they wait for their logs
   if (std::exchange(news_, false) || asked) next_ns = files_->step();
+  const int64_t storage_ns = storage_->step();  // It takes up the requests of this node, and may call the file system.
+  next_ns = std::min({next_ns, storage_ns, files_->files().caller().due_ns()});
   const io::Wake queries = queries_.step();  // their streams were read
   next_ns = std::min({next_ns, jobs_ns, members_.step()});
   if (more || news_ || queries.kind == io::Wake::Kind::kAgain) return {io::Wake::Kind::kAgain};

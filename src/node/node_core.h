@@ -13,6 +13,7 @@
 #include "node/member_host.h"
 #include "node/node_files.h"
 #include "node/query/host.h"
+#include "node/storage/node_storage.h"
 
 namespace rs {
 struct NodeCoreOptions {
@@ -51,6 +52,7 @@ class NodeCore {
   MemberHost& members() { return members_; }
   QueryHost& queries() { return queries_; }
   NodeFiles& files() { return *files_; }
+  NodeStorage& storage() { return *storage_; }
   JobHost& jobs() { return *jobs_; }
   const files::Deps& file_deps() const { return *file_deps_; }  // for operations on files
 
@@ -63,6 +65,7 @@ class NodeCore {
   QueryHost queries_;
   std::unique_ptr<NodeFiles> files_;
   std::optional<files::Deps> file_deps_;
+  std::optional<NodeStorage> storage_;
   std::optional<JobHost> jobs_;
 };
 

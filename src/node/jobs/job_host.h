@@ -22,6 +22,7 @@
 #include "node/jobs/job_files.h"
 #include "node/jobs/node_question.h"
 #include "node/jobs/task_links.h"
+#include "storage/service.h"
 
 namespace rs {
 class JobScaling;
@@ -49,6 +50,7 @@ class JobHost {
     io::MetaStore& meta;   // nobody else takes its events
     io::Children& children;
     const files::Deps& files;
+    storage::Service& storage;
     std::function<std::unique_ptr<io::Network>(const SubmittedJob&)> job_network;  // as TaskLinks::Deps
   };
   JobHost(JobHostOptions options, const Deps& deps);

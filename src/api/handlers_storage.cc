@@ -1,0 +1,44 @@
+// The storage protocol over HTTP. The errors of a request travel in its encoded reply.
+#include "api/handlers.h"
+#include "api/json.h"
+#include "base/error.h"
+#include "storage/pending_reply.h"
+
+namespace rs {
+namespace {
+bool changes_nothing(const storage::Request& request) {
+  return std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::Read>(request) ||
+         std::holds_alternative<storage::WatchStream>(request) || std::holds_alternative<storage::WatchFiles>(request);
+}
+
+ApiReply encoded_reply(StatusOr<storage::Reply> reply) {
+  return {200, "application/octet-stream", storage::encode(std::move(reply))};
+}
+
+class StorageReply final : public LateReply {
+ public:
+  StorageReply(storage::Service* service, storage::Request request) { pending_.send(service, std::move(request)); }
+
+  std::optional<StatusOr<ApiReply>> poll(int64_t) override {
+    std::optional<StatusOr<storage::Reply>> reply = pending_.take();
+    if (!reply) return std::nullopt;
+    return encoded_reply(*std::move(reply));
+  }
+
+ private:
+  storage::PendingReply pending_;
+};
+}  // namespace
+
+StatusOr<ApiReply> post_storage(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(service, storage_of(node));
+  StatusOr<storage::Request> decoded = storage::decode_request(request.http.body);
+  if (!decoded.ok()) return encoded_reply(decoded.status());
+  if (request.read_only && !changes_nothing(*decoded))
+    return make_error(ErrorId::kReadOnlyToken, "this token is for reading only",
+                      {{"next", "use a token that was created without --read-only"}});
+  ApiReply reply;
+  reply.late = std::make_unique<StorageReply>(service, *std::move(decoded));
+  return reply;
+}
+}  // namespace rs

@@ -1,0 +1,65 @@
+#include "node/storage/node_storage.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "storage/start.h"
+#include "streams/client.h"
+
+namespace rs {
+namespace {
+bool is_for_stream(const storage::Request& request) {
+  const storage::Target* target = storage::target_of(request);
+  return target != nullptr && target->kind == storage::Target::Kind::kStream;
+}
+}  // namespace
+
+struct NodeStorage::Refusal final : storage::Call {
+  std::shared_ptr<std::function<void()>> report;
+};
+
+NodeStorage::NodeStorage(const files::Deps& deps) : deps_(deps) {
+  RS_CHECK(!deps.fs.server().service, "a node has one storage service");
+  deps.fs.server().service = [this](hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydfs::Server::Done done) {
+    serve(group, ask, std::move(done));
+  };
+}
+
+NodeStorage::~NodeStorage() { deps_.fs.server().service = nullptr; }
+
+std::unique_ptr<storage::Call> NodeStorage::call(storage::Request request, Done done) {
+  RS_CHECK(done != nullptr, "the caller waits for the reply");
+  deps_.news();
+  Done report = [&deps = deps_, done = std::move(done)](StatusOr<storage::Reply> reply) {
+    deps.news();
+    done(std::move(reply));
+  };
+  if (!is_for_stream(request))
+    return refuse(make_error(ErrorId::kNotYet, "this node serves no storage requests for files"), std::move(report));
+  if (Status name = storage::check_stream_name(storage::target_of(request)->name); !name.ok())
+    return refuse(std::move(name), std::move(report));
+  return streams::call_stream(&deps_.fs, &deps_.random, std::move(request), std::move(report));
+}
+
+std::unique_ptr<storage::Call> NodeStorage::refuse(Status why, Done done) {
+  RS_CHECK(!why.ok(), "a refusal has a reason");
+  auto refusal = std::make_unique<Refusal>();
+  refusal->report =
+      std::make_shared<std::function<void()>>([why = std::move(why), done = std::move(done)] { done(why); });
+  refusals_.push_back(refusal->report);
+  return refusal;
+}
+
+void NodeStorage::serve(hydfs::GroupId, const hydfs::ServiceAsk& ask, hydfs::Server::Done done) {
+  StatusOr<storage::Request> request = storage::decode_request(*ask.request);
+  if (!request.ok()) return done(streams::service_reply(request.status()));
+  done(streams::service_reply(make_error(ErrorId::kNotYet, "this node owns no streams")));
+}
+
+int64_t NodeStorage::step() {
+  for (const auto& refusal : std::exchange(refusals_, {}))
+    if (const auto report = refusal.lock()) (*report)();
+  return kNever;
+}
+}  // namespace rs

@@ -1,0 +1,31 @@
+// The storage service of a node. It routes the requests of the node's tasks and API, and answers those that other
+// nodes route here. It belongs to the node's loop.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "node/files/deps.h"
+#include "storage/service.h"
+
+namespace rs {
+class NodeStorage final : public storage::Service {
+ public:
+  explicit NodeStorage(const files::Deps& deps);
+  ~NodeStorage() override;
+  NodeStorage(const NodeStorage&) = delete;
+  NodeStorage& operator=(const NodeStorage&) = delete;
+
+  std::unique_ptr<storage::Call> call(storage::Request request, Done done) override;
+  int64_t step();  // Returns when to call it next. It is also due after each step of the file system.
+
+ private:
+  struct Refusal;
+  std::unique_ptr<storage::Call> refuse(Status why, Done done);  // `done` runs in the next step.
+  void serve(hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydfs::Server::Done done);
+
+  const files::Deps& deps_;
+  std::vector<std::weak_ptr<std::function<void()>>> refusals_;  // Weak, because their calls may be cancelled.
+};
+}  // namespace rs
