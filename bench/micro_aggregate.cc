@@ -118,7 +118,7 @@ void fold(benchmark::State& state) {
   for (const auto& epoch : flushed(static_cast<size_t>(state.range(0)) << 20, 2)) epochs.push_back(cut(epoch[0]));
   size_t keys = 0, bytes = 0;
   for (auto _ : state) {
-    const auto folder = make_folder(kWordCount);
+    const auto folder = make_aggregate_state(kWordCount);
     bytes = 0;
     for (const auto& epoch : epochs) {
       for (const std::string& piece : epoch) {
@@ -133,7 +133,7 @@ void fold(benchmark::State& state) {
 }
 BENCHMARK(fold)->Arg(64)->Arg(16)->Arg(4)->Arg(1)->Unit(benchmark::kMillisecond);
 
-std::unique_ptr<Folder> folder_of_a_million() {
+std::unique_ptr<AggregateState> folder_of_a_million() {
   std::string lines;
   for (int i = 0; i < 1'000'000; ++i) lines += "key-" + std::to_string(i * 7) + "\n";
   const auto combiner = make_combiner({AggregateSpec::Fold::kCount});
@@ -141,7 +141,7 @@ std::unique_ptr<Folder> folder_of_a_million() {
   RS_CHECK(combiner->add({lines, {&run, 1}}, nobody).ok(), "lines are counted");
   std::vector<std::string> payloads(1);
   combiner->flush(std::vector<uint32_t>(kKeyGroups, 0), &payloads);
-  auto folder = make_folder(kWordCount);
+  auto folder = make_aggregate_state(kWordCount);
   RS_CHECK(folder->fold(payloads[0]).ok(), "a payload of the combiner");
   return folder;
 }
@@ -161,7 +161,7 @@ void restore_million(benchmark::State& state) {
   std::vector<std::string> payloads;
   folder_of_a_million()->snapshot([&](KeyGroup, std::string_view payload) { payloads.emplace_back(payload); });
   for (auto _ : state) {
-    const auto folder = make_folder(kWordCount);
+    const auto folder = make_aggregate_state(kWordCount);
     for (const std::string& payload : payloads) RS_CHECK(folder->fold(payload).ok(), "payloads of a snapshot");
     RS_CHECK(folder->keys() == 1'000'000, "nothing is lost");
   }

@@ -8,7 +8,7 @@
 #include "engine/aggregate/payload.h"
 
 namespace {
-std::string all_finals(rs::Folder* folder) {
+std::string all_finals(rs::AggregateState* folder) {
   std::string lines;
   folder->finals([&](std::string_view piece) { lines += piece; });
   return lines;
@@ -16,7 +16,7 @@ std::string all_finals(rs::Folder* folder) {
 
 void try_fold(rs::AggregateSpec::Fold fold, std::string_view payload) {
   const rs::AggregateSpec spec{fold, {}, {}, 3};
-  const auto folder = rs::make_folder(spec);
+  const auto folder = rs::make_aggregate_state(spec);
   const bool tracks = fold != rs::AggregateSpec::Fold::kTop;
   folder->track_changes(tracks);
   const rs::Status status = folder->fold(payload);
@@ -24,7 +24,7 @@ void try_fold(rs::AggregateSpec::Fold fold, std::string_view payload) {
     RS_CHECK(absl::IsDataLoss(status) || absl::IsInvalidArgument(status), "malformed or too big");
     return;
   }
-  const auto restored = rs::make_folder(spec);
+  const auto restored = rs::make_aggregate_state(spec);
   folder->snapshot(
       [&](rs::KeyGroup, std::string_view piece) { RS_CHECK(restored->fold(piece).ok(), "our own bytes"); });
   RS_CHECK(all_finals(restored.get()) == all_finals(folder.get()), "a snapshot holds everything");

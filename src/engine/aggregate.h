@@ -1,4 +1,4 @@
-// Aggregates by key: how the work before the shuffle (Combiner) and behind it (Folder) meet.
+// Aggregates by key: how the work before the shuffle (Combiner) and behind it (AggregateState) meet.
 //
 // A payload is a sequence of entries; it is at once what a chunk carries, what the task log keeps as the state
 // change of an epoch, and what a snapshot of a key group holds (docs/formats/payload.md). Folding is commutative
@@ -41,9 +41,9 @@ class Combiner {
 std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec);
 
 // The committed state of one aggregate task.
-class Folder {
+class AggregateState {
  public:
-  virtual ~Folder() = default;
+  virtual ~AggregateState() = default;
   virtual Status fold(std::string_view payload) = 0;          // kDataLoss: malformed; kInvalidArgument: overflow
   using Lines = std::function<void(std::string_view lines)>;  // gets pieces of <= 256 KiB
   virtual void finals(const Lines& sink) = 0;                 // all
@@ -55,5 +55,5 @@ class Folder {
   virtual uint64_t missing_numbers() const { return 0; }  // Lines that were left out because they had none.
   virtual size_t bytes() const = 0;
 };  // to restore: fold() the payloads of the snapshot into a fresh one
-std::unique_ptr<Folder> make_folder(const AggregateSpec& spec);
+std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec);
 }  // namespace rs

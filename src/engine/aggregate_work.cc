@@ -7,12 +7,12 @@
 
 namespace rs {
 namespace {
-class AggregateWork : public EpochWork {
+class AggregateWork : public StatefulOperator {
  public:
   AggregateWork(const TaskSpec& spec, Chain* chain)
-      : folder_(make_folder(*spec.fold)), emit_changes_(spec.emit_changes), chain_(chain) {}
+      : state_(make_aggregate_state(*spec.fold)), emit_changes_(spec.emit_changes), chain_(chain) {}
 
-  void chunk(Chunk chunk) override { overlay_.push_back(std::move(chunk)); }
+  void chunk(size_t, Chunk chunk) override { overlay_.push_back(std::move(chunk)); }
   void discard() override { overlay_.clear(); }
   void seal() override {
     closing_ = std::move(overlay_);
@@ -22,7 +22,7 @@ class AggregateWork : public EpochWork {
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake*) override {
     for (const Chunk& chunk : closing_) {
       RS_CHECK(chunk.kind == PayloadKind::kEntries && chunk.epoch == closed.epoch, "entries, of the closing epoch");
-      RS_RETURN_IF_ERROR(folder_->fold(*chunk.payload));
+      RS_RETURN_IF_ERROR(state_->fold(*chunk.payload));
     }
     Status status;
     auto emit = [&](std::string_view lines) {
@@ -31,26 +31,26 @@ class AggregateWork : public EpochWork {
       status = chain_->process(Batch{lines, {&all, 1}});
     };
     if (emit_changes_) {
-      folder_->take_changed(emit);
+      state_->take_changed(emit);
     } else if (closed.final) {
-      folder_->finals(emit);
+      state_->finals(emit);
     }
     if (!status.ok()) return status;
     return true;
   }
 
   const std::vector<Chunk>& changes() const override { return closing_; }
-  Folder* state() override { return folder_.get(); }
+  AggregateState* state() override { return state_.get(); }
 
  private:
-  std::unique_ptr<Folder> folder_;
+  std::unique_ptr<AggregateState> state_;
   bool emit_changes_;
   Chain* chain_;
   std::vector<Chunk> overlay_, closing_;
 };
 }  // namespace
 
-std::unique_ptr<EpochWork> make_aggregate_work(const TaskSpec& spec, Chain* chain) {
+std::unique_ptr<StatefulOperator> make_aggregate_work(const TaskSpec& spec, Chain* chain) {
   return std::make_unique<AggregateWork>(spec, chain);
 }
 }  // namespace rs

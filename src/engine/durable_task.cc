@@ -13,7 +13,7 @@ namespace {
 constexpr uint64_t kSnapshotBytes = 8u << 20;  // of log since the last snapshot, at the least: a restart reads it
 
 // Of the variant that logs state and `last` apart: the state counts though its commit did not come.
-Status fold_states_alone(TaskHistory* history, Epoch folded, Folder* state) {
+Status fold_states_alone(TaskHistory* history, Epoch folded, AggregateState* state) {
   auto& epochs = history->epochs;
   for (size_t i = 0; i < epochs.size(); ++i) {
     const bool known = i + 1 < epochs.size() && epochs[i + 1].record.epoch <= folded;
@@ -28,11 +28,11 @@ Status fold_states_alone(TaskHistory* history, Epoch folded, Folder* state) {
 DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                          std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
-      maker_(spec(), this, graph.max_line_bytes),
-      chain_(spec(), &maker_),
+      router_(spec(), this, graph.max_line_bytes),
+      chain_(spec(), &router_),
       work_(spec().fold ? make_aggregate_work(spec(), &chain_)
                         : make_program_work(spec(), &chain_, world.children, world.clock,
-                                            program_policy(graph, id, world, &maker_))) {}
+                                            program_policy(graph, id, world, &router_))) {}
 
 Status DurableTask::recover(LogContents&& contents) {
   const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();
@@ -84,7 +84,7 @@ Status DurableTask::recover(LogContents&& contents) {
 // epoch before that is durable: until then the next life has to do the same again, and needs the old logs.
 Status DurableTask::take_over() {
   if (!snapshotting_) {
-    if (Folder* state = work_->state()) {
+    if (AggregateState* state = work_->state()) {
       if (!former_) former_.emplace(world_.former, world_.logs, self_, woken_);
       RS_RETURN_IF_ERROR(former_->fold_into(state));
       former_.reset();
@@ -121,12 +121,12 @@ Status DurableTask::restore_outputs(LoggedEpoch* logged) {
   const EpochRecord& record = logged->record;
   if (record.outputs_from_state) {
     RS_RETURN_IF_ERROR(restore_state(SIZE_MAX));
-    maker_.begin(record.epoch, Origin{id_});
+    router_.begin(record.epoch, Origin{id_});
     io::Wake wake;
     StatusOr<bool> done = work_->run({.epoch = record.epoch, .final = true}, &wake);
     if (!done.ok()) return done.status();
-    maker_.flush_lines();
-    maker_.flush_combined();
+    router_.flush_lines();
+    router_.flush_combined();
     logged->outputs = std::exchange(outputs_, {});
   }
   for (auto& [out, chunk] : logged->outputs) {
@@ -140,7 +140,7 @@ Status DurableTask::restore_outputs(LoggedEpoch* logged) {
 void DurableTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   uint64_t bytes = chunk.bytes();
-  work_->chunk(std::move(chunk));
+  work_->chunk(in, std::move(chunk));
   inbox_.handled(in, bytes);
 }
 
@@ -164,7 +164,7 @@ StatusOr<io::Wake> DurableTask::work() {
   if (!closing_ && !commit_ && inbox_.complete() && outbox_.may_open(inbox_.open())) {
     work_->seal();  // before close() hands over chunks of the next epoch
     closing_ = inbox_.close();
-    maker_.begin(closing_->epoch, Origin{id_});
+    router_.begin(closing_->epoch, Origin{id_});
   }
   if (closing_ && !commit_) {
     StatusOr<bool> done = work_->run(*closing_, &wake);
@@ -174,8 +174,8 @@ StatusOr<io::Wake> DurableTask::work() {
     if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing_->epoch.value));
     program_works_ = !*done;
     if (*done) {
-      maker_.flush_lines();
-      maker_.flush_combined();
+      router_.flush_lines();
+      router_.flush_combined();
       commit();
       if (settle()) wake.kind = io::Wake::Kind::kAgain;
     }
@@ -197,7 +197,7 @@ void DurableTask::commit() {
   EpochRecord record{.epoch = closing_->epoch, .final = closing_->final, .time_ns = closing_->time_ns};
   record.outputs_from_state = record.final && work_->state() && !spec().emit_changes;
   for (const auto& [out, chunk] : outputs_) {
-    if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && maker_.is_quarantine(out)))
+    if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && router_.is_quarantine(out)))
       writer.output(out, chunk);
   }
   record.finals = inbox_.state().finals;

@@ -19,7 +19,7 @@ constexpr size_t kStepBytes = size_t{256} << 10;  // folded in one call: a few m
 Status damaged(const std::string& what) { return make_error(ErrorId::kStateDamaged, what); }
 }  // namespace
 
-uint64_t put_groups(Folder* state, SectionWriter* writer) {
+uint64_t put_groups(AggregateState* state, SectionWriter* writer) {
   uint64_t bytes = 0;
   state->snapshot([&](KeyGroup group, std::string_view payload) {
     bytes += payload.size();
@@ -77,7 +77,7 @@ StatusOr<std::string> FormerState::own_entries(std::string_view payload) const {
   return own;
 }
 
-Status FormerState::fold_into(Folder* state) {
+Status FormerState::fold_into(AggregateState* state) {
   for (const Source& source : sources_) {
     RS_RETURN_IF_ERROR(source.log.status());
     RS_RETURN_IF_ERROR((*source.log)->status());

@@ -24,7 +24,7 @@ struct FormerStage {
 };
 
 // The state's part of a snapshot; how many bytes it has.
-uint64_t put_groups(Folder* state, SectionWriter* writer);
+uint64_t put_groups(AggregateState* state, SectionWriter* writer);
 
 class FormerState {
  public:
@@ -32,7 +32,7 @@ class FormerState {
   FormerState(const FormerStage& stage, LogStore* logs, Incarnation reader, const std::function<void()>& woken);
   // Folds the keys of this task into *state, which is fresh at the first call. kUnavailable: call again when woken. A
   // large state takes many calls: a process that is silent for long would be taken for dead, again and again.
-  Status fold_into(Folder* state);
+  Status fold_into(AggregateState* state);
 
  private:
   struct Source {

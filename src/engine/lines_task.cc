@@ -9,8 +9,8 @@ namespace rs {
 LinesTask::LinesTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                      std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
-      maker_(spec(), this, graph.max_line_bytes),
-      chain_(spec(), &maker_),
+      router_(spec(), this, graph.max_line_bytes),
+      chain_(spec(), &router_),
       owed_(spec().in.size()) {
   RS_CHECK(outbox_.size() > 0, "what a TRANSPARENT task passes on is acknowledged by somebody (E5)");
 }
@@ -26,12 +26,12 @@ void LinesTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   Origin origin = chunk.origin;
   if (broken(Variant::kPositionInChannel)) origin = {id_, ++arrived_, 0};
-  maker_.begin(chunk.epoch, origin);
-  maker_.set_place(chunk.place, *chunk.payload);
+  router_.begin(chunk.epoch, origin);
+  router_.set_place(chunk.place, *chunk.payload);
   if (Status status = chain_.process_chunk(chunk); !status.ok())
     return fail(placed(status, absl::StrCat("epoch ", chunk.epoch.value, ", split ", chunk.origin.split)));
-  maker_.flush_lines();
-  maker_.flush_combined();  // each input chunk is a fixed position (E3)
+  router_.flush_lines();
+  router_.flush_combined();  // each input chunk is a fixed position (E3)
   owed_[in] += chunk.bytes();
 }
 

@@ -1,7 +1,7 @@
 // A TRANSPARENT task (E3, E5): applies a chain to each chunk, releases at once, logs nothing, and acknowledges when
 // all its receivers have.
 #pragma once
-#include "engine/maker.h"
+#include "engine/chunk_router.h"
 #include "engine/task.h"
 
 namespace rs {
@@ -19,7 +19,7 @@ class LinesTask : public Task, ChunkSink {
   void outbox_acknowledged(Epoch epoch) override { inbox_.durable(epoch); }
   void made(size_t out, Chunk chunk) override;
 
-  Maker maker_;
+  ChunkRouter router_;
   Chain chain_;
   std::vector<uint64_t> owed_;  // credit for chunks whose outputs have not all left
   uint64_t arrived_ = 0;        // chunks of the open epoch: for the variant that takes this for an origin

@@ -27,7 +27,7 @@ bool is_judged_by_planner(const std::vector<std::string>& argv) {
   return argv[0] == "cut" || argv[0] == "grep" || (argv[0] == "cat" && argv.size() == 1);
 }
 
-class ProgramWork : public EpochWork {
+class ProgramWork : public StatefulOperator {
  public:
   ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock, const ProgramPolicy& policy)
       : spec_(*spec.program), task_(spec.name), policy_(policy), chain_(chain), children_(children), clock_(clock) {
@@ -40,7 +40,7 @@ class ProgramWork : public EpochWork {
     if (process_) process_->child().stderr_tail();
   }
 
-  void chunk(Chunk chunk) override { overlay_.push_back(without_keys(std::move(chunk))); }
+  void chunk(size_t, Chunk chunk) override { overlay_.push_back(without_keys(std::move(chunk))); }
   void discard() override { overlay_.clear(); }
   void seal() override {
     RS_CHECK(!process_ && !check_ && !bisection_, "one epoch at a time");
@@ -250,11 +250,11 @@ class ProgramWork : public EpochWork {
 };
 }  // namespace
 
-ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, Maker* maker) {
+ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router) {
   ProgramPolicy policy{.tries_borders = !graph.former_text_rules, .limits = graph.program_limits};
-  if (maker->has_quarantine()) policy.quarantine = maker;
+  if (router->has_quarantine()) policy.quarantine = router;
   // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
-  if (world.on_cluster && !maker->has_quarantine()) policy.tries = 1;
+  if (world.on_cluster && !router->has_quarantine()) policy.tries = 1;
   if (world.on_cluster) policy.output_bytes = kClusterOutputBytes;
   // A node is shared with other jobs. One limit that is set brings the defaults of the others.
   if (world.on_cluster && policy.limits.processes == 0) policy.limits.processes = io::ChildLimits().processes;
@@ -267,8 +267,8 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
   return policy;
 }
 
-std::unique_ptr<EpochWork> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                             io::Clock* clock, const ProgramPolicy& policy) {
+std::unique_ptr<StatefulOperator> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
+                                                    io::Clock* clock, const ProgramPolicy& policy) {
   RS_CHECK(spec.program && !spec.program->argv.empty(), "a task that folds nothing runs a program");
   return std::make_unique<ProgramWork>(spec, chain, children, clock, policy);
 }

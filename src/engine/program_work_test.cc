@@ -37,8 +37,8 @@ class ProgramWorkTest : public testing::Test {
     program({"flaky"});
   }
   void give(uint64_t epoch, uint64_t split, const std::string& text) {
-    work_->chunk(make_chunk(Epoch(epoch), {TaskId(0), split, 0}, PayloadKind::kLines, text,
-                            static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n'))));
+    work_->chunk(0, make_chunk(Epoch(epoch), {TaskId(0), split, 0}, PayloadKind::kLines, text,
+                               static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n'))));
   }
   // Until the epoch is done, the time going on as the work asks for it.
   Status run(uint64_t epoch, bool final = false) {
@@ -65,7 +65,7 @@ class ProgramWorkTest : public testing::Test {
   Collected out_;
   Chain chain_{{}, &out_};
   TaskSpec spec_;
-  std::unique_ptr<EpochWork> work_;
+  std::unique_ptr<StatefulOperator> work_;
   uint64_t tries_ = 0;
 };
 

@@ -14,30 +14,30 @@ struct Nowhere : ChunkSink {
 }  // namespace
 
 SourcePipeline::Tracer::Tracer(const Graph& graph, const TaskSpec& task)
-    : maker(task, &nowhere, graph.max_line_bytes), chain(task, &maker) {}
+    : router(task, &nowhere, graph.max_line_bytes), chain(task, &router) {}
 
 SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink)
-    : graph_(graph), task_(task), maker_(task, sink, graph.max_line_bytes), chain_(task, &maker_) {
-  maker_.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
+    : graph_(graph), task_(task), router_(task, sink, graph.max_line_bytes), chain_(task, &router_) {
+  router_.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
 }
 
 void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view input) {
   input_ = input;
-  maker_.begin(epoch, origin);
+  router_.begin(epoch, origin);
 }
 
 void SourcePipeline::end_split() {
-  maker_.flush_lines();
-  if (++splits_ % graph_.policy.combine_splits == 0) maker_.flush_combined();
+  router_.flush_lines();
+  if (++splits_ % graph_.policy.combine_splits == 0) router_.flush_combined();
 }
 
 void SourcePipeline::end_epoch() {
-  maker_.flush_combined();
+  router_.flush_combined();
   splits_ = 0;
 }
 
 void SourcePipeline::discard() {
-  maker_.discard();
+  router_.discard();
   splits_ = 0;
 }
 
@@ -61,7 +61,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   offset_ = offset;
   text_ = text;
   refused_changed_ = false;
-  if (maker_.has_quarantine()) maker_.set_place(InputPlace{std::string(input_), offset, true}, text);
+  if (router_.has_quarantine()) router_.set_place(InputPlace{std::string(input_), offset, true}, text);
   const Run all{0, static_cast<uint32_t>(text.size())};
   Batch batch{text, {&all, 1}};
   const size_t most = graph_.max_line_bytes;
@@ -83,9 +83,9 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
 Status SourcePipeline::trace(const Batch& batch, const Status& untraced) {
   if (!tracer_) {
     tracer_ = std::make_unique<Tracer>(graph_, task_);
-    tracer_->maker.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
+    tracer_->router.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
   }
-  tracer_->maker.begin(Epoch(1), Origin());
+  tracer_->router.begin(Epoch(1), Origin());
   Status status;
   for (const Run& run : batch.runs) {
     for_each_line(text_of(batch, run), [&](std::string_view line) {
@@ -96,18 +96,18 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced) {
       status = tracer_->chain.process({text_, {&one, 1}});
       if (status.ok()) return;
       if (!untraced.ok()) return void(fault_ = traced_);
-      tracer_->maker.discard();  // a sum of this block alone: the real one had come through
+      tracer_->router.discard();  // a sum of this block alone: the real one had come through
       status = Ok();
     });
   }
   traced_.reset();
-  tracer_->maker.discard();
+  tracer_->router.discard();
   return status.ok() ? untraced : status;
 }
 
 Status SourcePipeline::refuse(std::string_view line, const Status& why) {
   const bool unchanged = lies_in(line, text_);
-  if (!maker_.keeps(why)) {
+  if (!router_.keeps(why)) {
     if (unchanged) fault_ = offset_of(line);
     return why;
   }
@@ -116,7 +116,7 @@ Status SourcePipeline::refuse(std::string_view line, const Status& why) {
     return Ok();
   }
   const uint64_t at = unchanged ? offset_of(line) : *traced_;
-  maker_.keep(line, why, at, place(at));
+  router_.keep(line, why, at, place(at));
   return Ok();
 }
 

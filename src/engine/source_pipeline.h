@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "engine/maker.h"
+#include "engine/chunk_router.h"
 #include "engine/verbs/selection.h"
 
 namespace rs {
@@ -16,14 +16,14 @@ class SourcePipeline {
   void end_split();
   void end_epoch();
   void discard();  // what is open
-  uint64_t held_bytes() const { return maker_.held_bytes(); }
+  uint64_t held_bytes() const { return router_.held_bytes(); }
   // Where the line stands that ended the job; none: it was no line's fault.
   std::optional<uint64_t> fault() const { return fault_; }
 
  private:
   struct Tracer {  // the same chain once more; what it makes is dropped
     Tracer(const Graph& graph, const TaskSpec& task);
-    Maker maker;
+    ChunkRouter router;
     Chain chain;
   };
   uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
@@ -34,7 +34,7 @@ class SourcePipeline {
 
   const Graph& graph_;
   const TaskSpec& task_;
-  Maker maker_;
+  ChunkRouter router_;
   Chain chain_;
   std::unique_ptr<Tracer> tracer_;  // from the first time on that one is needed
   uint64_t splits_ = 0;             // of the epoch

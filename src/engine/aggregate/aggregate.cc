@@ -9,7 +9,7 @@ std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec) {
                                                 : aggregate::make_key_combiner(spec);
 }
 
-std::unique_ptr<Folder> make_folder(const AggregateSpec& spec) {
-  return spec.fold == AggregateSpec::Fold::kTop ? aggregate::make_top_folder(spec) : aggregate::make_key_folder(spec);
+std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec) {
+  return spec.fold == AggregateSpec::Fold::kTop ? aggregate::make_top_state(spec) : aggregate::make_key_state(spec);
 }
 }  // namespace rs

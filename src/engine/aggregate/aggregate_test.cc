@@ -53,7 +53,7 @@ Lines sorted_lines(std::string_view text) {
   return lines;
 }
 
-std::string all_finals(Folder* folder) {
+std::string all_finals(AggregateState* folder) {
   std::string all;
   folder->finals([&](std::string_view piece) {
     EXPECT_TRUE(piece.ends_with('\n'));
@@ -65,7 +65,7 @@ std::string all_finals(Folder* folder) {
 Lines run_whole(const AggregateSpec& spec, std::string_view text) {
   const auto combiner = make_combiner(spec);
   EXPECT_TRUE(add_text(combiner.get(), text).ok());
-  const auto folder = make_folder(spec);
+  const auto folder = make_aggregate_state(spec);
   EXPECT_TRUE(folder->fold(flush(combiner.get())[0]).ok());
   return sorted_lines(all_finals(folder.get()));
 }
@@ -115,7 +115,7 @@ TEST(Count, ReadsOnlyTheRunsOfABatch) {
     const AggregateSpec spec{Fold::kCount, {kind}};
     const auto combiner = make_combiner(spec);
     ASSERT_TRUE(combiner->add({text, runs}, nobody).ok());
-    const auto folder = make_folder(spec);
+    const auto folder = make_aggregate_state(spec);
     ASSERT_TRUE(folder->fold(flush(combiner.get())[0]).ok());
     EXPECT_EQ(sorted_lines(all_finals(folder.get())), (Lines{"one\t1", "three\t1"}));
   }
@@ -128,7 +128,7 @@ TEST(Count, OfWordsEqualsAMapOnRandomText) {
   const AggregateSpec spec{Fold::kCount, {Kind::kWords}};
   for (int round = 0; round < 100; ++round) {
     const auto combiner = make_combiner(spec);
-    const auto folder = make_folder(spec);
+    const auto folder = make_aggregate_state(spec);
     std::map<std::string, uint64_t> expected;
     for (int batch = 0; batch < 4; ++batch) {
       std::string text;
@@ -173,7 +173,7 @@ TEST(Count, EqualsAMapOnRandomKeysWhateverTheCutsAndFlushes) {
     std::map<std::string, uint64_t> got;
     for (uint32_t i = 0; i < receivers; ++i) {
       std::shuffle(sent[i].begin(), sent[i].end(), random);
-      const auto folder = make_folder(spec);
+      const auto folder = make_aggregate_state(spec);
       for (const std::string& payload : sent[i]) ASSERT_TRUE(folder->fold(payload).ok());
       size_t lines = 0;
       for (const std::string& line : sorted_lines(all_finals(folder.get()))) {
@@ -235,7 +235,7 @@ TEST(Sum, OverflowIsAnErrorInCombinerAndFolder) {
   const auto combiner = make_combiner(spec);
   ASSERT_TRUE(add_text(combiner.get(), big).ok());
   const std::string payload = flush(combiner.get())[0];
-  const auto folder = make_folder(spec);
+  const auto folder = make_aggregate_state(spec);
   ASSERT_TRUE(folder->fold(payload).ok());
   EXPECT_EQ(folder->fold(payload).code(), absl::StatusCode::kInvalidArgument);
 }
@@ -298,10 +298,10 @@ TEST(Numbers, ABatchAfterABadOneIsJudgedByItself) {
   EXPECT_TRUE(add_text(combiner.get(), "1\n").ok());
 }
 
-TEST(Folder, TellsEachChangedKeyOnce) {
+TEST(AggregateState, TellsEachChangedKeyOnce) {
   const AggregateSpec spec{Fold::kCount, {Kind::kWords}};
   const auto combiner = make_combiner(spec);
-  const auto folder = make_folder(spec);
+  const auto folder = make_aggregate_state(spec);
   const auto fold = [&](std::string_view text) {
     ASSERT_TRUE(add_text(combiner.get(), text).ok());
     ASSERT_TRUE(folder->fold(flush(combiner.get())[0]).ok());
@@ -321,8 +321,8 @@ TEST(Folder, TellsEachChangedKeyOnce) {
   EXPECT_EQ(changed(), Lines{});
 }
 
-TEST(Folder, TellsEachNewKeyOfDistinctOnce) {
-  const auto folder = make_folder({Fold::kDistinct});
+TEST(AggregateState, TellsEachNewKeyOfDistinctOnce) {
+  const auto folder = make_aggregate_state({Fold::kDistinct});
   const auto changed_by = [&](std::string_view text) {
     const auto combiner = make_combiner({Fold::kDistinct});
     EXPECT_TRUE(add_text(combiner.get(), text).ok());
@@ -342,7 +342,7 @@ TEST(Folder, TellsEachNewKeyOfDistinctOnce) {
   EXPECT_EQ(changed_by(many), Lines{});
 }
 
-TEST(Folder, SnapshotFoldedIntoAFreshOneIsTheSame) {
+TEST(AggregateState, SnapshotFoldedIntoAFreshOneIsTheSame) {
   std::mt19937_64 random(22);
   for (const Fold fold : {Fold::kCount, Fold::kDistinct, Fold::kSum, Fold::kAverage, Fold::kMin, Fold::kMax}) {
     const AggregateSpec spec{fold};
@@ -355,7 +355,7 @@ TEST(Folder, SnapshotFoldedIntoAFreshOneIsTheSame) {
               "\n";
     }
     ASSERT_TRUE(add_keyed(combiner.get(), text, {keys.begin(), keys.end()}).ok());
-    const auto folder = make_folder(spec), restored = make_folder(spec);
+    const auto folder = make_aggregate_state(spec), restored = make_aggregate_state(spec);
     ASSERT_TRUE(folder->fold(flush(combiner.get())[0]).ok());
     int last = -1;
     folder->snapshot([&](KeyGroup group, std::string_view payload) {
@@ -368,14 +368,14 @@ TEST(Folder, SnapshotFoldedIntoAFreshOneIsTheSame) {
   }
 }
 
-TEST(Folder, PiecesAreBoundedButForALineOfItsOwn) {
+TEST(AggregateState, PiecesAreBoundedButForALineOfItsOwn) {
   const AggregateSpec spec{Fold::kCount};
   std::string text(1 << 20, 'x');
   text += "\n";
   for (int i = 0; i < 100'000; ++i) text += std::to_string(i) + "\n";
   const auto combiner = make_combiner(spec);
   ASSERT_TRUE(add_text(combiner.get(), text).ok());
-  const auto folder = make_folder(spec);
+  const auto folder = make_aggregate_state(spec);
   ASSERT_TRUE(folder->fold(flush(combiner.get())[0]).ok());
   size_t lines = 0;
   folder->finals([&](std::string_view piece) {
@@ -386,23 +386,23 @@ TEST(Folder, PiecesAreBoundedButForALineOfItsOwn) {
   EXPECT_EQ(lines, 100'001u);
 }
 
-TEST(Folder, RefusesBytesThatNobodyWrote) {
+TEST(AggregateState, RefusesBytesThatNobodyWrote) {
   const std::string sound("\x03key\x01", 5);
   for (const Fold fold : {Fold::kCount, Fold::kDistinct, Fold::kSum, Fold::kAverage, Fold::kTop}) {
     for (const std::string& bad : {std::string("\x05key\x01"), std::string("\x03key"), std::string("\xff"),
                                    std::string("\x03key\x81\x80\x00", 7), std::string("\x03key\x00", 5),
                                    std::string("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x7fk", 11)}) {
-      const auto folder = make_folder({fold, {}, {}, 5});
+      const auto folder = make_aggregate_state({fold, {}, {}, 5});
       EXPECT_EQ(folder->fold(fold == Fold::kCount || fold == Fold::kDistinct ? sound + bad : bad).code(),
                 absl::StatusCode::kDataLoss);
     }
   }
 }
 
-TEST(Folder, CountsAreRefusedWhereTheyWouldWrap) {
+TEST(AggregateState, CountsAreRefusedWhereTheyWouldWrap) {
   std::string payload = "\x01k";
   put_varint(&payload, ~uint64_t{0});
-  const auto folder = make_folder({Fold::kCount});
+  const auto folder = make_aggregate_state({Fold::kCount});
   ASSERT_TRUE(folder->fold(payload).ok());
   EXPECT_EQ(folder->fold(payload).code(), absl::StatusCode::kInvalidArgument);
 }

@@ -6,5 +6,5 @@
 
 namespace rs::aggregate {
 std::unique_ptr<Combiner> make_key_combiner(const AggregateSpec& spec);
-std::unique_ptr<Folder> make_key_folder(const AggregateSpec& spec);
+std::unique_ptr<AggregateState> make_key_state(const AggregateSpec& spec);
 }  // namespace rs::aggregate

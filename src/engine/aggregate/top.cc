@@ -61,9 +61,9 @@ class TopCombiner final : public Combiner {
   TopLines top_;
 };
 
-class TopFolder final : public Folder {
+class TopState final : public AggregateState {
  public:
-  explicit TopFolder(uint64_t limit) : top_(limit) {}
+  explicit TopState(uint64_t limit) : top_(limit) {}
 
   Status fold(std::string_view payload) override {
     const char* const end = payload.data() + payload.size();
@@ -137,5 +137,7 @@ void TopLines::clear() {
 std::unique_ptr<Combiner> make_top_combiner(const AggregateSpec& spec) {
   return std::make_unique<TopCombiner>(spec.limit);
 }
-std::unique_ptr<Folder> make_top_folder(const AggregateSpec& spec) { return std::make_unique<TopFolder>(spec.limit); }
+std::unique_ptr<AggregateState> make_top_state(const AggregateSpec& spec) {
+  return std::make_unique<TopState>(spec.limit);
+}
 }  // namespace rs::aggregate

@@ -34,5 +34,5 @@ class TopLines {
 };
 
 std::unique_ptr<Combiner> make_top_combiner(const AggregateSpec& spec);
-std::unique_ptr<Folder> make_top_folder(const AggregateSpec& spec);
+std::unique_ptr<AggregateState> make_top_state(const AggregateSpec& spec);
 }  // namespace rs::aggregate

@@ -21,7 +21,7 @@ std::string flush(Combiner* combiner) {
   return payloads[0];
 }
 
-std::string finals(Folder* folder) {
+std::string finals(AggregateState* folder) {
   std::string lines;
   folder->finals([&](std::string_view piece) { lines += piece; });
   return lines;
@@ -30,7 +30,7 @@ std::string finals(Folder* folder) {
 std::string run_whole(uint64_t limit, std::string_view text) {
   const auto combiner = make_combiner(top(limit));
   EXPECT_TRUE(add_text(combiner.get(), text).ok());
-  const auto folder = make_folder(top(limit));
+  const auto folder = make_aggregate_state(top(limit));
   EXPECT_TRUE(folder->fold(flush(combiner.get())).ok());
   return finals(folder.get());
 }
@@ -78,7 +78,7 @@ TEST(Top, EqualsSortingWhateverTheFlushesAndTheirOrder) {
     for (size_t i = 0; i < std::min(limit, lines.size()); ++i) expected += lines[i] + "\n";
 
     std::shuffle(payloads.begin(), payloads.end(), random);
-    const auto folder = make_folder(top(limit)), restored = make_folder(top(limit));
+    const auto folder = make_aggregate_state(top(limit)), restored = make_aggregate_state(top(limit));
     for (const std::string& payload : payloads) ASSERT_TRUE(folder->fold(payload).ok());
     EXPECT_EQ(finals(folder.get()), expected);
     folder->snapshot([&](KeyGroup group, std::string_view payload) {

@@ -46,7 +46,7 @@ class SelectOperator final : public RowRewriter {
 class WriteRowsOperator final : public RowRewriter {
  public:
   explicit WriteRowsOperator(const WriteRows& spec) : spec_(spec) {}
-  // Keys are dropped: Maker restores line feeds only in payloads of plain lines.
+  // Keys are dropped: ChunkRouter restores line feeds only in payloads of plain lines.
   Status process(const Batch& in, Emitter& out) override { return RowRewriter::process({in.text, in.runs}, out); }
 
  private:

@@ -1,4 +1,4 @@
-#include "engine/maker.h"
+#include "engine/chunk_router.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@
 #include "format/text/scan.h"
 
 namespace rs {
-Maker::Maker(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
+ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
     : task_(task.name),
       max_made_bytes_(max_line_bytes + kKeyRoom),
       writes_rows_(!task.chain.empty() && std::holds_alternative<WriteRows>(task.chain.back().verb)),
@@ -40,7 +40,7 @@ Maker::Maker(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
   }
 }
 
-void Maker::discard() {
+void ChunkRouter::discard() {
   refused_.clear();
   for (Group& group : groups_) {
     for (Builder& builder : group.builders) builder = {};
@@ -48,13 +48,13 @@ void Maker::discard() {
   }
 }
 
-uint64_t Maker::held_bytes() const {
+uint64_t ChunkRouter::held_bytes() const {
   uint64_t bytes = 0;
   for (const Group& group : groups_) bytes += group.combiner ? group.combiner->bytes() : 0;
   return bytes;
 }
 
-void Maker::begin(Epoch epoch, Origin origin) {
+void ChunkRouter::begin(Epoch epoch, Origin origin) {
   RS_CHECK(refused_.empty(), "what was refused has left with its split");
   epoch_ = epoch;
   origin_ = origin;
@@ -66,7 +66,7 @@ void Maker::begin(Epoch epoch, Origin origin) {
   }
 }
 
-Status Maker::emit(const Batch& batch) {
+Status ChunkRouter::emit(const Batch& batch) {
   if (batch.runs.empty()) return Ok();
   RS_CHECK(batch.runs.back().end <= batch.text.size(), "runs lie in their text");
   const bool may_be_long =
@@ -77,7 +77,7 @@ Status Maker::emit(const Batch& batch) {
   return pass(*fits ? batch : selection_.of(batch));
 }
 
-Status Maker::pass(const Batch& batch) {
+Status ChunkRouter::pass(const Batch& batch) {
   if (batch.runs.empty()) return Ok();
   for (Group& group : groups_) {
     if (group.spec.refused) continue;
@@ -96,7 +96,7 @@ Status Maker::pass(const Batch& batch) {
 }
 
 // Sources bound what they read; operators and programs may lengthen it. False: selection_ has the lines that fit.
-StatusOr<bool> Maker::refuse_long(const Batch& batch) {
+StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch) {
   Status status;
   const bool all = selection_.keep(batch, [&](std::string_view line) {
     if (line.size() <= max_made_bytes_) return true;
@@ -111,19 +111,19 @@ StatusOr<bool> Maker::refuse_long(const Batch& batch) {
   return all;
 }
 
-Status Maker::refuse(std::string_view line, const Status& why) {
+Status ChunkRouter::refuse(std::string_view line, const Status& why) {
   if (refuse_) return refuse_(line, why);
   if (!keeps(why)) return why;
   keep(line, why, 0, "task " + absl::StrReplaceAll(task_, {{"\t", "\\t"}, {"\n", "\\n"}}));
   return Ok();
 }
 
-bool Maker::keeps(const Status& why) const {
+bool ChunkRouter::keeps(const Status& why) const {
   RS_CHECK(!why.ok(), "who refuses says why");
   return refused_group_ != nullptr && report_of(why).row->id != ErrorId::kInternal;
 }
 
-void Maker::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place) {
+void ChunkRouter::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place) {
   RS_CHECK(keeps(why), "any other refusal ends the job");
   const ErrorRow& error = *report_of(why).row;
   keep({.place = std::string(place),
@@ -135,22 +135,22 @@ void Maker::keep(std::string_view line, const Status& why, uint64_t at, std::str
 
 // A replay may cut its batches elsewhere and refuse in another order, so the rows of a split are sorted before they
 // leave (E3).
-void Maker::keep(const QuarantineRow& row, uint64_t at) { refused_.emplace_back(at, quarantine_text(row)); }
+void ChunkRouter::keep(const QuarantineRow& row, uint64_t at) { refused_.emplace_back(at, quarantine_text(row)); }
 
-void Maker::set_place(std::optional<InputPlace> place, std::string_view text) {
+void ChunkRouter::set_place(std::optional<InputPlace> place, std::string_view text) {
   place_ = std::move(place);
   placed_text_ = text;
 }
 
 // Called before `lines` are added. A place stays exact while the payload is one unbroken run of the input.
-void Maker::track_place(Builder& builder, std::string_view lines) const {
+void ChunkRouter::track_place(Builder& builder, std::string_view lines) const {
   const bool exact = place_->exact && lies_in(lines, placed_text_);
   const uint64_t offset = place_->offset + (exact ? static_cast<uint64_t>(lines.data() - placed_text_.data()) : 0);
   if (!builder.place) builder.place = InputPlace{place_->input, offset, true};
   builder.place->exact &= exact && offset == builder.place->offset + builder.payload.size();
 }
 
-void Maker::flush_refused() {
+void ChunkRouter::flush_refused() {
   RS_CHECK(refused_group_ != nullptr, "else the first one ended the job");
   std::sort(refused_.begin(), refused_.end());
   for (const auto& [at, row] : refused_) append_lines(*refused_group_, refused_group_->builders[0], row);
@@ -158,7 +158,7 @@ void Maker::flush_refused() {
 }
 
 // Payloads are cut at line ends, at or before kChunkBytes; only a line that is longer than that makes a longer one.
-void Maker::append_lines(Group& group, Builder& builder, std::string_view lines) {
+void ChunkRouter::append_lines(Group& group, Builder& builder, std::string_view lines) {
   while (!lines.empty()) {
     size_t room = builder.payload.size() < kChunkBytes ? kChunkBytes - builder.payload.size() : 0;
     size_t take = lines.size();
@@ -174,7 +174,7 @@ void Maker::append_lines(Group& group, Builder& builder, std::string_view lines)
   }
 }
 
-void Maker::append_keyed(Group& group, const Batch& batch) {
+void ChunkRouter::append_keyed(Group& group, const Batch& batch) {
   size_t key = 0;
   auto append = [&](std::string_view line) {
     std::string_view name = batch.keys[key++];
@@ -193,7 +193,7 @@ void Maker::append_keyed(Group& group, const Batch& batch) {
   for (const Run& run : batch.runs) for_each_line(batch.text.substr(run.begin, run.end - run.begin), append);
 }
 
-void Maker::close(Group& group, size_t b, PayloadKind kind) {
+void ChunkRouter::close(Group& group, size_t b, PayloadKind kind) {
   Builder& builder = group.builders[b];
   if (builder.payload.empty()) return;
   RS_CHECK(builder.payload.back() == '\n', "a payload is whole lines");
@@ -225,7 +225,7 @@ void Maker::close(Group& group, size_t b, PayloadKind kind) {
   }
 }
 
-void Maker::flush_lines() {
+void ChunkRouter::flush_lines() {
   if (!refused_.empty()) flush_refused();
   for (Group& group : groups_) {
     for (size_t b = 0; b < group.builders.size(); ++b) {
@@ -235,7 +235,7 @@ void Maker::flush_lines() {
   }
 }
 
-void Maker::flush_combined() {
+void ChunkRouter::flush_combined() {
   for (Group& group : groups_) {
     if (!group.combiner) continue;
     std::vector<std::string> payloads(group.spec.channels.size());
@@ -245,7 +245,7 @@ void Maker::flush_combined() {
 }
 
 // Cut between entries, at or before kChunkBytes. What a flush gives is canonical (payload.md), so the pieces are too.
-void Maker::entries(Group& group, size_t channel, const std::string& payload) {
+void ChunkRouter::entries(Group& group, size_t channel, const std::string& payload) {
   Origin origin = origin_;
   for (std::string_view rest = payload; !rest.empty(); ++origin.piece) {
     const auto [size, count] = aggregate::first_entries(rest, kChunkBytes);

@@ -18,9 +18,9 @@ class ChunkSink {
   virtual void made(size_t out, Chunk chunk) = 0;  // out: index into the task's out-channels, in the order of outputs
 };
 
-class Maker : public Emitter {
+class ChunkRouter : public Emitter {
  public:
-  Maker(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes = kDefaultLineLimitBytes);
+  ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes = kDefaultLineLimitBytes);
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
   using Refuse = std::function<Status(std::string_view line, const Status& why)>;
   void set_refuse(Refuse refuse) { refuse_ = std::move(refuse); }

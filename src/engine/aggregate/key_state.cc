@@ -11,9 +11,9 @@
 namespace rs::aggregate {
 namespace {
 template <class Fold>
-class KeyFolder final : public Folder {
+class KeyState final : public AggregateState {
  public:
-  explicit KeyFolder(const AggregateSpec& spec) : is_total_(spec.is_total()) {}
+  explicit KeyState(const AggregateSpec& spec) : is_total_(spec.is_total()) {}
 
   Status fold(std::string_view payload) override {
     const bool sound = stage_all(payload);
@@ -96,7 +96,7 @@ class KeyFolder final : public Folder {
 
 // The slots in the order of their groups, then group by group: 6 bytes for each key instead of all payloads at once.
 template <class Fold>
-void KeyFolder<Fold>::snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const {
+void KeyState<Fold>::snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const {
   RS_CHECK(table_.capacity() <= std::numeric_limits<uint32_t>::max(), "a slot's index has 32 bits");
   std::vector<uint16_t> groups;
   groups.reserve(table_.size());
@@ -133,20 +133,20 @@ void KeyFolder<Fold>::snapshot(const std::function<void(KeyGroup, std::string_vi
 }
 }  // namespace
 
-std::unique_ptr<Folder> make_key_folder(const AggregateSpec& spec) {
+std::unique_ptr<AggregateState> make_key_state(const AggregateSpec& spec) {
   switch (spec.fold) {
     case AggregateSpec::Fold::kCount:
-      return std::make_unique<KeyFolder<CountFold>>(spec);
+      return std::make_unique<KeyState<CountFold>>(spec);
     case AggregateSpec::Fold::kDistinct:
-      return std::make_unique<KeyFolder<SetFold>>(spec);
+      return std::make_unique<KeyState<SetFold>>(spec);
     case AggregateSpec::Fold::kSum:
-      return std::make_unique<KeyFolder<SumFold>>(spec);
+      return std::make_unique<KeyState<SumFold>>(spec);
     case AggregateSpec::Fold::kAverage:
-      return std::make_unique<KeyFolder<AverageFold>>(spec);
+      return std::make_unique<KeyState<AverageFold>>(spec);
     case AggregateSpec::Fold::kMin:
-      return std::make_unique<KeyFolder<MinFold>>(spec);
+      return std::make_unique<KeyState<MinFold>>(spec);
     case AggregateSpec::Fold::kMax:
-      return std::make_unique<KeyFolder<MaxFold>>(spec);
+      return std::make_unique<KeyState<MaxFold>>(spec);
     case AggregateSpec::Fold::kTop:
       break;
   }

@@ -1,0 +1,44 @@
+// The operator of a DURABLE task (E4). It works epoch by epoch; the task does all logging, recovery and sending.
+//
+// For each epoch the task calls chunk() for every chunk, seal() once all in-channels have ended the epoch, and run()
+// until that returns true. It then commits changes() and the emitted lines in one append. Chunks of the next epoch may
+// arrive at any time after seal(), so an operator keeps the open epoch apart from the closing one.
+//
+// Only run() may change the state. Whatever holds for the whole epoch, such as its time, reaches the operator in
+// ClosedEpoch and is recorded in the same commit. An operator therefore never reads a clock to close a window or to
+// expire a key. One object serves one task, on that task's thread.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/status.h"
+#include "engine/aggregate.h"
+#include "engine/chunk.h"
+#include "engine/inbox.h"
+#include "io/runner.h"
+
+namespace rs {
+struct ProgramCounts {
+  uint64_t retries = 0;  // Repetitions of epochs whose program failed (E15).
+  uint64_t unread = 0;   // Epochs whose input the program did not read to its end.
+};
+
+class StatefulOperator {
+ public:
+  virtual ~StatefulOperator() = default;
+  // Adds a chunk to the open epoch (E8). `in` is the index of its channel in TaskSpec::in, which tells the inputs of
+  // an operator apart. Chunks of different channels arrive in no particular order.
+  virtual void chunk(size_t in, Chunk chunk) = 0;
+  virtual void discard() = 0;  // Drops the chunks of the open epoch; they will arrive again.
+  virtual void seal() = 0;     // Makes the open epoch the closing one.
+  // Applies the closing epoch and emits its results. Returns false if it must be called again at *wake.
+  virtual StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) = 0;
+  // What run() did to the state, as payloads of entries. Recovery passes them to state()->fold() in this order, after
+  // those of earlier epochs. They need not be the input, so an operator can log the deletion of a key as an entry.
+  virtual const std::vector<Chunk>& changes() const = 0;
+  virtual AggregateState* state() { return nullptr; }  // Null if nothing is kept between epochs, as with a program.
+  virtual uint64_t held_bytes() const { return 0; }    // Without a state: the size of the closing epoch's output.
+  virtual ProgramCounts counts() const { return {}; }
+};
+}  // namespace rs
