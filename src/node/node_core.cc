@@ -19,7 +19,7 @@ StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& option
   core->file_deps_.emplace(files::Deps{core->files_->files(), deps.clock, deps.random,
                                        [core = core.get()] { return core->members_.view(); },
                                        [core = core.get()] { core->news_ = true; }});
-  core->storage_.emplace(*core->file_deps_);
+  core->storage_.emplace(*core->file_deps_, options.streams);
   core->jobs_.emplace(options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta,
                                                   deps.children, *core->file_deps_, *core->storage_, deps.job_network});
   return core;

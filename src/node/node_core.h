@@ -20,6 +20,7 @@ struct NodeCoreOptions {
   membership::MembershipOptions member;  // says the node's name, UUID and address to all parts
   NodeFiles::Options files;
   JobHostOptions jobs;
+  streams::Limits streams = {};
 };
 
 struct NodeCoreDeps {  // borrowed

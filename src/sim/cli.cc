@@ -175,7 +175,7 @@ int simulate(int argc, char** argv) {
   app.add_option("--seeds", options.seeds, "how many seeds");
   app.add_option("--from", options.from, "the first one");
   app.add_option("--workload", options.workloads, "names; all of the folder if none is given");
-  app.add_option("--folder", options.folder, "the folder of workloads/, clusters/, filesystems/ and cluster_jobs/");
+  app.add_option("--folder", options.folder, "the folder of workloads/, clusters/ and the other kinds of workloads");
   app.add_option("--variant", options.variant, "break a rule on purpose (base/variants.def)");
   app.add_option("--caught", options.caught, "replay a table of seeds that must fail");
   app.add_flag("--trace", options.trace, "print every event");

@@ -11,6 +11,7 @@
 #include "sim/files/files_run.h"
 #include "sim/jobs/jobs_run.h"
 #include "sim/run.h"
+#include "sim/streams/streams_run.h"
 
 namespace rs::sim {
 StatusOr<std::string> load_text(io::Directory* directory, const std::string& path) {
@@ -58,6 +59,14 @@ StatusOr<Scenario> cluster_jobs(const std::string& name, const std::string& text
                   }};
 }
 
+StatusOr<Scenario> stream_workload(const std::string& name, const std::string& text) {
+  StatusOr<Weather> workload = parse_streams_workload(name, text);
+  if (!workload.ok()) return workload.status();
+  return Scenario{name, workload->aims, workload->every, [workload = *workload](uint64_t seed, const TraceLine& trace) {
+                    return run_streams(workload, seed, trace);
+                  }};
+}
+
 // Those of one folder that are wanted, in the order of their names.
 Status load(io::Directory* directory, const std::string& folder, const std::vector<std::string>& names,
             StatusOr<Scenario> (*parse)(const std::string&, const std::string&), std::vector<Scenario>* scenarios) {
@@ -85,6 +94,7 @@ StatusOr<std::vector<Scenario>> load_scenarios(io::Directory* directory, const s
   RS_RETURN_IF_ERROR(load(directory, folder + "/clusters", names, cluster, &all));
   RS_RETURN_IF_ERROR(load(directory, folder + "/filesystems", names, file_system, &all));
   RS_RETURN_IF_ERROR(load(directory, folder + "/cluster_jobs", names, cluster_jobs, &all));
+  RS_RETURN_IF_ERROR(load(directory, folder + "/stream_workloads", names, stream_workload, &all));
   for (const std::string& name : names) {
     const auto called = [&](const Scenario& scenario) { return scenario.name == name; };
     if (std::none_of(all.begin(), all.end(), called)) return absl::NotFoundError("no workload " + name);

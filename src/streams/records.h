@@ -33,7 +33,7 @@ struct WriterRow {
 };
 
 struct KeyRow {
-  std::string key;
+  Uuid key;  // An upload id, or a hash of an idempotency key.
   int64_t time_ns = 0;
   Receipt receipt = {};
 };
@@ -77,8 +77,8 @@ struct Lines {
   uint64_t bytes = 0, lines = 0, digest = 0;
   Uuid writer = {};  // With a writer: its sequence number and token. Without: the key, or else the upload id.
   uint64_t sequence = 0;
-  std::string token = {}, key = {};
-  Uuid upload = {};
+  std::string token = {};
+  Uuid key = {}, upload = {};
   std::string label = {};
   std::optional<int64_t> watermark_ns = {};
   std::vector<LogRun> runs = {};

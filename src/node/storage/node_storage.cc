@@ -19,7 +19,8 @@ struct NodeStorage::Refusal final : storage::Call {
   std::shared_ptr<std::function<void()>> report;
 };
 
-NodeStorage::NodeStorage(const files::Deps& deps) : deps_(deps) {
+NodeStorage::NodeStorage(const files::Deps& deps, const streams::Limits& limits)
+    : deps_(deps), streams_(&deps.fs, &deps.clock, &deps.random, limits) {
   RS_CHECK(!deps.fs.server().service, "a node has one storage service");
   deps.fs.server().service = [this](hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydfs::Server::Done done) {
     serve(group, ask, std::move(done));
@@ -51,15 +52,17 @@ std::unique_ptr<storage::Call> NodeStorage::refuse(Status why, Done done) {
   return refusal;
 }
 
-void NodeStorage::serve(hydfs::GroupId, const hydfs::ServiceAsk& ask, hydfs::Server::Done done) {
+void NodeStorage::serve(hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydfs::Server::Done done) {
   StatusOr<storage::Request> request = storage::decode_request(*ask.request);
   if (!request.ok()) return done(streams::service_reply(request.status()));
-  done(streams::service_reply(make_error(ErrorId::kNotYet, "this node owns no streams")));
+  const bool confirmed = ask.needs == hydfs::ServiceAsk::Needs::kConfirmedPrimary;
+  if (is_for_stream(*request)) return streams_.serve(group, *std::move(request), {std::move(done), confirmed});
+  done(streams::service_reply(make_error(ErrorId::kNotYet, "this node serves no storage requests for files")));
 }
 
 int64_t NodeStorage::step() {
   for (const auto& refusal : std::exchange(refusals_, {}))
     if (const auto report = refusal.lock()) (*report)();
-  return kNever;
+  return streams_.step();
 }
 }  // namespace rs

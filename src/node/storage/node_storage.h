@@ -8,11 +8,12 @@
 
 #include "node/files/deps.h"
 #include "storage/service.h"
+#include "streams/owner.h"
 
 namespace rs {
 class NodeStorage final : public storage::Service {
  public:
-  explicit NodeStorage(const files::Deps& deps);
+  NodeStorage(const files::Deps& deps, const streams::Limits& limits);
   ~NodeStorage() override;
   NodeStorage(const NodeStorage&) = delete;
   NodeStorage& operator=(const NodeStorage&) = delete;
@@ -26,6 +27,7 @@ class NodeStorage final : public storage::Service {
   void serve(hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydfs::Server::Done done);
 
   const files::Deps& deps_;
+  streams::Owner streams_;
   std::vector<std::weak_ptr<std::function<void()>>> refusals_;  // Weak, because their calls may be cancelled.
 };
 }  // namespace rs

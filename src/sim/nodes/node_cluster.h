@@ -29,6 +29,7 @@ class NodeCluster {
   io::SimMeta& meta() { return meta_; }
   TaskChildren& tasks() { return tasks_; }
   uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;      // of the nodes that boot from now on
+  streams::Limits stream_limits;                                            // the same
   std::function<void(size_t, NodeCore&)> serve = [](size_t, NodeCore&) {};  // at each step of each node
   std::function<void(size_t)> dies = [](size_t) {};                         // whoever uses its parts leaves now
 

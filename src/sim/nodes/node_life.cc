@@ -44,7 +44,8 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
                               .folder = home.folder + "/tasks",
                               .log_root = home.folder + "/log",
                               .own_path = "rainstorm",
-                              .log_segment_bytes = home.log_segment_bytes}};
+                              .log_segment_bytes = home.log_segment_bytes},
+                             home.stream_limits};
   StatusOr<std::unique_ptr<NodeCore>> opened =
       NodeCore::open(core, {world_.clock, process_.random, *process_.directory, logs_, *children_, *process_.runner,
                             *network_, *files_meta_, *jobs_meta_, network_of, *identity_, wake, [](const auto&) {}});

@@ -19,6 +19,7 @@ struct NodeHome {  // what outlives a life
   io::Endpoint address;
   std::string name, folder;
   uint64_t log_segment_bytes = 0;
+  streams::Limits stream_limits = {};
 };
 
 Uuid jobs_client_of(const Uuid& node);
