@@ -7,11 +7,11 @@
 #include <random>
 
 #include "base/check.h"
-#include "engine/aggregate.h"
-#include "engine/aggregate/payload.h"
 #include "engine/test_emitter.h"
 #include "format/text/scan.h"
 #include "given_text.h"
+#include "operators/aggregate/aggregate.h"
+#include "operators/aggregate/payload.h"
 
 namespace rs {
 namespace {

@@ -6,10 +6,10 @@
 #include <random>
 
 #include "base/check.h"
-#include "engine/verbs/verbs.h"
 #include "format/text/literal.h"
 #include "format/text/scan.h"
 #include "given_text.h"
+#include "operators/registry.h"
 
 namespace rs {
 namespace {
@@ -108,8 +108,8 @@ class Chain final : public Emitter {
 
 std::unique_ptr<Operator> operator_of(const std::vector<std::string>& argv) {
   const StatusOr<ParsedVerb> parsed = parse_verb(argv);
-  RS_CHECK(parsed.ok() && std::holds_alternative<Verb>(*parsed), "a built-in verb");
-  return make_operator(std::get<Verb>(*parsed));
+  RS_CHECK(parsed.ok() && std::holds_alternative<VerbPtr>(*parsed), "a built-in verb");
+  return std::get<VerbPtr>(*parsed)->make();
 }
 
 void verbs(benchmark::State& state, const std::vector<std::vector<std::string>>& stages) {

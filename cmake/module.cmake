@@ -2,12 +2,17 @@
 # neighbours need too: file by file, a clean build takes seven times as long. So names in the anonymous namespaces of a
 # folder's sources differ, and so do those of its tests. A unit includes its sources by their names in the module, never
 # by a path of this checkout, so that ccache finds it again in every other one.
+# With ARGN, only the folders that it names are units of their own, and the rest of the module is one.
 function(rs_units target)
   get_target_property(sources ${target} SOURCES)
   set(units)
   foreach(source ${sources})
     file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/src ${source})
     cmake_path(GET path PARENT_PATH unit)
+    string(REGEX MATCH "^([^/]+)/?([^/]*)" ignored ${unit})
+    if(ARGN AND NOT "${CMAKE_MATCH_2}" IN_LIST ARGN)
+      set(unit ${CMAKE_MATCH_1})
+    endif()
     string(REPLACE / _ unit ${unit})
     list(APPEND units ${unit})
     string(APPEND content_${unit} "#include \"${path}\"\n")
@@ -25,9 +30,10 @@ endfunction()
 # rs_module(NAME [USES module...] [LIBS library...]): the library NAME of src/NAME/**.cc, its unit tests
 # NAME_test of src/NAME/**_test.cc, and a check that each header compiles alone. The include root of a module is a
 # folder that holds nothing but a link to its sources, so an arrow that is not declared does not compile. What is
-# generated of src/NAME/**.proto is seen by the sources of NAME alone.
+# generated of src/NAME/**.proto is seen by the sources of NAME alone. A module of many small folders says
+# ONE_UNIT_EXCEPT folder... before USES: each unit costs seconds before any of its own code is compiled.
 function(rs_module name)
-  cmake_parse_arguments(M "" "" "USES;LIBS" ${ARGN})
+  cmake_parse_arguments(M "" "" "ONE_UNIT_EXCEPT;USES;LIBS" ${ARGN})
   set(dir ${CMAKE_SOURCE_DIR}/src/${name})
   set(root ${CMAKE_BINARY_DIR}/include/${name})
   file(MAKE_DIRECTORY ${root})
@@ -61,7 +67,7 @@ function(rs_module name)
 
   if(sources)
     add_library(${name} STATIC ${sources})
-    rs_units(${name})
+    rs_units(${name} ${M_ONE_UNIT_EXCEPT})
     target_sources(${name} PRIVATE ${generated})
     target_include_directories(${name} PUBLIC ${root})
     target_link_libraries(${name} PUBLIC ${M_USES} ${M_LIBS} Threads::Threads)
@@ -83,7 +89,7 @@ function(rs_module name)
   endif()
   if(tests)
     add_executable(${name}_test ${tests})
-    rs_units(${name}_test)
+    rs_units(${name}_test ${M_ONE_UNIT_EXCEPT})
     # Built more often than they run; clang takes half of its time to optimize what it has instrumented.
     target_compile_options(${name}_test PRIVATE $<$<CONFIG:Release>:-O1> $<$<CXX_COMPILER_ID:Clang>:-O0>)
     target_link_libraries(${name}_test PRIVATE ${name} GTest::gtest GTest::gtest_main)

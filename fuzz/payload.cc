@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "engine/aggregate.h"
-#include "engine/aggregate/payload.h"
+#include "operators/aggregate/aggregate.h"
+#include "operators/aggregate/payload.h"
 
 namespace {
 std::string all_finals(rs::AggregateState* folder) {

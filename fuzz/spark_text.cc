@@ -3,9 +3,9 @@
 #include <string_view>
 
 #include "base/check.h"
+#include "format/text/python_regex.h"
+#include "format/text/python_text.h"
 #include "format/text/regex.h"
-#include "spark/python_regex.h"
-#include "spark/python_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using rs::Regex;

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
@@ -17,6 +18,7 @@
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
 #include "cli/render.h"
+#include "operators/registry.h"
 
 namespace rs {
 namespace {
@@ -33,6 +35,12 @@ constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kDlq
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
   return std::string(text) + std::string(width - text.size(), ' ');
+}
+
+std::string text_of_page(const HelpPage& page) {
+  if (page.topic != kVerbsPage.topic) return std::string(page.text);
+  const std::string reserved = absl::StrJoin(reserved_words(), " ", absl::StreamFormatter());
+  return absl::StrReplaceAll(std::string(page.text), {{"$VERBS", verbs_help()}, {"$RESERVED", reserved}});
 }
 
 std::string overview() {
@@ -89,7 +97,7 @@ std::string man_page() {
   text += ".SH NAME\nrainstorm \\- Unix pipes, parallel, and exactly once whatever crashes\n";
   text += man_section("synopsis", synopsis());
   for (const HelpPage& page : kPages)
-    if (!page.text.empty()) text += man_section(page.topic, page.text);
+    if (!page.text.empty()) text += man_section(page.topic, text_of_page(page));
   return text + man_section("exit status", exit_page());
 }
 }  // namespace
@@ -113,7 +121,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == kErrorsPage.topic) return errors_page();
   if (topic == kManPage.topic) return man_page();
   for (const HelpPage& page : kPages)
-    if (page.topic == topic) return std::string(page.text);
+    if (page.topic == topic) return text_of_page(page);
   const std::vector<std::string_view> topics = help_topics();
   const std::string near(nearest(topic, topics));
   const std::string next = near.empty() ? "rainstorm help lists the pages" : "did you mean " + near + "?";

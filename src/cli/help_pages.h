@@ -125,33 +125,15 @@ at-least-once, batch-timeout, program-memory, program-processes.
 Editors check the form with docs/api/job.schema.json.
 )"};
 
+// help.cc fills in $VERBS and $RESERVED from the registry of operators.
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
-                                        R"(  identity             what comes in goes out
-  grep [OPTIONS] RE    as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f
-                       (-i also ignores the case of UTF-8 letters)
-  replace A B          each A by B, literally
-  replace -E RE B      as LC_ALL=C sed -E s///g
-  cut OPTIONS          as LC_ALL=C cut
-  transform csv:1,3    these columns of CSV, quoted where needed; a missing one
-                       is empty
-  where F=VALUE        lines whose field F compares so: = != < <= > >= ~
-  select A,B           these columns of a table (rainstorm help tables)
-  words                each word becomes a line, and its key
-  by F                 the key: 3 is awk's field 3; csv:4, tsv:2, json:.user.id
-  count                lines for each key
-  distinct             each key once
-  sum|avg|min|max [F]  of the number in field F (as for `by`), or of the whole
-                       line; exact, avg to six more decimals than the numbers
-  top N                the N lines with the greatest number after their last
-                       tab, greatest first
-  sort [OPTIONS]       as LC_ALL=C sort; not with --state
-
+                                        R"($VERBS
 Without `by` or `words` before it, the whole line is the key. A number that is
 empty, `-` or null is left out and counted.
 
 Results by key are lines KEY<tab>VALUE; distinct prints only the keys. Other
 options of grep and cut run the real program, and the plan says so
-(rainstorm run -n). Reserved: lines csv json tee window join lookup sql.
+(rainstorm run -n). Reserved: $RESERVED.
 
   rainstorm run 'file:access.log | where 9=200 | by 7 | sum 10 | top 5'
 )"};

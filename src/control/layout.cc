@@ -57,16 +57,16 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   const TaskSpec& task = job.graph.tasks[shape.groups[*group].first];
   if (task.kind == TaskKind::kSource) return refused("the number of tasks that read the input stays");
   if (task.kind == TaskKind::kSink) return refused("one task brings the output in order");
-  if (task.fold && task.fold->fold == AggregateSpec::Fold::kTop) return refused("top is one task");
-  if (task.fold && task.fold->is_total()) return refused("a total is one task");
+  const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
+  if (alone != nullptr) return refused(absl::StrCat(alone, " is one task"));
   return Ok();
 }
 
 // Do the lines that a group sends carry keys? `by` sets them, and an aggregate or a program drops them.
 bool sends_keys(const Graph& graph, const Shape& shape, uint32_t group) {
   const TaskSpec& task = graph.tasks[shape.groups[group].first];
-  for (const OperatorSpec& step : task.chain)
-    if (std::holds_alternative<By>(step.verb)) return true;
+  for (const OperatorSpecPtr& step : task.chain)
+    if (step->traits().keys == KeyEffect::kSets) return true;
   return task.kind == TaskKind::kTransparent && sends_keys(graph, shape, group - 1);
 }
 

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "control/layout.h"
 #include "engine/graph_fields.h"
+#include "operators/stored_form.h"
 
 namespace rs {
 namespace {
@@ -92,6 +93,7 @@ StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
   const char format = in.fixed<char>();
   StructReader reader(&in);
   fields_in_format(format, job, reader);
+  if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
   if (reader.ok() && in.done() && format == format_for(job) && is_whole(job)) return job;
   return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read");
 }

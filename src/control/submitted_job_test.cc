@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/grep/grep.h"
 #include "plan/plan.h"
 
 namespace rs {
@@ -37,9 +38,9 @@ TEST(SubmittedJob, WhatIsWrittenIsRead) {
   EXPECT_EQ(encode_job(*read), bytes);
   EXPECT_EQ(read->graph.files[0].at_start.size, 7u);
   EXPECT_EQ(read->programs[0].hash, 31u);
-  const Verb& first = read->graph.tasks[0].chain[0].verb;
-  ASSERT_TRUE(std::holds_alternative<Grep>(first));
-  EXPECT_TRUE(std::get<Grep>(first).word);
+  const Grep* first = options_of<Grep>(*read->graph.tasks[0].chain[0]);
+  ASSERT_NE(first, nullptr);
+  EXPECT_TRUE(first->word);
 }
 
 TEST(SubmittedJob, OnlyAQuarantineOrLimitsNeedTheThirdFormat) {

@@ -46,7 +46,7 @@ class LayoutWriter {
     for (const TaskId task : before) former.logs.push_back(old_logs_.in_journal(task));
     for (; former.number < now.size(); ++former.number) {
       const TaskSpec& spec = move_.now.tasks[now[former.number].value];
-      const std::unique_ptr<AggregateState> state = spec.fold ? make_aggregate_state(*spec.fold) : nullptr;
+      const std::unique_ptr<AggregateState> state = spec.fold ? spec.fold->make_state() : nullptr;
       if (state) {
         FormerState former_state(former, &journal_, reader(), [] {});
         Status folded;

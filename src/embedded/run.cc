@@ -28,6 +28,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
+#include "operators/registry.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/table/columns.h"
@@ -500,7 +501,7 @@ class EmbeddedRun {
     const bool answers_at_end =
         site_.job.sink.kind == SinkSpec::Kind::kFile ||
         (!options_.emit_changes && std::ranges::any_of(site_.job.stages, [](const StageSpec& stage) {
-          return takes_columns(stage.argv[0]) && stage.argv[0] != "where" && stage.argv[0] != "select";
+          return takes_columns(stage.argv[0]) && find_verb(stage.argv[0])->traits.keys != KeyEffect::kKeeps;
         }));
     StatusOr<TableSample> sample = take_sample(*stdin_, "standard input", UINT64_MAX, answers_at_end);
     StatusOr<SourceTable> table = recognize_table(site_.job, 1, [&](size_t) { return sample; });

@@ -6,26 +6,14 @@
 #pragma once
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "engine/batch.h"
-#include "format/field_spec.h"
 
 namespace rs {
-struct AggregateSpec {
-  enum class Fold { kCount, kDistinct, kSum, kAverage, kMin, kMax, kTop };
-  Fold fold = Fold::kCount;
-  FieldSpec key;       // ignored where the batch is keyed, and by kTop (which has no key)
-  FieldSpec field;     // kSum, kAverage, kMin, kMax: the number
-  uint64_t limit = 0;  // kTop: N
-  // All rows of a table have one key, so there is one task, and the result is the number alone.
-  bool is_total() const { return key.kind == FieldSpec::Kind::kColumns && key.columns.empty(); }
-};
-
 // Pre-combines in the task before the shuffle. Its content is a function of the batches since the last flush, so
 // who calls flush() at fixed input positions gets the same payloads at every replay (E3).
 class Combiner {
@@ -38,7 +26,6 @@ class Combiner {
   virtual void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) = 0;
   virtual size_t bytes() const = 0;  // memory held
 };
-std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec);
 
 // The committed state of one aggregate task.
 class AggregateState {
@@ -47,13 +34,12 @@ class AggregateState {
   virtual Status fold(std::string_view payload) = 0;          // kDataLoss: malformed; kInvalidArgument: overflow
   using Lines = std::function<void(std::string_view lines)>;  // gets pieces of <= 256 KiB
   virtual void finals(const Lines& sink) = 0;                 // all
-  virtual void track_changes(bool on) = 0;                    // for take_changed; off at first, and always of kTop
-  // Of the keys folded since the last call, each once; of kDistinct those that are new.
+  virtual void track_changes(bool on) = 0;                    // for take_changed; off at first
+  // Of the keys folded since the last call, each once.
   virtual void take_changed(const Lines& sink) = 0;
   virtual void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const = 0;
   virtual size_t keys() const = 0;
   virtual uint64_t missing_numbers() const { return 0; }  // Lines that were left out because they had none.
   virtual size_t bytes() const = 0;
 };  // to restore: fold() the payloads of the snapshot into a fresh one
-std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec);
 }  // namespace rs

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/aggregate/payload.h"
+#include "engine/entries.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 
@@ -16,7 +16,7 @@ namespace rs {
 ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
     : task_(task.name),
       max_made_bytes_(max_line_bytes + kKeyRoom),
-      writes_rows_(!task.chain.empty() && std::holds_alternative<WriteRows>(task.chain.back().verb)),
+      writes_rows_(!task.chain.empty() && task.chain.back()->traits().writes_rows),
       sink_(sink) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
@@ -30,7 +30,7 @@ ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_
     for (uint16_t g = 0; hash && g < kKeyGroups; ++g) {
       group.owner.push_back(owner_of(KeyGroup(g), spec.channels.size()));
     }
-    if (spec.combine) group.combiner = make_combiner(*spec.combine);
+    if (spec.combine) group.combiner = spec.combine->make_combiner();
     groups_.push_back(std::move(group));
   }
   for (Group& group : groups_) {
@@ -44,7 +44,7 @@ void ChunkRouter::discard() {
   refused_.clear();
   for (Group& group : groups_) {
     for (Builder& builder : group.builders) builder = {};
-    if (group.combiner) group.combiner = make_combiner(*group.spec.combine);
+    if (group.combiner) group.combiner = group.spec.combine->make_combiner();
   }
 }
 
@@ -257,7 +257,7 @@ void ChunkRouter::entries(Group& group, size_t channel, const std::string& paylo
 
 Chain::Chain(const TaskSpec& task, Emitter* end) : first_(end) {
   for (size_t i = task.chain.size(); i-- > 0;) {
-    links_.push_back(std::make_unique<Link>(task.chain[i].make(), first_));
+    links_.push_back(std::make_unique<Link>(task.chain[i]->make(), first_));
     first_ = links_.back().get();
   }
 }

@@ -9,7 +9,7 @@
 #include "engine/chunk.h"
 #include "engine/graph.h"
 #include "engine/quarantine_row.h"
-#include "engine/verbs/selection.h"
+#include "engine/selection.h"
 
 namespace rs {
 class ChunkSink {
@@ -69,7 +69,7 @@ class ChunkRouter : public Emitter {
   Refuse refuse_;
   const std::string task_;
   const size_t max_made_bytes_;
-  const bool writes_rows_;  // The chain ends with WriteRows.
+  const bool writes_rows_;  // See OperatorTraits::writes_rows.
   Selection selection_;
   ChunkSink* sink_;
   Epoch epoch_;

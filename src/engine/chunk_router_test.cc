@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "engine/test_count.h"
 
 namespace rs {
 namespace {
@@ -143,7 +144,7 @@ TEST_F(ChunkRouterTest, RefusedLinesLeaveByTheirOwnWayInTheOrderOfTheInput) {
 TEST_F(ChunkRouterTest, ALineThatAStageMadeTooLongIsRefusedWhereverItGoes) {
   const std::string fits(kDefaultLineLimitBytes + kKeyRoom, 'y'), longer = fits + "y";
   TaskSpec plain = task(Routing::kOne, 1), combined = task(Routing::kHash, 2);
-  combined.outputs[0].combine = AggregateSpec{};
+  combined.outputs[0].combine = test_count();
   for (const TaskSpec& spec : {plain, combined}) {
     ChunkRouter router(spec, this);
     router.begin(Epoch(1), {TaskId(0), 0, 0});

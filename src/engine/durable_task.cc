@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
-#include "engine/aggregate/payload.h"
 #include "engine/place.h"
 
 namespace rs {
@@ -30,7 +29,7 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
     : Task(graph, id, self, world, std::move(woken)),
       router_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &router_),
-      work_(spec().fold ? make_aggregate_work(spec(), &chain_)
+      work_(spec().fold ? spec().fold->make_stateful(spec().emit_changes, &chain_)
                         : make_program_work(spec(), &chain_, world.children, world.clock,
                                             program_policy(graph, id, world, &router_))) {}
 

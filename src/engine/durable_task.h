@@ -11,8 +11,6 @@
 #include "engine/task_log.h"
 
 namespace rs {
-std::unique_ptr<StatefulOperator> make_aggregate_work(const TaskSpec& spec, Chain* chain);
-
 struct ProgramPolicy {
   bool tries_borders = true;  // engine/border_check.h
   int tries = kProgramTries;  // of a whole batch

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/aggregate/payload.h"
+#include "engine/entries.h"
 #include "engine/task_log.h"
 
 namespace rs {

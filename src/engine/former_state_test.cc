@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/task_rig.h"
+#include "engine/test_count.h"
 #include "engine/test_emitter.h"
 
 namespace rs {
@@ -17,7 +18,7 @@ const std::string kLetters = "a\nb\nc\nd\ne\nf\ng\nh\n";
 class FormerStateTest : public TaskRig {
  protected:
   FormerStateTest() {
-    TaskSpec count{.name = "count", .kind = TaskKind::kDurable, .fold = AggregateSpec{}, .emit_changes = true};
+    TaskSpec count{.name = "count", .kind = TaskKind::kDurable, .fold = test_count(), .emit_changes = true};
     count.in = {ChannelId(0)};
     count.outputs = {{.channels = {ChannelId(1)}}};
     graph_.channels = {{TaskId(0), TaskId(1)}, {TaskId(1), TaskId(2)}};
@@ -31,7 +32,7 @@ class FormerStateTest : public TaskRig {
   std::string count(uint64_t number, const std::string& lines = kLetters) {
     dial(1, number - 1);
     welcome(0);
-    const auto combiner = make_combiner(AggregateSpec{});
+    const auto combiner = test_count()->make_combiner();
     const rs::Run all{0, static_cast<uint32_t>(lines.size())};
     EXPECT_TRUE(combiner->add(Batch{lines, {&all, 1}}, nobody).ok());
     std::vector<uint32_t> owners;

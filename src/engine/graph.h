@@ -8,12 +8,10 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "engine/aggregate.h"
-#include "engine/batch.h"
 #include "engine/chunk.h"
+#include "engine/operator_spec.h"
 #include "engine/program_limits.h"
 #include "engine/split.h"
-#include "engine/verbs/verbs.h"
 
 namespace rs {
 // What a task is to the protocol (E3).
@@ -34,8 +32,8 @@ enum class Routing {
 struct OutputSpec {
   Routing routing = Routing::kOne;
   std::vector<ChannelId> channels;
-  std::optional<AggregateSpec> combine;  // kHash: pre-combined entries go, not lines
-  bool refused = false;                  // what stages can't work on goes here, and nothing else
+  OperatorSpecPtr combine;  // kHash: pre-combined entries go, not lines
+  bool refused = false;     // what stages can't work on goes here, and nothing else
 };
 
 struct ProgramSpec {
@@ -45,14 +43,6 @@ struct ProgramSpec {
   std::string stage;    // as the person wrote it, for errors
   std::string meant;    // what was perhaps meant, if there is no such program
   bool spills = false;  // what it writes to disks is what its memory does not hold
-};
-
-// A step of a chain. A verb is a value, so a plan can be stored and sent (docs/formats/job.md). `custom` makes an
-// operator that no user has instead, for tests: a graph with one of these stays in its process.
-struct OperatorSpec {
-  Verb verb;
-  std::function<std::unique_ptr<Operator>()> custom = nullptr;
-  std::unique_ptr<Operator> make() const { return custom ? custom() : make_operator(verb); }
 };
 
 enum class SinkMode {
@@ -76,8 +66,8 @@ struct TaskSpec {
   std::string name;                 // "grep.1": for people and the log
   std::vector<std::string> stages;  // that it does, as they were written
   TaskKind kind = TaskKind::kTransparent;
-  std::vector<OperatorSpec> chain;       // TRANSPARENT operators, applied to what the head yields
-  std::optional<AggregateSpec> fold;     // kDurable: an aggregate task
+  std::vector<OperatorSpecPtr> chain;    // TRANSPARENT operators, applied to what the head yields
+  OperatorSpecPtr fold;                  // kDurable: a stateful operator
   bool emit_changes = false;             //   one line for each changed key and epoch
   std::optional<ProgramSpec> program;    // kDurable: a program, one process for each epoch
   std::optional<SinkSpecPhysical> sink;  // kSink

@@ -21,7 +21,7 @@ bool is_sound(const Graph& graph, uint32_t id) {
     case TaskKind::kTransparent:
       return !task.in.empty();
     case TaskKind::kDurable:
-      return !task.in.empty() && task.fold.has_value() != task.program.has_value();
+      return !task.in.empty() && (task.fold != nullptr) != task.program.has_value();
     case TaskKind::kSink:
       return !task.in.empty() && task.sink.has_value();
   }

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "engine/task_rig.h"
+#include "engine/test_count.h"
 #include "engine/test_emitter.h"
 
 namespace rs {
@@ -31,7 +32,7 @@ class MiddleTaskTest : public TaskRig {
   }
   // Counts of lines, as the task before the shuffle pre-combines them.
   static Chunk counted(uint64_t epoch, uint64_t split, const std::string& text) {
-    const auto combiner = make_combiner(AggregateSpec{});
+    const auto combiner = test_count()->make_combiner();
     const rs::Run all{0, static_cast<uint32_t>(text.size())};
     EXPECT_TRUE(combiner->add(Batch{text, {&all, 1}}, nobody).ok());
     std::vector<std::string> payloads(1);
@@ -41,7 +42,7 @@ class MiddleTaskTest : public TaskRig {
 };
 
 TaskSpec counting(bool emit_changes) {
-  return {.name = "count", .kind = TaskKind::kDurable, .fold = AggregateSpec{}, .emit_changes = emit_changes};
+  return {.name = "count", .kind = TaskKind::kDurable, .fold = test_count(), .emit_changes = emit_changes};
 }
 
 TaskSpec passing() { return {.name = "identity", .kind = TaskKind::kTransparent}; }
@@ -245,7 +246,7 @@ class Refuses : public Operator {
 // The bad chunk comes early, and all that would end its epoch with it.
 TEST_F(MiddleTaskTest, NoEpochEndsWithoutAChunkThatFailed) {
   TaskSpec spec = passing();
-  spec.chain = {{.custom = [] { return std::make_unique<Refuses>(); }}};
+  spec.chain = {custom_operator([] { return std::make_unique<Refuses>(); })};
   middle(spec);
   epoch(0, 1, {lines(1, 0, "x\n")});
   epoch(0, 2, {lines(2, 2, "bad\n"), lines(2, 3, "y\n")}, true);

@@ -43,9 +43,8 @@ void SourcePipeline::discard() {
 
 // How many bytes from `offset` on are no data: a byte-order mark, or title and header of a table.
 uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const {
-  const auto* rows = task_.chain.empty() ? nullptr : std::get_if<ReadRows>(&task_.chain[0].verb);
-  if (rows != nullptr && file < rows->offsets.size() && offset < rows->offsets[file])
-    return rows->offsets[file] - offset;
+  const uint64_t preamble = task_.chain.empty() ? 0 : task_.chain[0]->preamble_bytes(file);
+  if (offset < preamble) return preamble - offset;
   if (offset > 0 || !text.starts_with(kByteOrderMark) || graph_.former_text_rules) return 0;
   const bool from_program = graph_.stream != Graph().stream;
   return from_program ? 0 : kByteOrderMark.size();

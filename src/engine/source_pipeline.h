@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "engine/chunk_router.h"
-#include "engine/verbs/selection.h"
+#include "engine/selection.h"
 
 namespace rs {
 class SourcePipeline {

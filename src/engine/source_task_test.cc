@@ -82,7 +82,7 @@ TEST_F(SourceTaskTest, ALineThatEndsTheJobIsToldWithItsNumber) {
   const std::string alike(100, 'a');
   for (const bool copies : {false, true}) {
     prepare("first\n" + alike + "1\n" + alike + "x\nlast\n");
-    graph_.tasks[0].chain = {{.custom = [=] { return std::make_unique<RefusesOdd>(copies); }}};
+    graph_.tasks[0].chain = {custom_operator([=] { return std::make_unique<RefusesOdd>(copies); })};
     live(0);
     sync();
     const ErrorDetails expected = {{"where", "/in:3"}};
@@ -95,7 +95,7 @@ TEST_F(SourceTaskTest, SoIsALineOfAnInputThatIsReadInTurn) {
   for (const SourcePolicy::Input input : {SourcePolicy::Input::kPacked, SourcePolicy::Input::kTail}) {
     graph_.policy.input = input;
     prepare("first\nlast x\n");
-    graph_.tasks[0].chain = {{.custom = [] { return std::make_unique<RefusesOdd>(false); }}};
+    graph_.tasks[0].chain = {custom_operator([] { return std::make_unique<RefusesOdd>(false); })};
     live(0);
     sync();
     const ErrorDetails expected = {{"where", "/in:2"}};
@@ -107,7 +107,7 @@ TEST_F(SourceTaskTest, SoIsALineOfAnInputThatIsReadInTurn) {
 TEST_F(SourceTaskTest, LinesThatAreKeptAsideHaveTheirPlace) {
   for (const bool copies : {false, true}) {
     prepare("ax\nb\ncx\ncx\n");
-    graph_.tasks[0].chain = {{.custom = [=] { return std::make_unique<RefusesOdd>(copies); }}};
+    graph_.tasks[0].chain = {custom_operator([=] { return std::make_unique<RefusesOdd>(copies); })};
     graph_.tasks[0].outputs.push_back({.channels = {ChannelId(1)}, .refused = true});
     graph_.tasks.push_back({.name = "aside"});
     graph_.channels.push_back({TaskId(0), TaskId(2)});

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "engine/graph_fields.h"
+#include "operators/aggregate/aggregate.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
 
@@ -108,8 +109,8 @@ TEST(ClusterPlan, ACountNamesItsKeyItself) {
   const auto by = cluster_plan("hydfs:a | by csv:3 | count > hydfs:out");
   const auto count = cluster_plan("hydfs:a | count csv:3 > hydfs:out");
   ASSERT_TRUE(by.ok() && count.ok());
-  EXPECT_EQ(count->graph.tasks[0].outputs[0].combine->key.column, 3u);
-  EXPECT_EQ(by->graph.tasks[0].outputs[0].combine->key.column, 3u);
+  EXPECT_EQ(options_of<AggregateSpec>(*count->graph.tasks[0].outputs[0].combine)->key.column, 3u);
+  EXPECT_EQ(options_of<AggregateSpec>(*by->graph.tasks[0].outputs[0].combine)->key.column, 3u);
   const auto twice = cluster_plan("hydfs:a | by 1 | grep x | count csv:3 > hydfs:out");
   ASSERT_TRUE(twice.ok());
   EXPECT_EQ(twice->graph.tasks[0].chain.size(), 3u) << "the last key counts";

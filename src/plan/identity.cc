@@ -1,12 +1,12 @@
 #include "plan/identity.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "operators/registry.h"
 
 namespace rs {
 namespace {
@@ -155,12 +155,10 @@ std::string joined(const std::vector<std::string>& words) {
 
 // `by` and `words` make a key, the stateless verbs keep it; aggregates and programs write new lines.
 std::string key_behind(const StageSpec& stage, const std::string& before) {
-  constexpr std::array<std::string_view, 7> kKeep = {"where",   "select", "identity", "grep",
-                                                     "replace", "cut",    "transform"};
-  const std::string& name = stage.argv[0];
-  if (stage.kind != StageSpec::Kind::kVerb || stage.stands_in) return "line";
-  if (name == "by" || name == "words") return joined(stage.argv);
-  return std::find(kKeep.begin(), kKeep.end(), name) != kKeep.end() ? before : "line";
+  const bool built_in = stage.kind == StageSpec::Kind::kVerb && !stage.stands_in;
+  const VerbDescriptor* verb = built_in ? find_verb(stage.argv[0]) : nullptr;
+  if (verb == nullptr || verb->traits.keys == KeyEffect::kDrops) return "line";
+  return verb->traits.keys == KeyEffect::kKeeps ? before : joined(stage.argv);
 }
 
 // The longest common subsequence keeps what both have; the tables are as small as jobs are.

@@ -5,8 +5,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "io/yaml_document.h"
+#include "operators/registry.h"
 #include "plan/identity.h"
 #include "plan/job_text.h"
 
@@ -110,6 +112,19 @@ TEST(JobFile, EachFaultHasItsPlaceAndACure) {
   EXPECT_EQ(parse_job_file("j", "a: 1\nstages: [{run: x}, {rum: [x]}]\n").faults.size(), 4u) << "all are told";
   EXPECT_EQ(parse_job_file("j", "").faults.size(), 1u);
   EXPECT_TRUE(parse_job_file("j", "\xef\xbb\xbf" + head + "source: { file: 'b' }\nname: 'c'").faults.empty());
+}
+
+// The schema lists no verbs: `run` takes the words of any.
+TEST(JobFile, TakesEveryRegisteredVerb) {
+  for (const std::string_view name : verb_names()) {
+    const std::vector<std::string>& example = find_verb(name)->example;
+    const std::string words = absl::StrJoin(example, "', '");
+    const auto file =
+        parse_job_file("j", "apiVersion: rainstorm/v1\nsource: {csv: a}\nstages: [run: ['" + words + "']]");
+    ASSERT_TRUE(file.faults.empty()) << name;
+    EXPECT_EQ(file.job.stages.at(0).kind, StageSpec::Kind::kVerb) << name;
+    EXPECT_EQ(file.job.stages.at(0).argv, example);
+  }
 }
 
 // docs/api/job.schema.json is JSON, which is YAML.

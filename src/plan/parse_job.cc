@@ -5,15 +5,12 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
-#include "engine/table/where.h"
-#include "engine/verbs/verbs.h"
+#include "operators/registry.h"
 #include "plan/parse_job.h"
 #include "plan/table/columns.h"
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 8> kReserved = {"lines",  "csv",  "json",   "tee",
-                                                       "window", "join", "lookup", "sql"};
 constexpr std::array<std::string_view, 8> kSchemes = {"file", "dir", "tail", "stdin", "stdout", "hydfs", "csv", "json"};
 constexpr std::array<std::string_view, 5> kLaterSchemes = {"http", "https", "tcp", "kafka", "s3"};
 constexpr std::string_view kSourceHint = "sources are file: dir: tail: stdin: csv: json:, and hydfs: on a cluster";
@@ -65,8 +62,7 @@ Token place_of_table(Token word, const char* stream) {
 
 // A reserved word is a verb too: parse_verb refuses it, so that it is not taken for a program by accident.
 bool is_verb(std::string_view word) {
-  const auto verbs = verb_names();
-  return std::find(verbs.begin(), verbs.end(), word) != verbs.end() || holds(kReserved, word);
+  return find_verb(word) != nullptr || std::ranges::count(reserved_words(), word) > 0;
 }
 
 StatusOr<JobSpec> JobParser::parse() {
@@ -313,8 +309,8 @@ Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
 Status JobParser::verb(const Token& name, StageSpec* stage) const {
   stage->kind = StageSpec::Kind::kVerb;
   if (job_.source.format != TableFormat::kNone && takes_columns(name.text)) {  // Only the plan knows the names.
-    if (name.text != "where") return Ok();
-    return at_word(name, parse_condition(stage->argv, [](std::string_view) { return FieldSpec(); }).status());
+    const auto column_names = find_verb(name.text)->column_names;
+    return column_names == nullptr ? Ok() : at_word(name, column_names(stage->argv).status());
   }
   const StatusOr<ParsedVerb> parsed = parse_verb(stage->argv);
   stage->stands_in = parsed.ok() && std::holds_alternative<StandIn>(*parsed);

@@ -7,8 +7,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/chunk.h"
-#include "engine/verbs/programs.h"
-#include "engine/verbs/verbs.h"
+#include "operators/by/by.h"
+#include "operators/registry.h"
+#include "operators/words/words.h"
 #include "plan/beyond_line.h"
 #include "plan/table/columns.h"
 
@@ -35,11 +36,6 @@ constexpr uint64_t kClusterSplits = 8;             // for each source, if they a
 constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
 constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
 
-void use_former_rules(Verb* verb) {
-  if (auto* by = std::get_if<By>(verb)) by->key.former_rules = true;
-  if (auto* fold = std::get_if<AggregateSpec>(verb)) fold->key.former_rules = fold->field.former_rules = true;
-}
-
 class Planner {
  public:
   Planner(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options,
@@ -49,7 +45,7 @@ class Planner {
   }
 
   StatusOr<JobPlan> plan() {
-    StatusOr<TableStages> table = resolve_columns(job_);
+    StatusOr<TableStages> table = resolve_columns(job_, options_.former_text_rules);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
     plan_.notes = table_.notes;
@@ -57,7 +53,7 @@ class Planner {
     graph_.files = files_;
     RS_CHECK(!table_.read || cluster_ || files_.empty() || files_.size() == job_.source.table->files.size(),
              "each file of the table was looked at");
-    if (table_.read) append(*table_.read);
+    if (table_.read) append(table_.read);
     for (size_t i = 0; table_.read && !cluster_ && i < files_.size(); ++i)
       graph_.files[i].records = job_.source.table->files[i];
     plan_.source_tasks = static_cast<uint32_t>(group_.size());
@@ -69,7 +65,7 @@ class Planner {
       if (plan_.segments.size() > segments) continue;  // a program between two of them
       for (TaskId id : group_) task(id).stages.push_back(job_.stages[index_].text);
     }
-    if (table_.write) append(*table_.write);
+    if (table_.write) append(table_.write);
     if (cluster_) {
       finish_on_cluster();
     } else {
@@ -104,21 +100,19 @@ class Planner {
   }
 
   StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
-    if (options_.former_text_rules && stage.argv[0] == "grep") return parse_grep_folding(stage.argv, true);
-    const std::optional<Verb>& resolved = table_.verbs[&stage - job_.stages.data()];
-    return resolved ? ParsedVerb(*resolved) : parse_verb(stage.argv);
+    const VerbPtr& resolved = table_.verbs[&stage - job_.stages.data()];
+    return resolved ? ParsedVerb(resolved) : parse_verb(stage.argv, options_.former_text_rules);
   }
 
-  std::optional<Verb> built_in(const StageSpec& stage) const {  // none: a program does it
-    if (stage.kind != StageSpec::Kind::kVerb) return std::nullopt;
-    StatusOr<ParsedVerb> parsed = verb_of(stage);
-    if (!parsed.ok() || !std::holds_alternative<Verb>(*parsed)) return std::nullopt;
-    return std::get<Verb>(*std::move(parsed));
+  VerbPtr built_in(const StageSpec& stage) const {  // Null if a program does it.
+    if (stage.kind != StageSpec::Kind::kVerb) return nullptr;
+    const StatusOr<ParsedVerb> parsed = verb_of(stage);
+    return parsed.ok() && std::holds_alternative<VerbPtr>(*parsed) ? std::get<VerbPtr>(*parsed) : nullptr;
   }
 
   bool is_stateless(const StageSpec& stage) const {
-    const std::optional<Verb> verb = built_in(stage);
-    return verb && !std::holds_alternative<AggregateSpec>(*verb);
+    const VerbPtr verb = built_in(stage);
+    return verb && !verb->traits().stateful;
   }
 
   PlannedStage& planned() { return plan_.stages.back(); }
@@ -176,40 +170,44 @@ class Planner {
   }
 
   Status stage(const StageSpec& stage) {
-    if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, false);
+    if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
     StatusOr<ParsedVerb> parsed = verb_of(stage);
     if (!parsed.ok()) return parsed.status();
     if (const auto* stand_in = std::get_if<StandIn>(&*parsed)) {
       planned().note = stand_in->why;
-      return program(stage, stand_in->argv[0] == "sort" ? bounded(stand_in->argv) : stand_in->argv, true);
+      return program(stage, bounded(*stand_in), stand_in);
     }
-    Verb& verb = std::get<Verb>(*parsed);
-    if (options_.former_text_rules) use_former_rules(&verb);
+    const VerbPtr& verb = std::get<VerbPtr>(*parsed);
     planned().kind = "verb";
-    if (const auto* aggregate = std::get_if<AggregateSpec>(&verb)) return this->aggregate(stage, *aggregate);
-    return stateless(stage, verb);
+    return verb->traits().stateful ? aggregate(stage, verb) : stateless(stage, verb);
   }
 
-  // sort merges on the disk what is more than its share of the memory.
-  std::vector<std::string> bounded(std::vector<std::string> argv) {
-    const auto sorts = std::count_if(job_.stages.begin(), job_.stages.end(), [](const StageSpec& stage) {
-      return stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "sort";
-    });
-    RS_CHECK(sorts > 0, "one of the stages is this one");
-    const uint64_t share = options_.memory_bytes / 2 / static_cast<uint64_t>(sorts);
-    argv.insert(argv.begin() + 1, absl::StrCat("--buffer-size=", share, "b"));
-    if (!options_.temp_folder.empty()) argv.insert(argv.begin() + 1, "--temporary-directory=" + options_.temp_folder);
+  bool spills(const StageSpec& stage) const {
+    if (stage.kind != StageSpec::Kind::kVerb) return false;
+    const StatusOr<ParsedVerb> parsed = verb_of(stage);
+    return parsed.ok() && std::holds_alternative<StandIn>(*parsed) &&
+           std::get<StandIn>(*parsed).spill_options != nullptr;
+  }
+
+  // The programs that spill to disk share half of the memory.
+  std::vector<std::string> bounded(const StandIn& program) const {
+    std::vector<std::string> argv = program.argv;
+    if (program.spill_options == nullptr) return argv;
+    const auto sharers = std::ranges::count_if(job_.stages, [this](const StageSpec& stage) { return spills(stage); });
+    RS_CHECK(sharers > 0, "one of the stages is this one");
+    const uint64_t share = options_.memory_bytes / 2 / static_cast<uint64_t>(sharers);
+    const std::vector<std::string> limits = program.spill_options(share, options_.temp_folder);
+    argv.insert(argv.begin() + 1, limits.begin(), limits.end());
     return argv;
   }
 
-  bool next_is_aggregate() const {
+  bool next_groups_by_key() const {
     if (options_.no_chain || index_ + 1 >= job_.stages.size()) return false;
-    const std::optional<Verb> next = built_in(job_.stages[index_ + 1]);
-    const auto* aggregate = next ? std::get_if<AggregateSpec>(&*next) : nullptr;
-    return aggregate != nullptr && aggregate->fold != AggregateSpec::Fold::kTop;
+    const VerbPtr next = built_in(job_.stages[index_ + 1]);
+    return next && next->traits().stateful && next->key();
   }
 
-  Status stateless(const StageSpec& stage, const Verb& verb) {
+  Status stateless(const StageSpec& stage, const VerbPtr& verb) {
     uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : parallel_;
     bool alone = options_.no_chain || wanted != parallel_ || stage.parallel_most > 0;
     if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
@@ -217,17 +215,16 @@ class Planner {
     planned().chained = !alone;
     // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the
     // batches bring keys of an earlier one.
-    if (const auto* by = std::get_if<By>(&verb)) {
-      if (next_is_aggregate() && !keyed_) return key_ = by->key, Ok();
-      keyed_ = true;
-    }
-    if (std::holds_alternative<Words>(verb)) {
-      if (next_is_aggregate() && !keyed_) return key_ = {.kind = FieldSpec::Kind::kWords}, Ok();
-      append(verb);
-      if (!value_is_key()) append(Verb(By{}));  // the word stays the key though its line is changed
+    if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !keyed_) {
+      key_ = *key;
       return Ok();
     }
     append(verb);
+    const KeyEffect keys = verb->traits().keys;
+    if (keys == KeyEffect::kSets) keyed_ = true;
+    if (keys == KeyEffect::kDrops) keyed_ = false;
+    // The word stays the key though its line is changed.
+    if (keys == KeyEffect::kSplits && !value_is_key()) append(by_verb({}));
     return Ok();
   }
 
@@ -236,37 +233,36 @@ class Planner {
     keyed_ = is_classic();  // there it is spread by key at once
     if (keyed_) return false;
     for (size_t i = index_ + 1; i < job_.stages.size(); ++i) {
-      const std::optional<Verb> verb = built_in(job_.stages[i]);
-      if (!verb || std::holds_alternative<AggregateSpec>(*verb) || std::holds_alternative<By>(*verb) ||
-          std::holds_alternative<Words>(*verb))
-        return true;
-      const bool selects = std::holds_alternative<Identity>(*verb) || std::holds_alternative<Grep>(*verb);
-      if (!selects) return !(keyed_ = true);
+      const VerbPtr verb = built_in(job_.stages[i]);
+      if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
+      keyed_ = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
+      if (keyed_) return false;
     }
     return true;
   }
 
-  void append(const Verb& verb) {
-    for (TaskId id : group_) task(id).chain.push_back({verb});
+  void append(const VerbPtr& verb) {
+    for (TaskId id : group_) task(id).chain.push_back(verb);
   }
 
-  Status aggregate(const StageSpec& stage, AggregateSpec spec) {
-    bool top = spec.fold == AggregateSpec::Fold::kTop;
-    if (spec.key.kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
-      if (keyed_) append(Verb(By{spec.key}));
-      if (key_.kind == FieldSpec::Kind::kWords) append(Verb(Words{}));  // The combiner no longer splits the lines.
+  Status aggregate(const StageSpec& stage, VerbPtr spec) {
+    const std::optional<FieldSpec> own_key = spec->key();
+    if (own_key && own_key->kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
+      if (keyed_) append(by_verb(*own_key));
+      if (key_.kind == FieldSpec::Kind::kWords) append(words_verb());  // The combiner no longer splits the lines.
       plan_.keys_of_words |= key_.kind == FieldSpec::Kind::kWords;
-      key_ = spec.key;
+      key_ = *own_key;
     }
-    if (!top) spec.key = key_;
-    if (top && emits_changes()) {
+    if (own_key) spec = spec->with_key(key_);
+    const std::string& name = stage.argv[0];
+    if (spec->traits().needs_end && emits_changes()) {
       return make_error(
-          ErrorId::kOptionClash, "top gives its answer at the end of the input, so it can't go with changes",
-          {{"next", job_.source.unbounded() ? "a tail has no end: file: reads what is there now, or leave out top"
-                                            : "leave out --emit changes, or top"}});
+          ErrorId::kOptionClash, name + " gives its answer at the end of the input, so it can't go with changes",
+          {{"next", job_.source.unbounded() ? "a tail has no end: file: reads what is there now, or leave out " + name
+                                            : "leave out --emit changes, or " + name}});
     }
-    uint32_t count = top || spec.is_total() ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
-    connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, stage.argv[0]);
+    uint32_t count = spec->traits().one_task != nullptr ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
+    connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, name);
     for (TaskId id : group_) {
       task(id).fold = spec;
       task(id).emit_changes = emits_changes();
@@ -281,10 +277,10 @@ class Planner {
 
   bool emits_changes() const { return options_.emit_changes || job_.source.unbounded(); }
 
-  Status program(const StageSpec& stage, const std::vector<std::string>& argv, bool stands_in) {
+  Status program(const StageSpec& stage, const std::vector<std::string>& argv, const StandIn* stand_in) {
     ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
-    if (stands_in) spec.env.push_back("LC_ALL=" + (options_.former_text_rules ? "C" : stand_in_locale(argv)));
-    spec.spills = stands_in && argv[0] == "sort";
+    if (stand_in != nullptr) spec.env.push_back("LC_ALL=" + stand_in->locale);
+    spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (name == "grep" || name == "egrep" || name == "fgrep" || name == "zgrep" || name == "rg") spec.ok_exits = {0, 1};
     if (!options_.state && stage.parallel == 0) {

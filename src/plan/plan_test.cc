@@ -96,7 +96,7 @@ TEST(Plan, AnAggregateKnowsItsKey) {
     ASSERT_TRUE(planned.ok()) << line;
     const auto& tasks = planned->segments[0].tasks;
     const auto fold =
-        std::find_if(tasks.begin(), tasks.end(), [](const TaskSpec& task) { return task.fold.has_value(); });
+        std::find_if(tasks.begin(), tasks.end(), [](const TaskSpec& task) { return task.fold != nullptr; });
     ASSERT_NE(fold, tasks.end());
     EXPECT_EQ(fold->fold->key.kind, kind) << line;
     EXPECT_EQ(fold->fold->key.column, column) << line;
@@ -171,7 +171,7 @@ void expect_sound(const Graph& graph, const std::string& line) {
     EXPECT_EQ(task.in.empty(), source) << line << " " << task.name;
     EXPECT_EQ(task.kind == TaskKind::kSink, t + 1 == graph.tasks.size()) << line << ": one sink, and it is the last";
     EXPECT_EQ(task.outputs.empty(), task.kind == TaskKind::kSink) << line << " " << task.name;
-    EXPECT_EQ(task.kind == TaskKind::kDurable, task.fold.has_value() != task.program.has_value()) << line;
+    EXPECT_EQ(task.kind == TaskKind::kDurable, (task.fold != nullptr) != task.program.has_value()) << line;
     for (ChannelId in : task.in) {
       ++arrives[in.value];
       EXPECT_EQ(graph.channels[in.value].to, TaskId(t)) << line;
@@ -183,7 +183,7 @@ void expect_sound(const Graph& graph, const std::string& line) {
         ++leaves[out.value];
         EXPECT_EQ(graph.channels[out.value].from, TaskId(t)) << line;
         const TaskSpec& to = graph.tasks[graph.channels[out.value].to.value];
-        EXPECT_EQ(output.combine.has_value(), to.fold.has_value()) << line << ": an aggregate is fed entries";
+        EXPECT_EQ(output.combine != nullptr, to.fold != nullptr) << line << ": an aggregate is fed entries";
         EXPECT_TRUE(!output.combine || output.routing == Routing::kHash) << line;
       }
     }

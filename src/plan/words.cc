@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "operators/registry.h"
 
 namespace rs {
 namespace {
@@ -45,7 +46,7 @@ class Splitter {
   Status backslash();
   Status into();
   Status refuse(char c) const;
-  bool in_where() const;
+  bool in_comparison() const;
   bool blank();          // steps over white space; true if there was some
   void literal(char c);  // takes c as it is
   void operation(Token::Kind kind);
@@ -109,16 +110,17 @@ Status Splitter::into() {
   return Ok();
 }
 
-// True within the words of a stage `where` or `4x where`, in which < and ~ compare.
-bool Splitter::in_where() const {
+// True within the words of a stage such as `where` or `4x where`, in which < and ~ compare.
+bool Splitter::in_comparison() const {
   std::span words = std::span(tokens_).subspan(stage_begin_);
   if (!words.empty() && words[0].text.ends_with('x') && words[0].text[0] <= '9') words = words.subspan(1);
-  return !words.empty() && words[0].text == "where";
+  const VerbDescriptor* verb = words.empty() ? nullptr : find_verb(words[0].text);
+  return verb != nullptr && verb->compares;
 }
 
 Status Splitter::refuse(char c) const {
   if (c == ')') c = '(';
-  if ((c == '<' || c == '~') && in_where()) return Ok();
+  if ((c == '<' || c == '~') && in_comparison()) return Ok();
   const auto* row = std::find_if(kRefused.begin(), kRefused.end(), [&](const Refused& r) { return r.character == c; });
   if (row == kRefused.end()) return Ok();
   return error_at(ErrorId::kShellSyntax, line_, at_,

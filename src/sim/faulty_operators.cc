@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "engine/verbs/selection.h"
+#include "engine/selection.h"
 
 namespace rs::sim {
 namespace {

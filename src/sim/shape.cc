@@ -6,8 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "engine/tail/tail.h"
-#include "engine/verbs/verbs.h"
 #include "format/pack.h"
+#include "operators/aggregate/aggregate.h"
+#include "operators/by/by.h"
+#include "operators/registry.h"
 #include "sim/faulty_operators.h"
 
 namespace rs::sim {
@@ -202,7 +204,7 @@ class Builder {
         break;
       case Kind::kFold:
         task.kind = TaskKind::kDurable;
-        task.fold = fold_spec(stage.what);
+        task.fold = aggregate_verb(fold_spec(stage.what));
         task.emit_changes = stage.what == "changes" || stage.what == "new";
         break;
       case Kind::kProgram:
@@ -222,27 +224,27 @@ class Builder {
     if (what == "lie") {
       job_.lies = true;
       auto random = std::make_shared<io::SimRandom>(world_.seed, "lies");  // shared by all lives of the task
-      task->chain.push_back({.custom = [random] { return make_nondeterministic(random); }});
+      task->chain.push_back(custom_operator([random] { return make_nondeterministic(random); }));
       return;
     }
     if (what == "picky") {
-      task->chain.push_back({.custom = make_refusing});
+      task->chain.push_back(custom_operator(make_refusing));
       return;
     }
     if (what == "moody") {
-      task->chain.push_back({.custom = [due = job_.errors_due] { return make_failing(due); }});
+      task->chain.push_back(custom_operator([due = job_.errors_due] { return make_failing(due); }));
       return;
     }
     if (what == "bykey") {
-      task->chain.push_back({Verb(By{})});
+      task->chain.push_back(by_verb({}));
       return;
     }
     std::vector<std::string> words = {what};
     if (what == "grep") words = {"grep", "a"};
     if (what == "replace") words = {"replace", "ab", "xyz"};
     StatusOr<ParsedVerb> verb = parse_verb(words);
-    RS_CHECK(verb.ok() && std::holds_alternative<Verb>(*verb), "a workload names verbs that exist");
-    task->chain.push_back({std::get<Verb>(*verb)});
+    RS_CHECK(verb.ok() && std::holds_alternative<VerbPtr>(*verb), "a workload names verbs that exist");
+    task->chain.push_back(std::get<VerbPtr>(*verb));
   }
 
   void connect(const EdgeSpec& edge) {
@@ -251,7 +253,7 @@ class Builder {
     for (TaskId sender : groups_[edge.from]) {
       OutputSpec output;
       if (to.kind == Kind::kFold) {
-        output = {.routing = Routing::kHash, .combine = fold_spec(to.what)};
+        output = {.routing = Routing::kHash, .combine = aggregate_verb(fold_spec(to.what))};
       } else if (to.what == "refused") {
         output.refused = true;
       } else if (from.what == "bykey" || from.what == "lie") {

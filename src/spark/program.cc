@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "format/text/python_text.h"
 #include "plan/inputs.h"
 #include "plan/job_text.h"
 #include "plan/output.h"
@@ -15,7 +16,6 @@
 #include "plan/plan.h"
 #include "plan/table/recognize.h"
 #include "spark/library.h"
-#include "spark/python_text.h"
 #include "spark/stages.h"
 
 namespace rs {

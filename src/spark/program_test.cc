@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "format/text/python_regex.h"
+#include "format/text/python_text.h"
 #include "io/real/real.h"
-#include "spark/python_regex.h"
-#include "spark/python_text.h"
 
 namespace rs {
 namespace {

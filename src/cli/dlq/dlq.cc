@@ -248,7 +248,7 @@ class DlqCommand {
   Status check_appendable(const JobSpec& stages) {
     const StatusOr<JobPlan> plan = plan_job(stages, {}, {});
     if (!plan.ok()) return plan.status();
-    const auto folds = [](const TaskSpec& task) { return task.fold.has_value(); };
+    const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage works on all lines together");
     return job_.sink.csv ? cannot_append("the output is a table") : store_.claim_output().status();

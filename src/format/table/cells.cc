@@ -113,6 +113,14 @@ void put_file_cell(std::string_view value, char separator, bool guard, std::stri
   put_cell(value, {separator}, out);
 }
 
+std::string separator_name(char separator) {
+  constexpr std::string_view kSeparators = ",;\t|:";
+  constexpr const char* kNames[] = {"comma", "semicolon", "tab", "pipe", "colon"};
+  const size_t index = kSeparators.find(separator);
+  RS_CHECK(index != kSeparators.npos, "each separator has a name");
+  return kNames[index];
+}
+
 void put_as_utf8(std::string_view row, Encoding encoding, std::string* out) {
   if (encoding == Encoding::kUtf8 || (encoding == Encoding::kAuto && is_utf8(row))) {
     *out += row;

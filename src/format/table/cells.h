@@ -53,5 +53,7 @@ void put_cell(std::string_view value, CsvDialect dialect, std::string* out);
 // gets an apostrophe before it.
 void put_file_cell(std::string_view value, char separator, bool guard, std::string* out);
 
+std::string separator_name(char separator);  // As the option separator= spells it.
+
 void put_as_utf8(std::string_view row, Encoding encoding, std::string* out);
 }  // namespace rs

@@ -1,26 +1,26 @@
 // Follows the columns of a table through the stages of a job, and turns their names into positions.
 #pragma once
-#include <optional>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "engine/verbs/verbs.h"
+#include "operators/registry.h"
+#include "operators/table_columns.h"
 #include "plan/job.h"
 
 namespace rs {
-bool takes_columns(std::string_view verb);                  // Behind a table its words are names of columns.
-std::vector<std::string> names_in_job(const JobSpec& job);  // Their words up to the first aggregate, without numbers.
-std::string names_text(const std::vector<std::string>& names);  // For people; a long list is cut.
+// The columns that the stages name before one computes others, without those that are named by number.
+std::vector<std::string> names_in_job(const JobSpec& job);
 
 struct TableStages {
-  std::optional<ReadRows> read;            // Comes before the first stage.
-  std::vector<std::optional<Verb>> verbs;  // For each stage; none where parse_verb() says what it means.
-  std::map<size_t, ReadRows> checks;       // Come behind the stages with these indexes.
-  std::optional<WriteRows> write;          // Comes before a csv: sink,
-  std::string header;                      // whose first line this is, with its line end.
+  VerbPtr read;                      // Comes before the first stage; null without a table.
+  std::vector<VerbPtr> verbs;        // For each stage; null where parse_verb() says what it means.
+  std::map<size_t, VerbPtr> checks;  // Come after the stages with these indexes.
+  VerbPtr write;                     // Comes before a csv: sink,
+  std::string header;                // whose first line this is, with its line end.
   std::vector<std::string> notes;
 };
 // Errors: kNoColumn, kVerbUse, kBadSink. If the table was not looked at, the verbs come without their columns: such a
 // plan serves to check the rest of a job, and is never run.
-StatusOr<TableStages> resolve_columns(const JobSpec& job);
+StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules = false);
 }  // namespace rs

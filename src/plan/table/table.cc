@@ -80,8 +80,6 @@ std::string read_option(const std::string& name, const std::string& value, Table
 }
 }  // namespace
 
-std::string separator_name(char separator) { return name_in(kSeparatorNames, separator); }
-
 std::span<const std::string_view> table_option_names(bool of_sink) {
   static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header", "columns",
                                                    "encoding",  "quote",   "ragged", "offset"};

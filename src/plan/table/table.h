@@ -43,6 +43,4 @@ struct SourceTable {
 // A node plans a job without reading its files, so the submitter writes down what it recognized as options.
 TableWords words_of(const SourceTable& table);
 StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words);
-
-std::string separator_name(char separator);
 }  // namespace rs

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "operators/replace/replace.h"
 #include "sim/faulty_operators.h"
 
 namespace rs::sim {
@@ -36,9 +37,9 @@ bool names_nondeterminism(std::string_view error) { return error.find("came agai
 
 void vary_lie(Graph* graph, Incarnation incarnation) {
   for (TaskSpec& task : graph->tasks)
-    for (OperatorSpec& stage : task.chain)
-      if (auto* replace = std::get_if<Replace>(&stage.verb); replace != nullptr && replace->to == kLie)
-        absl::StrAppend(&replace->to, incarnation.value);
+    for (OperatorSpecPtr& step : task.chain)
+      if (const Replace* replace = options_of<Replace>(*step); replace != nullptr && replace->to == kLie)
+        step = replace_verb({replace->from, absl::StrCat(replace->to, incarnation.value)});
 }
 
 std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random) {

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "node/jobs/job_cleanup.h"
 #include "node/jobs/job_files.h"
+#include "operators/aggregate/aggregate.h"
 #include "sim/files/test_task_stores.h"
 
 namespace rs::sim {
@@ -22,7 +23,7 @@ class JobCleanupTest : public testing::Test {
     job.graph.channels = {{TaskId(0), TaskId(1)}, {TaskId(1), TaskId(2)}};
     job.graph.tasks[0].outputs = {{.channels = {ChannelId(0)}}};
     job.graph.tasks[1].in = {ChannelId(0)};
-    job.graph.tasks[1].fold = AggregateSpec();
+    job.graph.tasks[1].fold = aggregate_verb({});
     job.graph.tasks[1].outputs = {{.channels = {ChannelId(1)}}};
     job.graph.tasks[2].in = {ChannelId(1)};
     job.graph.sources = {TaskId(0)};

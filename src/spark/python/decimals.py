@@ -1,4 +1,4 @@
-"""Exact numbers, comparisons and aggregates, as in engine/aggregate/ and engine/table/where.cc."""
+"""Exact numbers, comparisons and aggregates, as in operators/aggregate/ and operators/where/where.cc."""
 from __future__ import annotations
 
 import operator

@@ -1,4 +1,4 @@
-"""Fields of plain lines, as in format/text/ and engine/verbs/."""
+"""Fields of plain lines, as in format/text/ and operators/."""
 from __future__ import annotations
 
 import json

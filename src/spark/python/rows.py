@@ -1,4 +1,4 @@
-"""Rows of tables, as in engine/table/."""
+"""Rows of tables, as in format/table/ and operators/rows/."""
 from __future__ import annotations
 
 import re

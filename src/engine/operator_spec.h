@@ -1,0 +1,53 @@
+// What a plan knows of an operator: its traits, and how tasks make instances of it. The engine owns this interface
+// and names no verb; the folders of operators/ implement it.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "engine/aggregate.h"
+#include "engine/batch.h"
+
+namespace rs {
+class Chain;
+class StatefulOperator;
+
+enum class KeyEffect {
+  kKeeps,   // Each line keeps the key that it came with.
+  kSets,    // Lines stay as they are and get new keys.
+  kSplits,  // It makes new lines, each of which is its own key.
+  kDrops,   // Its output has no keys.
+};
+
+struct OperatorTraits {
+  bool stateful = false;  // It runs in DURABLE tasks after a shuffle. Otherwise it is a step of a chain.
+  KeyEffect keys = KeyEffect::kKeeps;
+  bool keeps_lines = false;        // It only selects lines, and edits none.
+  bool planned_as_edit = false;    // Released plans set keys before it as if it edited lines, and replays rely on that.
+  bool writes_rows = false;        // It ends a chain, and kCellBreak in its output becomes a line feed.
+  bool needs_end = false;          // It has a result only at the end of the input.
+  const char* one_task = nullptr;  // If it can only run as one task: what messages call it.
+};
+
+// Immutable, so all tasks and threads share one. Calling a factory of the wrong kind is a bug.
+class OperatorSpec {
+ public:
+  virtual ~OperatorSpec() = default;
+  virtual OperatorTraits traits() const = 0;
+
+  // A stateless operator.
+  virtual std::unique_ptr<Operator> make() const;
+  // If it is the first one of a source: how many bytes at the start of this input file are not data.
+  virtual uint64_t preamble_bytes(uint32_t /*file*/) const { return 0; }
+
+  // A stateful operator. The combiner turns lines into entries in the sending tasks.
+  virtual std::unique_ptr<Combiner> make_combiner() const;
+  virtual std::unique_ptr<AggregateState> make_state() const;
+  // With `emit_changes` it emits into `chain` after each epoch, otherwise only after the final one.
+  virtual std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const;
+};
+using OperatorSpecPtr = std::shared_ptr<const OperatorSpec>;
+
+// For tests and the simulator: a stateless operator that is no verb. A graph that has one cannot be stored.
+OperatorSpecPtr custom_operator(std::function<std::unique_ptr<Operator>()> make);
+}  // namespace rs

@@ -1,0 +1,32 @@
+// count, distinct, sum, avg, min, max and top.
+#pragma once
+#include <cstdint>
+#include <memory>
+
+#include "engine/aggregate.h"
+#include "operators/option_fields.h"
+#include "operators/verb.h"
+
+namespace rs {
+struct AggregateSpec {
+  static constexpr StoredForm kForm = {.name = "aggregate", .tag = 8};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  enum class Fold { kCount, kDistinct, kSum, kAverage, kMin, kMax, kTop };
+  Fold fold = Fold::kCount;
+  FieldSpec key;       // ignored where the batch is keyed, and by kTop (which has no key)
+  FieldSpec field;     // kSum, kAverage, kMin, kMax: the number
+  uint64_t limit = 0;  // kTop: N
+  // All rows of a table have one key, so there is one task, and the result is the number alone.
+  bool is_total() const { return key.kind == FieldSpec::Kind::kColumns && key.columns.empty(); }
+};
+template <class Fields>
+void fields_of(AggregateSpec& spec, Fields& f) {
+  f(choice(spec.fold, AggregateSpec::Fold::kTop), spec.key, spec.field, spec.limit);
+}
+
+std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec);
+// take_changed() of kDistinct yields only new keys. kTop never tracks changes.
+std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec);
+std::unique_ptr<StatefulOperator> make_aggregate_operator(const AggregateSpec& spec, bool emit_changes, Chain* chain);
+VerbPtr aggregate_verb(AggregateSpec spec);
+}  // namespace rs

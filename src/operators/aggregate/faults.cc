@@ -1,0 +1,38 @@
+#include "operators/aggregate/faults.h"
+
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "base/check.h"
+#include "base/error.h"
+
+namespace rs::aggregate {
+namespace {
+constexpr size_t kShownBytes = 100;
+
+std::string shown(std::string_view bytes) {
+  std::string text = absl::Utf8SafeCHexEscape({bytes.data(), std::min(bytes.size(), kShownBytes)});
+  if (bytes.size() > kShownBytes) text += "...";
+  return text;
+}
+}  // namespace
+
+Status not_a_number(std::string_view text, NumberFault fault, std::string_view line, bool of_table) {
+  RS_CHECK(fault != NumberFault::kNone, "only a fault is reported");
+  std::string message = "\"" + shown(text) + "\" ";
+  message.append(fault_text(fault)).append(", in the line \"").append(shown(line)).append("\"");
+  const char* next = "filter such lines out before, with grep -v; the source csv:FILE skips a header by itself";
+  if (of_table)
+    next = "leave such rows out (where COLUMN!=TEXT), mend them (replace), or say decimal=point or decimal=comma";
+  if (text.substr(0, text.size() - 1).find('\r') != text.npos)
+    next = "its lines seem to end with CR alone: tr '\\r' '\\n' < FILE | rainstorm run '...'";
+  if (fault == NumberFault::kAmbiguous) next = "say it: csv:FILE decimal=point, or decimal=comma";
+  return make_error(ErrorId::kNotANumber, message, {{"tuple", shown(line)}, {"next", next}});
+}
+
+Status number_overflow(std::string_view key) {
+  return make_error(ErrorId::kNumberOverflow, "the sum of key \"" + shown(key) + "\" has more than 38 digits");
+}
+
+Status malformed_payload() { return absl::DataLossError("a payload of aggregates is malformed"); }
+}  // namespace rs::aggregate

@@ -1,0 +1,146 @@
+// grep is built in only where it gives the answer of the program, byte for byte.
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
+#include "base/check.h"
+#include "format/text/python_text.h"
+#include "format/text/regex.h"
+#include "operators/descriptor.h"
+#include "operators/grep/grep.h"
+#include "operators/grep/pattern_files.h"
+#include "operators/options.h"
+#include "operators/parse_words.h"
+#include "operators/spark_writer.h"
+
+namespace rs {
+namespace {
+// The words for the program, which must treat any bytes as text.
+std::vector<std::string> as_text_words(VerbWords argv) {
+  std::vector<std::string> words(argv.begin(), argv.end());
+  words.insert(words.begin() + 1, "-a");
+  return words;
+}
+
+std::string line_test(const Pattern& pattern, const Grep& grep, SparkWriter& spark) {
+  if (pattern.is_literal && !grep.word)
+    return absl::Substitute(
+        "$0 $1 $2", python_bytes(pattern.ignore_case ? absl::AsciiStrToLower(pattern.literal) : pattern.literal),
+        grep.line ? "==" : "in", pattern.ignore_case ? "line.lower()" : "line");
+  const bool characters = matches_characters(pattern);
+  std::string expression = pattern.expression;
+  if (grep.line)
+    expression = absl::Substitute("^(?:$0)$$", expression);
+  else if (grep.word)
+    expression = absl::Substitute("(?:^|$0)(?:$1)(?:$$|$0)", characters ? kNoWordCharacter : "\\W", expression);
+  return spark.search(expression, characters ? "as_text(line)" : "line.decode(\"latin-1\")");
+}
+
+class GrepVerb final : public VerbOf<Grep> {
+ public:
+  using VerbOf::VerbOf;
+  std::unique_ptr<Operator> make() const override { return make_grep(options()); }
+
+  void to_spark(SparkWriter& spark) const override {
+    const Grep& grep = options();
+    RS_CHECK(!grep.patterns.empty(), "grep has a pattern");
+    const bool literal = !grep.word && std::ranges::all_of(grep.patterns, &Pattern::is_literal);
+    if (!literal && std::ranges::none_of(grep.patterns, matches_characters))
+      return spark.pipe_pattern(as_text_words(spark.stage.argv));
+    std::vector<std::string> tests;
+    for (const Pattern& pattern : grep.patterns) tests.push_back(line_test(pattern, grep, spark));
+    spark.filter(absl::Substitute(grep.invert ? "not ($0)" : "$0", absl::StrJoin(tests, " or ")));
+  }
+};
+
+Syntax syntax_of(const Options& options) {
+  return options.has('F') ? Syntax::kFixed : options.has('E') ? Syntax::kExtended : Syntax::kBasic;
+}
+
+Dialect dialect_of(Syntax syntax) { return syntax == Syntax::kExtended ? Dialect::kGrepExtended : Dialect::kGrep; }
+
+// Reads the patterns, one a line, in `text`. False: grep itself must do it.
+StatusOr<bool> add_patterns(std::string_view text, const Options& options, bool ascii_only, Grep* grep) {
+  bool built_in = true;
+  for (;;) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    const std::optional<Pattern> pattern =
+        parse_pattern(text.substr(0, end), syntax_of(options), options.has('i'), ascii_only);
+    if (!pattern) {
+      RS_RETURN_IF_ERROR(check_pattern("grep", text.substr(0, end), dialect_of(syntax_of(options)), "grep -F"));
+      built_in = false;
+    } else if (grep->word && !grep->line && (pattern->nullable || pattern->anchored || pattern->looks_around)) {
+      // grep tries shorter and later matches for -w; which ones, is visible where a match may be empty or looks
+      // at what is beside it.
+      built_in = false;
+    } else {
+      grep->patterns.push_back(*pattern);
+    }
+    if (end == text.size()) return built_in;
+    text.remove_prefix(end + 1);
+  }
+}
+
+std::string stand_in_locale(VerbWords argv) {
+  const auto ignores_case = [](std::string_view word) {
+    if (word.starts_with("--")) return word.starts_with("--ig");
+    return word.starts_with('-') && word.substr(0, word.find_first_of("ef")).find('i') != word.npos;
+  };
+  const bool folds = std::any_of(argv.begin(), argv.end(), ignores_case);
+  return folds && std::any_of(argv.begin(), argv.end(), has_unicode_case) ? "C.UTF-8" : "C";
+}
+
+StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
+  const VerbWords argv = call.argv;
+  const bool ascii_only = call.former_text_rules;  // -i left other letters alone when such a state began.
+  const auto run_grep = [&](std::string why) {
+    return StandIn{as_text_words(argv), std::move(why), ascii_only ? "C" : stand_in_locale(argv)};
+  };
+  Options options = read_options(argv.subspan(1), "aivFEGwxe:");
+  if (options.unknown == "-z" || options.unknown.starts_with("--null-")) return wrong_end("grep");
+  if (options.unknown == "-r" || options.unknown == "-R" || options.unknown.ends_with("recursive"))
+    return wrong_use("grep", "it reads the stage before it, and no folder", "grep -i science");
+  if (!options.unknown.empty()) return run_grep("grep " + options.unknown + " is not built in");
+  if (options.without_value) return wrong_use("grep", "-e needs a pattern", "grep -i science");
+  std::vector<std::string> texts;
+  for (const auto& [option, value] : options.set) {
+    if (option == 'e') texts.push_back(value);
+  }
+  if (texts.empty() && !options.operands.empty()) {
+    texts.push_back(options.operands.front());
+    options.operands.erase(options.operands.begin());
+  }
+  std::erase(options.operands, "-");  // standard input: that is the stage before it
+  if (texts.empty()) return wrong_use("grep", "it needs a pattern", "grep -i science");
+  if (!options.operands.empty())
+    return wrong_use("grep", "it reads the stage before it, not the file `" + options.operands.front() + "`",
+                     "file:PATH | grep -i science");
+  if (options.has('E') + options.has('F') + options.has('G') > 1) return run_grep("grep chooses between -E, -F and -G");
+
+  Grep grep{.invert = options.has('v'), .word = options.has('w'), .line = options.has('x')};
+  bool built_in = true;
+  for (const std::string& text : texts) {
+    const StatusOr<bool> added = add_patterns(text, options, ascii_only, &grep);
+    if (!added.ok()) return added.status();
+    built_in &= *added;
+  }
+  if (!built_in) return run_grep("the pattern needs grep itself");
+  if (!can_make(grep)) return run_grep("the pattern is too big");
+  return make_verb<GrepVerb>(std::move(grep));
+}
+}  // namespace
+
+OperatorDescriptor describe_grep() {
+  return {.verbs = {{.name = "grep",
+                     .example = {"grep", "-i", "a"},
+                     .traits = Grep::kTraits,
+                     .parse = parse_grep,
+                     .columns = ColumnRule::kKeeps,
+                     .inline_files = inline_pattern_files}},
+          .help = {{"grep [OPTIONS] RE",
+                    "as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f\n(-i also ignores the case of UTF-8 letters)"}},
+          .decoders = {decoder_of<GrepVerb>()}};
+}
+}  // namespace rs

@@ -1,0 +1,49 @@
+#include "operators/parse_words.h"
+
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "base/error.h"
+#include "format/text/json_field.h"
+
+namespace rs {
+Status wrong_use(const std::string& verb, std::string_view what, std::string_view form) {
+  return make_error(ErrorId::kVerbUse, "`" + verb + "`: " + std::string(what),
+                    {{"next", "write it like " + std::string(form)}});
+}
+
+Status wrong_end(const std::string& verb) {
+  return wrong_use(verb, "records that end with a NUL are no lines", "tr '\\0' '\\n' | " + verb + " ...");
+}
+
+bool parse_column(std::string_view text, uint32_t* column) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *column);
+  return error == std::errc() && end == text.data() + text.size() && *column > 0;
+}
+
+StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) {
+  FieldSpec field{FieldSpec::Kind::kAwk};
+  if (text.starts_with("csv:")) field.kind = FieldSpec::Kind::kCsv;
+  if (text.starts_with("tsv:")) field.kind = FieldSpec::Kind::kTsv;
+  if (text.starts_with("json:")) {
+    std::optional<JsonPath> path = parse_json_path(text.substr(5));
+    if (!path)
+      return wrong_use(verb, "`" + std::string(text) + "` is no path",
+                       verb + " json:.user, " + verb + " json:.items[0].id, '" + verb + " json:.\"a name\"'");
+    return FieldSpec{.kind = FieldSpec::Kind::kJson, .path = *std::move(path)};
+  }
+  if (!parse_column(text.substr(field.kind == FieldSpec::Kind::kAwk ? 0 : 4), &field.column))
+    return wrong_use(verb, "`" + std::string(text) + "` is no field",
+                     verb + " 3 (as awk counts), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
+                         " json:.user; the sources csv: and json: name their columns");
+  return field;
+}
+
+Status check_pattern(const std::string& verb, std::string_view pattern, Dialect dialect, const char* literally) {
+  const std::string fault = pattern_fault(pattern, dialect);
+  if (fault.empty()) return Ok();
+  return make_error(ErrorId::kVerbUse, "`" + verb + "`: the pattern `" + std::string(pattern) + "` is broken: " + fault,
+                    {{"next", std::string("mend the pattern; ") + literally + " takes it as plain text"}});
+}
+}  // namespace rs

@@ -1,0 +1,114 @@
+// replace -E is built in only where it gives the answer of sed, byte for byte.
+#include <optional>
+
+#include "absl/strings/substitute.h"
+#include "base/check.h"
+#include "format/text/python_text.h"
+#include "format/text/regex.h"
+#include "operators/descriptor.h"
+#include "operators/parse_words.h"
+#include "operators/replace/replace.h"
+#include "operators/spark_writer.h"
+
+namespace rs {
+namespace {
+class ReplaceVerb final : public VerbOf<Replace> {
+ public:
+  using VerbOf::VerbOf;
+  std::unique_ptr<Operator> make() const override { return make_replace(options()); }
+
+  void to_spark(SparkWriter& spark) const override {
+    const Replace& replace = options();
+    spark.change(absl::Substitute("line.replace($0, $1)", python_bytes(replace.from), python_bytes(replace.to)));
+  }
+};
+
+class ReplacePatternVerb final : public VerbOf<ReplacePattern> {
+ public:
+  using VerbOf::VerbOf;
+  std::unique_ptr<Operator> make() const override { return make_replace_pattern(options()); }
+
+  void to_spark(SparkWriter& spark) const override {
+    const VerbWords argv = spark.stage.argv;
+    RS_CHECK(argv.size() == 4, "replace -E has a pattern and a replacement");
+    constexpr std::string_view kDelimiters = "/,#%~@\x01\x02";
+    const size_t unused = kDelimiters.find_first_not_of(argv[2] + argv[3]);
+    if (unused == kDelimiters.npos)
+      return spark.refuse("it holds every delimiter that sed could use", "make two stages");
+    spark.pipe_pattern({"sed", "-E", absl::Substitute("s$0$1$0$2$0g", kDelimiters[unused], argv[2], argv[3])});
+  }
+};
+
+// The replacement text of sed: & is the match. False: it says more than that.
+bool parse_parts(std::string_view text, std::vector<std::string>* parts) {
+  parts->emplace_back();
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '&') {
+      parts->emplace_back();
+      continue;
+    }
+    if (text[i] == '\\' && (++i == text.size() || (text[i] != '&' && text[i] != '\\' && text[i] != '/'))) return false;
+    parts->back().push_back(text[i]);
+  }
+  return true;
+}
+
+StatusOr<ParsedVerb> run_sed(const std::string& pattern, const std::string& replacement) {
+  for (const char delimiter : {'/', ',', '#', '%', '~', '@', '\x01', '\x02'}) {
+    if ((pattern + replacement).find(delimiter) != std::string::npos) continue;
+    const std::string d(1, delimiter);
+    return StandIn{.argv = {"sed", "-E", "s" + d + pattern + d + replacement + d + "g"},
+                   .why = "the pattern or its replacement needs sed itself",
+                   .by_line = true};
+  }
+  return wrong_use("replace", "the pattern holds every character that could end it", "replace -E '(a|b)+' '<&>'");
+}
+
+StatusOr<ParsedVerb> parse_replace_pattern(const std::string& text, const std::string& replacement) {
+  constexpr std::string_view kForm = "replace -E '[0-9]+' '<&>'";
+  if (text.empty()) return wrong_use("replace", "the pattern is empty", kForm);
+  if ((text + replacement).find('\n') != std::string::npos)
+    return wrong_use("replace", "a line end is never found nor made", kForm);
+  const std::optional<Pattern> pattern = parse_pattern(text, Syntax::kExtended, false);
+  if (!pattern) RS_RETURN_IF_ERROR(check_pattern("replace", text, Dialect::kSedExtended, "replace without -E"));
+  ReplacePattern replace;
+  // The C library has answers of its own where word borders are replaced at or anchors repeated, and sed reads
+  // escapes inside of brackets.
+  if (!pattern || pattern->looks_around || pattern->repeats_border || pattern->backslash_in_set ||
+      !parse_parts(replacement, &replace.parts) || !Regex(pattern->expression, Regex::Prefer::kLongest).ok())
+    return run_sed(text, replacement);
+  if (pattern->is_literal && !pattern->nullable) {
+    Replace literal{pattern->literal, replace.parts[0]};
+    for (size_t i = 1; i < replace.parts.size(); ++i) literal.to.append(literal.from).append(replace.parts[i]);
+    return replace_verb(std::move(literal));
+  }
+  replace.pattern = *pattern;
+  return make_verb<ReplacePatternVerb>(std::move(replace));
+}
+
+StatusOr<ParsedVerb> parse_replace(const VerbCall& call) {
+  const VerbWords argv = call.argv;
+  constexpr std::string_view kForm = "replace the THE, or replace -E '[0-9]+' '<&>'";
+  const bool by_pattern = argv.size() > 1 && argv[1] == "-E";
+  const VerbWords words = argv.subspan(by_pattern ? 2 : 1);
+  if (words.size() != 2) return wrong_use("replace", "it takes what to find and what to put there", kForm);
+  if (by_pattern) return parse_replace_pattern(words[0], words[1]);
+  if (words[0].empty()) return wrong_use("replace", "what to find is empty", kForm);
+  if ((words[0] + words[1]).find('\n') != std::string::npos)
+    return wrong_use("replace", "a line end is never found nor made", kForm);
+  return replace_verb({words[0], words[1]});
+}
+}  // namespace
+
+VerbPtr replace_verb(Replace replace) { return make_verb<ReplaceVerb>(std::move(replace)); }
+
+OperatorDescriptor describe_replace() {
+  return {.verbs = {{.name = "replace",
+                     .example = {"replace", "ab", "xyz"},
+                     .traits = Replace::kTraits,
+                     .parse = parse_replace,
+                     .columns = ColumnRule::kEdits}},
+          .help = {{"replace A B", "each A by B, literally"}, {"replace -E RE B", "as LC_ALL=C sed -E s///g"}},
+          .decoders = {decoder_of<ReplaceVerb>(), decoder_of<ReplacePatternVerb>()}};
+}
+}  // namespace rs

@@ -1,0 +1,73 @@
+// select: keeps some columns of a table.
+#include <vector>
+
+#include "format/table/column_reader.h"
+#include "operators/descriptor.h"
+#include "operators/option_fields.h"
+#include "operators/parse_words.h"
+#include "operators/row_rewriter.h"
+#include "operators/spark_writer.h"
+#include "operators/table_columns.h"
+
+namespace rs {
+namespace {
+struct Select {
+  static constexpr StoredForm kForm = {.name = "select", .tag = 10};
+  static constexpr OperatorTraits kTraits = {};
+  std::vector<TableColumn> columns;
+  CsvDialect dialect;  // Of the rows that it reads and writes.
+};
+template <class Fields>
+void fields_of(Select& select, Fields& f) {
+  f(select.columns, select.dialect);
+}
+
+class SelectOperator final : public RowRewriter {
+ public:
+  explicit SelectOperator(const Select& select) : reader_(select.columns, select.dialect, select.dialect) {}
+
+ private:
+  StatusOr<std::string_view> rewrite(std::string_view line) override {
+    std::string_view row;
+    if (!reader_.read(line, &row)) return reader_.broken(line);
+    return row;
+  }
+  ColumnReader reader_;
+};
+
+class SelectVerb final : public VerbOf<Select> {
+ public:
+  using VerbOf::VerbOf;
+  std::unique_ptr<Operator> make() const override { return std::make_unique<SelectOperator>(options()); }
+
+  void to_spark(SparkWriter& spark) const override {
+    const Select& select = options();
+    spark.change(spark.row_of(select.columns, select.dialect, select.dialect), true);
+  }
+};
+
+StatusOr<ParsedVerb> parse_select(const VerbCall&) {
+  return wrong_use("select", "it keeps columns of a table, and these are lines",
+                   "csv:FILE | select city,amount; lines have cut and transform");
+}
+
+StatusOr<VerbPtr> parse_select_columns(const VerbCall& call, TableColumns* table) {
+  RS_ASSIGN_OR_RETURN(columns, table->find_all(call.argv));
+  const FieldSpec row = table->key_of(columns);
+  table->ranked &= columns.size() > 1 && columns.back().place.number == table->names.size();
+  table->become(columns, row.dialect);
+  return make_verb<SelectVerb>({row.columns, row.dialect});
+}
+}  // namespace
+
+OperatorDescriptor describe_select() {
+  return {.verbs = {{.name = "select",
+                     .example = {"select", "2,1"},
+                     .traits = Select::kTraits,
+                     .parse = parse_select,
+                     .columns = ColumnRule::kNames,
+                     .parse_columns = parse_select_columns}},
+          .help = {{"select A,B", "these columns of a table (rainstorm help tables)"}},
+          .decoders = {decoder_of<SelectVerb>()}};
+}
+}  // namespace rs
