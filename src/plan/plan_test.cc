@@ -98,8 +98,8 @@ TEST(Plan, AnAggregateKnowsItsKey) {
     const auto fold =
         std::find_if(tasks.begin(), tasks.end(), [](const TaskSpec& task) { return task.fold != nullptr; });
     ASSERT_NE(fold, tasks.end());
-    EXPECT_EQ(fold->fold->key.kind, kind) << line;
-    EXPECT_EQ(fold->fold->key.column, column) << line;
+    EXPECT_EQ(fold->fold->key().value().kind, kind) << line;
+    EXPECT_EQ(fold->fold->key().value().column, column) << line;
   }
 }
 
