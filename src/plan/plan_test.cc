@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "engine/chunk.h"
+#include "operators/aggregate/aggregate.h"
 
 namespace rs {
 namespace {
@@ -98,8 +99,8 @@ TEST(Plan, AnAggregateKnowsItsKey) {
     const auto fold =
         std::find_if(tasks.begin(), tasks.end(), [](const TaskSpec& task) { return task.fold != nullptr; });
     ASSERT_NE(fold, tasks.end());
-    EXPECT_EQ(fold->fold->key().value().kind, kind) << line;
-    EXPECT_EQ(fold->fold->key().value().column, column) << line;
+    EXPECT_EQ(options_of<AggregateSpec>(*fold->fold)->key.kind, kind) << line;
+    EXPECT_EQ(options_of<AggregateSpec>(*fold->fold)->key.column, column) << line;
   }
 }
 
