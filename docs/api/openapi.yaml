@@ -5,10 +5,10 @@ info:
   description: >-
     What the commands, and whoever else, asks of a running node. Over the Unix socket `api.sock` in the node's folder
     processes of the same user need no token; over TCP each request but /healthz carries the token of the cluster's
-    folder, or a person's. A read-only token may use GET, HEAD and /api/v1/grep. Beyond loopback the connection is
+    folder, or a person's. A read-only token may use GET, HEAD, /api/v1/grep and the reading requests of /api/v1/storage. Beyond loopback the connection is
     TLS 1.3 with a pre-shared key that is derived from the token (docs/design/0034-real-machines.md).
     A foreign Host or Origin is refused. Bodies have at most 64 KiB, pieces
-    of uploads 1 MiB, heads 8 KiB. Errors are
+    of uploads and storage requests 1 MiB, lines for a stream 8 MiB, heads 8 KiB. Errors are
     application/problem+json. Fields are only added. The code is src/api/routes.cc; a test holds this page against
     it. Every GET route also answers HEAD, with the same headers and no body. `Expect: 100-continue` is answered at
     once, and an HTTP/1.0 request needs no Host.
@@ -438,6 +438,104 @@ paths:
       responses:
         "200": { description: "the encoded reply or error", content: { application/octet-stream: { schema: { type: string, format: binary } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/streams:
+    get:
+      summary: All streams, by name.
+      responses:
+        "200":
+          description: the streams, without their writers
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [streams, problems]
+                properties:
+                  streams: { type: array, items: { $ref: "#/components/schemas/Stream" } }
+                  problems: { type: array, items: { type: string }, description: "why the list may be incomplete" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/streams/{name}:
+    get:
+      summary: One stream, with its most recent writers.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200": { description: the stream, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+    put:
+      summary: Create a stream. Without a body it keeps its lines for 7 days.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StreamSettings" } } }
+      responses:
+        "201": { description: created, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+    patch:
+      summary: Replace a stream's retention.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        required: true
+        content: { application/json: { schema: { $ref: "#/components/schemas/StreamSettings" } } }
+      responses:
+        "200": { description: changed, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+    delete:
+      summary: Remove a stream with all its lines.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "200": { description: what the stream was, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+    post:
+      summary: Append lines, all or none. Answers when they are durable.
+      description: >-
+        The Content-Type does not matter. A missing last newline is added. gzip is recognized by Content-Encoding or by
+        its first bytes. The body has at most 8 MiB, and 32 MiB after decompression. With the header Idempotency-Key (at
+        most 1,024 bytes), a repeat at any node gets the first answer for 24 hours, while the key is among the stream's
+        latest 100,000. After 429, 503, 504 or a broken connection, repeat the request with the same key.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: producer, in: query, description: "names the writer, and with log the partition", schema: { type: string, default: http } }
+        - { name: log, in: query, description: "the log that the lines came from", schema: { type: string } }
+        - { name: watermark, in: query, description: "no later line of this producer has an earlier event time", schema: { type: string, format: date-time } }
+      requestBody:
+        content: { "*/*": { schema: { type: string, format: binary } } }
+      responses:
+        "200":
+          description: durable
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, offset, bytes, lines]
+                properties:
+                  name: { type: string }
+                  offset: { type: integer, description: "of the first line" }
+                  bytes: { type: integer }
+                  lines: { type: integer }
+        "404": { $ref: "#/components/responses/Problem", description: "there is no such stream" }
+        "409": { $ref: "#/components/responses/Problem", description: "the key was used with another body" }
+        "413": { $ref: "#/components/responses/Problem", description: "the body is too large" }
+        "415": { $ref: "#/components/responses/Problem", description: "another Content-Encoding than gzip" }
+        "429": { $ref: "#/components/responses/Problem", description: "back-pressure or a full disk; has Retry-After" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/streams/{name}/lines:
+    get:
+      summary: The lines of a stream, up to its present end or without end.
+      description: >-
+        X-Rainstorm-From is the offset of the first byte, and X-Rainstorm-Stream the stream's id. If retention overtakes
+        the reader or the stream is removed, the connection breaks without the last chunk.
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: from, in: query, description: "oldest, latest, an ISO 8601 time, or an age such as 10m", schema: { type: string, default: oldest } }
+        - { name: offset, in: query, description: "instead of from: resume at this byte", schema: { type: integer, minimum: 0 } }
+        - { name: follow, in: query, schema: { type: boolean } }
+      responses:
+        "200": { description: lines, content: { text/plain: { schema: { type: string } } } }
+        "409": { $ref: "#/components/responses/Problem", description: "retention has deleted the offset" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/check:
     get:
       summary: Compare all replicas byte by byte. A row for each sound file, a problem for each other.
@@ -844,6 +942,39 @@ components:
               scrubbed_percent: { type: integer, description: "of the present round" }
               bad_records: { type: integer, description: "found since the node started; they are mended from other replicas" }
         silent: { type: array, items: { type: string }, description: "nodes that did not answer" }
+    StreamSettings:
+      type: object
+      properties:
+        keep:
+          description: 'an age ("7d"), a size ("10GB"), a list of both, or "forever"'
+          oneOf: [{ type: string }, { type: array, items: { type: string } }]
+    Stream:
+      type: object
+      required: [name]
+      properties:
+        name: { type: string }
+        id: { type: string, description: "a stream that is created again has another one" }
+        keep: { type: string, description: "the retention, for people" }
+        keep_seconds: { type: number }
+        keep_bytes: { type: integer }
+        lines: { type: integer, description: "retained" }
+        bytes: { type: integer, description: "retained" }
+        first_offset: { type: integer }
+        end_offset: { type: integer }
+        lines_appended: { type: integer, description: "since the stream was created" }
+        oldest: { type: string, format: date-time, description: "append time of the first retained line" }
+        newest: { type: string, format: date-time }
+        writers:
+          type: array
+          description: the 256 most recent ones
+          items:
+            type: object
+            required: [name, last_append]
+            properties:
+              name: { type: string }
+              last_append: { type: string, format: date-time }
+              watermark: { type: string, format: date-time }
+        error: { $ref: "#/components/schemas/Problem", description: "in a list, instead of all fields but the name" }
     GrepLine:
       type: object
       required: [node, line]

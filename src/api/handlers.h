@@ -15,4 +15,6 @@ Handler get_content;                                                            
 Handler get_jobs, post_job, get_job, post_stop, post_rescale, get_tasks, post_kill, post_drain;  // handlers_jobs.cc
 Handler post_upload, get_upload, delete_upload, put_piece, post_commit, post_settle;             // handlers_uploads.cc
 Handler post_storage;                                                                            // handlers_storage.cc
+Handler get_streams, get_stream, put_stream, patch_stream, delete_stream;                        // handlers_streams.cc
+Handler post_stream_lines, get_stream_lines;  // handlers_stream_lines.cc
 }  // namespace rs

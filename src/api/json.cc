@@ -79,6 +79,12 @@ StatusOr<storage::Service*> storage_of(const NodeService& node) {
   return make_error(ErrorId::kNotYet, "this node has no streams", {{"next", "ask a node that stores files"}});
 }
 
+StatusOr<StreamService*> streams_of(const NodeService& node) {
+  RS_RETURN_IF_ERROR(storage_of(node).status());
+  RS_CHECK(node.streams != nullptr, "a node with storage has streams");
+  return node.streams;
+}
+
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text) {
   uint64_t value = 0;
   const char* end = text.data() + text.size();

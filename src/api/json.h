@@ -20,6 +20,7 @@ Json problem_json(const Status& status);  // as the body of an answer that tells
 StatusOr<Json> read_object(const io::HttpRequest& request, const std::vector<std::string_view>& fields);
 StatusOr<FileService*> files_of(const NodeService& node);         // kNotYet: it has none
 StatusOr<storage::Service*> storage_of(const NodeService& node);  // kNotYet: it has none
+StatusOr<StreamService*> streams_of(const NodeService& node);     // the same
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text);
 StatusOr<bool> read_flag(std::string_view name, const std::string* text);  // nullptr: not given, false. Empty: true
 Status bad_field(std::string_view name, std::string_view wanted);          // "fraction: a number from 0 to 1 is wanted"

@@ -11,6 +11,7 @@
 
 #include "api/file_service.h"
 #include "api/job_service.h"
+#include "api/stream_service.h"
 #include "base/status.h"
 #include "storage/service.h"
 
@@ -172,6 +173,7 @@ struct NodeService {
   JobService* jobs = nullptr;    // nullptr: this node runs no jobs
   AccessService* access = nullptr;
   storage::Service* storage = nullptr;
+  StreamService* streams = nullptr;  // Needs `storage`.
 };
 
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"

@@ -99,6 +99,7 @@ TEST_F(OpenApi, DescribesTheAnswersOfWholeRoutes) {
     if (route.method != "GET") continue;
     const YAML::Node content = operation(route)["responses"]["200"]["content"];
     if (!content["application/json"] || route.path == "/api/v1/uploads/{id}") continue;
+    if (route.path.starts_with("/api/v1/streams")) continue;  // They need a cluster: test/streams.
     const auto answer = io::http_call(served.local, {.target = std::string(route.path)});
     ASSERT_TRUE(answer.ok()) << answer.status();
     expect_described(page_, content["application/json"]["schema"], nlohmann::json::parse(answer->body),

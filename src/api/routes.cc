@@ -28,10 +28,29 @@ bool matches(std::string_view pattern, std::string_view path, std::vector<std::s
   }
   return pattern.empty() && path.empty();
 }
+
+std::vector<Route> with_stream_routes(std::vector<Route> all) {
+  all.insert(
+      all.end(),
+      {{"POST", "/api/v1/storage", Access::kUser, kStorageRequestBytes, {}, post_storage},
+       {"GET", "/api/v1/streams", Access::kUser, 0, {}, get_streams},
+       {"GET", "/api/v1/streams/{name}", Access::kUser, 0, {}, get_stream},
+       {"PUT", "/api/v1/streams/{name}", Access::kUser, kBody, {}, put_stream},
+       {"PATCH", "/api/v1/streams/{name}", Access::kUser, kBody, {}, patch_stream},
+       {"DELETE", "/api/v1/streams/{name}", Access::kUser, 0, {}, delete_stream},
+       {"POST",
+        "/api/v1/streams/{name}",
+        Access::kUser,
+        kMaxIngestBodyBytes,
+        {"producer", "log", "watermark"},
+        post_stream_lines},
+       {"GET", "/api/v1/streams/{name}/lines", Access::kUser, 0, {"from", "offset", "follow"}, get_stream_lines}});
+  return all;
+}
 }  // namespace
 
 std::span<const Route> api_routes() {
-  static const std::vector<Route> kRoutes = {
+  static const std::vector<Route> kRoutes = with_stream_routes({
       {"GET", "/healthz", Access::kAnybody, 0, {}, get_health},
       {"GET", "/metrics", Access::kUser, 0, {}, get_metrics},
       {"GET", "/api/v1/node", Access::kUser, 0, {}, get_self},
@@ -71,7 +90,6 @@ std::span<const Route> api_routes() {
       {"DELETE", "/api/v1/uploads/{id}", Access::kUser, 0, {}, delete_upload},
       {"PUT", "/api/v1/uploads/{id}/{piece}", Access::kUser, kPieceBytes, {}, put_piece},
       {"POST", "/api/v1/uploads/{id}/commit", Access::kUser, kBody, {}, post_commit},
-      {"POST", "/api/v1/storage", Access::kUser, kStorageRequestBytes, {}, post_storage},
       {"GET", "/api/v1/check", Access::kUser, 0, {"prefix"}, get_check},
       {"GET", "/api/v1/usage", Access::kUser, 0, {"prefix"}, get_usage},
       {"GET", "/api/v1/ring", Access::kUser, 0, {}, get_ring},
@@ -82,7 +100,7 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/jobs/{job}/rescale", Access::kUser, kBody, {}, post_rescale},
       {"GET", "/api/v1/tasks", Access::kUser, 0, {"job"}, get_tasks},
       {"POST", "/api/v1/tasks/kill", Access::kUser, kBody, {}, post_kill},
-  };
+  });
   return kRoutes;
 }
 

@@ -38,8 +38,8 @@ constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     
                                                         "status", "config",     "logs",    "grep",   "shell", "fs",
                                                         "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 10> kJobCommands = {"dlq",    "submit", "jobs", "stop",  "rescale",
-                                                           "events", "tasks",  "top",  "token", "key"};
+constexpr std::array<std::string_view, 11> kJobCommands = {"dlq",   "submit", "jobs",  "stop", "rescale", "events",
+                                                           "tasks", "top",    "token", "key",  "stream"};
 constexpr std::array<std::string_view, 6> kLaterCommands = {"test", "init", "demo", "tap", "why", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.

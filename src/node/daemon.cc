@@ -23,6 +23,7 @@
 #include "node/node_core.h"
 #include "node/node_meta.h"
 #include "node/node_metrics.h"
+#include "node/storage/stream_api.h"
 
 namespace rs {
 namespace {
@@ -223,6 +224,7 @@ class Daemon final : public io::Loop, public StatusService {
     if (!core.ok()) return folder_refused(folder, core.status());
     core_ = *std::move(core);
     file_api_.emplace(core_->file_deps());
+    stream_api_.emplace(core_->file_deps());
     return Ok();
   }
 
@@ -272,7 +274,7 @@ class Daemon final : public io::Loop, public StatusService {
     job_api_.emplace(core_->jobs());
     api_.emplace(*http_,
                  NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get(),
-                             &core_->storage()},
+                             &core_->storage(), &*stream_api_},
                  secrets_.token, *clock_);
     return Ok();
   }
@@ -386,6 +388,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<AccessHost> access_;
   std::optional<FileApi> file_api_;
+  std::optional<StreamApi> stream_api_;
   std::optional<MemberApi> member_api_;
   std::optional<LogApi> log_api_;
   std::optional<JobApi> job_api_;

@@ -67,7 +67,7 @@ class StreamCall final : public storage::Call {
       if (reply.files.empty() || (target_.id != Uuid() && target_.id != reply.files[0].id))
         return finish(missing_stream(target_.name));
       target_.id = reply.files[0].id;
-      ask(hydfs::ServiceAsk{Needs::kPrimary, storage::encode(storage::Stat{target_})},
+      ask(hydfs::ServiceAsk{Needs::kConfirmedPrimary, storage::encode(storage::Stat{target_})},
           [this](const hydfs::Reply& stat) { delete_definition(storage::decode_reply(stat.text)); });
     });
   }

@@ -22,6 +22,7 @@
 #include "cli/exit_codes.h"
 #include "cli/json.h"
 #include "cli/render.h"
+#include "cli/stream/stream.h"
 
 namespace rs {
 namespace {
@@ -55,6 +56,7 @@ class Client {
     if (is_machine_command(command_, console_, backend_))
       return run_machine_command(command_, console_, backend_, &api_);
     if (is_fs(command_.kind)) return run_fs(command_, console_, backend_, &api_, cancelled);
+    if (is_stream_command(command_.kind)) return run_stream_command(command_, console_, &api_, cancelled);
     if (is_dlq(command_.kind)) return run_dlq(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));

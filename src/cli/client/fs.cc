@@ -9,6 +9,7 @@
 #include "cli/client/upload.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
+#include "streams/names.h"
 
 namespace rs {
 namespace {
@@ -18,6 +19,21 @@ constexpr int64_t kAnswerMs = 20'000;   // the file system itself gives up after
 constexpr size_t kRowsAtATime = 1'000;  // a table is as wide as its rows; of a long list not all are kept
 constexpr int kAnyError = 500;
 constexpr std::string_view kFilesOfJobs = ".jobs/";  // what jobs keep for themselves
+
+bool belongs_to_stream(std::string_view name) {
+  return name.starts_with(streams::kDefinitionFolder) || name.starts_with(streams::kDataFolder);
+}
+
+Status check_no_stream_is_changed(const ClientCommand& command) {
+  for (size_t i = 0; i < command.words.size(); ++i) {
+    const bool changed = command.kind == Kind::kRemove || (command.kind == Kind::kPut && i == 1) ||
+                         (command.kind == Kind::kAppend && i == 0);
+    if (changed && belongs_to_stream(command.words[i]))
+      return make_error(ErrorId::kFileName, "the name " + command.words[i] + " is reserved for streams",
+                        {{"next", "rainstorm stream append, set and rm change a stream"}});
+  }
+  return Ok();
+}
 
 class Files {
  public:
@@ -73,13 +89,15 @@ class Files {
     return code;
   }
 
-  // What jobs keep for themselves is listed when it is asked for.
+  // The files of jobs and streams are listed only by their prefix.
   StatusOr<int> list_own() {
-    hides_jobs_ = true;
+    hides_internal_ = true;
     const auto code = list("/api/v1/files", files_table);
     if (hidden_ > 0 && !command_.json && !command_.quiet)
       console_.err(count_of(hidden_, "file", "files") + " of jobs not shown: rainstorm fs ls " +
                    std::string(kFilesOfJobs) + "\n");
+    if (of_streams_ > 0 && !command_.json && !command_.quiet)
+      console_.err(count_of(of_streams_, "file", "files") + " of streams not shown: rainstorm stream ls\n");
     return code;
   }
 
@@ -173,8 +191,10 @@ class Files {
       } else if (has(json, "problem")) {
         ++problems_;
         console_.err(command_.json ? line + "\n" : problem_line(line));
-      } else if (hides_jobs_ && text_in(json, "name").starts_with(kFilesOfJobs)) {
+      } else if (hides_internal_ && text_in(json, "name").starts_with(kFilesOfJobs)) {
         ++hidden_;
+      } else if (hides_internal_ && belongs_to_stream(text_in(json, "name"))) {
+        ++of_streams_;
       } else {
         ++rows_;
         row(line);
@@ -197,8 +217,8 @@ class Files {
   const ClientCommand& command_;
   const Console& console_;
   ApiClient& client_;
-  uint64_t rows_ = 0, problems_ = 0, hidden_ = 0;
-  bool hides_jobs_ = false;
+  uint64_t rows_ = 0, problems_ = 0, hidden_ = 0, of_streams_ = 0;
+  bool hides_internal_ = false;
 };
 }  // namespace
 
@@ -207,6 +227,7 @@ bool is_fs(Kind kind) { return kind >= Kind::kFiles && kind <= Kind::kCheck; }
 StatusOr<int> run_fs(const ClientCommand& command, const Console& console, const ClientBackend& backend,
                      ApiClient* client, const std::function<bool()>& cancelled) {
   RS_CHECK(is_fs(command.kind), "it is a command about files");
+  RS_RETURN_IF_ERROR(check_no_stream_is_changed(command));
   switch (command.kind) {
     case Kind::kPut:
     case Kind::kGet:

@@ -42,8 +42,28 @@ std::vector<Form> with_machine_forms(std::vector<Form> all) {
   return all;
 }
 
+std::vector<Form> with_stream_forms(std::vector<Form> all) {
+  all.insert(
+      all.end(),
+      {{"stream", "create", Kind::kStreamCreate, 1, 1, "stream create NAME [--keep 7d] [--keep 10GB]", {"--keep"}},
+       {"stream", "set", Kind::kStreamSet, 1, 1, "stream set NAME --keep 7d [--keep 10GB]", {"--keep"}},
+       {"stream", "ls", Kind::kStreamList, 0, 0, "stream ls", {}},
+       {"stream", "stat", Kind::kStreamStat, 1, kAny, "stream stat NAME ...", {}},
+       {"stream", "append", Kind::kStreamAppend, 1, 2, "stream append NAME [FILE]", {"--producer"}},
+       {"stream", "cat", Kind::kStreamCat, 1, 1, "stream cat NAME [--from oldest|latest|TIME|10m]", {"--from"}},
+       {"stream",
+        "tail",
+        Kind::kStreamTail,
+        1,
+        1,
+        "stream tail NAME [-n LINES] [--no-follow]",
+        {"--lines", "--follow", "--no-follow"}},
+       {"stream", "rm", Kind::kStreamRemove, 1, kAny, "stream rm NAME ...", {}}});
+  return all;
+}
+
 const std::vector<Form>& forms() {
-  static const std::vector<Form> kForms = with_machine_forms({
+  static const std::vector<Form> kForms = with_stream_forms(with_machine_forms({
       {"node", "ls", Kind::kNodes, 0, 0, "node ls [--ring]", {"--ring"}},
       {"node", "self", Kind::kSelf, 0, 0, "node self", {}},
       {"node", "leave", Kind::kLeave, 0, 0, "node leave", {}},
@@ -107,15 +127,15 @@ const std::vector<Form>& forms() {
       {"tasks", "", Kind::kTasks, 0, 1, "tasks [JOB]", {}},
       {"top", "", Kind::kTop, 0, 0, "top", {}},
       {"shell", "", Kind::kShell, 0, 0, "shell [-c 'COMMAND']", {"--command"}},
-  });
+  }));
   return kForms;
 }
 
 constexpr std::array<std::string_view, 9> kOtherCommands = {"run",     "check", "state",   "dev", "completion",
                                                             "explain", "help",  "version", "demo"};
-constexpr std::array<std::string_view, 13> kWithValue = {"--through", "--cluster",   "--node",    "--lines", "--files",
-                                                         "--nodes",   "--command",   "--replica", "--via",   "--rate",
-                                                         "--emit",    "--autoscale", "--plot"};
+constexpr std::array<std::string_view, 16> kWithValue = {
+    "--keep",  "--from",    "--producer", "--through", "--cluster", "--node", "--lines",     "--files",
+    "--nodes", "--command", "--replica",  "--via",     "--rate",    "--emit", "--autoscale", "--plot"};
 constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
     {"--on-error", &FailureOptions::on_error},
     {"--max-line", &FailureOptions::max_line},
@@ -155,7 +175,8 @@ Words::const_iterator find_command(const Words& arguments) {
 // -f as --follow, where a command has such an option.
 std::string long_name(std::string_view word, Kind kind) {
   if (word == "-q") return "--quiet";
-  const bool has_lines = kind == Kind::kLogs || kind == Kind::kEvents || kind == Kind::kTail;
+  const bool has_lines =
+      kind == Kind::kLogs || kind == Kind::kEvents || kind == Kind::kTail || kind == Kind::kStreamTail;
   if (word == "-f" && has_lines) return "--follow";
   if (word == "-n" && has_lines) return "--lines";
   if (word == "-n" && kind == Kind::kGet) return "--no-clobber";
@@ -222,7 +243,7 @@ class Parser {
       case Kind::kStop:
         return "a job";
       default:
-        return "more words";
+        return form_.command == "stream" ? "a name" : "more words";
     }
   }
 
@@ -273,6 +294,7 @@ class Parser {
     if (name == "--through") to_->through = value;
     for (const auto& [option, field] : kFailureOptions)
       if (name == option) to_->failure.*field = value;
+    if (name == "--keep") to_->keep.push_back(value);
     if (name == "--rate") to_->rate = value;
     if (name == "--emit") to_->emit = value;
     if (name == "--at-least-once") to_->at_least_once = true;

@@ -49,6 +49,14 @@ struct ClientCommand {
     kDlqShow,
     kDlqReplay,
     kDlqDrop,
+    kStreamCreate,
+    kStreamSet,
+    kStreamList,
+    kStreamStat,
+    kStreamAppend,
+    kStreamCat,
+    kStreamTail,
+    kStreamRemove,
     kSubmit,
     kJobs,
     kStop,
@@ -83,9 +91,10 @@ struct ClientCommand {
   bool at_least_once = false, classic = false, detach = false, dry_run = false;  // kSubmit
   bool drain = false;                                                            // kStop
 
-  FailureOptions failure = {};      // kSubmit, kDlqReplay
-  std::string through = {};         // kDlqReplay
-  bool print = false, raw = false;  // kDlqReplay; kDlqShow
+  FailureOptions failure = {};         // kSubmit, kDlqReplay
+  std::string through = {};            // kDlqReplay
+  bool print = false, raw = false;     // kDlqReplay; kDlqShow
+  std::vector<std::string> keep = {};  // kStreamCreate, kStreamSet: each --keep
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;

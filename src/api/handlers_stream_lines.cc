@@ -1,0 +1,200 @@
+// Appending lines to a stream, and reading them.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "api/handlers.h"
+#include "api/json.h"
+#include "api/problem.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "storage/pending_reply.h"
+#include "storage/start.h"
+
+namespace rs {
+namespace {
+constexpr int kStreamConflict = 409, kContentTooLarge = 413, kUnsupportedMediaType = 415;
+
+// For errors whose HTTP status or headers do not follow from their code.
+ApiReply stream_problem(const Status& why, int status = 0) {
+  if (error_id(why) == ErrorId::kStreamExpired) status = kStreamConflict;
+  if (error_id(why) == ErrorId::kStreamAppendSize) status = kContentTooLarge;
+  io::HttpAnswer answer = status == 0 ? problem_answer(why) : problem_answer(why, status);
+  ApiReply reply{answer.status, "application/problem+json", std::move(answer.body)};
+  if (storage::is_transient(why)) reply.headers.emplace_back("Retry-After", "1");
+  return reply;
+}
+
+class IngestReply final : public LateReply {
+ public:
+  IngestReply(storage::Service* service, storage::Append append, std::string text)
+      : service_(service), append_(std::move(append)), text_(std::move(text)) {
+    send_part();
+  }
+
+  std::optional<StatusOr<ApiReply>> poll(int64_t) override {
+    const std::optional<StatusOr<storage::Reply>> reply = pending_.take();
+    if (!reply) return std::nullopt;
+    if (!reply->ok()) return stream_problem(reply->status());
+    const auto& answer = std::get<storage::Appended>(**reply);
+    if (answer.outcome == storage::Appended::Outcome::kCommitted)
+      return json_reply(
+          {{"name", append_.target.name}, {"offset", answer.offset}, {"bytes", answer.bytes}, {"lines", answer.lines}});
+    append_.part = answer.outcome == storage::Appended::Outcome::kStaged ? append_.part + 1 : 0;
+    send_part();
+    return std::nullopt;
+  }
+
+ private:
+  void send_part() {
+    constexpr size_t kPartBytes = storage::kMaxTextBytes - 2 * storage::kMaxLabelBytes;  // Leaves room for the span.
+    const size_t from = append_.part * kPartBytes;
+    RS_CHECK(from <= text_.size(), "the last part is never merely staged");
+    storage::Append part = append_;
+    part.text = text_.substr(from, kPartBytes);
+    part.last = text_.size() - from <= kPartBytes;
+    pending_.send(service_, std::move(part));
+  }
+
+  storage::Service* const service_;
+  storage::Append append_;  // Without its text.
+  const std::string text_;
+  storage::PendingReply pending_;
+};
+
+// A failure cuts the connection, since plain text has no way to report it.
+class LineSource final : public BodySource {
+ public:
+  LineSource(storage::Service* service, storage::Target target, uint64_t offset, uint64_t end, bool follow)
+      : service_(service), target_(std::move(target)), offset_(offset), end_(end), follow_(follow) {}
+
+  State pull(size_t at_most, std::string* to) override {
+    if (taken_ == text_.size() && !take_reply()) return State::kCut;
+    if (!pending_.in_flight() && offset_ < end_) {
+      const auto length = static_cast<uint32_t>(std::min<uint64_t>(end_ - offset_, storage::kMaxTextBytes));
+      pending_.send(service_, storage::Read{target_, offset_, length});
+    } else if (!pending_.in_flight() && follow_) {
+      pending_.send(service_, storage::WatchStream{target_, offset_});
+    }
+    const size_t size = std::min(at_most, text_.size() - taken_);
+    to->append(text_, taken_, size);
+    taken_ += size;
+    return taken_ == text_.size() && !pending_.in_flight() ? State::kEnd : State::kOpen;
+  }
+
+ private:
+  bool take_reply() {
+    std::optional<StatusOr<storage::Reply>> reply = pending_.take();
+    if (!reply) return true;
+    if (!reply->ok()) return follow_ && storage::is_transient(reply->status());
+    if (const auto* range = std::get_if<storage::Range>(&**reply)) end_ = std::max(end_, range->end);
+    if (auto* bytes = std::get_if<storage::Bytes>(&**reply)) {
+      text_ = std::move(bytes->text);
+      taken_ = 0;
+      offset_ += text_.size();
+    }
+    return true;
+  }
+
+  storage::Service* const service_;
+  const storage::Target target_;
+  uint64_t offset_, end_;  // Of the next read, and of the stream as far as it is known.
+  const bool follow_;
+  std::string text_;
+  size_t taken_ = 0;
+  storage::PendingReply pending_;
+};
+
+class LinesReply final : public LateReply {
+ public:
+  struct Order {
+    std::string name;
+    storage::Start start = {};
+    std::optional<uint64_t> offset = {};  // Instead of `start`.
+    bool follow = false;
+  };
+  LinesReply(storage::Service* service, Order order, int64_t wall_ns) : service_(service), order_(std::move(order)) {
+    pending_.send(service, storage::Stat{{.name = order_.name}, order_.start.time_ns(wall_ns)});
+  }
+
+  std::optional<StatusOr<ApiReply>> poll(int64_t) override {
+    const std::optional<StatusOr<storage::Reply>> stat = pending_.take();
+    if (!stat) return std::nullopt;
+    if (!stat->ok()) return stream_problem(stat->status());
+    const auto& info = std::get<storage::Info>(**stat);
+    const uint64_t offset = order_.offset.value_or(order_.start.offset_in(info));
+    if (offset > info.range.end) return bad_field("offset", absl::StrCat("at most the stream's end, ", info.range.end));
+    if (offset < info.range.first)
+      return stream_problem(
+          make_error(ErrorId::kStreamExpired, absl::StrCat("retention has deleted bytes ", offset, " to ",
+                                                           info.range.first, " of the stream ", order_.name)));
+    ApiReply reply{200, "text/plain; charset=utf-8"};
+    reply.stream = std::make_unique<LineSource>(service_, storage::Target{.name = order_.name, .id = info.id}, offset,
+                                                info.range.end, order_.follow);
+    reply.headers = {{"X-Rainstorm-Stream", uuid_text(info.id)}, {"X-Rainstorm-From", absl::StrCat(offset)}};
+    return reply;
+  }
+
+ private:
+  storage::Service* const service_;
+  const Order order_;
+  storage::PendingReply pending_;
+};
+
+StatusOr<storage::Append> read_append_options(const ApiRequest& request) {
+  const std::string *producer = request.parameter("producer"), *log = request.parameter("log");
+  storage::Append append{.target = {.name = request.words.at(0)},
+                         .label = producer == nullptr ? "http" : *producer,
+                         .key = std::string(io::find_header(request.http.headers, "idempotency-key"))};
+  const std::string wanted = absl::StrCat("at most ", storage::kMaxLabelBytes, " bytes");
+  if (append.label.size() > storage::kMaxLabelBytes) return bad_field("producer", wanted);
+  if (append.key.size() > storage::kMaxLabelBytes) return bad_field("Idempotency-Key", wanted);
+  if (log != nullptr && log->size() > storage::kMaxLabelBytes) return bad_field("log", wanted);
+  if (log != nullptr) append.spans.push_back({*log});
+  if (const std::string* watermark = request.parameter("watermark")) {
+    append.watermark_ns = storage::parse_time_ns(*watermark);
+    if (!append.watermark_ns) return bad_field("watermark", "a time such as 2026-01-31T12:00:00Z");
+  }
+  return append;
+}
+}  // namespace
+
+StatusOr<ApiReply> post_stream_lines(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(streams, streams_of(node));
+  RS_ASSIGN_OR_RETURN(append, read_append_options(request));
+  const std::string encoding =
+      absl::AsciiStrToLower(std::string(io::find_header(request.http.headers, "content-encoding")));
+  const bool says_gzip = encoding == "gzip" || encoding == "x-gzip";
+  if (!says_gzip && !encoding.empty() && encoding != "identity")
+    return stream_problem(bad_field("Content-Encoding", "gzip, or none"), kUnsupportedMediaType);
+  StatusOr<std::string> text = std::move(request.http.body);
+  if (says_gzip || text->starts_with("\x1f\x8b")) text = streams->gunzip(*text, kMaxIngestTextBytes);
+  if (!text.ok()) return stream_problem(text.status());
+  if (!text->empty() && !text->ends_with('\n')) text->push_back('\n');
+  if (!append.spans.empty()) append.spans[0].bytes = text->size();
+  append.upload = streams->new_id();
+  ApiReply reply;
+  reply.late = std::make_unique<IngestReply>(node.storage, std::move(append), *std::move(text));
+  return reply;
+}
+
+StatusOr<ApiReply> get_stream_lines(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(streams, streams_of(node));
+  RS_ASSIGN_OR_RETURN(follow, read_flag("follow", request.parameter("follow")));
+  LinesReply::Order order{.name = request.words.at(0), .follow = follow};
+  const std::string *from = request.parameter("from"), *offset = request.parameter("offset");
+  if (from != nullptr && offset != nullptr) return bad_field("offset", "either from or offset, not both");
+  if (from != nullptr) {
+    RS_ASSIGN_OR_RETURN(start, storage::parse_start(*from));
+    order.start = start;
+  }
+  if (offset != nullptr) {
+    RS_ASSIGN_OR_RETURN(number, read_number("offset", *offset));
+    order.offset = number;
+  }
+  ApiReply reply;
+  reply.late = std::make_unique<LinesReply>(node.storage, std::move(order), streams->wall_ns());
+  return reply;
+}
+}  // namespace rs

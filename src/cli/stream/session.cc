@@ -1,0 +1,40 @@
+#include "cli/stream/session.h"
+
+#include "cli/json.h"
+
+namespace rs {
+StatusOr<storage::Reply> StreamSession::send(storage::Request request) {
+  constexpr int64_t kAnswerMs = 50'000;  // A node gives up each of a request's few steps after 15 s.
+  constexpr int64_t kRetryMs = 50;
+  const ClientBackend& backend = client_.backend();
+  io::HttpCall call{.method = "POST",
+                    .target = "/api/v1/storage",
+                    .headers = {{"Content-Type", "application/octet-stream"}},
+                    .body = storage::encode(std::move(request)),
+                    .answer_ms = kAnswerMs};
+  const int64_t give_up_ms = backend.now_ms() + patience_ms_;
+  for (repeated_ = false;; repeated_ = true) {
+    const StatusOr<std::string> answer = failover_.send(&call);
+    if (!answer.ok()) {
+      RS_RETURN_IF_ERROR(failover_.recover(answer.status()));
+      continue;
+    }
+    failover_.progressed();
+    StatusOr<storage::Reply> reply = storage::decode_reply(*answer);
+    if (!storage::is_transient(reply.status()) || backend.now_ms() >= give_up_ms) return reply;
+    if (client_.cancelled() && client_.cancelled()()) return absl::CancelledError("cancelled");
+    backend.nap(kRetryMs);
+    // A node that is cut off from the others answers, but cannot serve.
+    if (!absl::IsResourceExhausted(reply.status())) client_.change_to_another();
+  }
+}
+
+Uuid StreamSession::new_id() const {
+  const uint64_t high = client_.backend().random();
+  return random_uuid(high, client_.backend().random());
+}
+
+void StreamSession::note(const std::string& text) const {
+  if (!command_.quiet) console_.err((command_.json ? JsonObject().text("note", text).str() : "note: " + text) + "\n");
+}
+}  // namespace rs

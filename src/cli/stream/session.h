@@ -1,0 +1,47 @@
+// A command's storage requests. They go to one node, and to another one when that one is lost.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/error.h"
+#include "cli/client/failover.h"
+#include "storage/protocol.h"
+
+namespace rs {
+class StreamSession {
+ public:
+  StreamSession(const ClientCommand& command, const Console& console, ApiClient* client)  // It has chosen its node.
+      : command_(command), console_(console), client_(*client), failover_(client) {}
+
+  template <class Reply>
+  StatusOr<Reply> call(storage::Request request) {
+    RS_ASSIGN_OR_RETURN(reply, send(std::move(request)));
+    if (auto* expected = std::get_if<Reply>(&reply)) return std::move(*expected);
+    return make_error(ErrorId::kApiAnswer, "the node's reply does not fit the request");
+  }
+  // From now on, requests are repeated for a minute while the cluster cannot serve them.
+  void be_patient() { patience_ms_ = 60'000; }
+  bool was_repeated() const { return repeated_; }  // An earlier try of the last request may have taken effect.
+
+  Uuid new_id() const;
+  void note(const std::string& text) const;  // On standard error, unless the command is quiet.
+  const ClientCommand& command() const { return command_; }
+  const Console& console() const { return console_; }
+  ApiClient& client() const { return client_; }
+
+ private:
+  StatusOr<storage::Reply> send(storage::Request request);
+
+  const ClientCommand& command_;
+  const Console& console_;
+  ApiClient& client_;
+  Failover failover_;
+  int64_t patience_ms_ = 0;
+  bool repeated_ = false;
+};
+
+Status append_to_stream(StreamSession* session, const std::function<bool()>& cancelled);  // append.cc
+Status print_stream(StreamSession* session);                                              // read.cc: cat and tail
+}  // namespace rs

@@ -1,0 +1,19 @@
+// The node's side of the routes of streams.
+#pragma once
+#include "api/stream_service.h"
+#include "node/files/deps.h"
+
+namespace rs {
+class StreamApi final : public StreamService {
+ public:
+  explicit StreamApi(const files::Deps& deps) : deps_(deps) {}
+
+  std::unique_ptr<FileOperation> list() override;
+  Uuid new_id() override;
+  int64_t wall_ns() override { return deps_.clock.wall_ns(); }
+  StatusOr<std::string> gunzip(std::string_view compressed, size_t max_bytes) override;
+
+ private:
+  const files::Deps& deps_;
+};
+}  // namespace rs
