@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/variants.h"
 
 namespace rs::streams {
 namespace {
@@ -47,7 +46,6 @@ bool Archive::store(const Journal& sealed, bool hurry) {
 // A segment's id is random: HyDFS buries the id of an upload that is abandoned.
 void Archive::begin_segment(const Journal& sealed) {
   if (clock_.now_ns() < retry_ns_ || !files_.room_for_file().ok()) return;
-  if (broken(Variant::kStreamJournalDeletedEarly)) files_.remove(journal_id(stream_.id, sealed.number()));
   writing_ = std::make_unique<Writing>();
   writing_->name = data_name({stream_.id, sealed.number(), sealed.bounds()}, stream_.group);
   writing_->ended = files_.table().find_name(writing_->name, files_.commit()) != nullptr;

@@ -12,6 +12,8 @@ struct Limits {
   uint64_t seal_appends = 8192;
   int64_t seal_age_ns = 600 * kSecond;
 
+  int64_t commit_ns = 15 * kSecond;  // An owner whose journal takes longer to answer loads the stream again.
+
   // Beyond these, appends fail with kStreamBusy.
   uint64_t uncommitted_bytes = uint64_t{32} << 20;
   size_t waiting_requests = 65'536;

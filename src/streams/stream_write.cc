@@ -19,6 +19,7 @@ void Stream::open_journal(uint64_t number, std::function<void(const hydfs::Opene
                                      .epoch = epoch_,
                                      .owner = hydfs::kOfJob,
                                      .ensures = phase_ == Phase::kServing,
+                                     .patience_ns = deps_.limits.commit_ns,
                                      .waits_for_room = false};
   writer_ = std::make_unique<hydfs::Writer>(files_.caller(), options, [] {});
   writer_journal_ = number;
@@ -111,6 +112,7 @@ void Stream::flush() {
       unfenced_ = true;
       return;
     }
+    if (broken(Variant::kStreamJournalDeletedEarly)) files_.remove(journal_id(identity_.id, checkpointed_));
     return open_journal(batch.journal, [this](const hydfs::Opened& opened) {
       if (opened.last.value > 0) return fail(absl::AbortedError("another owner has begun the next journal"));
       unfenced_ = false;

@@ -105,8 +105,6 @@ void StreamFaults::take_meta_down(int64_t ns) {
 
 void StreamFaults::stall(size_t node) {
   const size_t backup = node == owner() ? (node + 1) % cluster_.size() : node;
-  const int64_t ns = hydfs::WriterOptions().patience_ns + 500 * kMillisecond + outage_ns();
-  take_meta_down(ns + 2 * kSecond);
-  if (cluster_.lives(backup)) cluster_.pause(backup, ns, false);
+  if (cluster_.lives(backup)) pause(backup);
 }
 }  // namespace rs::sim

@@ -8,8 +8,7 @@
 //   slow_disk   a node's disk takes 100 times as long
 //   full_disk   a node's disk is full to the last byte
 //   meta_down   nobody reaches the meta store
-//   stall       a backup stands still while the meta store is down, until the owner has given up its append and loads
-//               the stream again in the same view
+//   stall       a node other than the owner stands still, which delays commits
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -28,8 +28,10 @@ class StreamsRun {
   }
 
   Outcome go() {
-    cluster_.stream_limits = {
-        .seal_bytes = knob("seal_bytes"), .seal_appends = knob("seal_appends"), .sealed_journals = knob("sealed")};
+    cluster_.stream_limits = {.seal_bytes = knob("seal_bytes"),
+                              .seal_appends = knob("seal_appends"),
+                              .commit_ns = static_cast<int64_t>(knob("commit_ms")) * kMillisecond,
+                              .sealed_journals = knob("sealed")};
     for (uint64_t node = knob("nodes"); node > 0; --node) cluster_.boot(cluster_.add());
     expect("the cluster forms", [this] { return is_formed(); });
     const StreamHabits habits = draw_habits();
@@ -153,6 +155,7 @@ StatusOr<Weather> parse_streams_workload(const std::string& name, std::string_vi
                                           {"keep_bytes", {2'000, 20'000}},
                                           {"seal_bytes", {500, 5'000}},
                                           {"seal_appends", {3, 50}},
+                                          {"commit_ms", {15'000, 15'000}},
                                           {"sealed", {2, 8}},  // Limits::sealed_journals
                                           {"weather_s", {3, 6}},
                                           {"outage_ms", {100, 5'000}},
