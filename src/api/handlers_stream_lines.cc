@@ -114,8 +114,8 @@ class LinesReply final : public LateReply {
     std::optional<uint64_t> offset = {};  // Instead of `start`.
     bool follow = false;
   };
-  LinesReply(storage::Service* service, Order order, int64_t wall_ns) : service_(service), order_(std::move(order)) {
-    pending_.send(service, storage::Stat{{.name = order_.name}, order_.start.time_ns(wall_ns)});
+  LinesReply(storage::Service* service, Order order) : service_(service), order_(std::move(order)) {
+    pending_.send(service, storage::Stat{{.name = order_.name}, order_.start.owner_time_ns()});
   }
 
   std::optional<StatusOr<ApiReply>> poll(int64_t) override {
@@ -180,7 +180,7 @@ StatusOr<ApiReply> post_stream_lines(const ApiRequest& request, const NodeServic
 }
 
 StatusOr<ApiReply> get_stream_lines(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(streams, streams_of(node));
+  RS_ASSIGN_OR_RETURN(service, storage_of(node));
   RS_ASSIGN_OR_RETURN(follow, read_flag("follow", request.parameter("follow")));
   LinesReply::Order order{.name = request.words.at(0), .follow = follow};
   const std::string *from = request.parameter("from"), *offset = request.parameter("offset");
@@ -194,7 +194,7 @@ StatusOr<ApiReply> get_stream_lines(const ApiRequest& request, const NodeService
     order.offset = number;
   }
   ApiReply reply;
-  reply.late = std::make_unique<LinesReply>(node.storage, std::move(order), streams->wall_ns());
+  reply.late = std::make_unique<LinesReply>(service, std::move(order));
   return reply;
 }
 }  // namespace rs

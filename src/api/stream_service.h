@@ -19,7 +19,6 @@ class StreamService {
   // Lists the definition files. A stream's name follows the first slash of its file's name.
   virtual std::unique_ptr<FileOperation> list() = 0;
   virtual Uuid new_id() = 0;
-  virtual int64_t wall_ns() = 0;
   // Fails with kApiRequest, or with kStreamAppendSize if the text has more than `max_bytes`.
   virtual StatusOr<std::string> gunzip(std::string_view compressed, size_t max_bytes) = 0;
 };

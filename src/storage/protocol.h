@@ -45,8 +45,9 @@ struct Create {
 // Answered with Info that includes every append acknowledged before the request.
 struct Stat {
   Target target;
-  std::optional<int64_t> time_ns = {};  // Streams only: asks for Info::offset_at_time.
-  bool with_writers = false;            // Streams only: asks for Info::writers.
+  // Streams only: asks for Info::offset_at_time. A negative value counts back from the present time of the owner.
+  std::optional<int64_t> time_ns = {};
+  bool with_writers = false;  // Streams only: asks for Info::writers.
 };
 
 struct SetRetention {  // Answered with Info.

@@ -108,8 +108,12 @@ int64_t scan_time_of_day(TimeScanner* in) {
 
 std::optional<int64_t> Start::time_ns(int64_t now_wall_ns) const {
   if (kind == Kind::kTime) return ns;
-  if (kind == Kind::kAgo) return now_wall_ns - ns;
+  if (kind == Kind::kAgo) return std::max<int64_t>(now_wall_ns - ns, 0);
   return std::nullopt;
+}
+
+std::optional<int64_t> Start::owner_time_ns() const {
+  return kind == Kind::kAgo ? -std::max<int64_t>(ns, 1) : time_ns(0);
 }
 
 uint64_t Start::offset_in(const Info& info) const {
@@ -136,7 +140,7 @@ std::optional<int64_t> parse_time_ns(std::string_view text) {
   const int64_t time_of_day_ns = in.skip('T') || in.skip(' ') ? scan_time_of_day(&in) : 0;
   const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month), std::chrono::day(day)};
   if (!in.ok() || year < 1970 || !date.ok()) return std::nullopt;
-  return std::chrono::sys_days(date).time_since_epoch().count() * kDay + time_of_day_ns;
+  return std::max<int64_t>(std::chrono::sys_days(date).time_since_epoch().count() * kDay + time_of_day_ns, 0);
 }
 
 std::optional<int64_t> parse_duration_ns(std::string_view text) { return parse_quantity(text, kDurationUnits); }

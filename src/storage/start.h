@@ -16,6 +16,7 @@ struct Start {
   bool operator==(const Start&) const = default;
 
   std::optional<int64_t> time_ns(int64_t now_wall_ns) const;  // The value for Stat::time_ns.
+  std::optional<int64_t> owner_time_ns() const;               // The same, with an age measured on the owner's clock.
   uint64_t offset_in(const Info& info) const;                 // `info` answers that Stat.
 };
 

@@ -49,7 +49,7 @@ void Stream::stat(const storage::Stat& request, const Responder& to) {
   storage::Info facts = info();
   if (request.with_writers) facts.writers = ledger_->partitions();
   if (!request.time_ns) return to.answer(std::move(facts));
-  const int64_t time_ns = *request.time_ns;
+  const int64_t time_ns = *request.time_ns + (*request.time_ns < 0 ? deps_.clock.wall_ns() : 0);
   const std::deque<Segment>& segments = archive_.segments();
   const auto segment =
       std::ranges::partition_point(segments, [&](const Segment& s) { return s.bounds.newest_ns < time_ns; });

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/stream/session.h"
-#include "io/real/real.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -22,9 +21,8 @@ class StreamPrinter {
   Status cat() {
     const auto from = command_.given.find("--from");
     RS_ASSIGN_OR_RETURN(start, storage::parse_start(from == command_.given.end() ? "oldest" : from->second));
-    const std::optional<int64_t> time_ns = start.time_ns(io::real_clock()->wall_ns());
     for (;;) {
-      RS_ASSIGN_OR_RETURN(info, stat(time_ns));
+      RS_ASSIGN_OR_RETURN(info, stat(start.owner_time_ns()));
       const uint64_t first = start.offset_in(info);
       offset_ = first;
       Status printed = print_until(info.range.end);

@@ -10,7 +10,6 @@ class StreamApi final : public StreamService {
 
   std::unique_ptr<FileOperation> list() override;
   Uuid new_id() override;
-  int64_t wall_ns() override { return deps_.clock.wall_ns(); }
   StatusOr<std::string> gunzip(std::string_view compressed, size_t max_bytes) override;
 
  private:
