@@ -8,28 +8,22 @@
 #include "hydfs/remnant.h"
 
 namespace rs::hydfs {
-GroupLog::GroupLog(std::vector<EntryHead> heads, std::vector<LogIndex> holes)
-    : heads_(std::move(heads)), holes_(std::move(holes)) {
+GroupLog::GroupLog(std::vector<EntryHead> heads, std::vector<LogIndex> holes) : holes_(std::move(holes)) {
   std::sort(holes_.begin(), holes_.end());
-  for (const EntryHead& head : heads_) floor_ = std::max(floor_, floor_of(head));
+  for (EntryHead& head : heads) {
+    floor_ = std::max(floor_, floor_of(head));
+    heads_.push_back(std::move(head));
+  }
   RS_CHECK(holes_.empty() || holes_.back() <= end(), "a hole is inside the log");
 }
 
-// No head stands for less than one entry, so there are at most as many behind it as indices. Near the end, where nearly
-// all look, that is the place.
-size_t GroupLog::place(LogIndex index) const {
-  RS_CHECK(index.value > 0 && index <= end(), "an index of the log");
-  const uint64_t behind = end().value - index.value;
-  const size_t least = behind < heads_.size() ? heads_.size() - 1 - behind : 0;
-  if (heads_[least].at.index >= index) return least;
-  const auto found = std::lower_bound(heads_.begin() + static_cast<int64_t>(least), heads_.end(), index,
-                                      [](const EntryHead& head, LogIndex at) { return head.at.index < at; });
-  return static_cast<size_t>(found - heads_.begin());
+Position GroupLog::position(LogIndex index) const {
+  return index.value == 0 ? Position{} : Position{heads_.covering(index).at.view, index};
 }
 
 uint64_t GroupLog::hash_at(LogIndex index) const {
   if (index.value == 0) return 0;
-  const EntryHead& head = at(index);
+  const EntryHead& head = heads_.covering(index);
   RS_CHECK(head.at.index == index, "inside of a remnant there are no hashes");
   return head.hash();
 }
@@ -38,25 +32,16 @@ void GroupLog::put(const EntryHead& head) {
   const LogIndex first = head.first(), last = head.at.index;
   floor_ = std::max(floor_, floor_of(head));
   if (first == end().next()) return heads_.push_back(head);
-  const size_t from = place(first);
-  RS_CHECK(first_at(from) == first, "what is replaced begins where its successor does");
-  size_t to = from;
-  while (to < heads_.size() && heads_[to].at.index <= last) ++to;
-  RS_CHECK(to == heads_.size() || first_at(to) > last || is_hole(heads_[to].at.index),
+  RS_CHECK(heads_.first(first) == first, "what is replaced begins where its successor does");
+  RS_CHECK(last >= end() || heads_.first(last.next()) > last || is_hole(last.next()),
            "a hole alone is covered in part");
   std::erase_if(holes_, [&](LogIndex hole) { return hole >= first && hole <= last; });
-  const auto begin = heads_.begin() + static_cast<int64_t>(from);
-  if (from == to) {
-    heads_.insert(begin, head);
-  } else {
-    *begin = head;
-    heads_.erase(begin + 1, heads_.begin() + static_cast<int64_t>(to));
-  }
+  heads_.replace(first, last, &head);
 }
 
 LogIndex GroupLog::cut(LogIndex last_kept) {
   RS_CHECK(last_kept <= end(), "cut what is there");
-  while (end() > last_kept) heads_.pop_back();
+  if (last_kept < end()) heads_.replace(last_kept.next(), end(), nullptr);
   std::erase_if(holes_, [&](LogIndex hole) { return hole > end(); });
   return end();
 }
@@ -77,45 +62,49 @@ void GroupLog::found_bad(LogIndex index) {
 
 std::vector<Run> GroupLog::runs() const {
   std::vector<Run> runs;
-  const auto stop = sound() ? heads_.end() : heads_.begin() + static_cast<int64_t>(place(holes_.front()));
-  for (auto next = heads_.begin(); next != stop;) {  // runs are long: leap to the end of each by bisection
-    const ViewNumber view = next->at.view;
-    next = std::partition_point(next, stop, [&](const EntryHead& head) { return head.at.view <= view; });
-    runs.push_back({view, std::prev(next)->at.index});
+  const uint64_t stop = readable_end().value;
+  for (uint64_t last = 1; last <= stop; ++last) {  // Runs are long, so the end of each is found by bisection.
+    const ViewNumber view = position(LogIndex(last)).view;
+    for (uint64_t beyond = stop + 1; last + 1 < beyond;) {
+      const uint64_t middle = last + (beyond - last) / 2;
+      (position(LogIndex(middle)).view <= view ? last : beyond) = middle;
+    }
+    runs.push_back({view, LogIndex(last)});
   }
   return runs;
 }
 
 std::vector<Uuid> GroupLog::deleted(LogIndex from, LogIndex to) const {
   std::vector<Uuid> files;
-  for (LogIndex index = from.next(); index <= to; index = at(index).at.index.next()) add_deleted(at(index), &files);
+  for (LogIndex index = from.next(); index <= to;) {
+    const EntryHead& head = heads_.covering(index);
+    add_deleted(head, &files);
+    index = head.at.index.next();
+  }
   std::sort(files.begin(), files.end());
   return files;
 }
 
 std::vector<EntryHead> GroupLog::sweep(const std::vector<Uuid>& deleted, LogIndex commit,
-                                       const std::vector<LogIndex>& dropped) {
+                                       const std::vector<LogIndex>& dropped, LogIndex from) {
   RS_CHECK(sound() && commit <= end(), "only what is known is swept");
-  std::vector<EntryHead> swept;
-  std::vector<size_t> fresh;  // places in swept
-  for (EntryHead& head : heads_) {
+  RS_CHECK(from.value > 0, "indices begin at 1");
+  const LogIndex old_end = end();
+  std::vector<EntryHead> made;
+  // The head before `from` is taken too, because it may be a remnant that the first new one joins.
+  heads_.take_from(LogIndex(from.value - 1), [&](EntryHead head) {
     const bool remains = head.kind == EntryKind::kRemnant;
     const bool gone = remains || std::binary_search(deleted.begin(), deleted.end(), head.file) ||
                       std::binary_search(dropped.begin(), dropped.end(), head.at.index);
-    if (!gone || head.at.index > commit) {
-      swept.push_back(std::move(head));
-      continue;
-    }
+    if (!gone || head.at.index > commit) return heads_.push_back(std::move(head));
     const EntryHead remnant = remnant_of(head, std::max(commit, floor_));  // all below it is committed too
-    const bool joined = !swept.empty() && swept.back().kind == EntryKind::kRemnant && join(&swept.back(), remnant);
-    if (!joined) swept.push_back(remnant);
-    const bool is_new = joined || !remains;
-    if (is_new && (fresh.empty() || fresh.back() != swept.size() - 1)) fresh.push_back(swept.size() - 1);
-  }
-  RS_CHECK(heads_.empty() || swept.back().at.index == heads_.back().at.index, "a log ends where it did");
-  heads_ = std::move(swept);
-  std::vector<EntryHead> made;
-  for (const size_t place : fresh) made.push_back(heads_[place]);
+    const bool joined = end().value > 0 && heads_.back().kind == EntryKind::kRemnant && join(&heads_.back(), remnant);
+    if (!joined) heads_.push_back(remnant);
+    if (!joined && remains) return;
+    if (made.empty() || made.back().first() != heads_.back().first()) made.emplace_back();
+    made.back() = heads_.back();
+  });
+  RS_CHECK(end() == old_end, "a log ends where it did");
   for (const EntryHead& remnant : made) floor_ = std::max(floor_, floor_of(remnant));
   return made;
 }

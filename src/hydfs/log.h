@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "hydfs/entry.h"
+#include "hydfs/heads.h"
 
 namespace rs::hydfs {
 // A stretch of entries that one view ordered: what two replicas compare to find how far they agree.
@@ -19,13 +20,13 @@ class GroupLog {
   GroupLog() = default;
   GroupLog(std::vector<EntryHead> heads, std::vector<LogIndex> holes);  // holes by their last index
 
-  LogIndex end() const { return heads_.empty() ? LogIndex() : heads_.back().at.index; }
+  LogIndex end() const { return heads_.end(); }
   Position last() const { return position(end()); }
   // What stands there; view 0 for index 0.
-  Position position(LogIndex index) const { return index.value == 0 ? Position{} : Position{at(index).at.view, index}; }
-  const EntryHead& at(LogIndex index) const { return heads_[place(index)]; }  // of the entry, or what stands for it
-  LogIndex first(LogIndex index) const { return first_at(place(index)); }     // that the same head stands for
-  uint64_t hash_at(LogIndex index) const;                                     // of an entry, or the last of a remnant
+  Position position(LogIndex index) const;
+  EntryHead at(LogIndex index) const { return heads_.covering(index); }  // of the entry, or what stands for it
+  LogIndex first(LogIndex index) const { return heads_.first(index); }   // that the same head stands for
+  uint64_t hash_at(LogIndex index) const;                                // of an entry, or the last of a remnant
 
   // The next entry or remnant, or one in the place of what it covers. Only holes can be covered in part, from their
   // front.
@@ -46,18 +47,15 @@ class GroupLog {
   // The files whose deletion stands behind `from`, up to `to`; sorted.
   std::vector<Uuid> deleted(LogIndex from, LogIndex to) const;
   // Remnants take the place of all entries of these files up to the commit index. Those that are new.
-  // `dropped`: staged parts that go as well, in ascending order.
+  // `dropped`: single entries that go as well, in ascending order. `from`: nothing before this index goes.
   std::vector<EntryHead> sweep(const std::vector<Uuid>& deleted, LogIndex commit,
-                               const std::vector<LogIndex>& dropped = {});
+                               const std::vector<LogIndex>& dropped = {}, LogIndex from = LogIndex(1));
   // H10: what a reader is shown when so much is known to be committed.
   LogIndex shown(LogIndex commit) const;
-  const std::vector<EntryHead>& heads() const { return heads_; }
+  std::vector<EntryHead> heads() const { return heads_.all(); }  // A copy, for tests and the model check.
 
  private:
-  size_t place(LogIndex index) const;
-  LogIndex first_at(size_t place) const { return place == 0 ? LogIndex(1) : heads_[place - 1].at.index.next(); }
-
-  std::vector<EntryHead> heads_;
+  Heads heads_;
   std::vector<LogIndex> holes_;  // the last index of each, ascending
   LogIndex floor_;               // of the remnants
 };

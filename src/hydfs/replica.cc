@@ -193,11 +193,18 @@ bool Replica::sweep() {
   const LogIndex upto = broken(Variant::kHydfsSweptEarly) ? log_.end() : commit_;
   if (!log_.sound() || swept_ >= upto) return false;
   std::vector<Uuid> deleted = log_.deleted(std::exchange(swept_, upto), upto);
-  if (deleted.empty()) return false;
+  if (deleted.empty() && !table_.has_dropped(upto)) return false;
   table();  // it knows of them
   std::erase_if(deleted, [&](const Uuid& file) { return !table_.is_deleted(file, upto); });
-  for (const Uuid& file : deleted) table_.bury(file);
-  const std::vector<EntryHead> remnants = log_.sweep(deleted, upto, table_.take_dropped(upto));
+  const std::vector<LogIndex> dropped = table_.take_dropped(upto);
+  if (deleted.empty() && dropped.empty()) return false;
+  LogIndex from = dropped.empty() ? upto : dropped.front();  // Older entries cost a sweep no time.
+  for (const Uuid& file : deleted) {
+    const FileRow* row = table_.find(file);  // Null if a remnant told of the deletion.
+    from = std::min(from, row == nullptr ? LogIndex(1) : row->first);
+    table_.bury(file);
+  }
+  const std::vector<EntryHead> remnants = log_.sweep(deleted, upto, dropped, from);
   for (const EntryHead& remnant : remnants) write(WriteEntry{{remnant, nullptr}});
   return !remnants.empty();
 }

@@ -171,6 +171,32 @@ TEST(Replica, OfDeletedFilesARemnantStays) {
   EXPECT_EQ(group.at(4).log().heads(), group.at(1).log().heads());
 }
 
+// The root of a task log gets such appends for as long as its job runs.
+TEST(Replica, OldAppendsOfAJobWithoutBytesAreSwept) {
+  Group group(4, 3);
+  group.submit(1, proposal(EntryKind::kCreate));
+  EntryHead open = proposal(EntryKind::kOpenWriter);
+  open.part = kOfJob;
+  group.submit(1, open);
+  const auto append = [&](uint64_t sequence) {
+    EntryHead head = proposal(EntryKind::kAppend, sequence);
+    head.note = sequence == 100 ? 0 : head.length;
+    return group.submit(1, head);
+  };
+  for (uint64_t sequence = 1; sequence <= 300; ++sequence) append(sequence);
+  EXPECT_TRUE(group.at(1).sweep());
+  EXPECT_EQ(group.at(1).log().heads().size(), 3U + 3 + 64) << "the append with bytes stays between two remnants";
+  EXPECT_EQ(append(237).verdict.kind, Verdict::Kind::kRepeat) << "H8";
+  EXPECT_EQ(append(236).verdict.kind, Verdict::Kind::kOldSequence);
+
+  ASSERT_TRUE(group.at(1).start_copy(node(4)));
+  group.run();
+  const FileRow* copied = group.at(4).table().find(kFile);
+  ASSERT_NE(copied, nullptr);
+  EXPECT_EQ(copied->size, 10U);
+  EXPECT_EQ(copied->appends, group.at(1).table().find(kFile)->appends);
+}
+
 TEST(Replica, ARestartedMemberShowsNothingOlderThanItsRemnants) {
   Group group(3, 3);
   const LogIndex end = delete_file(&group);

@@ -200,7 +200,7 @@ void Table::fold(const EntryHead& head) {
 // A file that the session was to create counts as deleted.
 void Table::expire(const EntryHead& head) {
   Writer& expired = change_writer(head);
-  if (!expired.parts.empty()) dropped_[head.at.index] = std::move(expired.parts);
+  for (const Part& part : expired.parts) dropped_.emplace(head.at.index, part.index);
   if (is_abort(head) && !broken(Variant::kHydfsAbortForgets))
     expired = {.epoch = head.epoch, .last = expired.last, .opened = head.at.index};
   else if (expired.of_job && !broken(Variant::kHydfsExpireForgets))
@@ -245,6 +245,7 @@ void Table::name_file(const EntryHead& head) {
 FileRow& Table::row(const EntryHead& head) {
   FileRow& file = files_[head.file];
   file.id = head.file;
+  if (file.first.value == 0) file.first = head.at.index;
   if (file.name.empty()) file.name = head.name;
   return file;
 }
@@ -258,12 +259,18 @@ void Table::add(FileRow* file, const Extent& extent, LogIndex visible) {
 
 void Table::finish(const EntryHead& head, uint64_t offset, LogIndex note) {
   Writer& done = change_writer(head);
+  // Appends that were swept count too, so that all replicas show one number.
+  if (done.of_job && head.sequence > done.last.next()) row(head).appends += head.sequence.value - done.last.value - 1;
   done.last = head.sequence;
   done.note = note;
   done.staging = {};
   done.parts.clear();
-  if (done.done.size() == kKept) done.done.erase(done.done.begin());
-  done.done.push_back({head.sequence, head.digest, offset, head.at.index});
+  if (done.done.size() == kKept) {
+    if (done.of_job && done.done.front().only_note) dropped_.emplace(head.at.index, done.done.front().at);
+    done.done.erase(done.done.begin());
+  }
+  const bool only_note = head.kind == EntryKind::kAppend && head.length == head.note;
+  done.done.push_back({head.sequence, head.digest, offset, head.at.index, only_note});
   pack(head);
 }
 
@@ -360,13 +367,15 @@ std::vector<EntryHead> Table::staging_uploads() const {
 
 std::vector<LogIndex> Table::take_dropped(LogIndex commit) {
   std::vector<LogIndex> entries;
-  while (!dropped_.empty() && dropped_.begin()->first <= commit) {
-    for (const Part& part : dropped_.begin()->second) entries.push_back(part.index);
-    dropped_.erase(dropped_.begin());
-  }
+  for (; has_dropped(commit); dropped_.erase(dropped_.begin())) entries.push_back(dropped_.begin()->second);
   std::sort(entries.begin(), entries.end());
-  RS_CHECK(entries.empty() || entries.back() < commit, "parts stand before the entry that drops them");
+  RS_CHECK(entries.empty() || entries.back() < commit, "entries stand before the one that drops them");
   return entries;
+}
+
+bool Table::is_of_job(const EntryHead& head) const {
+  const auto found = writers_.find({head.file, head.writer});
+  return found != writers_.end() && found->second.of_job;
 }
 
 const Table::Writer* Table::writer(const EntryHead& head, Writer* room) const {

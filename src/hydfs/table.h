@@ -29,6 +29,7 @@ struct FileRow {
   Uuid id;
   std::string name;
   LogIndex created, deleted;  // 0: not
+  LogIndex first;             // No earlier entry names the file.
   uint64_t size = 0;          // at the end of the log
   uint64_t appends = 0;
   std::vector<Extent> extents;  // by offset; empty ones are left out
@@ -91,14 +92,18 @@ class Table {
   // The digest that a COMMIT_STAGE of this writer and sequence must carry. A node that resumed the upload can't know
   // it.
   uint64_t commit_digest(const EntryHead& commit) const;
-  // The STAGE entries that EXPIREs up to `commit` dropped, in ascending order. Each is returned once.
+  // The entries of living files that the log up to `commit` has made obsolete, in ascending order: staged parts that an
+  // EXPIRE dropped, and a job's appends without bytes that H8 no longer remembers. Each is returned once.
   std::vector<LogIndex> take_dropped(LogIndex commit);
+  bool has_dropped(LogIndex commit) const { return !dropped_.empty() && dropped_.begin()->first <= commit; }
+  bool is_of_job(const EntryHead& head) const;  // Its writer is a job's.
 
  private:
   struct Done {
     Sequence sequence;
     uint64_t digest = 0, offset = 0;
     LogIndex at;
+    bool only_note = false;  // The append was one entry, and added no bytes to the file.
   };
   struct Part {
     LogIndex index;
@@ -153,8 +158,8 @@ class Table {
   LogIndex folded_;
   std::map<std::string, std::vector<Uuid>, std::less<>> names_;  // newest last; older ones were deleted
   std::map<Uuid, FileRow> files_;
-  absl::btree_set<Uuid> buried_;                   // an id is never used twice (H15)
-  std::map<LogIndex, std::vector<Part>> dropped_;  // by the index of their EXPIRE
+  absl::btree_set<Uuid> buried_;               // an id is never used twice (H15)
+  std::multimap<LogIndex, LogIndex> dropped_;  // By the index of the entry that made them obsolete.
   std::map<WriterKey, Writer> writers_;
   std::map<Uuid, absl::btree_map<Uuid, OneAppend>> one_appends_;  // by file and writer; none of them is in writers_
 };

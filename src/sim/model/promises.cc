@@ -58,8 +58,9 @@ std::string broken_by_reader(const World& world, int n, bool sweeps) {
 std::string broken_by_log(const World& world, int n) {
   const Node& node = world.node(n);
   const GroupLog& log = node.replica.log();
-  for (size_t i = 1; i < log.heads().size(); ++i) {
-    const EntryHead &before = log.heads()[i - 1], &head = log.heads()[i];
+  const std::vector<EntryHead> heads = log.heads();
+  for (size_t i = 1; i < heads.size(); ++i) {
+    const EntryHead &before = heads[i - 1], &head = heads[i];
     if (log.is_hole(head.at.index) || log.is_hole(before.at.index)) continue;
     if (head.previous != before.hash() || head.first() != before.at.index.next())
       return absl::StrCat("the log of node ", n, " is broken before entry ", head.first().value);
