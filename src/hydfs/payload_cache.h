@@ -10,6 +10,8 @@
 namespace rs::hydfs {
 class PayloadCache {  // one thread
  public:
+  // Tiny payloads would take half an hour to fill `bytes`, and memory would grow all that time.
+  static constexpr size_t kMostPayloads = 4096;
   // `bytes` of memory, so what it takes beside short payloads counts too.
   explicit PayloadCache(size_t bytes) : bound_(bytes) {}
 
@@ -21,7 +23,7 @@ class PayloadCache {  // one thread
     bytes_ += cost(payload);
     slot = {at, std::move(payload), ++newest_};
     order_.emplace_back(key, newest_);
-    while (bytes_ > bound_) drop_oldest();
+    while (bytes_ > bound_ || order_.size() > kMostPayloads) drop_oldest();
   }
   Payload find(GroupId group, const Position& at) const {  // nullptr: not here
     const auto found = slots_.find({group, at.index});

@@ -22,6 +22,13 @@ TEST_F(PayloadCacheTest, TheNewestAreThere) {
   EXPECT_NE(cache.find(kGroup, at(10)), nullptr);
 }
 
+TEST_F(PayloadCacheTest, HoldsFewTinyPayloads) {
+  PayloadCache cache(size_t{32} << 20);
+  for (uint64_t index = 1; index <= PayloadCache::kMostPayloads + 1; ++index) cache.put(kGroup, at(index), bytes(2));
+  EXPECT_EQ(cache.find(kGroup, at(1)), nullptr);
+  EXPECT_NE(cache.find(kGroup, at(2)), nullptr);
+}
+
 TEST_F(PayloadCacheTest, ShortPayloadsKeepTheBoundToo) {
   constexpr size_t kBound = 1 << 20;
   const size_t before = ::mallinfo2().uordblks;

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "io/durable_file.h"
 #include "io/real/guardian.h"
+#include "io/real/heap_trimmer.h"
 #include "io/real/http_server.h"
 #include "io/real/network.h"
 #include "io/real/processes.h"
@@ -72,6 +73,7 @@ class Daemon final : public io::Loop, public StatusService {
   io::Wake step() override {
     RS_CHECK(api_ && core_ && lock_, "the node's services are open and its folder is locked before the first step");
     heed_signals();
+    heap_.step(clock_->now_ns());
     for (io::NetEvent& event : network_->take())
       if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
@@ -362,6 +364,7 @@ class Daemon final : public io::Loop, public StatusService {
   }
 
   const DaemonOptions& options_;
+  io::HeapTrimmer heap_;
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Directory> directory_ = io::real_directory();

@@ -12,6 +12,9 @@ namespace rs::hydfs::store {
 namespace {
 constexpr uint64_t kIndexPart = 4;  // an index longer than this part of its segment is not written
 constexpr uint64_t kSmallPart = 8;  // a sealed segment with less than this part of a full one is cleaned
+// Only sealed segments are cleaned, and a node that writes little would take hours to fill one. So a segment is sealed
+// early, from a sixteenth of its size on, if less than a quarter of it lives.
+constexpr uint64_t kEarlyPart = 16, kWastedPart = 4, kLeastEarlyBytes = 4096;
 constexpr uint64_t kMaxSegmentBytes = uint64_t{1} << 30;
 }  // namespace
 
@@ -128,8 +131,10 @@ Status Journal::append(GroupId group, const Entry& entry, bool read_here) {
 }
 
 // Order: the old segment is whole and durable, then the new one has a name, then the superblock knows both.
-Status Journal::roll_if_full() {
-  if (writer_.end() < options_.segment_bytes) return Ok();
+Status Journal::roll_if_due() {
+  const bool wasted = writer_.end() >= std::max(options_.segment_bytes / kEarlyPart, kLeastEarlyBytes) &&
+                      table_.live_bytes(static_cast<uint32_t>(writer_.segment())) < writer_.end() / kWastedPart;
+  if (writer_.end() < options_.segment_bytes && !wasted) return Ok();
   RS_CHECK(writer_.segment() == block_.segments.back().number, "the last segment is the one being written");
   if (measure(space_).free < options_.segment_bytes / 2) return Ok();  // this one has some room of its own
   RS_CHECK(writer_.is_synced() || broken(Variant::kHydfsFsyncTrusted), "a segment is sealed when it is durable");

@@ -30,7 +30,7 @@ class Journal {
   bool is_synced() const { return writer_.is_synced(); }
   bool needs_mark() const { return writer_.needs_mark(); }
   Status put_mark() { return writer_.put_mark(); }
-  Status roll_if_full();
+  Status roll_if_due();  // Seals the newest segment when it is full, or when little of it still lives.
   // Whether the disk has promised room for so many bytes more.
   StatusOr<bool> make_room(uint64_t bytes) { return writer_.make_room(bytes); }
 

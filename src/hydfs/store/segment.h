@@ -39,7 +39,6 @@ class IndexBuilder {
   void add(uint64_t offset, std::string_view header_and_head);
   size_t size() const { return body_.size(); }
   std::string encode(uint64_t store, uint64_t segment, uint64_t end) const;
-  void clear() { body_.clear(); }
 
  private:
   std::string body_;

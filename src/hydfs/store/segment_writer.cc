@@ -14,6 +14,7 @@ constexpr uint64_t kSpareBytes = uint64_t{256}
 constexpr size_t kBufferBytes = size_t{1} << 20;
 constexpr size_t kCopiedPayloadBytes = size_t{32} << 10;  // a larger one is worth a write of its own
 constexpr uint64_t kSmallSync = uint64_t{64} << 10;
+constexpr uint64_t kSmallIndex = uint64_t{1} << 20;
 constexpr uint64_t kZeros = uint64_t{1} << 20;
 }  // namespace
 
@@ -28,7 +29,7 @@ Status SegmentWriter::begin(uint64_t segment, uint64_t next_number) {
   segment_ = segment;
   next_number_ = next_number;
   reserved_ = zeros_end_ = 0;
-  index_.clear();
+  index_.emplace();
   buffer_ = encode_segment_header(options_.store, segment);
   end_ = records_end_ = synced_ = mark_ = buffer_.size();
   return Ok();
@@ -81,6 +82,13 @@ Status SegmentWriter::flush() {
   return Ok();
 }
 
+// The index is built in memory, so one that is mostly a copy of its segment is given up early.
+void SegmentWriter::add_to_index(uint64_t offset, std::string_view header_and_head) {
+  if (!index_) return;
+  index_->add(offset, header_and_head);
+  if (index_->size() > std::min(options_.index_bytes, std::max(kSmallIndex, end_ / 4))) index_.reset();
+}
+
 StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload, bool read_soon) {
   const Place place{options_.store, segment_, end_};
   record.number = next_number_;
@@ -90,7 +98,7 @@ StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload, 
   end_ += buffer_.size() - begin;
   if (record.kind != RecordKind::kMark) {
     next_number_ += record.numbers();
-    if (index_.size() <= options_.index_bytes) index_.add(place.offset, std::string_view(buffer_).substr(begin));
+    add_to_index(place.offset, std::string_view(buffer_).substr(begin));
   }
   if (payload->size() <= kCopiedPayloadBytes) {
     buffer_.append(*payload);
@@ -130,13 +138,13 @@ Status SegmentWriter::put_mark() {
 }
 
 Status SegmentWriter::write_index() {
-  if (index_.size() > options_.index_bytes) return Ok();
+  if (!index_) return Ok();
   const std::string path = index_path(options_.folder, segment_);
   const Status removed = directory_.remove(path);
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
   auto file = directory_.open(path, io::OpenMode::kCreateNew);
   if (!file.ok()) return file.status();
-  RS_RETURN_IF_ERROR((*file)->pwrite(0, index_.encode(options_.store, segment_, synced_)));
+  RS_RETURN_IF_ERROR((*file)->pwrite(0, index_->encode(options_.store, segment_, synced_)));
   return sync_file(file->get());
 }
 }  // namespace rs::hydfs::store

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,6 +51,7 @@ class SegmentWriter {
  private:
   Status reserve(uint64_t end);  // as far as there is room
   Status write_zeros();
+  void add_to_index(uint64_t offset, std::string_view header_and_head);
 
   io::Directory& directory_;
   const WriterOptions options_;
@@ -59,8 +61,8 @@ class SegmentWriter {
   uint64_t records_end_ = 0;  // marks behind the last record left aside
   uint64_t synced_ = 0, reserved_ = 0;
   uint64_t zeros_end_ = 0;
-  uint64_t mark_ = 0;   // what the last record or mark said was synced
-  std::string buffer_;  // the bytes before end_ that the file has not got yet
-  IndexBuilder index_;
+  uint64_t mark_ = 0;                  // what the last record or mark said was synced
+  std::string buffer_;                 // the bytes before end_ that the file has not got yet
+  std::optional<IndexBuilder> index_;  // Empty once the index is not worth writing.
 };
 }  // namespace rs::hydfs::store

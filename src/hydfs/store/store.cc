@@ -59,7 +59,7 @@ class Store::Impl {
 
  private:
   Status advance() {
-    RS_RETURN_IF_ERROR(journal_->roll_if_full());
+    RS_RETURN_IF_ERROR(journal_->roll_if_due());
     const uint64_t most = options_.group_bytes + kMaxPayloadBytes + kHeadBytes;
     const size_t asked = queue_.queued_bytes();  // more may come at any time
     const StatusOr<bool> room = journal_->make_room(std::min<uint64_t>(asked, most));

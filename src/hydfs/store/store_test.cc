@@ -282,6 +282,24 @@ TEST(Store, ARemnantGivesTheSpaceBack) {
   EXPECT_EQ(rig.group(1).log, left);
 }
 
+TEST(Store, SpaceComesBackFromASegmentThatNeverFills) {
+  Rig rig;
+  ASSERT_TRUE(rig.boot({.segment_bytes = 1 << 20}).ok());
+  rig.store->set_row(GroupId(1), row_of(1));
+  const std::string payload(900, 'x');
+  for (uint64_t i = 1; i <= 200; ++i) rig.append(1, i, payload);
+  rig.run();
+  const uint64_t before = rig.store->space().disk_bytes;
+  for (const auto& [first, last] : {std::pair(1, 99), std::pair(101, 200)})
+    rig.store->append(GroupId(1), {remnant_to(first, last, payload), nullptr});
+  rig.run();
+  rig.run();  // An idle store takes a turn each second.
+  EXPECT_LT(rig.store->space().disk_bytes, before / 10);
+  rig.lose_power();
+  ASSERT_TRUE(rig.boot().ok());
+  EXPECT_EQ(*rig.read(1, 100), payload);
+}
+
 // Its record counts for as many as it stands for, so what is missing accounts for it.
 TEST(Store, ABadRemnantIsOneHoleAndPutsNobodyInDoubt) {
   Rig rig;
