@@ -10,6 +10,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kSnapshotBytes = 8u << 20;  // of log since the last snapshot, at the least: a restart reads it
+constexpr uint64_t kSnapshotEpochs = 2048;     // Or so many records, however small: each costs the store memory.
 
 // Of the variant that logs state and `last` apart: the state counts though its commit did not come.
 Status fold_states_alone(TaskHistory* history, Epoch folded, AggregateState* state) {
@@ -247,10 +248,11 @@ bool DurableTask::settle() {
   return moved;
 }
 
-// E9: when the log has grown by as much as the state (and at least kSnapshotBytes), or holds up the journal.
+// E9: when the log has grown by as much as the state and by kSnapshotBytes or kSnapshotEpochs, or holds up the journal.
 void DurableTask::snapshot() {
   if (snapshotting_ || !work_->state() || inbox_.all_final()) return;
-  uint64_t enough = std::max(kSnapshotBytes, snapshot_bytes_);
+  const bool many_records = inbox_.state().last.value - snapshot_epoch_.value >= kSnapshotEpochs;
+  const uint64_t enough = std::max(many_records ? 0 : kSnapshotBytes, snapshot_bytes_);
   if (log_->live_bytes() < enough + snapshot_bytes_ && !log_->wants_snapshot()) return;
   write_snapshot(inbox_.state());
 }

@@ -139,6 +139,17 @@ TEST_F(MiddleTaskTest, ASnapshotReplacesTheRecordsBeforeIt) {
   EXPECT_EQ(released(), "x\t6\n");
 }
 
+TEST_F(MiddleTaskTest, ManyTinyEpochsGetASnapshot) {
+  middle(counting(false));
+  for (uint64_t e = 1; e <= 2100; ++e) {
+    epoch(0, e, {counted(e, e, "x\n")});
+    epoch(1, e, {});
+    sync();
+    for (uint32_t out : {2, 3}) acknowledge(out, e);
+  }
+  EXPECT_LT(records(), 100u);
+}
+
 // docs/design/0024-outputs-first.md
 TEST_F(MiddleTaskTest, ARestartSendsBeforeItsStateIsWhole) {
   middle(counting(true));

@@ -238,7 +238,7 @@ void LogChain::append(std::string record) {
 
 void LogChain::pump() {
   while (ready_ && !queue_.empty()) {
-    if (bytes_ >= options_.segment_bytes) {
+    if (bytes_ >= options_.segment_bytes || given_ + 1 - segments_.back().first >= options_.segment_records) {
       if (under_way_ == 0) extend();
       return;
     }

@@ -19,6 +19,7 @@ struct LogChainOptions {
   std::string name;  // of the root; the other files' begin so
   Incarnation writer;
   uint64_t segment_bytes = uint64_t{16} << 20;  // a file that has so many gets a successor
+  uint64_t segment_records = 4096;  // Likewise: each record costs every replica memory until its file is deleted.
 };
 
 struct LogEvents {                                        // what a log tells its owner, who must not end it meanwhile
