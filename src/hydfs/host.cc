@@ -56,7 +56,9 @@ Host::Cell& Host::cell(GroupId group) {
   if (disk.row.replica == Uuid()) disk.row.replica = initial_replica(store_, group);
   const ReplicaOptions options{options_.node, group, copies(), deps_.random.next()};
   GroupLog log(std::move(disk.log), std::move(disk.holes));
-  return cells_.try_emplace(group, options, disk.row, std::move(log), options_.timing).first->second;
+  Due& due = due_.at(group.value);
+  due = {.tick_ns = 0, .dirty = true};
+  return cells_.try_emplace(group, Replica(options, disk.row, std::move(log)), options_.timing, &due).first->second;
 }
 
 Replica* Host::replica(GroupId group) {
@@ -67,7 +69,7 @@ Replica* Host::replica(GroupId group) {
 void Host::touch(GroupId group) {
   const auto found = cells_.find(group);
   RS_CHECK(found != cells_.end(), "a group that is here");
-  found->second.dirty = true;
+  found->second.due.dirty = true;
 }
 
 std::set<GroupId> Host::groups() const {
@@ -222,8 +224,8 @@ void Host::learn(const std::set<GroupId>& changed) {
     if (!here && record.member(options_.node) == nullptr) continue;
     Cell& changed_cell = cell(group);
     if (record.view.value > 0) changed_cell.replica.learn(record, authority_.registered(group));
-    changed_cell.dirty = true;
-    changed_cell.tick_ns = 0;
+    changed_cell.due.dirty = true;
+    changed_cell.due.tick_ns = 0;
   }
 }
 
@@ -280,7 +282,7 @@ void Host::see(std::shared_ptr<const membership::MemberView> view) {
     if (!final(listed.member.standing.state)) alive_.insert(listed.member.id.node);
   alive_.insert(options_.node);
   links_.see(*view_);
-  for (auto& [group, each] : cells_) each.tick_ns = 0;
+  for (auto& [group, each] : cells_) each.due.tick_ns = 0;
 }
 
 // A node that has just booted has not heard of the others yet. They are not dead for that.
@@ -334,12 +336,13 @@ void Host::hear_links() {
         each.keeper.touch_lost();
         each.out.erase(change.node);
       }
-      each.dirty = true;
-      each.tick_ns = 0;
+      each.due.dirty = true;
+      each.due.tick_ns = 0;
     }
   }
   for (const Uuid& node : links_.writable())
-    for (auto& [group, each] : cells_) each.dirty |= each.out.count(node) > 0 || each.replica.peers().count(node) > 0;
+    for (auto& [group, each] : cells_)
+      each.due.dirty |= each.out.count(node) > 0 || each.replica.peers().count(node) > 0;
 }
 
 bool Host::handle(io::NetEvent* event) {
@@ -381,7 +384,7 @@ void Host::receive(const Uuid& from, io::Frame frame) {
   if (meant.replica.record().view.value == 0 && authority_.record(envelope->group).view.value > 0)
     meant.replica.learn(authority_.record(envelope->group), authority_.registered(envelope->group));
   meant.replica.receive(from, envelope->from, envelope->to, envelope->message);
-  meant.dirty = true;
+  meant.due.dirty = true;
 }
 
 // ------------------------------------------------------------------------------------------------ the disk
@@ -396,7 +399,7 @@ void Host::hear_store() {
       for (const auto& [group, count] : upto) {
         Cell& written = cells_.at(group);
         written.replica.durable(count);
-        written.dirty = true;
+        written.due.dirty = true;
       }
     } else if (auto* read = std::get_if<ReadDone>(&event)) {
       const auto found = reads_.find(read->id);
@@ -409,8 +412,8 @@ void Host::hear_store() {
       ++bad_records_;
       Cell& hurt = cell(bad->group);
       hurt.replica.found_bad(bad->index);
-      hurt.dirty = true;
-      hurt.tick_ns = 0;
+      hurt.due.dirty = true;
+      hurt.due.tick_ns = 0;
     } else if (const auto* failed = std::get_if<Failed>(&event)) {
       disk_ = failed->why;
     }
@@ -428,8 +431,8 @@ void Host::load(GroupId group, LogIndex index, Loaded loaded) {
     if (!read.ok() && same && absl::IsDataLoss(read.status())) {
       ++bad_records_;
       here.replica.found_bad(index);
-      here.dirty = true;
-      here.tick_ns = 0;
+      here.due.dirty = true;
+      here.due.tick_ns = 0;
     }
     loaded(same ? read : absl::AbortedError("the entry is no more"));
   };
@@ -457,7 +460,7 @@ void Host::write(GroupId group, Cell* cell, Write write) {
 // ------------------------------------------------------------------------------------------------ what replicas say
 
 void Host::work(GroupId group, Cell* cell) {
-  cell->dirty = false;
+  cell->due.dirty = false;
   for (bool more = true; more;) {
     more = false;
     for (Write& each : cell->replica.take_writes()) write(group, cell, std::move(each)), more = true;
@@ -491,7 +494,7 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
     learner.registering = false;
     if (!done.ok()) return;
     learner.replica.registered(asked, fresh);
-    learner.dirty = true;
+    learner.due.dirty = true;
   };
 }
 
@@ -518,7 +521,7 @@ void Host::fill(GroupId group, Outgoing* outgoing, const std::shared_ptr<Outgoin
     load(group, entry->head.at.index, [this, group, entry, held](const StatusOr<Payload>& read) {
       const Uuid node = held->send.to_node;
       Cell& source = cells_.at(group);
-      source.dirty = true;
+      source.due.dirty = true;
       if (!read.ok()) {  // what follows it must not overtake it
         source.out.erase(node);
         source.replica.lost_touch(node);
@@ -590,16 +593,15 @@ void Host::pump(GroupId group, Cell* cell) {
   const auto behind = [&](const Uuid& node) { return cell->replica.owes_commit(node); };
   const bool later = !tell && std::any_of(nodes.begin(), nodes.end(), behind);
   cell->tell_ns = later ? std::min(cell->tell_ns, now_ns + kTellNs) : INT64_MAX;
-  cell->tick_ns = std::min(cell->tick_ns, cell->tell_ns);
+  cell->due.tick_ns = std::min(cell->due.tick_ns, cell->tell_ns);
 }
 
-void Host::tick(GroupId group, Cell* cell, int64_t now_ns) {
-  if (now_ns < cell->tick_ns) return;
+void Host::tick(GroupId group, Cell* cell) {
   const bool led = cell->replica.leads();
-  cell->tick_ns = cell->keeper.tick(&cell->replica, around(group));
+  cell->due.tick_ns = cell->keeper.tick(&cell->replica, around(group));
   if (led && !cell->replica.leads())
     cell->out.clear();  // entries that may wait for the disk, before the word that it quit
-  cell->dirty = true;
+  cell->due.dirty = true;
 }
 
 int64_t Host::step() {
@@ -608,13 +610,16 @@ int64_t Host::step() {
   hear_links();
   tell_disk();
   operations_.step(deps_.clock.now_ns());
-  for (const GroupId group : copying_.due(deps_.clock.now_ns())) cells_.at(group).dirty = true;
+  for (const GroupId group : copying_.due(deps_.clock.now_ns())) cells_.at(group).due.dirty = true;
   int64_t next_ns = std::min(links_.step(), deps_.meta.step());
   const int64_t now_ns = deps_.clock.now_ns();
-  for (auto& [group, each] : cells_) {
-    if (registered_ && !ending_) tick(group, &each, now_ns);
-    while (each.dirty) work(group, &each);
-    if (registered_ && !ending_) next_ns = std::min(next_ns, each.tick_ns);
+  const bool decides = registered_ && !ending_;
+  for (uint16_t number = 0; number < kGroups; ++number) {
+    const GroupId group(number);
+    const Due& due = due_[number];
+    if (decides && now_ns >= due.tick_ns) tick(group, &cells_.at(group));
+    while (due.dirty) work(group, &cells_.at(group));
+    if (decides) next_ns = std::min(next_ns, due.tick_ns);
   }
   hear_links();
   return std::min(next_ns, copying_.next_ns());

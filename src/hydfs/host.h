@@ -3,6 +3,7 @@
 // One thread, the node's loop: handle() what the network brought, then step(). Nothing here decides what is right; that
 // is the replica's, and when to do it is the keeper's.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -99,18 +100,20 @@ class Host {
     Send send;
     size_t missing = 0;
   };
+  struct Due {
+    int64_t tick_ns = INT64_MAX;
+    bool dirty = false;  // The replica may have something to write or to send.
+  };
   struct Cell {
-    Cell(const ReplicaOptions& options, const ReplicaRow& row, GroupLog log, const KeeperTiming& timing)
-        : replica(options, row, std::move(log)), keeper(timing) {}
+    Cell(Replica made, const KeeperTiming& timing, Due* its) : replica(std::move(made)), keeper(timing), due(*its) {}
     Replica replica;
     Keeper keeper;
     uint64_t asked_writes = 0;
     bool registering = false;                                   // a fresh UUID
     std::map<Uuid, std::deque<std::shared_ptr<Outgoing>>> out;  // shared: a read that comes late finds it gone
-    int64_t tick_ns = 0;
     int64_t tell_ns =
         INT64_MAX;  // when peers hear of the commit index, if no entries take it along; INT64_MAX: they know
-    bool dirty = true;
+    Due& due;
   };
   struct Written {
     WriteId id;
@@ -139,7 +142,7 @@ class Host {
   void pump(GroupId group, Cell* cell);
   bool may_send(GroupId group, const Cell& cell, const Uuid& node);
   bool window_open(const Cell& cell, const Replica::Peer& peer) const;
-  void tick(GroupId group, Cell* cell, int64_t now_ns);
+  void tick(GroupId group, Cell* cell);
   bool expects_more_nodes(GroupId group, size_t targets) const;
   bool lives(const Uuid& node) const;
   void propose(GroupId group, std::optional<io::MetaTransaction> record);
@@ -154,6 +157,7 @@ class Host {
   std::set<Uuid> alive_;
   std::map<GroupId, RecoveredGroup> recovered_;  // not yet made a cell of
   std::map<GroupId, Cell> cells_;
+  std::array<Due, kGroups> due_;               // Kept apart from the cells, so that a step touches no quiet cell.
   std::map<io::ConnectionId, Uuid> accepted_;  // who dialled
   std::deque<Written> written_;
   int64_t disk_moved_ns_ = 0;  // when the first of these was asked for, or some became durable

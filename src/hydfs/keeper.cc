@@ -84,7 +84,8 @@ int64_t Keeper::tick(Replica* replica, const Around& around) {
                     trouble_since_ns_ != 0 || doubts_primary_ || (replica->leads() && !replica->serves());
   const auto lags = [&](const auto& peer) { return peer.second.acked < replica->log().end() || !peer.second.matched; };
   const bool lagging = std::any_of(replica->peers().begin(), replica->peers().end(), lags);
-  return around.now_ns + (busy || lagging || replica->waits_for_round() ? kOftenNs : kSeldomNs);
+  if (busy || lagging || replica->waits_for_round()) return around.now_ns + kOftenNs;
+  return (around.now_ns / kSeldomNs + 1) * kSeldomNs;  // All quiet groups of a node share one wake-up.
 }
 
 // A node whose member is lost may be the learner's, and well.
