@@ -43,22 +43,45 @@ void JobOutputs::look_up(JobOutput* output) {
                 if (reply->kind != hydfs::Reply::Kind::kFiles || reply->files.empty()) return create(output);
                 output->file = reply->files.front().id;
                 output->begin = reply->files.front().size;
+                if (output->begin > 0) return end_last_line(output);
                 found();
               });
+}
+
+void JobOutputs::end_last_line(JobOutput* output) {
+  const hydfs::BytesAsk last_byte{output->file, output->begin - 1, 1, std::nullopt, false};
+  calls_.call({0, hydfs::group_of(output->name), last_byte}, [this, output](const StatusOr<hydfs::Reply>& reply) {
+    if (!reply.ok()) return finish(reply.status());
+    if (reply->kind != hydfs::Reply::Kind::kBytes) return finish(hydfs::missing(output->name));
+    if (reply->text == "\n") return found();
+    hydfs::Writer& writer = add_writer(*output, false);
+    writer.open([](const StatusOr<hydfs::Opened>&) {});
+    writer.append({std::make_shared<const std::string>("\n")}, "",
+                  [this, output](const StatusOr<hydfs::Written>& written) {
+                    if (!written.ok()) return;
+                    output->begin = written->offset + 1;
+                    found();
+                  });
+  });
 }
 
 void JobOutputs::create(JobOutput* output) {
   RS_CHECK(output->file == Uuid(), "an output is created once");
   output->file = random_uuid(files_.random.next(), files_.random.next());
-  hydfs::WriterOptions options{.name = output->name, .file = output->file, .ensures = true};
+  add_writer(*output, true).open([this](const StatusOr<hydfs::Opened>& opened) {
+    if (opened.ok()) found();
+  });
+}
+
+// A failure of the writer finishes the whole operation.
+hydfs::Writer& JobOutputs::add_writer(const JobOutput& output, bool ensures) {
+  hydfs::WriterOptions options{.name = output.name, .file = output.file, .ensures = ensures};
   options.writer = random_uuid(files_.random.next(), files_.random.next());
   const size_t place = writers_.size();
   writers_.push_back(std::make_unique<hydfs::Writer>(&files_.fs.caller(), options, [this, place] {
     if (place < writers_.size() && !writers_[place]->status().ok()) finish(writers_[place]->status());
   }));
-  writers_.back()->open([this](const StatusOr<hydfs::Opened>& opened) {
-    if (opened.ok()) found();
-  });
+  return *writers_.back();
 }
 
 void JobOutputs::found() {

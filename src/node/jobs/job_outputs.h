@@ -1,5 +1,6 @@
-// Finds the output files of a job in HyDFS, and creates the missing ones. Tasks open outputs by id and never create
-// them, so this comes before a spec is written: at submission, and for the new part files of a layout.
+// Finds the output files of a job in HyDFS, creates the missing ones, and ends an unfinished last line with a newline.
+// Tasks open outputs by id and never create them, so this comes before a spec is written: at submission, and for the
+// new part files of a layout.
 #pragma once
 #include <cstddef>
 #include <functional>
@@ -20,7 +21,9 @@ class JobOutputs {
 
  private:
   void look_up(JobOutput* output);
+  void end_last_line(JobOutput* output);
   void create(JobOutput* output);
+  hydfs::Writer& add_writer(const JobOutput& output, bool ensures);
   void found();
   void finish(const Status& status);
 
