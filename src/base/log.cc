@@ -43,11 +43,30 @@ class LogFile final : public spdlog::sinks::base_sink<std::mutex> {
     target_.rotate_bytes = rotate_bytes;
     target_.kept_files = kept_files;
   }
+  LogTarget target() {
+    const std::lock_guard lock(mutex_);
+    return target_;
+  }
+  bool take_stderr(std::string_view bytes) {
+    const std::lock_guard lock(mutex_);
+    if (!target_.takes_stderr) return false;
+    while (!bytes.empty()) {  // Line by line, so that a rotation falls between two lines.
+      const size_t size = std::min(bytes.find('\n'), bytes.size() - 1) + 1;
+      write(bytes.substr(0, size));
+      bytes.remove_prefix(size);
+    }
+    flush_();
+    return true;
+  }
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t line;
     formatter_->format(message, line);
+    write({line.data(), line.size()});
+  }
+
+  void write(std::string_view line) {
     if (target_.rotate_bytes > 0 && size_ > 0 && size_ + line.size() > target_.rotate_bytes) rotate();
     size_ += std::fwrite(line.data(), 1, line.size(), file_.get());
   }
@@ -147,6 +166,16 @@ void reopen_log() {
 void limit_log(uint64_t rotate_bytes, int kept_files) {
   RS_CHECK(kept_files >= 0, "a number of files");
   if (LogFile* file = log_file()) file->limit(rotate_bytes, kept_files);
+}
+
+LogTarget log_target() {
+  LogFile* file = log_file();
+  return file == nullptr ? LogTarget() : file->target();
+}
+
+bool log_child_stderr(std::string_view bytes) {
+  LogFile* file = log_file();
+  return file != nullptr && file->take_stderr(bytes);
 }
 
 void set_log_level(LogLevel least) { logger()->set_level(spdlog_level(least)); }

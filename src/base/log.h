@@ -23,6 +23,7 @@ struct LogTarget {
   std::string path;           // appended to; empty: stderr
   uint64_t rotate_bytes = 0;  // a file that would grow beyond becomes PATH.1, that PATH.2, ...; 0: never
   int kept_files = 0;         // so many of them
+  bool takes_stderr = false;  // of child processes: see log_child_stderr()
 };
 
 // Where events from `least` on go. Until the first call warnings and errors go to stderr. Fails with the system's
@@ -33,6 +34,10 @@ Status open_log(const LogTarget& target, LogLevel least);
 void reopen_log();
 void set_log_level(LogLevel least);
 void limit_log(uint64_t rotate_bytes, int kept_files);  // as in LogTarget, from the next line on
+LogTarget log_target();                                 // With its present limits. Empty if the log goes to stderr.
+
+// Appends what a child process wrote, unchanged, so that it rotates with the log. False if the target does not take it.
+bool log_child_stderr(std::string_view bytes);
 
 bool log_enabled(LogLevel level);  // ask before building costly fields
 

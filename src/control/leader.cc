@@ -248,13 +248,16 @@ void Leader::log_paces(const JobRecord& record, int64_t now_ns, LeaderOrders* or
   if (has_ended(record.state) || now_ns < job.log_paces_ns) return;
   job.log_paces_ns = now_ns + kStepNs;
   std::string paces;
+  bool silent = true;
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* last = report(record, ProcessId(i));
     if (last == nullptr || last->state == State::kStarting) continue;
     const auto tuples = static_cast<uint64_t>(tuples_per_second(record, ProcessId(i)) + 0.5);
+    silent &= tuples == 0;
     absl::StrAppend(&paces, paces.empty() ? "" : " ", last->stage, ".", last->number, "=", tuples);
   }
-  if (!paces.empty()) orders->log.push_back({"tuples per second", {{"job", record.id}, {"tasks", paces}}});
+  if (paces.empty() || (std::exchange(job.silent, silent) && silent)) return;  // A silence is logged once.
+  orders->log.push_back({"tuples per second", {{"job", record.id}, {"tasks", paces}}});
 }
 
 void Leader::log_changes(const KnownJob& known, const LeaderFacts& facts, LeaderOrders* orders) {

@@ -92,6 +92,7 @@ class Leader {
 
     int64_t update_ns = 0;  // updates of the job may go out again
     int64_t log_paces_ns = 0;
+    bool silent = false;  // No task took in a tuple when the paces were last looked at.
     std::optional<JobState> logged;
     std::map<ProcessId, std::pair<Incarnation, ProcessReport::State>> logged_processes;
   };

@@ -175,6 +175,15 @@ TEST_F(LeaderTest, LogsTuplesPerSecondOnceASecond) {
   EXPECT_TRUE(step().log.empty());
 }
 
+TEST_F(LeaderTest, LogsTheSilenceOfAJobOnce) {
+  size_t logged = 0;
+  for (int second = 0; second < 10; ++second, now_ns_ += kSecond) {
+    hear(0, 0, State::kRunning, "", 1000);
+    for (const LeaderOrders::Event& event : step().log) logged += event.what == "tuples per second";
+  }
+  EXPECT_EQ(logged, 1u);
+}
+
 TEST_F(LeaderTest, JobsThatEndedBeforeItLedAreNoNews) {
   end_job(&record_, JobState::kFailed, "no luck", 1);
   show();

@@ -10,9 +10,13 @@
 
 namespace rs::hydfs {
 namespace {
-constexpr uint64_t kASecond = 50;                    // operations that are logged one by one
-constexpr std::string_view kFilesOfJobs = ".jobs/";  // what jobs keep for themselves (control/submitted_job.h)
-constexpr size_t kMostStaged = 1000;                 // sessions whose parts are added up
+constexpr uint64_t kASecond = 50;     // operations that are logged one by one
+constexpr size_t kMostStaged = 1000;  // sessions whose parts are added up
+
+// Jobs and streams write their own files all the time.
+bool is_internal_file(std::string_view name) {
+  return name.starts_with(".jobs/") || name.starts_with(".streams/") || name.starts_with(".stream-data/");
+}
 
 // Empty: no operation of a user.
 std::string_view name_of(const EntryHead& head) {
@@ -49,6 +53,7 @@ void OperationLog::step(int64_t now_ns) {
 void OperationLog::received(GroupId group, const EntryHead& head, Replica* replica, int64_t now_ns) {
   RS_CHECK(replica != nullptr && head.at.index.value > 0, "an entry of a log");
   if (!log_enabled(LogLevel::kInfo) || replica->row().source != Uuid()) return;
+  if (replica->table().is_of_job(head)) return;  // A sink appends with every epoch.
   if (head.kind == EntryKind::kStage && staged_.size() < kMostStaged) staged_[head.writer] += head.length;
   if (head.kind == EntryKind::kExpire) staged_.erase(head.writer);
   const std::string_view what = name_of(head);
@@ -58,7 +63,7 @@ void OperationLog::received(GroupId group, const EntryHead& head, Replica* repli
   if (head.kind == EntryKind::kCommitStage) staged_.erase(head.writer);
   const FileRow* file = replica->table().find(head.file);
   const std::string& name = file != nullptr && !file->name.empty() ? file->name : head.name;
-  if (name.starts_with(kFilesOfJobs) || !may_log(now_ns)) return;  // logs of tasks are written all the time
+  if (is_internal_file(name) || !may_log(now_ns)) return;
   Operation operation{head.at, std::string(what), name, head.writer == Uuid() ? "none" : uuid_text(head.writer), bytes};
   if (operation.file.empty()) operation.file = uuid_text(head.file);
   log_event(LogLevel::kInfo, absl::StrCat(operation.what, " received"),

@@ -8,6 +8,7 @@
 #include "io/address.h"
 #include "io/real/cgroup.h"
 #include "io/real/guardian.h"
+#include "io/real/heap_trimmer.h"
 #include "io/real/key_sources.h"
 #include "io/real/network.h"
 #include "io/real/real.h"
@@ -17,8 +18,6 @@
 namespace rs {
 namespace {
 constexpr size_t kStartPieceBytes = 64u << 10;
-constexpr uint64_t kLogFileBytes = 64u << 20;
-constexpr int kOlderLogFiles = 1;
 
 // The node writes it and closes the pipe.
 StatusOr<TaskStart> read_start() {
@@ -54,7 +53,8 @@ class TaskCommand final : public io::Loop {
       if (!guardian.ok()) return guardian.status();
       children_ = *std::move(guardian);
     }
-    if (!start->log.empty()) RS_RETURN_IF_ERROR(open_log({start->log, kLogFileBytes, kOlderLogFiles}, LogLevel::kInfo));
+    const LogTarget log{start->log, start->log_bytes, static_cast<int>(start->log_files), true};
+    if (!log.path.empty()) RS_RETURN_IF_ERROR(open_log(log, LogLevel::kInfo));
     if (const std::string note = children_ ? io::limits_without_cgroup() : ""; !note.empty())
       log_event(LogLevel::kInfo, "limits of the program", {{"note", note}});
     io::tune_allocator(size_t{32} << 20);
@@ -74,9 +74,13 @@ class TaskCommand final : public io::Loop {
     runner_->join();
     return process_->status();
   }
-  io::Wake step() override { return process_->step(); }
+  io::Wake step() override {
+    heap_.step(clock_->now_ns());
+    return process_->step();
+  }
 
  private:
+  io::HeapTrimmer heap_;
   std::unique_ptr<io::Children> children_;
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();

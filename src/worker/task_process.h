@@ -20,13 +20,15 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   std::string record;  // encode_record(): the one that assigned it, never an older one (E11)
   ProcessId process;
   Incarnation incarnation;
-  io::Endpoint node;       // where its node listens for it
-  io::Endpoint listen;     // where it listens for its peers
-  std::string log;         // the file of its log; empty: none
-  std::string programs;    // the folder where its node keeps shipped programs (shipped_programs.h)
-  std::string name;        // of the node, for people
-  uint16_t last_port = 0;  // If the port of `listen` is taken, it tries the next ones up to this.
-  std::string key_file;    // of the cluster, for TLS
+  io::Endpoint node;                        // where its node listens for it
+  io::Endpoint listen;                      // where it listens for its peers
+  std::string log;                          // the file of its log; empty: none
+  std::string programs;                     // the folder where its node keeps shipped programs (shipped_programs.h)
+  std::string name;                         // of the node, for people
+  uint16_t last_port = 0;                   // If the port of `listen` is taken, it tries the next ones up to this.
+  std::string key_file;                     // of the cluster, for TLS
+  uint64_t log_bytes = uint64_t{16} << 20;  // The log rotates like the node's (LogTarget).
+  uint32_t log_files = 4;
 };
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
@@ -24,7 +25,7 @@ template <class Fields>
 void fields_of(StartBytes& bytes, Fields& f) {
   TaskStart& start = bytes.start;
   f(start.job, start.record, start.process, start.incarnation, bytes.node, bytes.listen, start.log, start.programs,
-    start.name, start.last_port, start.key_file);
+    start.name, start.last_port, start.key_file, start.log_bytes, start.log_files);
 }
 }  // namespace
 
@@ -35,8 +36,13 @@ std::string encode_start(const TaskStart& start) {
 
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
   StartBytes read;
-  // During an upgrade an older node starts this binary. It sends neither last_port nor key_file.
-  const bool whole = read_fields(bytes, &read) || read_fields(std::string(bytes).append(2, '\0'), &read);
+  // During an upgrade an older node starts this binary. It sends no limits of the log, and perhaps neither last_port
+  // nor key_file.
+  std::string limits;
+  put_varint(&limits, read.start.log_bytes);
+  put_varint(&limits, read.start.log_files);
+  const auto reads_with = [&](const std::string& missing) { return read_fields(std::string(bytes) + missing, &read); };
+  const bool whole = reads_with("") || reads_with(limits) || reads_with(std::string(2, '\0') + limits);
   const StatusOr<io::Endpoint> node = io::parse_endpoint(read.node), listen = io::parse_endpoint(read.listen);
   if (!whole || !node.ok() || !listen.ok())
     return make_error(ErrorId::kStateDamaged, "what a task is to start with can't be read");

@@ -10,5 +10,12 @@ TEST(TaskStart, OfANodeWithoutTlsIsStillRead) {
   EXPECT_EQ(start->name, "n1");
   EXPECT_EQ(start->key_file, "");
 }
+
+TEST(TaskStart, WithoutLimitsOfTheLogHasTheUsualOnes) {
+  const auto start = decode_start("\3job\6record\1\2\7unix:/n\7unix:/t\3log\1p\2n1\7\3key");
+  ASSERT_TRUE(start.ok()) << start.status();
+  EXPECT_EQ(start->key_file, "key");
+  EXPECT_EQ(start->log_bytes, TaskStart().log_bytes);
+}
 }  // namespace
 }  // namespace rs

@@ -23,7 +23,10 @@ struct JobLine {
   std::string time;        // of the line, or of the one before it in the same file
   std::string node, file;  // file: without its folder
   std::string text;
-  bool operator<(const JobLine& other) const { return time < other.time; }
+  int rotations = 0;  // The number after ".log". A higher one has older lines.
+  bool operator<(const JobLine& other) const {
+    return time != other.time ? time < other.time : rotations > other.rotations;
+  }
 };
 
 bool has_time(std::string_view text) {
@@ -87,7 +90,7 @@ class JobLogs {
     const std::string since = seconds_.empty() ? "" : seconds_.front();
     const std::string folder = "jobs/" + id_ + "/";
     const Json body = {{"arguments", {"-a", "-E", "-e", pattern_since(since)}},
-                       {"files", folder + (only_events_ ? "leader.log" : "*.log")}};
+                       {"files", folder + (only_events_ ? "leader.log*" : "*.log*")}};
     FrameReader frames;
     std::string input;
     Status bad;
@@ -135,7 +138,8 @@ class JobLogs {
     std::string& last = last_time_[line.node + ":" + line.file];
     if (has_time(line.text)) last = line.text.substr(0, line.text.find(' '));
     line.time = last;
-    if (line.file.ends_with(".log")) line.file.resize(line.file.size() - 4);
+    std::from_chars(line.file.data() + line.file.rfind('.') + 1, line.file.data() + line.file.size(), line.rotations);
+    line.file.resize(std::min(line.file.rfind(".log"), line.file.size()));  // A line keeps its name when it is rotated.
     read_.push_back(std::move(line));
     if (!first_) return;
     constexpr size_t kSpareLines = 10'000;  // sorting has its price

@@ -22,7 +22,7 @@ struct Ends {  // ours; of the first two one is there
 
 class GuardedChild final : public Child {
  public:
-  GuardedChild(Ends ends, Descriptor log, size_t tail_bytes)
+  GuardedChild(Ends ends, std::string log, size_t tail_bytes)
       : in_(std::move(ends.in)),
         file_(std::move(ends.file)),
         out_(std::move(ends.out)),
@@ -192,12 +192,8 @@ Status await_exec(int report, const std::string& program) {
 StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec& spec) {
   if (spec.argv.empty()) return absl::InvalidArgumentError("start: no program is named");
   if (has_nul(spec.argv) || has_nul(spec.env)) return absl::InvalidArgumentError("start: a word holds a NUL byte");
-  Descriptor log;
-  if (!spec.stderr_path.empty()) {
-    log = Descriptor(uninterrupted(
-        [&] { return ::open(spec.stderr_path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, 0666); }));
-    if (!log.valid()) return os_error(errno, "open", spec.stderr_path);
-  }
+  if (!spec.stderr_path.empty() && !open_to_append(spec.stderr_path).valid())
+    return os_error(errno, "open", spec.stderr_path);
   Ends ours;
   {
     StartOrder order;
@@ -208,6 +204,6 @@ StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec
     RS_RETURN_IF_ERROR(send_order(orders, order));
   }  // closed here, so that the report ends when the child closes its end
   RS_RETURN_IF_ERROR(await_exec(ours.report.get(), spec.argv.front()));
-  return std::make_unique<GuardedChild>(std::move(ours), std::move(log), spec.stderr_tail_bytes);
+  return std::make_unique<GuardedChild>(std::move(ours), spec.stderr_path, spec.stderr_tail_bytes);
 }
 }  // namespace rs::io

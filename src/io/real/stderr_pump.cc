@@ -1,6 +1,9 @@
 #include "io/real/stderr_pump.h"
 
+#include <fcntl.h>
+
 #include "base/check.h"
+#include "base/log.h"
 
 namespace rs::io {
 namespace {
@@ -10,7 +13,12 @@ constexpr size_t kDeferredBytes = 1 << 20;
 constexpr int64_t kHoldNs = 100'000'000;  // from a program's last words to its end
 }  // namespace
 
-StderrPump::StderrPump(Descriptor from, Descriptor to, size_t tail_bytes)
+Descriptor open_to_append(const std::string& path) {
+  return Descriptor(
+      uninterrupted([&] { return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, 0666); }));
+}
+
+StderrPump::StderrPump(Descriptor from, std::string to, size_t tail_bytes)
     : from_(std::move(from)), to_(std::move(to)), tail_bytes_(tail_bytes) {
   RS_CHECK(from_.valid(), "a pump has a pipe");
 }
@@ -36,7 +44,8 @@ std::string StderrPump::take_tail() {
 
 // A log that cannot be written (full disk, closed terminal) is no reason to fail the job.
 void StderrPump::show(size_t bytes) {
-  write_all(STDERR_FILENO, std::string_view(held_).substr(0, bytes));
+  const std::string_view shown = std::string_view(held_).substr(0, bytes);
+  if (!shown.empty() && !log_child_stderr(shown)) write_all(STDERR_FILENO, shown);
   held_.erase(0, bytes);
 }
 
@@ -62,10 +71,10 @@ bool StderrPump::move_some() {
     from_.reset();
     return false;
   }
-  if (to_.valid())
-    write_all(to_.get(), bytes);
-  else
+  if (to_.empty())
     hold(bytes);
+  else if (const Descriptor file = open_to_append(to_); file.valid())
+    write_all(file.get(), bytes);
   tail_.append(bytes);
   if (tail_.size() > 2 * tail_bytes_) tail_.erase(0, tail_.size() - tail_bytes_);
   return true;

@@ -9,10 +9,12 @@
 #include "io/real/descriptor.h"
 
 namespace rs::io {
+Descriptor open_to_append(const std::string& path);  // Creates the file. Not valid: see errno.
+
 class StderrPump {
  public:
-  // `to` not valid: our own stderr.
-  StderrPump(Descriptor from, Descriptor to, size_t tail_bytes);
+  // The file `to` is opened for each write, because it may rotate. Empty: our log if it takes this, else our stderr.
+  StderrPump(Descriptor from, std::string to, size_t tail_bytes);
   ~StderrPump();
 
   void pump(int64_t now_ns);          // one read at most
@@ -26,7 +28,7 @@ class StderrPump {
   void show(size_t bytes);  // the first of what is held
 
   Descriptor from_;  // closed at its end
-  const Descriptor to_;
+  const std::string to_;
   const size_t tail_bytes_;
   std::string tail_;  // up to twice tail_bytes_, so that cutting costs little for each byte
   std::string held_;  // the end of what was said, not shown yet

@@ -12,10 +12,7 @@ class StderrPumpTest : public testing::Test {
  protected:
   StderrPumpTest() { RS_CHECK(set_nonblocking(pipe_.read.get()) == 0, "a pipe"); }
 
-  StderrPump pump(size_t tail_bytes) {
-    return {std::move(pipe_.read), Descriptor(::open(log_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)),
-            tail_bytes};
-  }
+  StderrPump pump(size_t tail_bytes) { return {std::move(pipe_.read), log_, tail_bytes}; }
   void say(std::string_view text) { ASSERT_EQ(write_all(pipe_.write.get(), text), 0); }
 
   ScratchFolder scratch_;
@@ -61,7 +58,7 @@ TEST_F(StderrPumpTest, KeepsItsTailAfterTheEnd) {
 }
 
 TEST_F(StderrPumpTest, ALogThatCannotBeWrittenCostsNothingElse) {
-  StderrPump p(std::move(pipe_.read), Descriptor(::open("/dev/full", O_WRONLY | O_CLOEXEC)), 100);
+  StderrPump p(std::move(pipe_.read), "/dev/full", 100);
   say("lost in the log");
   p.pump(0);
   EXPECT_EQ(p.take_tail(), "lost in the log");
@@ -71,7 +68,7 @@ TEST_F(StderrPumpTest, OurStderrShowsTheLastWordsUnlessTheErrorDoes) {
   constexpr int64_t kLater = 1'000'000'000;
   testing::internal::CaptureStderr();
   {
-    StderrPump p(std::move(pipe_.read), Descriptor(), 12);
+    StderrPump p(std::move(pipe_.read), "", 12);
     say("early\n");
     p.pump(kLater);
     p.pump(kLater + 1);

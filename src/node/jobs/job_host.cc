@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "io/address.h"
+#include "node/jobs/job_log_files.h"
 #include "node/jobs/job_scaling.h"
 
 namespace rs {
@@ -89,6 +90,7 @@ int64_t JobHost::step() {
   keep_lease(now_ns);
   lead(nodes_, now_ns);
   tell_processes();
+  bound_logs(now_ns);
   give_up_questions(now_ns);
   send_waiting(now_ns);
   const int64_t meta_ns = deps_.meta.step();
@@ -344,6 +346,7 @@ Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const Sub
   }
   RS_RETURN_IF_ERROR(deps_.directory.make(absl::StrCat(options_.log_root, "/jobs/", order.job)));
   const std::string& task = job->graph.tasks[job->processes[order.process.value][0].value].name;
+  const LogTarget own_log = log_target();
   const TaskStart start{.job = encode_job(*job),
                         .record = encode_record(known.record),
                         .process = order.process,
@@ -356,10 +359,29 @@ Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const Sub
                         .programs = options_.folder + "/programs",
                         .name = options_.name,
                         .last_port = options_.last_task_port,
-                        .key_file = options_.key_file};
+                        .key_file = options_.key_file,
+                        .log_bytes = own_log.rotate_bytes,
+                        .log_files = static_cast<uint32_t>(own_log.kept_files)};
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));
+}
+
+// The logs of a job stay as long as its record. Their age protects them while this node does not know the records yet.
+void JobHost::bound_logs(int64_t now_ns) {
+  constexpr int64_t kHourNs = 3600 * kSecond, kKeptNs = 7 * 24 * kHourNs;
+  if (now_ns < rotate_logs_ns_) return;
+  rotate_logs_ns_ = now_ns + kSecond;
+  LogTarget log = log_target();
+  for (const auto& [id, job] : known_.all()) {
+    if (!leader_ || has_ended(job.record.state)) continue;
+    log.path = absl::StrCat(options_.log_root, "/jobs/", id, "/leader.log");
+    rotate_if_full(log, &deps_.directory);
+  }
+  if (now_ns < remove_logs_ns_ || !leadership_.key()) return;
+  remove_logs_ns_ = now_ns + kHourNs;
+  const auto known = [this](const std::string& job) { return known_.find(job) != nullptr; };
+  remove_old_job_logs(options_.log_root, known, deps_.clock.wall_ns() - kKeptNs, &deps_.directory);
 }
 
 // Each process hears of a newer record, and of endpoints of its peers that are new.

@@ -110,6 +110,7 @@ class JobHost {
   Obstacles obstacles() const;
   JobAnswer answer_without_leader(const std::string& job) const;
   io::Endpoint socket(const std::string& name) const;
+  void bound_logs(int64_t now_ns);
   int64_t now_ns() const { return deps_.clock.now_ns(); }
 
   const JobHostOptions options_;
@@ -142,6 +143,7 @@ class JobHost {
   std::vector<ProcessOrder> starting_;
   int64_t start_ns_ = 0;                    // a start failed for lack of room, and the next one waits until then
   std::map<std::string, JobVersion> told_;  // what the processes of each job here know
+  int64_t rotate_logs_ns_ = 0, remove_logs_ns_ = 0;  // When these are due next.
 
   uint64_t last_question_ = 0;
   std::map<uint64_t, Waiting> questions_;
