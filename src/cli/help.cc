@@ -18,6 +18,7 @@
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
 #include "cli/render.h"
+#include "cli/stream/help_page.h"
 #include "operators/registry.h"
 
 namespace rs {
@@ -26,11 +27,11 @@ constexpr size_t kColumns = 80;
 constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
-constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kDlqPage,     kPipelinePage,   kVerbsPage,
-                               kTablesPage,     kJobFilePage,  kStatePage,  kSparkPage,   kNodePage,       kNodeRunPage,
-                               kNodeConfigPage, kMachinesPage, kStatusPage, kConfigPage,  kLogsPage,       kGrepPage,
-                               kFsPage,         kShellPage,    kDevPage,    kExplainPage, kCompletionPage, kVersionPage,
-                               kExitPage,       kErrorsPage,   kManPage};
+constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kDlqPage,    kPipelinePage, kVerbsPage,
+                               kTablesPage,     kJobFilePage,  kStatePage,  kSparkPage,  kNodePage,     kNodeRunPage,
+                               kNodeConfigPage, kMachinesPage, kStatusPage, kConfigPage, kLogsPage,     kGrepPage,
+                               kFsPage,         kStreamPage,   kShellPage,  kDevPage,    kExplainPage,  kCompletionPage,
+                               kVersionPage,    kExitPage,     kErrorsPage, kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");

@@ -20,7 +20,7 @@ Kill the second one and run it again: it goes on where it was.
 
 Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
           node, dev, fs, status, config, logs, grep, shell, explain, help,
-          dlq, token, key, export, completion, version.
+          stream, dlq, token, key, export, completion, version.
 More: rainstorm help
 )";
 
