@@ -17,12 +17,14 @@ def ticks(most):
 
 
 class Chart:
-    """`lines`: [(name, [(x, y)], dashed)]. `log`: both axes by powers of ten, for values above 0."""
+    """`lines`: [(name, [(x, y)], dashed)]. `log`: both axes by powers of ten, for values above 0.
+    `dense`: there are too many points to mark and label each, so the x axis has round numbers from 0."""
 
-    def __init__(self, title, x_label, y_label, lines, log=False):
+    def __init__(self, title, x_label, y_label, lines, log=False, dense=False):
         self.title, self.x_label, self.y_label, self.lines, self.log = title, x_label, y_label, lines, log
+        self.dense = dense
         points = [point for _, line, _ in lines for point in line]
-        self.x_values = sorted({x for x, _ in points})
+        self.x_values = ticks(max(x for x, _ in points)) if dense else sorted({x for x, _ in points})
         heights = [y for _, y in points]
         self.y_ticks = ticks(max(heights))
         if log:
@@ -59,8 +61,8 @@ class Chart:
             colour = COLOURS[number % len(COLOURS)]
             dash = ' stroke-dasharray="6 4"' if dashed else ""
             path = " ".join(f"{self.x(x):.1f},{self.y(y):.1f}" for x, y in line)
-            yield f'<polyline points="{path}" fill="none" stroke="{colour}" stroke-width="2"{dash}/>'
-            for x, y in line:
+            yield f'<polyline points="{path}" fill="none" stroke="{colour}" stroke-width="{1 if self.dense else 2}"{dash}/>'
+            for x, y in [] if self.dense else line:
                 yield f'<circle cx="{self.x(x):.1f}" cy="{self.y(y):.1f}" r="3" fill="{colour}"/>'
             y = TOP + 12 + 18 * number
             yield (f'<line x1="{WIDTH - RIGHT + 12}" x2="{WIDTH - RIGHT + 36}" y1="{y - 4}" y2="{y - 4}" '

@@ -33,6 +33,11 @@ class Plots(unittest.TestCase):
         chart = Chart("<t>", "x", "y", [("a & b", [(1, 1)], False), ("c", [(1, 2), (2, 3)], True)])
         self.assertEqual(len(minidom.parseString(chart.svg()).getElementsByTagName("polyline")), 2)
 
+    def test_a_dense_chart_has_round_labels_and_no_marks(self):
+        chart = Chart("t", "x", "y", [("a", [(x / 20, x) for x in range(1, 900)], False)], dense=True)
+        self.assertEqual(chart.x_values, [0, 10, 20, 30, 40, 50])
+        self.assertNotIn("<circle", chart.svg())
+
 
 if __name__ == "__main__":
     unittest.main()
