@@ -174,6 +174,7 @@ TEST(Replica, OfDeletedFilesARemnantStays) {
 // The root of a task log gets such appends for as long as its job runs.
 TEST(Replica, OldAppendsOfAJobWithoutBytesAreSwept) {
   Group group(4, 3);
+  group.probe_all(1);
   group.submit(1, proposal(EntryKind::kCreate));
   EntryHead open = proposal(EntryKind::kOpenWriter);
   open.part = kOfJob;

@@ -14,7 +14,7 @@ constexpr uint64_t kSpareBytes = uint64_t{256}
 constexpr size_t kBufferBytes = size_t{1} << 20;
 constexpr size_t kCopiedPayloadBytes = size_t{32} << 10;  // a larger one is worth a write of its own
 constexpr uint64_t kSmallSync = uint64_t{64} << 10;
-constexpr uint64_t kSmallIndex = uint64_t{1} << 20;
+constexpr uint64_t kMostIndexBytes = uint64_t{2} << 20;
 constexpr uint64_t kZeros = uint64_t{1} << 20;
 }  // namespace
 
@@ -82,11 +82,11 @@ Status SegmentWriter::flush() {
   return Ok();
 }
 
-// The index is built in memory, so one that is mostly a copy of its segment is given up early.
+// The index is built in memory, so it is given up for a segment of many small records. A boot then reads the segment.
 void SegmentWriter::add_to_index(uint64_t offset, std::string_view header_and_head) {
   if (!index_) return;
   index_->add(offset, header_and_head);
-  if (index_->size() > std::min(options_.index_bytes, std::max(kSmallIndex, end_ / 4))) index_.reset();
+  if (index_->size() > std::min(options_.index_bytes, kMostIndexBytes)) index_.reset();
 }
 
 StatusOr<FoundRecord> SegmentWriter::put(Record record, const Payload& payload, bool read_soon) {
