@@ -53,6 +53,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(logs TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/logs --binary $<TARGET_FILE:rainstorm>)
     rs_test(queries TIMEOUT 1200 LABEL job CLUSTER COMMAND ${tests}/queries --binary $<TARGET_FILE:rainstorm>)
     rs_test(meta TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/meta --binary $<TARGET_FILE:rainstorm>)
+    rs_test(released TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/released --binary $<TARGET_FILE:rainstorm>)
   endif()
   rs_test(acceptance_nodes TIMEOUT 1200 LABEL job CLUSTER
           COMMAND ${tests}/acceptance/nodes --short --binary $<TARGET_FILE:rainstorm>)
