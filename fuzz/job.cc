@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/file/inputs.h"
 #include "plan/identity.h"
-#include "plan/inputs.h"
 #include "plan/job.h"
 #include "plan/job_file.h"
 #include "plan/job_text.h"
@@ -22,7 +22,7 @@ void try_line(std::string_view line) {
     RS_CHECK(!report.details.empty() && report.details[0].first == "where", "it says where");
     return;
   }
-  RS_CHECK((job->source.kind == rs::SourceSpec::Kind::kStdin) == job->source.paths.empty(), "sources have paths");
+  RS_CHECK(job->source.is_stdin() == job->source.paths.empty(), "sources have paths");
   for (const rs::StageSpec& stage : job->stages) {
     RS_CHECK(!stage.argv.empty() && !stage.argv[0].empty(), "stages have names");
     RS_CHECK(stage.parallel <= rs::kMaxParallel, "a bound");

@@ -66,6 +66,8 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
             COMMAND ${tests}/acceptance/hydfs --short --binary $<TARGET_FILE:rainstorm>)
     rs_test(files TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/files --binary $<TARGET_FILE:rainstorm>)
     rs_test(failures TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/failures --binary $<TARGET_FILE:rainstorm>)
+    rs_test(live TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/live --binary $<TARGET_FILE:rainstorm>)
+    rs_test(streams TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/streams --binary $<TARGET_FILE:rainstorm>)
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER
             COMMAND ${tests}/chaos/jobs --short --binary $<TARGET_FILE:rainstorm>)

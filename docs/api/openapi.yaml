@@ -794,7 +794,11 @@ components:
         text: { type: string, description: "as it was submitted" }
         warning: { type: string, description: "in the answer to a submission: a failure that this cluster would not survive" }
         delivery: { type: string, enum: [exactly-once, at-least-once] }
-        output: { type: string, description: "the file of the cluster that it writes; with a slash at its end, all that begin so" }
+        sink: { type: string, description: "the connector of its output: hydfs or stream" }
+        output: { type: string, description: "the stream or file that it writes; with a slash at its end, all files that begin so" }
+        endless: { type: boolean, description: "its source never ends" }
+        lag_bytes: { type: integer, description: "of an endless job: input that exists and has not been processed" }
+        expiring_bytes: { type: integer, description: "the part of lag_bytes that has used up three quarters of its retention" }
         output_begin: { type: integer, description: "the size of that file at submission: the job's own bytes stand behind it; 0 for several files" }
         submitted: { type: string, format: date-time }
         ended: { type: string, format: date-time }

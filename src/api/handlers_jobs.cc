@@ -28,6 +28,10 @@ Json json_of(const JobInfo& job) {
                {"retries", job.restarts},
                {"duplicates_rejected", job.duplicates_rejected}});
   if (job.missing_numbers > 0) json["missing_numbers"] = job.missing_numbers;
+  json["sink"] = job.sink;
+  json["endless"] = job.endless;
+  if (job.endless && job.ended_wall_ns == 0) json["lag_bytes"] = job.lag_bytes;
+  if (job.expiring_bytes > 0) json["expiring_bytes"] = job.expiring_bytes;
   return json;
 }
 

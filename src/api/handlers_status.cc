@@ -30,25 +30,41 @@ Json json_of(const FilesHealth& health) {
   return json;
 }
 
-// The status, when the file system has said how it is.
+// The status, once the file system has reported its health and the leader its jobs.
 class StatusReply final : public LateReply {
  public:
-  StatusReply(Json status, std::unique_ptr<FileOperation> operation)
-      : status_(std::move(status)), operation_(std::move(operation)) {}
+  StatusReply(Json status, std::unique_ptr<FileOperation> health, std::unique_ptr<JobOperation> jobs)
+      : status_(std::move(status)), health_(std::move(health)), jobs_(std::move(jobs)) {}
 
-  std::optional<StatusOr<ApiReply>> poll(int64_t) override {
-    RS_CHECK(operation_ != nullptr && status_.is_object(), "what the files say is added to the rest");
-    for (;;) {
-      const FileStep step = operation_->next();
-      if (step.kind == FileStep::Kind::kNothing) return std::nullopt;
+  std::optional<StatusOr<ApiReply>> poll(int64_t waited_ms) override {
+    constexpr int64_t kJobsPatienceMs = 1'000;  // A status is wanted most when there is no leader.
+    RS_CHECK(status_.is_object(), "what the others report is added to the node's own status");
+    while (health_) {
+      const FileStep step = health_->next();
+      if (step.kind == FileStep::Kind::kNothing) break;
       if (step.kind == FileStep::Kind::kHealth) status_["files"] = json_of(step.health);
-      if (step.kind == FileStep::Kind::kEnd) return json_reply(status_);
+      if (step.kind == FileStep::Kind::kEnd) health_.reset();
     }
+    if (const auto answer = jobs_ ? jobs_->poll() : std::nullopt) {
+      jobs_.reset();
+      if (answer->ok()) warn_of_retention((*answer)->jobs);
+    }
+    if (health_ || (jobs_ && waited_ms < kJobsPatienceMs)) return std::nullopt;
+    return json_reply(status_);
   }
 
  private:
+  void warn_of_retention(const std::vector<JobInfo>& jobs) {
+    for (const JobInfo& job : jobs)
+      if (job.expiring_bytes > 0)
+        status_["warnings"].push_back(job.id + " is " + std::to_string(job.lag_bytes) +
+                                      " bytes behind its stream, and retention will soon delete " +
+                                      std::to_string(job.expiring_bytes) + " of them; then the job stops");
+  }
+
   Json status_;
-  const std::unique_ptr<FileOperation> operation_;
+  std::unique_ptr<FileOperation> health_;
+  std::unique_ptr<JobOperation> jobs_;
 };
 }  // namespace
 
@@ -84,7 +100,9 @@ StatusOr<ApiReply> get_status(const ApiRequest&, const NodeService& node) {
                      {"warnings", warnings}};
   if (node.files == nullptr) return json_reply(json);
   ApiReply reply;
-  reply.late = std::make_unique<StatusReply>(json, node.files->begin({.kind = FileOrder::Kind::kHealth}));
+  reply.late = std::make_unique<StatusReply>(
+      json, node.files->begin({.kind = FileOrder::Kind::kHealth}),
+      node.jobs != nullptr && node.jobs->has_live_jobs() ? node.jobs->begin({}) : nullptr);
   return reply;
 }
 

@@ -8,7 +8,8 @@ namespace rs {
 namespace {
 bool changes_nothing(const storage::Request& request) {
   return std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::Read>(request) ||
-         std::holds_alternative<storage::WatchStream>(request) || std::holds_alternative<storage::WatchFiles>(request);
+         std::holds_alternative<storage::WatchStream>(request) ||
+         std::holds_alternative<storage::WatchFiles>(request) || std::holds_alternative<storage::ListFiles>(request);
 }
 
 ApiReply encoded_reply(StatusOr<storage::Reply> reply) {

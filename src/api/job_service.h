@@ -42,7 +42,7 @@ struct JobInfo {
   std::string state;          // "RUNNING", "WAITING", "DRAINING", "FINISHED", "FAILED", "CANCELED"
   std::string reason;         // WAITING: for what; FAILED: the error
   std::string delivery;       // "exactly-once", "at-least-once"
-  std::string output;         // the HyDFS file
+  std::string output;         // the HyDFS file, or the stream
   uint64_t output_begin = 0;  // its size at submission
   int64_t submitted_wall_ns = 0, ended_wall_ns = 0;  // ended: 0 while it runs
   double seconds = 0;                                // from its submission to its end, or until now
@@ -50,6 +50,10 @@ struct JobInfo {
   uint64_t tasks = 0, restarts = 0, duplicates_rejected = 0;
   uint64_t missing_numbers = 0;  // Of a finished job: lines that its aggregates left out.
   double rate = 0;               // tuples/s that the sources read now
+  std::string sink = "hydfs";    // The scheme that `output` is a name of.
+  bool endless = false;
+  // Of a stream or of followed files: input that is not yet processed, and the part that retention will delete soon.
+  uint64_t lag_bytes = 0, expiring_bytes = 0;
 };
 
 struct JobTask {  // a process, as people see it
@@ -104,5 +108,6 @@ class JobService {
  public:
   virtual ~JobService() = default;
   virtual std::unique_ptr<JobOperation> begin(const JobOrder& order) = 0;
+  virtual bool has_live_jobs() const { return false; }  // True if a job that has not ended may be reading a stream.
 };
 }  // namespace rs

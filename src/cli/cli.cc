@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/client.h"
+#include "cli/client/cluster_call.h"
 #include "cli/client/local_file.h"
 #include "cli/completion.h"
 #include "cli/dev.h"
@@ -191,7 +192,7 @@ RunWatch Commands::watch(ProgressLine* line) {
     line->clear();
     console_.err(invocation_.json ? JsonObject().text("note", text).str() + "\n" : "note: " + text + "\n");
   };
-  const bool data_on_terminal = invocation_.run.job.sink.kind == SinkSpec::Kind::kStdout && console_.stdout_is_terminal;
+  const bool data_on_terminal = invocation_.run.job.sink.is_stdout() && console_.stdout_is_terminal;
   if (!invocation_.json && !data_on_terminal && console_.may_animate())
     watch.progress = [line](const Progress& now) { line->show(now); };
   return watch;
@@ -199,6 +200,7 @@ RunWatch Commands::watch(ProgressLine* line) {
 
 int Commands::run() {
   ProgressLine line(console_);
+  invocation_.run.connect = cluster_connector(invocation_.run_cluster, invocation_.run_node, console_, backend_.client);
   const auto report = invocation_.spark_master.empty()
                           ? backend_.run(invocation_.run, watch(&line))
                           : run_on_spark(invocation_.run, invocation_.spark_master, watch(&line));
@@ -209,7 +211,7 @@ int Commands::run() {
 
 int Commands::end_of_run(const RunReport& report) {
   constexpr int kSignalBase = 128;
-  const bool data_on_stdout = invocation_.run.job.sink.kind == SinkSpec::Kind::kStdout;
+  const bool data_on_stdout = invocation_.run.job.sink.is_stdout();
   if (invocation_.json)
     (data_on_stdout ? console_.err : console_.out)(end_json(invocation_.run, report, invocation_.profile.has_value()));
   else if (!invocation_.quiet && report.end != RunEnd::kReaderGone)

@@ -29,7 +29,7 @@ struct Raw : FailureOptions {
   bool help = false, version = false, json = false, quiet = false;
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
   std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile, engine;
-  std::string config_file, folder, meta;
+  std::string config_file, folder, meta, run_cluster, run_node;
   bool detach = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
 };
@@ -89,6 +89,8 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_option("--program-memory", raw->program_memory);
   run->add_option("--program-processes", raw->program_processes);
   run->add_option("--save", raw->save);
+  run->add_option("--cluster", raw->run_cluster);
+  run->add_option("--node", raw->run_node);
   run->add_flag("--profile{-}", raw->profile);  // --profile, or --profile=FILE
   run->add_flag("-n,--plan", raw->plan);
   run->add_flag("--fresh", raw->fresh);
@@ -170,7 +172,8 @@ Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
   RS_RETURN_IF_ERROR(read_failure_options(raw, &policy));
   run->quarantine = policy.quarantine_file;
   if (policy.quarantines && run->quarantine.empty()) {
-    const std::string& output = run->job.sink.path;
+    const std::string& path = run->job.sink.path;
+    const std::string output = run->job.sink.on_cluster() ? path.substr(path.rfind('/') + 1) : path;
     run->quarantine = (output.empty() || output.starts_with("/dev/") ? "rainstorm" : output) + ".quarantine";
   }
   if (policy.max_line_bytes > 0) run->max_line_bytes = policy.max_line_bytes;
@@ -324,6 +327,8 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   to->plan = raw.plan;
   RS_RETURN_IF_ERROR(read_engine(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
+  to->run_cluster = raw.run_cluster;
+  to->run_node = raw.run_node;
   return raw.save.empty() ? Ok() : read_save(raw, to);
 }
 

@@ -35,6 +35,7 @@ struct Invocation {
   std::optional<std::string> profile;  // kRun: say where the time went; a name: also as a picture, into that file
   RunOptions run;                      // kRun, kSave, kExport
   std::string spark_master;            // kRun; empty: the embedded engine runs the job
+  std::string run_cluster, run_node;   // kRun: --cluster and --node, for a source or a sink in a cluster
   std::string save, saved;             // kSave: the file, and what it is to hold
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 

@@ -68,7 +68,7 @@ std::string_view end_name(RunEnd end) {
 std::string stopped_text(const RunOptions& options, const RunReport& report) {
   std::string text = "stopped by signal " + std::to_string(report.signal);
   if (options.state) return text + "; the same command goes on from here";
-  return text + (options.job.sink.kind == SinkSpec::Kind::kFile ? "; the output file was not touched" : "");
+  return text + (options.job.sink.is_local_file() ? "; the output file was not touched" : "");
 }
 }  // namespace
 

@@ -58,7 +58,7 @@ TEST(Render, EndLine) {
   const std::string numbers =
       "12,345,678 tuples in, 1,234 out, 2.00 s, 6.17 M tuples/s, 500 MB/s, duplicates rejected 7\n";
   EXPECT_EQ(end_line(options, report(RunEnd::kFinished)), numbers);
-  options.job.sink = {SinkSpec::Kind::kFile, "x"};
+  options.job.sink = {{"file", "x"}};
   EXPECT_EQ(end_line(options, report(RunEnd::kStopped)),
             "stopped by signal 2; the output file was not touched: " + numbers);
   options.state = "/s/wc";

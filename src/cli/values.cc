@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "io/path.h"
 #include "plan/identity.h"
 
 namespace rs {
@@ -73,9 +74,10 @@ StatusOr<uint64_t> parse_size(std::string_view text, const char* option) {
 
 StatusOr<std::string> state_root(const Console& console) {
   const std::string base = console.environment("XDG_STATE_HOME").value_or("");
-  if (base.starts_with('/')) return absolute_path(base + "/rainstorm", "/");  // the XDG rule: a relative one is ignored
+  if (base.starts_with('/'))
+    return io::absolute_path(base + "/rainstorm", "/");  // the XDG rule: a relative one is ignored
   const std::string home = console.environment("HOME").value_or("");
-  if (home.starts_with('/')) return absolute_path(home + "/.local/state/rainstorm", "/");
+  if (home.starts_with('/')) return io::absolute_path(home + "/.local/state/rainstorm", "/");
   return make_error(ErrorId::kUsage, "neither XDG_STATE_HOME nor HOME says where states are kept",
                     {{"next", "name a folder: --state ./NAME"}});
 }
@@ -84,7 +86,7 @@ StatusOr<std::string> state_folder(const Console& console, std::string_view name
   if (name.empty() || name == "." || name == "..")
     return make_error(ErrorId::kBadValue, "--state needs the name of a state, or of a folder",
                       {{"next", "--state NAME, or --state ./FOLDER"}});
-  if (name.find('/') != std::string_view::npos) return absolute_path(name, console.working_directory);
+  if (name.find('/') != std::string_view::npos) return io::absolute_path(name, console.working_directory);
   auto root = state_root(console);
   if (!root.ok()) return root.status();
   return *root + "/" + std::string(name);

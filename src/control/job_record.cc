@@ -8,12 +8,14 @@
 
 namespace rs {
 namespace {
-constexpr char kRecordFormat = 2;
-constexpr char kFirstFormat = 1;  // Still written for each job that needs none of the later fields.
+constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3;  // Each has more fields than the one before.
 
-bool fits_first_format(const JobRecord& record) {
-  return record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) && !record.scaling &&
-         record.totals.missing_numbers == 0;
+// A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
+char record_format(const JobRecord& record) {
+  if (record.endless || record.sink != JobRecord().sink) return kLiveFormat;
+  const bool first = record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) &&
+                     !record.scaling && record.totals.missing_numbers == 0;
+  return first ? kFirstFormat : kLayoutFormat;
 }
 
 // Does every process have an incarnation of its own, out of those that were minted?
@@ -54,9 +56,12 @@ void fields_of(JobRecord& record, Fields& f) {
     record.input_bytes, record.totals, record.processes);
 }
 template <class Fields>
-void later_fields_of(JobRecord& record, Fields& f) {
-  f(record.begins_behind, record.loads_from, record.next, record.former_processes, record.scaling,
-    record.totals.missing_numbers);
+void record_fields(char format, JobRecord& record, Fields& f) {
+  f(record);
+  if (format >= kLayoutFormat)
+    f(record.begins_behind, record.loads_from, record.next, record.former_processes, record.scaling,
+      record.totals.missing_numbers);
+  if (format >= kLiveFormat) f(record.sink, record.endless);
 }
 
 void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t wall_ns) {
@@ -92,11 +97,10 @@ bool is_changing(const JobRecord& record) { return record.next || record.loads_f
 
 std::string encode_record(const JobRecord& record) {
   RS_CHECK(!record.id.empty() && incarnations_fit(record), "each process has an incarnation that was minted for it");
-  if (fits_first_format(record)) return kFirstFormat + write_fields(record);
-  std::string bytes = kRecordFormat + write_fields(record);
-  JobRecord layouts = record;
+  std::string bytes(1, record_format(record));
+  JobRecord fields = record;
   StructWriter writer(&bytes);
-  later_fields_of(layouts, writer);
+  record_fields(record_format(record), fields, writer);
   return bytes;
 }
 
@@ -105,9 +109,8 @@ StatusOr<JobRecord> decode_record(std::string_view bytes) {
   ByteReader in(bytes);
   const char format = in.fixed<char>();
   StructReader reader(&in);
-  reader(record);
-  if (format == kRecordFormat) later_fields_of(record, reader);
-  const bool known = format == (fits_first_format(record) ? kFirstFormat : kRecordFormat);
+  record_fields(format, record, reader);
+  const bool known = format == record_format(record);
   const bool whole = known && reader.ok() && in.done() && !record.id.empty() && incarnations_fit(record);
   const bool has_sizes = (!record.next || record.next->processes > 0) && (!record.scaling || is_sound(*record.scaling));
   if (whole && has_sizes) return record;

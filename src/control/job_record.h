@@ -63,6 +63,8 @@ struct JobRecord {
   std::optional<NextLayout> next;  // asked for, and not reached yet; or never, if the job ends before
   uint64_t former_processes = 0;   // how many all former layouts began with
   std::optional<Scaling> scaling;  // how the leader chooses layouts; nullopt: people do
+  std::string sink = "hydfs";      // The connector that `output` is a name of.
+  bool endless = false;            // Its source has no end.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;

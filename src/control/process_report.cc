@@ -4,8 +4,21 @@
 
 namespace rs {
 namespace {
-constexpr char kReportFormat = 1, kLongFormat = 2;  // The second one has three more fields.
+constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3;  // Each has more fields than the one before.
+
+// A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
+char report_format(const ProcessReport& report) {
+  if (report.lag_bytes > 0 || report.expiring_bytes > 0) return kLagFormat;
+  return report.stopped_behind || report.at_ns != 0 || report.missing_numbers > 0 ? kLongFormat : kReportFormat;
 }
+
+template <class Fields>
+void report_fields(char format, ProcessReport& report, Fields& f) {
+  f(report);
+  if (format >= kLongFormat) f(report.stopped_behind, report.at_ns, report.missing_numbers);
+  if (format >= kLagFormat) f(report.lag_bytes, report.expiring_bytes);
+}
+}  // namespace
 
 template <class Fields>
 void fields_of(TaskFacts& facts, Fields& f) {
@@ -20,22 +33,17 @@ void fields_of(ProcessReport& report, Fields& f) {
 }
 
 void encode_report(const ProcessReport& report, std::string* out) {
-  const bool is_long = report.stopped_behind || report.at_ns != 0 || report.missing_numbers > 0;
-  out->push_back(is_long ? kLongFormat : kReportFormat);
-  out->append(write_fields(report));
-  if (!is_long) return;
-  ProcessReport rest = report;
+  out->push_back(report_format(report));
+  ProcessReport fields = report;
   StructWriter writer(out);
-  writer(rest.stopped_behind, rest.at_ns, rest.missing_numbers);
+  report_fields(report_format(report), fields, writer);
 }
 
 bool decode_report(ByteReader* in, ProcessReport* report) {
   const char format = in->fixed<char>();
-  if (format != kReportFormat && format != kLongFormat) return false;
+  *report = {};
   StructReader reader(in);
-  reader(*report);
-  if (format == kReportFormat) return reader.ok();
-  reader(report->stopped_behind, report->at_ns, report->missing_numbers);
-  return reader.ok() && (report->stopped_behind || report->at_ns != 0 || report->missing_numbers > 0);
+  report_fields(format, *report, reader);
+  return reader.ok() && format == report_format(*report);
 }
 }  // namespace rs

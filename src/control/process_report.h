@@ -53,6 +53,8 @@ struct ProcessReport {
   bool waits_for_files = false;  // HyDFS has not answered it for some seconds: to store something, or to read an input
   std::vector<TaskFacts> tasks;
   uint64_t missing_numbers = 0;  // Lines that its aggregate has left out since the job began.
+  // Of the pacer: input that is not yet acknowledged, and the part of it that retention will delete soon.
+  uint64_t lag_bytes = 0, expiring_bytes = 0;
   bool operator==(const ProcessReport&) const = default;
 };
 

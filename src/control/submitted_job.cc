@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/job_connectors.h"
 #include "control/layout.h"
 #include "engine/graph_fields.h"
 #include "operators/stored_form.h"
@@ -14,12 +16,25 @@ namespace {
 constexpr char kFormat = 1, kLaterLayout = 2;  // the second one ends with SubmittedJob::former
 constexpr char kWithPolicy = 3;                // ends with that, the quarantine and the limits of programs
 
+constexpr char kWithConnectors = 4;  // ends with those, and what its source and sinks have resolved
+
+bool has_hydfs_files_only(const Graph& graph) {
+  const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
+  return graph.source.connector == "hydfs" && std::ranges::all_of(graph.tasks, is_hydfs);
+}
+
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
+  if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
   if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
       job.graph.program_limits != ProgramLimits())
     return kWithPolicy;
   return job.former.empty() ? kFormat : kLaterLayout;
+}
+
+Status of_newer_version() {
+  return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
+                    {{"next", "run all nodes of the cluster with one version"}});
 }
 
 // Is each task in one process, and none without tasks?
@@ -53,10 +68,19 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
   if (format >= kLaterLayout) f(job.former);
   ProgramLimits& limits = job.graph.program_limits;
   if (format >= kWithPolicy) f(job.quarantine, limits.timeout_ms, limits.memory_bytes, limits.processes);
+  SourceBinding& source = job.graph.source;
+  if (format < kWithConnectors) {
+    source.connector = "hydfs";
+    return;
+  }
+  f(source.connector, source.names, source.config, source.endless, job.graph.sink_keeps_logs);
+  for (TaskSpec& task : job.graph.tasks)
+    if (task.sink) f(task.sink->connector, task.sink->config);
 }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
   if (task.value >= job.graph.tasks.size() || !job.graph.tasks[task.value].sink) return nullptr;
+  if (!writes_file(job.graph.tasks[task.value])) return nullptr;
   if (job.graph.tasks[task.value].sink->refused) return job.quarantine ? &*job.quarantine : nullptr;
   const std::string& path = job.graph.tasks[task.value].sink->path;
   const auto output =
@@ -64,12 +88,17 @@ const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
   return output == job.outputs.end() ? nullptr : &*output;
 }
 
+Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task) {
+  return derived_uuid(absl::StrCat(job, "/sink/", layout, ".", task));
+}
+
 // What decode_job() promises of a job.
 static bool is_whole(const SubmittedJob& job) {
+  if (job.graph.source.connector != "hydfs" && job.graph.source.names.empty()) return false;
   if (!is_sound(job.graph) || !cover(job.processes, job.graph) || job.inputs.size() != job.graph.files.size())
     return false;
   for (uint32_t task = 0; task < job.graph.tasks.size(); ++task)
-    if (job.graph.tasks[task].sink && output_of(job, TaskId(task)) == nullptr) return false;
+    if (writes_file(job.graph.tasks[task]) && output_of(job, TaskId(task)) == nullptr) return false;
   const bool has_tasks = std::all_of(job.former.begin(), job.former.end(),
                                      [](uint32_t tasks) { return tasks > 0 && tasks <= kKeyGroups; });
   return job.former.empty() || (has_tasks && job.former.size() == group_sizes(job.graph).size());
@@ -85,16 +114,17 @@ std::string encode_job(const SubmittedJob& job) {
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithPolicy)
-    return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
-                      {{"next", "run all nodes of the cluster with one version"}});
+  if (!bytes.empty() && bytes.front() > kWithConnectors) return of_newer_version();
   SubmittedJob job;
   ByteReader in(bytes);
   const char format = in.fixed<char>();
   StructReader reader(&in);
   fields_in_format(format, job, reader);
   if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
-  if (reader.ok() && in.done() && format == format_for(job) && is_whole(job)) return job;
-  return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read");
+  if (!reader.ok() || !in.done() || format != format_for(job) || !is_whole(job))
+    return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read");
+  if (!has_cluster_connectors(job.graph)) return of_newer_version();
+  for (size_t i = 0; i < job.inputs.size(); ++i) job.graph.files[i].id = job.inputs[i];
+  return job;
 }
 }  // namespace rs

@@ -47,7 +47,12 @@ constexpr std::string_view kJobFolder = ".jobs/";
 constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that were uploaded for one job each
 inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
 
-const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // nullptr: the task is no sink of this job
+// True for a sink that appends to a HyDFS file. Only these have a JobOutput; other connectors keep a config.
+inline bool writes_file(const TaskSpec& task) { return task.sink && task.sink->connector == "hydfs"; }
+const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // Null unless the task is such a sink.
+
+// The id under which a sink of this layout writes, in all its incarnations.
+Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task);
 
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version

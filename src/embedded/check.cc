@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "plan/plan.h"
 
 namespace rs {
 namespace {
@@ -11,7 +10,7 @@ Status needs_state(const char* why, const char* next = "rainstorm run --state NA
 }
 
 Status check_without_state(const RunOptions& options) {
-  if (options.job.source.unbounded() && options.job.sink.kind == SinkSpec::Kind::kFile)
+  if (options.job.source.unbounded() && options.job.sink.is_local_file())
     return needs_state("an input without end into a file needs --state: its pieces are committed one by one");
   if (options.fresh) return needs_state("--fresh discards a state, and none is named");
   if (options.stdin_resend) return needs_state("--stdin=resend goes on where a state stands, and none is named");
@@ -19,10 +18,10 @@ Status check_without_state(const RunOptions& options) {
 }
 
 Status check_with_state(const RunOptions& options, bool stdin_is_file) {
-  if (options.job.sink.kind == SinkSpec::Kind::kStdout)
+  if (options.job.sink.is_stdout())
     return make_error(ErrorId::kStateStdout, "--state promises exactly once, and standard output can't keep that",
                       {{"next", "'... > file:PATH' inside the job, or leave out --state"}});
-  const bool reads_stdin = options.job.source.kind == SourceSpec::Kind::kStdin;
+  const bool reads_stdin = options.job.source.is_stdin();
   if (options.stdin_resend && !reads_stdin)
     return make_error(ErrorId::kOptionClash, "--stdin=resend, but the job does not read standard input",
                       {{"next", "leave out --stdin, or the source"}});
@@ -38,8 +37,6 @@ Status check_with_state(const RunOptions& options, bool stdin_is_file) {
 Status check_run(const RunOptions& options, bool stdin_is_file) {
   RS_CHECK(options.rate >= 0, "a rate is not negative");
   RS_CHECK(options.grace_ms >= 0, "a time is not negative");
-  if (options.job.source.kind == SourceSpec::Kind::kHydfs) return not_here("a source");
-  if (options.job.sink.kind == SinkSpec::Kind::kHydfs) return not_here("a sink");
   return options.state ? check_with_state(options, stdin_is_file) : check_without_state(options);
 }
 }  // namespace rs

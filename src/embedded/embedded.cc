@@ -17,7 +17,8 @@ constexpr int64_t kQuietStopNs = 500'000'000;  // Programs that end within this 
 
 class EmbeddedJob::Segment : public Transport, public JobEvents {
  public:
-  Segment(EmbeddedJob* job, size_t index, const Graph* graph) : job_(job), index_(index), graph_(graph) {}
+  Segment(EmbeddedJob* job, size_t index, const Graph* graph)
+      : connectors(graph, job->world_.cluster), job_(job), index_(index), graph_(graph) {}
 
   void make_tasks(const TaskWorld& world, Incarnation self, io::Runner* runner) {
     runner_ = runner;
@@ -54,6 +55,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
 
   const Graph& graph() const { return *graph_; }
   const std::vector<std::unique_ptr<Task>>& tasks() const { return tasks_; }
+  JobConnectors connectors;
   std::set<TaskId> finished;
   bool ended = false;
 
@@ -91,7 +93,9 @@ Status EmbeddedJob::start() {
                          .transport = segments_[i].get(),
                          .incarnations = this,
                          .logs = world_.logs,
-                         .events = segments_[i].get()};
+                         .events = segments_[i].get(),
+                         .sinks = &segments_[i]->connectors,
+                         .connectors = &segments_[i]->connectors};
     task_world.stream_in = i == 0 ? world_.stream_in : programs_[i - 1]->output();
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, self_, world_.runner);
@@ -118,6 +122,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_ && grace_until_ns_ != 0) check_grace(now);
   if (stopping_) return {io::Wake::Kind::kDone};
   if (now >= next_progress_ns_) {
+    if (world_.report_outage) world_.report_outage();
     if (watch_.progress) watch_.progress(progress());
     next_progress_ns_ = now + kProgressNs;
   }
@@ -277,7 +282,7 @@ Progress EmbeddedJob::progress() const {
     const TaskSpec& spec = segments_.back()->graph().tasks[task->id().value];
     if (spec.kind == TaskKind::kSink && !spec.sink->refused) progress.tuples_out += task->counters().tuples_out.get();
   }
-  if (plan_.segments[0].policy.input == SourcePolicy::Input::kFiles) {
+  if (!plan_.segments[0].source.packed && !plan_.segments[0].source.endless) {
     for (const InputFile& file : plan_.segments[0].files) progress.bytes_total += file.at_start.size;
   }
   progress.seconds = static_cast<double>((ended_ns_ ? ended_ns_ : world_.clock->now_ns()) - started_ns_) * 1e-9;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "connectors/job_connectors.h"
 #include "embedded/event_queue.h"
 #include "embedded/program_pipe.h"
 #include "embedded/run.h"
@@ -28,6 +29,8 @@ struct EmbeddedWorld {
   bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
   std::function<int()> signals;    // how many INT or TERM came so far
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
+  ClusterAccess cluster = {};
+  std::function<void()> report_outage = nullptr;  // Called now and then on the thread that may write notes.
 };
 
 class EmbeddedJob : public io::Loop, Incarnations {

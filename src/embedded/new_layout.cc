@@ -64,6 +64,10 @@ class LayoutWriter {
   }
 
   Status sink(TaskId before, TaskId now) {
+    if (move_.now.tasks[now.value].sink->mode == SinkMode::kToken) {  // Its last token is of this epoch or older.
+      const SyncedRecord synced{.tuples = move_.tuples_out, .inbox = {.last = last_}};
+      return write(now, [&](SectionWriter* writer) { writer->synced(synced); });
+    }
     StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(before), reader(), &journal_);
     if (!history.ok()) return history.status();
     if (!history->synced || history->synced->inbox.last != last_)

@@ -32,6 +32,7 @@ struct LayoutMove {
   const Graph& now;  // the same stages and sources
   uint32_t layout;   // the present one
   Incarnation writer;
+  uint64_t tuples_out = 0;  // That the job has written so far.
 };
 // Writes the logs of the next layout, and returns its number. All of the job must have settled (TaskCounters::settled).
 // Nothing of the present layout changes: the caller records the new one once the journal is durable.

@@ -1,7 +1,7 @@
 #include "embedded/own_output.h"
 
+#include "connectors/file/file_writer.h"
 #include "embedded/sink_log.h"
-#include "engine/file_writer.h"
 #include "io/path.h"
 
 namespace rs {
@@ -27,7 +27,9 @@ bool appended_to(const io::FileStat& found, OutputFile which, StateFolder* state
 Status note_output(const StateJob& record, StateFolder* state, io::Directory* directory) {
   if (!record.quarantine.empty())
     RS_RETURN_IF_ERROR(note(record.quarantine, OutputFile::kQuarantine, state, directory));
-  return record.final_values ? Ok() : note(record.sink_path, OutputFile::kResult, state, directory);
+  return record.final_values || record.sink_path.empty()
+             ? Ok()
+             : note(record.sink_path, OutputFile::kResult, state, directory);
 }
 
 bool wrote_output(const StateJob& record, StateFolder* state, io::Directory* directory) {

@@ -6,6 +6,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "connectors/file/file_writer.h"
+#include "connectors/file/input_digest.h"
+#include "embedded/cluster_ends.h"
+#include "embedded/cluster_queue.h"
 #include "embedded/dlq_ledger.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/journal.h"
@@ -15,8 +19,6 @@
 #include "embedded/own_output.h"
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
-#include "engine/file_writer.h"
-#include "engine/input_digest.h"
 #include "engine/program_error.h"
 #include "format/file_view.h"
 #include "format/packed_file.h"
@@ -30,6 +32,7 @@
 #include "io/surroundings.h"
 #include "operators/registry.h"
 #include "plan/identity.h"
+#include "plan/job_text.h"
 #include "plan/plan.h"
 #include "plan/table/columns.h"
 #include "plan/table/recognize.h"
@@ -83,14 +86,16 @@ class EmbeddedRun {
         directory_(io::real_directory()),
         stdin_(as_text(io::std_in(), "standard input")),
         stdout_(io::std_out()),
-        site_(options_, directory_.get()) {}
+        site_(options_, directory_.get()),
+        cluster_(options_, watch, clock_.get(), random_.get()) {}
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(site_.look());
     RS_RETURN_IF_ERROR(recognize_stream());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
-    if (finished_ && !site_.output_exists) return finished_without_output(site_.job.sink.path);
+    if (finished_ && !site_.output_exists && site_.job.sink.is_local_file())
+      return finished_without_output(site_.job.sink.path);
     if (finished_) {
       RunReport report{.end = RunEnd::kAlreadyFinished,
                        .tuples_in = finished_->tuples_in,
@@ -116,7 +121,7 @@ class EmbeddedRun {
       const Graph before = plan_.segments[0];
       StatusOr<RunReport> report = execute();
       if (!report.ok() || !settled_) return report;
-      RS_RETURN_IF_ERROR(change_layout(before));
+      RS_RETURN_IF_ERROR(change_layout(before, report->tuples_out));
     }
     return execute();
   }
@@ -126,19 +131,20 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(recognize_stream());
     RS_RETURN_IF_ERROR(plan_as_new());
     Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
-    plan.delivery = options_.state         ? absl::StrCat("exactly once, state in ", *options_.state)
-                    : site_.sink_is_stream ? "as in a pipe: what is written stays, though the job fails later"
-                                           : "all or nothing";
+    plan.delivery = options_.state     ? absl::StrCat("exactly once, state in ", *options_.state)
+                    : !replaces_file() ? "as in a pipe: what is written stays, though the job fails later"
+                                       : "all or nothing";
     if (table_) plan.table = table_->description;
     return plan;
   }
 
   // What the system reports, in the project's words.
   Status explain(const Status& status) const {
+    if (absl::IsCancelled(status)) return status;
     if (error_id(status)) return with_way_out(status);
-    const std::string next = options_.state         ? "the same command goes on where it was"
-                             : site_.sink_is_stream ? "what was written stays; the same command begins anew"
-                                                    : "the output is as it was; the same command begins anew";
+    const std::string next = options_.state     ? "the same command goes on where it was"
+                             : !replaces_file() ? "what was written stays; the same command begins anew"
+                                                : "the output is as it was; the same command begins anew";
     if (status.code() == absl::StatusCode::kResourceExhausted) {
       return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", status.message()),
                         {{"next", absl::StrCat("make room; ", next)}});
@@ -149,6 +155,19 @@ class EmbeddedRun {
   }
 
  private:
+  // True if the output is a regular file of this machine.
+  bool replaces_file() const { return site_.job.sink.is_local_file() && !site_.sink_is_stream; }
+  bool reads_local_files() const { return !site_.job.source.on_cluster(); }
+
+  // The output is created last, when nothing else can refuse the job any more.
+  Status resolve_cluster_ends() {
+    if (!cluster_.exist()) return Ok();
+    RS_RETURN_IF_ERROR(plan());
+    RS_RETURN_IF_ERROR(check_programs_exist(plan_));
+    RS_RETURN_IF_ERROR(cluster_.resolve_source(&record_));
+    return cluster_.resolve_sink(&record_);
+  }
+
   // Plans the job as a first start would, and touches nothing.
   Status plan_as_new() {
     RS_RETURN_IF_ERROR(site_.missing);
@@ -156,7 +175,8 @@ class EmbeddedRun {
     record_.packed = site_.packed;
     record_.quarantine = site_.quarantine;
     RS_RETURN_IF_ERROR(plan());
-    return check_programs_exist(plan_);
+    RS_RETURN_IF_ERROR(check_programs_exist(plan_));
+    return cluster_.resolve_source(&record_);
   }
 
   // A state belongs to one job, so what helps against a bad line is no use to one that has begun.
@@ -205,7 +225,7 @@ class EmbeddedRun {
   }
   Status take_output() {
     if (!site_.quarantine.empty()) RS_RETURN_IF_ERROR(take_output(site_.quarantine, &quarantine_lock_));
-    if (!site_.sink_is_stream) RS_RETURN_IF_ERROR(take_output(site_.job.sink.path, &output_lock_));
+    if (replaces_file()) RS_RETURN_IF_ERROR(take_output(site_.job.sink.path, &output_lock_));
     site_.look_again();
     return Ok();
   }
@@ -216,7 +236,7 @@ class EmbeddedRun {
     record_.packed = site_.packed;
     record_.quarantine = site_.quarantine;
     record_.job_id = random_->next();
-    return Ok();
+    return resolve_cluster_ends();
   }
 
   void fix_parallelism_for_plan(const JobIdentity* recorded) {
@@ -255,16 +275,16 @@ class EmbeddedRun {
     fix_parallelism_for_plan(recorded ? &*recorded : nullptr);
     JobIdentity now = identity_of(fixed_, options_.working_directory);
     if (recorded) {
-      const bool is_stream = site_.job.source.kind == SourceSpec::Kind::kStdin && (*record)->files.empty();
+      const bool is_stream = site_.job.source.is_stdin() && (*record)->files.empty();
       const bool has_next = !is_stream && has_other_parallelism(*recorded, now);  // a stream can't be read twice
       if (!has_next) RS_RETURN_IF_ERROR(check_same_job(*recorded, now));
       record_ = **std::move(record);
       if (has_next) next_ = fixed_;
       plan_as_recorded(*recorded);
       RS_RETURN_IF_ERROR(check_same_options());
-      if (!site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
+      if (reads_local_files() && !site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
       RS_RETURN_IF_ERROR(check_same_stdin());
-      note_growth();
+      if (reads_local_files()) note_growth();
       StatusOr<std::optional<FinishedRecord>> finished = state_->finished();
       if (!finished.ok()) return finished.status();
       finished_ = *finished;
@@ -275,7 +295,7 @@ class EmbeddedRun {
     record_ = {.job_id = random_->next(),
                .identity = now.text(),
                .line = options_.line,
-               .sink_path = site_.job.sink.path,
+               .sink_path = replaces_file() ? site_.job.sink.path : "",
                .quarantine = site_.quarantine,
                .max_line_bytes = options_.max_line_bytes,
                .cores = io::core_count(),
@@ -283,11 +303,13 @@ class EmbeddedRun {
                .no_chain = options_.no_chain,
                .packed = site_.packed,
                .files = site_.files};
+    RS_RETURN_IF_ERROR(resolve_cluster_ends());
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
-    if (!site_.job.source.unbounded()) RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
+    if (reads_local_files() && !site_.job.source.unbounded())
+      RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
     RS_RETURN_IF_ERROR(remove_foreign_output());
     return state_->save_job(record_);
   }
@@ -304,7 +326,7 @@ class EmbeddedRun {
 
   // What the state holds moves to the tasks that the job has now (new_layout.h). A crash before the job's record is
   // written leaves the state as it was.
-  Status change_layout(const Graph& before) {
+  Status change_layout(const Graph& before, uint64_t tuples_out) {
     const uint32_t layout = record_.layout;
     fixed_ = *std::exchange(next_, std::nullopt);
     record_.identity = identity_of(fixed_, options_.working_directory).text();
@@ -317,7 +339,8 @@ class EmbeddedRun {
     if (!journal.ok()) return journal.status();
     runner->start(journal->get(), "journal");
     const Incarnation writer((*journal)->start_number() << 20);
-    const StatusOr<uint32_t> next = write_next_layout({before, plan_.segments[0], layout, writer}, journal->get());
+    const StatusOr<uint32_t> next =
+        write_next_layout({before, plan_.segments[0], layout, writer, tuples_out}, journal->get());
     (*journal)->close();
     runner->join();
     if (!next.ok()) return next.status();
@@ -376,7 +399,7 @@ class EmbeddedRun {
 
   // Another file on standard input is another job: what is committed came from the first one.
   Status check_same_stdin() const {
-    if (site_.job.source.kind != SourceSpec::Kind::kStdin || record_.files.empty()) return Ok();
+    if (!site_.job.source.is_stdin() || record_.files.empty()) return Ok();
     const io::FileStat& then = record_.files[0].at_start;
     if (!site_.files.empty() && site_.files[0].at_start.inode == then.inode) return Ok();
     return make_error(ErrorId::kJobChanged, "standard input is not the file that this state began with",
@@ -396,6 +419,8 @@ class EmbeddedRun {
       site_.quarantine_exists = false;  // discard() removes it
     if (known && (*record)->sink_path == site_.job.sink.path && wrote_output(**record)) site_.output_exists = false;
     RS_RETURN_IF_ERROR(check_foreign_output());
+    if (known && !(*record)->sink_config.empty() && watch_.note)
+      watch_.note("what the discarded state wrote stays in the cluster, and this job appends after it");
     return state_->give_up();
   }
 
@@ -426,7 +451,7 @@ class EmbeddedRun {
 
   // Progress bars write a CR without LF too, so it does not end a line. Only the first file is looked at.
   void note_line_ends() const {
-    if (!watch_.note || table_ || record_.packed || record_.files.empty()) return;
+    if (!watch_.note || table_ || record_.packed || record_.files.empty() || !reads_local_files()) return;
     const std::string& path = record_.files[0].path;
     const StatusOr<std::unique_ptr<io::File>> file = directory_->open(path, io::OpenMode::kRead);
     char bytes[4096];
@@ -464,7 +489,7 @@ class EmbeddedRun {
                .line = options_.line,
                .folder = options_.working_directory,
                .state = options_.state.value_or("")};
-    if (!site_.sink_is_stream) job.output = site_.job.sink.path;
+    if (replaces_file()) job.output = site_.job.sink.path;
     if (finished && !job.output.empty()) {
       job.output_bytes = directory_->stat(job.output).value_or(io::FileStat{}).size;
       job.output_identity = output_fingerprint(job, directory_.get());
@@ -479,7 +504,7 @@ class EmbeddedRun {
         watch_.note(report_of(site_.missing).message + "; what is left of it is read, and the next one awaited");
       return;
     }
-    const bool listed = site_.job.source.kind != SourceSpec::Kind::kStdin;
+    const bool listed = !site_.job.source.is_stdin();
     if (watch_.note && listed && site_.files.size() > record_.files.size()) {
       watch_.note(absl::StrCat("there are ", site_.files.size(), " input files now; the ", record_.files.size(),
                                " that were there when the job first started are read"));
@@ -496,10 +521,9 @@ class EmbeddedRun {
   // A table on standard input: its beginning is read now, while Ctrl-C still ends the process, and comes again later.
   Status recognize_stream() {
     const SourceSpec& source = site_.job.source;
-    if (source.format == TableFormat::kNone || source.kind != SourceSpec::Kind::kStdin || !site_.files.empty())
-      return Ok();
+    if (source.format == TableFormat::kNone || !source.is_stdin() || !site_.files.empty()) return Ok();
     const bool answers_at_end =
-        site_.job.sink.kind == SinkSpec::Kind::kFile ||
+        !site_.job.sink.is_stdout() ||
         (!options_.emit_changes && std::ranges::any_of(site_.job.stages, [](const StageSpec& stage) {
           return takes_columns(stage.argv[0]) && find_verb(stage.argv[0])->traits.keys != KeyEffect::kKeeps;
         }));
@@ -542,12 +566,32 @@ class EmbeddedRun {
     options.former_text_rules = record_.former_text_rules;
     options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;
+    options.source_config = record_.source_config;
+    options.sink_config = record_.sink_config;
     options.sink_is_stream = site_.sink_is_stream;
     StatusOr<JobPlan> plan = plan_job(state_ ? fixed_ : site_.job, record_.files, options);
     if (!plan.ok()) return plan.status();
     plan_ = *std::move(plan);
     plan_.segments[0].find_logs = site_.log_finder();
     return check_further_quarantines();
+  }
+
+  // Returns null unless the output is a device or a named pipe.
+  StatusOr<std::unique_ptr<io::File>> open_device() {
+    if (!site_.sink_is_stream || !site_.job.sink.is_local_file()) return nullptr;
+    StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
+    if (!absl::IsPermissionDenied(opened.status())) return opened;
+    return make_error(ErrorId::kOutputDenied, absl::StrCat("the output can't be written: ", opened.status().message()),
+                      {{"next", "name an output that you may write to"}});
+  }
+
+  // Returns null if the job has no end in a cluster.
+  StatusOr<std::unique_ptr<ClusterQueue>> connect_cluster(EmbeddedWorld* world) {
+    if (!cluster_.exist()) return nullptr;
+    RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, clock_.get()));
+    world->cluster = cluster_.access(queue.get(), record_.job_id);
+    world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
+    return std::move(queue);
   }
 
   StatusOr<RunReport> execute() {
@@ -579,17 +623,10 @@ class EmbeddedRun {
         for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
       };
     }
-    std::unique_ptr<io::File> device;
-    if (site_.sink_is_stream && site_.job.sink.kind == SinkSpec::Kind::kFile) {
-      StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
-      if (opened.status().code() == absl::StatusCode::kPermissionDenied)
-        return make_error(ErrorId::kOutputDenied,
-                          absl::StrCat("the output can't be written: ", opened.status().message()),
-                          {{"next", "name an output that you may write to"}});
-      if (!opened.ok()) return opened.status();
-      device = *std::move(opened);
-      world.stream_out = device.get();
-    }
+    RS_ASSIGN_OR_RETURN(device, open_device());
+    if (device) world.stream_out = device.get();
+    const StatusOr<std::unique_ptr<ClusterQueue>> cluster = connect_cluster(&world);
+    RS_RETURN_IF_ERROR(cluster.status());
     if (state_) {
       JournalDeps deps{directory_.get(), random_.get(), runner.get(), state_->path()};
       StatusOr<std::unique_ptr<Journal>> opened = Journal::recover(deps);
@@ -607,6 +644,7 @@ class EmbeddedRun {
         return status;
       }
     }
+    sink_ = plan_.segments.back().tasks.back().sink.value();
     EmbeddedJob job(std::move(plan_), world, options_, watch_);
     if (Status status = job.start(); !status.ok()) {
       if (journal) journal->close();
@@ -627,14 +665,18 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(
           state_->save_finished({report->tuples_in, report->tuples_out, report->bytes_in, report->quarantined}));
     }
+    if (sink_.mode == SinkMode::kToken && report->end == RunEnd::kFinished)
+      cluster_.close_writer(sink_, record_.job_id);
     return report;
   }
 
   // A write for each line is slow, so programs keep their buffers unless somebody may be waiting for single lines.
   void set_up_live_programs(EmbeddedWorld* world) const {
-    if (!site_.sink_is_stream || all_programs(plan_).empty()) return;
+    const bool streams_out = site_.sink_is_stream || (site_.job.sink.on_cluster() && !state_);
+    if (streams_out && site_.job.sink.on_cluster()) world->signal_ends_input = true;  // What was read is delivered.
+    if (!streams_out || all_programs(plan_).empty()) return;
     const bool follows = site_.job.source.unbounded(), paced = options_.rate > 0;
-    const bool piped = site_.job.source.kind == SourceSpec::Kind::kStdin && !io::stdin_file();
+    const bool piped = site_.job.source.is_stdin() && !io::stdin_file();
     if (!follows && (!(paced || piped) || answers_at_the_end(plan_))) return;
     RS_CHECK(!state_, "a signal must not end the input of a job that can be resumed");
     world->signal_ends_input = true;
@@ -644,15 +686,16 @@ class EmbeddedRun {
   }
 
   std::string source_text() const {
+    if (!reads_local_files()) return one_line({.source = site_.job.source});
     uint64_t bytes = 0;
     for (const InputFile& file : record_.files) bytes += file.at_start.size;
-    if (site_.job.source.kind == SourceSpec::Kind::kStdin && record_.files.empty()) return "stdin:";
+    if (site_.job.source.is_stdin() && record_.files.empty()) return "stdin:";
     std::string what = record_.files.size() == 1 ? record_.files[0].path : absl::StrCat(record_.files.size(), " files");
     return absl::StrCat(what, " (", bytes, " bytes)");
   }
   std::string sink_text() const {
     if (site_.job.sink.csv) return "csv:" + (site_.job.sink.path.empty() ? "-" : site_.job.sink.path);
-    return site_.job.sink.kind == SinkSpec::Kind::kStdout ? "stdout:" : "file:" + site_.job.sink.path;
+    return site_.job.sink.scheme + ":" + site_.job.sink.path;
   }
 
   const RunOptions options_;
@@ -662,6 +705,7 @@ class EmbeddedRun {
   std::unique_ptr<io::Directory> directory_;
   std::unique_ptr<io::File> stdin_, stdout_;
   RunSite site_;
+  ClusterEnds cluster_;
   JobSpec fixed_;                // its job, with the number of tasks of each stage
   std::optional<JobSpec> next_;  // the same with the numbers that its state is to get first
   bool settled_ = false;         // the last run of tasks drained for that
@@ -674,6 +718,7 @@ class EmbeddedRun {
   StateJob record_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
+  SinkSpecPhysical sink_;  // Of the plan that ran last.
 };
 }  // namespace
 

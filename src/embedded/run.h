@@ -11,8 +11,14 @@
 #include "engine/program_limits.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
+#include "storage/protocol.h"
 
 namespace rs {
+// Carries out one storage request and waits for its reply, or until `cancelled` returns true. One thread uses it.
+using ClusterCall =
+    std::function<StatusOr<storage::Reply>(const storage::Request&, const std::function<bool()>& cancelled)>;
+using ConnectCluster = std::function<StatusOr<ClusterCall>()>;
+
 struct RunOptions {
   JobSpec job;
   std::string line;                  // the job as typed, or what would be typed for a job file
@@ -34,6 +40,7 @@ struct RunOptions {
   std::string temp_folder;    // where sorting spills, in a folder of its own; empty: /tmp
   std::string picture;        // a file that the caller writes when all is done: it must be nobody's else
   ProgramLimits program_limits = {};
+  ConnectCluster connect = nullptr;  // Needed if the source or the sink lies in a cluster.
 };
 
 struct Progress {

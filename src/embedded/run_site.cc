@@ -4,35 +4,37 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/file/output.h"
+#include "connectors/tail/tail.h"
 #include "embedded/check.h"
-#include "engine/tail/tail.h"
 #include "format/packed_file.h"
 #include "io/path.h"
 #include "io/real/real.h"
-#include "plan/output.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
 
 namespace rs {
-std::string RunSite::absolute(const std::string& path) const { return absolute_path(path, options_.working_directory); }
+std::string RunSite::absolute(const std::string& path) const {
+  return io::absolute_path(path, options_.working_directory);
+}
 
 Status RunSite::look() {
   job = options_.job;
   stdin_path_ = io::stdin_file();
   RS_RETURN_IF_ERROR(check_run(options_, stdin_path_.has_value()));
-  RS_RETURN_IF_ERROR(check_one_number(job));
+  RS_RETURN_IF_ERROR(check_runs_here(job));
   RS_RETURN_IF_ERROR(check_streams());
   RS_RETURN_IF_ERROR(check_temp_folder());
   RS_RETURN_IF_ERROR(take_in_patterns(&directory_, &job));
   RS_RETURN_IF_ERROR(look_at_inputs());
-  if (job.source.kind == SourceSpec::Kind::kStdin && stdin_path_) RS_RETURN_IF_ERROR(look_at_stdin());
+  if (job.source.is_stdin() && stdin_path_) RS_RETURN_IF_ERROR(look_at_stdin());
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
-  if (job.sink.kind == SinkSpec::Kind::kFile) {
+  if (job.sink.is_local_file()) {
     RS_RETURN_IF_ERROR(check_output(job.sink.path, job.source, inputs_, options_.working_directory, directory_));
     return look_at_sink();
   }
-  sink_is_stream = true;
+  sink_is_stream = job.sink.is_stdout();
   return Ok();
 }
 
@@ -43,7 +45,7 @@ Status RunSite::look_at_inputs() {
   if (inputs.ok()) inputs_ = *std::move(inputs);
   for (const InputPath& input : inputs_) {
     files.push_back({absolute(input.path), input.stat});
-    if (job.source.kind == SourceSpec::Kind::kTail) RS_RETURN_IF_ERROR(note_head(&files.back(), &directory_));
+    if (job.source.unbounded()) RS_RETURN_IF_ERROR(note_head(&files.back(), &directory_));
     packed |= input.packed;
   }
   return Ok();
@@ -53,7 +55,7 @@ LogFinder RunSite::log_finder() const {
   if (!job.source.unbounded() || std::ranges::none_of(job.source.paths, &PathPattern::glob)) return nullptr;
   return [source = job.source, folder = options_.working_directory](io::Directory& directory) {
     std::vector<std::string> paths = list_logs(source, directory);
-    for (std::string& path : paths) path = absolute_path(path, folder);
+    for (std::string& path : paths) path = io::absolute_path(path, folder);
     return paths;
   };
 }
@@ -81,10 +83,10 @@ Status RunSite::look_at_stdin() {
 }
 
 Status RunSite::check_streams() const {
-  if (job.source.kind == SourceSpec::Kind::kStdin && !io::stdin_is_open())
+  if (job.source.is_stdin() && !io::stdin_is_open())
     return make_error(ErrorId::kStreamClosed, "the job reads standard input, which is closed",
                       {{"next", "name a source: file:PATH, or send something in: < /dev/null"}});
-  if (job.sink.kind == SinkSpec::Kind::kStdout && !io::stdout_is_open())
+  if (job.sink.is_stdout() && !io::stdout_is_open())
     return make_error(ErrorId::kStreamClosed, "the job writes to standard output, which is closed",
                       {{"next", "name a sink: > file:PATH inside the job, or leave standard output open"}});
   return Ok();
@@ -121,14 +123,14 @@ Status RunSite::look_at_quarantine() {
 }
 
 void RunSite::look_again() {
-  if (job.sink.kind == SinkSpec::Kind::kFile && !sink_is_stream) output_exists = directory_.stat(job.sink.path).ok();
+  if (job.sink.is_local_file() && !sink_is_stream) output_exists = directory_.stat(job.sink.path).ok();
   quarantine_exists = !quarantine.empty() && directory_.stat(quarantine).ok();
 }
 
 Status RunSite::check_quarantine(const std::string& path) const {
   RS_RETURN_IF_ERROR(check_output(path, job.source, inputs_, options_.working_directory, directory_));
   const StatusOr<io::FileStat> stat = directory_.stat(path);
-  const bool is_output = job.sink.kind == SinkSpec::Kind::kFile && absolute(job.sink.path) == path;
+  const bool is_output = job.sink.is_local_file() && absolute(job.sink.path) == path;
   if (!is_output && (!stat.ok() || stat->type == io::FileStat::Type::kRegular)) return look_at_folder(path);
   return make_error(
       ErrorId::kBadSink,
@@ -140,7 +142,7 @@ Status RunSite::check_quarantine(const std::string& path) const {
 Status RunSite::look_at_picture() const {
   const std::string path = absolute(options_.picture);
   RS_RETURN_IF_ERROR(check_output(path, job.source, inputs_, options_.working_directory, directory_));
-  if (job.sink.kind != SinkSpec::Kind::kFile || absolute(job.sink.path) != path) return look_at_folder(path);
+  if (!job.sink.is_local_file() || absolute(job.sink.path) != path) return look_at_folder(path);
   return make_error(ErrorId::kBadSink, absl::StrCat("the profile would replace the output ", path),
                     {{"next", "name a file of its own: --profile=profile.svg"}});
 }

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "connectors/file/inputs.h"
 #include "embedded/run.h"
 #include "engine/graph.h"
-#include "plan/inputs.h"
 
 namespace rs {
 class RunSite {

@@ -9,6 +9,11 @@ constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
 
+bool uses_cluster(const StateJob& record) {
+  return !record.source_config.empty() || !record.sink_config.empty() ||
+         (!record.files.empty() && record.files[0].id != Uuid());
+}
+
 std::string sealed(const std::string& body) {
   std::string bytes(kRecordMark);
   put_fixed<uint32_t>(&bytes, crc32c(body));
@@ -53,6 +58,11 @@ std::string encode(const StateJob& record) {
     put_fixed<int64_t>(&body, file.at_start.mtime_ns);
     put_varint(&body, file.head_bytes);
     put_fixed<uint32_t>(&body, file.head_crc);
+  }
+  if (uses_cluster(record)) {
+    put_string(&body, record.source_config);
+    put_string(&body, record.sink_config);
+    for (const InputFile& file : record.files) put_uuid(&body, file.id);
   }
   return sealed(body);
 }
@@ -115,6 +125,12 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
     if (head > UINT32_MAX) return std::nullopt;
     file.head_bytes = static_cast<uint32_t>(head);
     file.head_crc = in.fixed<uint32_t>();
+  }
+  if (in.ok() && !in.done()) {
+    record.source_config = in.string();
+    record.sink_config = in.string();
+    for (InputFile& file : record.files) file.id = take_uuid(&in);
+    if (!uses_cluster(record)) return std::nullopt;
   }
   if (!in.ok() || !in.done()) return std::nullopt;
   return record;

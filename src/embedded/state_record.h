@@ -14,7 +14,7 @@ struct StateJob {
   uint64_t job_id = 0;
   std::string identity;                         // plan/identity.h
   std::string line;                             // as typed
-  std::string sink_path;                        // absolute; the output that this state wrote
+  std::string sink_path;                        // absolute; the local file that this state wrote, or empty
   std::string quarantine;                       // the same of refused tuples; empty: none is kept
   uint64_t max_line_bytes = 0;                  // with a quarantine: longer lines are refused
   uint32_t cores = 1;                           // the default parallelism: the machine may change, the plan may not
@@ -26,6 +26,7 @@ struct StateJob {
   // How often its stages got other numbers of tasks. From the first time on the number of sources stays.
   uint32_t layout = 0, sources = 0;
   std::vector<InputFile> files;
+  std::string source_config = {}, sink_config = {};  // What connectors in a cluster resolved at the first start.
 };
 
 struct FinishedRecord {

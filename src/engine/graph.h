@@ -56,10 +56,12 @@ enum class SinkMode {
 
 struct SinkSpecPhysical {
   SinkMode mode = SinkMode::kStream;
-  std::string path;         // kToken: as its store names it; empty: the stream that the environment hands over
-  bool overwrite = false;   // kFinal: a file that somebody else put there meanwhile may be replaced
-  bool refused = false;     // of refused tuples: no part of the result
-  std::string header = {};  // Written once, before the result. On a cluster the submitter does that.
+  std::string path;                 // kToken: as its store names it; empty: the stream that the environment hands over
+  bool overwrite = false;           // kFinal: a file that somebody else put there meanwhile may be replaced
+  bool refused = false;             // of refused tuples: no part of the result
+  std::string header = {};          // Written once, before the result. On a cluster the submitter does that.
+  std::string connector = "hydfs";  // kToken only.
+  std::string config = {};          // What that connector found when the job first started.
 };
 
 struct TaskSpec {
@@ -82,9 +84,7 @@ struct ChannelSpec {
   TaskId from, to;
 };
 
-struct SourcePolicy {                                    // E1
-  enum class Input { kFiles, kPacked, kTail, kStream };  // kPacked: some are compressed; read in turn by the pacer
-  Input input = Input::kFiles;
+struct SourcePolicy {                      // E1
   double rate = 0;                         // tuples/s; 0: none
   uint64_t epoch_bytes = 64u << 20;        // for each source task, while the job is behind
   uint64_t epoch_made_bytes = UINT64_MAX;  // or once the pacer's own source has made so much of it
@@ -99,11 +99,21 @@ struct SourcePolicy {                                    // E1
 // Lists the paths that the names and patterns of a `tail:` source stand for at this moment.
 using LogFinder = std::function<std::vector<std::string>(io::Directory&)>;
 
+// The connector that a job reads from, and what it found when the job first started.
+struct SourceBinding {
+  std::string connector = "file";
+  std::vector<std::string> names = {};  // What it follows in the cluster, as typed. Files are in Graph::files.
+  std::string config = {};              // Only the connector reads it.
+  bool packed = false;                  // Some of the files are compressed, so the pacer reads all of them in order.
+  bool endless = false;
+};
+
 struct Graph {
   uint64_t job_id = 0;  // names temporary files; a state keeps it
   std::vector<TaskSpec> tasks;
   std::vector<ChannelSpec> channels;
   std::vector<TaskId> sources;  // the first one is the pacer (E1)
+  SourceBinding source;
   std::vector<InputFile> files;
   LogFinder find_logs;                    // Null: no log joins those in `files`. Jobs on a cluster have none.
   std::string stream = "standard input";  // what comes instead of files, for people
@@ -117,5 +127,6 @@ struct Graph {
   // A state of an earlier version goes on by the rules with which it began, or its replays would differ: byte-order
   // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
   bool former_text_rules = false;
+  bool sink_keeps_logs = false;  // The sink stores which input each line came from, so chunks carry their place.
 };
 }  // namespace rs

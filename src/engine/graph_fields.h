@@ -33,9 +33,9 @@ void fields_of(ChannelSpec& channel, Fields& f) {
 }
 template <class Fields>
 void fields_of(SourcePolicy& policy, Fields& f) {
-  f(choice(policy.input, SourcePolicy::Input::kStream), policy.rate, policy.epoch_bytes, policy.epoch_made_bytes,
-    policy.first_epoch_bytes, policy.epoch_ns, policy.live_epoch_bytes, policy.live_min_ns, policy.live_max_ns,
-    policy.split_bytes, policy.combine_splits);
+  bool unused = false;  // The format has a byte for the kind of input, which was zero in every submitted job.
+  f(unused, policy.rate, policy.epoch_bytes, policy.epoch_made_bytes, policy.first_epoch_bytes, policy.epoch_ns,
+    policy.live_epoch_bytes, policy.live_min_ns, policy.live_max_ns, policy.split_bytes, policy.combine_splits);
 }
 template <class Fields>
 void fields_of(io::FileStat& stat, Fields& f) {

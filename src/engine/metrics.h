@@ -24,6 +24,8 @@ struct TaskCounters {
   Counter state_keys, state_bytes;      // of an aggregate, as of its last epoch; bytes also of what a source adds up
   Counter missing_numbers;              // lines that an aggregate left out, in all starts
   Counter duplicates_rejected;          // replayed epochs that were compared and dropped (E7)
+  Counter lag_bytes;                    // input that exists and is not yet acknowledged, if the source can tell
+  Counter expiring_bytes;               // the part of it that retention will delete soon
   Counter discards;                     // E8
   Counter retries, unread;  // programs: failed tries of an epoch; epochs whose input was left unread in part
 };

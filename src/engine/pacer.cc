@@ -5,8 +5,7 @@
 #include "base/check.h"
 
 namespace rs {
-Pacer::Pacer(size_t sources, const SourcePolicy& policy, SplitDealer dealer)
-    : policy_(policy), dealer_(dealer), retired_(sources) {
+Pacer::Pacer(size_t sources, const SourcePolicy& policy) : policy_(policy), retired_(sources) {
   RS_CHECK(sources > 0, "a job has a source");
 }
 
@@ -15,18 +14,10 @@ void Pacer::restore(const SourceRecord& record) {
   RS_CHECK(plans_.empty() || record.epoch == open_, "records come in order");
   Plan& plan = plans_[record.epoch];
   plan = {.shares = record.shares, .time_ns = record.time_ns, .closed = true, .durable = true, .final = true};
-  const Split* last = nullptr;
   for (size_t s = 0; s < record.shares.size(); ++s) {
     plan.final = plan.final && record.shares[s].final;
     if (record.shares[s].final) retired_[s] = true;
-    for (const Split& split : record.shares[s].splits) {
-      if (!last || split.number > last->number) last = &split;
-    }
-  }
-  if (last) {
-    dealer_.seek_behind(*last);
-    last_split_ = *last;
-    next_number_ = last->number + 1;
+    for (const Split& split : record.shares[s].splits) next_number_ = std::max(next_number_, split.number + 1);
   }
   open_ = record.epoch.next();
   last_time_ns_ = record.time_ns;
@@ -43,31 +34,19 @@ Pacer::Plan& Pacer::opened(int64_t now_ns) {
   return it->second;
 }
 
-std::optional<Split> Pacer::deal(size_t source, int64_t now_ns) {
+uint64_t Pacer::room(size_t source, int64_t now_ns, bool live) const {
   RS_CHECK(source < retired_.size(), "splits go to sources");
-  if (input_done_ || retired_[source] || due(now_ns, false, true)) return std::nullopt;
-  uint64_t room = policy_.split_bytes;
-  if (first_) room = std::max<uint64_t>(1, std::min(room, policy_.first_epoch_bytes));
-  std::optional<Split> split = dealer_.next(room);
-  if (!split) {
-    input_done_ = true;  // empty files have no split, and an end all the same
-    return std::nullopt;
-  }
-  RS_CHECK(split->begin < split->end && split->number >= next_number_, "splits have bytes, and numbers that rise");
-  opened(now_ns).shares[source].splits.push_back(*split);
-  bytes_ += split->end - split->begin;
-  last_split_ = split;
-  next_number_ = split->number + 1;
-  input_done_ = dealer_.done();
-  return split;
+  if (input_done_ || retired_[source] || due(now_ns, live, false)) return 0;
+  return first_ ? std::max<uint64_t>(1, std::min(policy_.split_bytes, policy_.first_epoch_bytes)) : policy_.split_bytes;
 }
 
-Split Pacer::add(uint32_t file, uint64_t begin, uint64_t end, int64_t now_ns) {
-  RS_CHECK(begin < end, "a split has bytes");
-  Split split{next_number_++, file, begin, end};
-  opened(now_ns).shares[0].splits.push_back(split);
-  bytes_ += end - begin;
-  last_split_ = split;
+Split Pacer::add(size_t source, const Offer& offer, int64_t now_ns) {
+  RS_CHECK(offer.begin < offer.end, "a split has bytes");
+  RS_CHECK(!input_done_, "no split follows the end of the input");
+  const Split split{next_number_++, offer.file, offer.begin, offer.end};
+  opened(now_ns).shares[source].splits.push_back(split);
+  bytes_ += split.end - split.begin;
+  input_done_ = offer.last;
   return split;
 }
 
@@ -90,21 +69,12 @@ int64_t Pacer::due_at(bool live) const {
   return opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns);
 }
 
-// E18: a source that will get no further split is final now; the pacer itself only when all is dealt.
-void Pacer::retire() {
-  size_t left = 0;
-  SplitDealer ahead = dealer_;
-  while (!input_done_ && left < retired_.size() && ahead.next(policy_.split_bytes)) ++left;
-  if (!input_done_ && left == 0) left = retired_.size();  // a live input: nobody knows
-  for (size_t s = 0; s < retired_.size(); ++s) {
-    if (s >= left) retired_[s] = true;
-  }
-}
-
-SourceRecord Pacer::close(int64_t wall_ns) {
+SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {
   Plan& plan = opened(opened_ns_);
   RS_CHECK(!plan.closed && !ended_, "an epoch closes once, and none behind the final one");
-  retire();
+  // E18: a source that will get no further split is final now. The pacer is final only at the end of the input.
+  const size_t needed = input_done_ ? 0 : splits_left == 0 ? retired_.size() : splits_left;
+  for (size_t s = needed; s < retired_.size(); ++s) retired_[s] = true;
   plan.closed = true;
   plan.final = ended_ = input_done_;
   plan.time_ns = last_time_ns_ = std::max(last_time_ns_ + 1, wall_ns);

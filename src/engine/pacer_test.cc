@@ -24,9 +24,36 @@ SourcePolicy small() {
   return policy;
 }
 
+// Deals the splits of files as a source task does.
+class FilePacer : public Pacer {
+ public:
+  FilePacer(size_t sources, const SourcePolicy& policy, SplitDealer dealer) : Pacer(sources, policy), dealer_(dealer) {}
+  std::optional<Split> deal(size_t source, int64_t now_ns) {
+    const uint64_t bytes = room(source, now_ns, false);
+    const std::optional<Split> next = bytes > 0 ? dealer_.next(bytes) : std::nullopt;
+    if (!next) return std::nullopt;
+    return Pacer::add(source, {Offer::Kind::kSplit, next->file, next->begin, next->end, {}, dealer_.done()}, now_ns);
+  }
+  Split add(uint32_t file, uint64_t begin, uint64_t end, int64_t now_ns) {
+    return Pacer::add(0, {Offer::Kind::kSplit, file, begin, end}, now_ns);
+  }
+  SourceRecord close(int64_t wall_ns) {
+    size_t left = 0;
+    for (SplitDealer ahead = dealer_; ahead.next(small().split_bytes);) ++left;
+    return Pacer::close(wall_ns, left);
+  }
+  void restore(const SourceRecord& record) {
+    Pacer::restore(record);
+    dealer_.seek_behind(record.shares.back().splits.back());
+  }
+
+ private:
+  SplitDealer dealer_;
+};
+
 TEST(Pacer, DealsEveryByteOnceAndInOrder) {
   auto input = sized_files({25, 0, 7});
-  Pacer pacer(1, small(), SplitDealer(&input));
+  FilePacer pacer(1, small(), SplitDealer(&input));
   std::vector<Split> dealt;
   while (!pacer.ended()) {
     while (auto split = pacer.deal(0, 0)) dealt.push_back(*split);
@@ -38,7 +65,7 @@ TEST(Pacer, DealsEveryByteOnceAndInOrder) {
 
 TEST(Pacer, TheFirstEpochOfAStartIsSmall) {
   auto input = sized_files({1000});
-  Pacer pacer(2, small(), SplitDealer(&input));
+  FilePacer pacer(2, small(), SplitDealer(&input));
   ASSERT_TRUE(pacer.deal(0, 0));
   EXPECT_FALSE(pacer.due(0, false, true)) << "10 of 20 bytes";
   ASSERT_TRUE(pacer.deal(1, 0));
@@ -51,7 +78,7 @@ TEST(Pacer, TheFirstEpochOfAStartIsSmall) {
 
 TEST(Pacer, ASourceThatGetsNothingMoreIsFinal) {
   auto input = sized_files({35});
-  Pacer pacer(3, small(), SplitDealer(&input));
+  FilePacer pacer(3, small(), SplitDealer(&input));
   for (size_t s = 0; s < 3; ++s) ASSERT_TRUE(pacer.deal(s, 0));
   SourceRecord first = pacer.close(1);
   EXPECT_FALSE(first.shares[0].final);
@@ -67,12 +94,12 @@ TEST(Pacer, ASourceThatGetsNothingMoreIsFinal) {
 
 TEST(Pacer, GoesOnBehindWhatIsRecorded) {
   auto input = sized_files({100});
-  Pacer before(2, small(), SplitDealer(&input));
+  FilePacer before(2, small(), SplitDealer(&input));
   before.deal(0, 0);
   before.deal(1, 0);
   SourceRecord record = before.close(5);
   before.deal(0, 0);  // of epoch 2, not recorded: void
-  Pacer after(2, small(), SplitDealer(&input));
+  FilePacer after(2, small(), SplitDealer(&input));
   after.restore(record);
   EXPECT_EQ(after.open(), Epoch(2));
   auto split = after.deal(1, 0);
@@ -82,7 +109,7 @@ TEST(Pacer, GoesOnBehindWhatIsRecorded) {
 
 TEST(Pacer, AnEmptyInputHasOneFinalEpoch) {
   auto input = sized_files({});
-  Pacer pacer(2, small(), SplitDealer(&input));
+  FilePacer pacer(2, small(), SplitDealer(&input));
   EXPECT_FALSE(pacer.deal(0, 0));
   pacer.end_input();
   ASSERT_TRUE(pacer.due(0, false, true));
@@ -94,7 +121,7 @@ TEST(Pacer, AnEmptyInputHasOneFinalEpoch) {
 
 TEST(Pacer, LiveEpochsCloseByAge) {
   auto input = sized_files({});
-  Pacer pacer(1, small(), SplitDealer(&input));
+  FilePacer pacer(1, small(), SplitDealer(&input));
   EXPECT_FALSE(pacer.due(1'000'000'000, true, true)) << "an idle job mints none";
   pacer.add(0, 0, 3, 0);
   EXPECT_FALSE(pacer.due(999'999, true, true));
@@ -127,7 +154,7 @@ TEST(Pacer, WhenAnEpochIsDue) {
   policy.first_epoch_bytes = policy.epoch_bytes = 10;
   policy.live_epoch_bytes = 8;
   for (const Row& row : rows) {
-    Pacer pacer(2, policy, SplitDealer(&input));
+    FilePacer pacer(2, policy, SplitDealer(&input));
     EXPECT_FALSE(pacer.due(1'000'000'000, row.live, row.settled)) << "an idle job mints none (E1)";
     pacer.add(0, 0, row.bytes, 5);
     EXPECT_EQ(pacer.due(5 + row.age_ns, row.live, row.settled), row.due) << row.bytes << " bytes: " << row.why;
@@ -139,7 +166,7 @@ TEST(Pacer, AnEpochIsDueWhenMuchIsMadeOfIt) {
   SourcePolicy policy = small();
   policy.first_epoch_bytes = policy.epoch_bytes = 1000;
   policy.epoch_made_bytes = 5;
-  Pacer pacer(2, policy, SplitDealer(&input));
+  FilePacer pacer(2, policy, SplitDealer(&input));
   for (int epoch = 0; epoch < 3; ++epoch) {
     pacer.add(0, 10 * epoch, 10 * epoch + 10, 0);
     pacer.made(4);
@@ -152,14 +179,14 @@ TEST(Pacer, AnEpochIsDueWhenMuchIsMadeOfIt) {
 
 TEST(Pacer, TheTimeOfEpochsRisesThoughTheClockDoesNot) {
   const auto input = sized_files({});
-  Pacer pacer(1, small(), SplitDealer(&input));
+  FilePacer pacer(1, small(), SplitDealer(&input));
   std::vector<int64_t> times;
   for (const int64_t wall : {100, 100, 50, 0, 200}) {
     pacer.add(0, 0, 1, 0);
     times.push_back(pacer.close(wall).time_ns);
   }
   EXPECT_EQ(times, (std::vector<int64_t>{100, 101, 102, 103, 200}));
-  Pacer next(1, small(), SplitDealer(&input));
+  FilePacer next(1, small(), SplitDealer(&input));
   next.restore({.epoch = Epoch(5), .time_ns = 200, .shares = {{{{4, 0, 0, 1}}, false}}});
   next.add(0, 1, 2, 0);
   EXPECT_EQ(next.close(10).time_ns, 201) << "nor across a restart (E16)";
@@ -167,7 +194,7 @@ TEST(Pacer, TheTimeOfEpochsRisesThoughTheClockDoesNot) {
 
 TEST(PacerDeath, ADefectOfItsOwnerEndsTheProcess) {
   const auto input = sized_files({5});
-  Pacer pacer(1, small(), SplitDealer(&input));
+  FilePacer pacer(1, small(), SplitDealer(&input));
   EXPECT_DEATH(pacer.deal(1, 0), "splits go to sources");
   EXPECT_DEATH(pacer.add(0, 3, 3, 0), "a split has bytes");
   EXPECT_DEATH(pacer.forget(Epoch(1)), "the open epoch is not recorded yet");

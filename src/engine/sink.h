@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -21,6 +22,7 @@ class Sink {
   virtual ~Sink() = default;
   using Bytes = std::vector<std::shared_ptr<const std::string>>;  // as chunks share them
   // All return at once. An append is in the output behind all before it, and begins with what was written since then.
+  virtual void set_log(std::string_view /*log*/) {}  // Names the input that the next bytes came from, if it is known.
   virtual void write(Bytes bytes) = 0;
   virtual void drop() = 0;  // what was written since the last append
   virtual void append(std::string token, Bytes bytes) = 0;

@@ -4,123 +4,96 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
-#include "base/hash.h"
+#include "base/time.h"
 #include "base/variants.h"
 #include "engine/source_task.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
-constexpr uint64_t kDealtAhead = 2;             // splits that a source has, with the one it works on
-constexpr int64_t kStalledLookNs = 10'000'000;  // Logs are watched also while the job takes no lines.
+constexpr uint64_t kDealtAhead = 2;  // splits that a source has, with the one it works on
 constexpr Epoch kForever{UINT64_MAX / 2};
 
 void earlier(io::Wake* wake, int64_t at_ns) {
-  if (wake->kind == io::Wake::Kind::kAgain) return;
+  if (wake->kind == io::Wake::Kind::kAgain || at_ns == kNever) return;
   if (wake->kind == io::Wake::Kind::kAt) at_ns = std::min(at_ns, wake->at_ns);
   *wake = {io::Wake::Kind::kAt, at_ns};
 }
 }  // namespace
 
 Status SourceTask::pace(io::Wake* wake) {
-  int64_t now = world_.clock->now_ns();
-  if (!drain_) deal(now);
-  bool due = pacer_->due(now, false, true) || (drain_ && pacer_->plan(pacer_->open()));
+  const int64_t now = world_.clock->now_ns();
+  if (!drain_ && !pacer_->input_done()) {
+    RS_ASSIGN_OR_RETURN(next_ns, source_->discover());
+    earlier(wake, next_ns);
+    RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
+  }
+  close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
+  return Ok();
+}
+
+void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
+  const bool due = pacer_->due(now_ns, live, true) || (drain_ && pacer_->plan(pacer_->open()));
   if (due && !recording_ && outbox_.may_open(pacer_->open())) {
     close_epoch();
     settle();
     wake->kind = io::Wake::Kind::kAgain;
-  } else if (!due) {
-    if (int64_t at = pacer_->due_at(false)) earlier(wake, at);
+  } else if (const int64_t at = pacer_->due_at(live); at != 0 && !due) {
+    earlier(wake, at);
   }
-  return Ok();
 }
 
-void SourceTask::deal(int64_t now_ns) {
-  if (!outbox_.may_open(pacer_->open())) return;
+// Offers a split to each source task that has room for one, until none takes any.
+Status SourceTask::deal(int64_t now_ns) {
+  if (!outbox_.may_open(pacer_->open())) return Ok();
   for (bool dealt = true; dealt;) {
     dealt = false;
-    for (size_t s = 0; s < peers_.size(); ++s) {
+    const size_t first = next_reader_;
+    for (size_t turn = 0; turn < peers_.size(); ++turn) {
+      const size_t s = (first + turn) % peers_.size();
       Peer& peer = peers_[s];
       if (peer.outstanding >= kDealtAhead || (s > 0 && peer.connection == 0)) continue;
-      Epoch epoch = pacer_->open();
-      std::optional<Split> split = pacer_->deal(s, now_ns);
-      if (!split) continue;
+      const uint64_t room = pacer_->room(s, now_ns, source_->is_caught_up());
+      if (room == 0) continue;
+      RS_ASSIGN_OR_RETURN(offer, source_->poll({.bytes = room, .reader = s}));
+      RS_CHECK(offer.kind != Offer::Kind::kRetry, "a source whose splits are dealt wakes its task");
+      if (offer.kind == Offer::Kind::kEnd) pacer_->end_input();
+      if (offer.kind != Offer::Kind::kSplit) continue;
+      const Epoch epoch = pacer_->open();
+      const Split split = pacer_->add(s, offer, now_ns);
       dealt = true;
       ++peer.outstanding;
+      if (source_->is_caught_up()) next_reader_ = s + 1;
       if (s == 0) {
-        queue_.push_back({epoch, *split});
+        queue_.push_back({epoch, split});
       } else {
-        send(peer.task, peer.incarnation, kPacerLink, peer.connection, PacerDeal{epoch, *split});
+        send(peer.task, peer.incarnation, kPacerLink, peer.connection, PacerDeal{epoch, split});
       }
     }
   }
-}
-
-Status SourceTask::pace_live(io::Wake* wake) {
-  int64_t now = world_.clock->now_ns();
-  if (tail_ && !drain_ && !pacer_->input_done()) {
-    RS_RETURN_IF_ERROR(tail_->look(now, world_.clock->wall_ns()));
-    earlier(wake, now + kStalledLookNs);
-  }
-  bool stalled = drain_ || pacer_->input_done() || outbox_.congested() || !outbox_.may_open(pacer_->open());
-  if (!stalled && !pacer_->due(now, live_->waits(), false)) {
-    StatusOr<LiveInput::Piece> piece = live_->next(now);
-    if (!piece.ok()) return piece.status();
-    if (piece->kind == LiveInput::Piece::Kind::kLines) {
-      Epoch epoch = pacer_->open();
-      Split split = pacer_->add(piece->file, piece->begin, piece->end, now);
-      if (reads_stream()) stream_crc_ = crc32c(piece->lines, stream_crc_);
-      stream_end_ = piece->end;
-      RS_RETURN_IF_ERROR(process(epoch, split, piece->lines));
-      wake->kind = io::Wake::Kind::kAgain;
-    } else if (piece->kind == LiveInput::Piece::Kind::kWait) {
-      earlier(wake, piece->wake_ns);
-    } else {
-      pacer_->end_input();
-    }
-  }
-  bool due = pacer_->due(now, live_->waits(), true) || (drain_ && pacer_->plan(pacer_->open()));
-  if (due && !recording_ && outbox_.may_open(pacer_->open())) {
-    close_epoch();
-    settle();
-    wake->kind = io::Wake::Kind::kAgain;
-  } else if (int64_t at = pacer_->due_at(live_->waits()); at != 0 && !due) {
-    earlier(wake, at);
-  }
   return Ok();
 }
 
-// A stream under --stdin=resend comes again from its start: what is recorded is skipped and compared, and kept where a
-// receiver may still ask for it. False: not all of it has come yet.
+// Processes the next lines of a sequential source, unless the receivers or the open epoch are full.
+Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
+  if (outbox_.congested() || !outbox_.may_open(pacer_->open()) || pacer_->due(now_ns, live_->waits(), false))
+    return Ok();
+  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns));
+  if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
+  if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
+  if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
+  wake->kind = io::Wake::Kind::kAgain;
+  const Epoch epoch = pacer_->open();
+  return process(epoch, pacer_->add(0, piece.offer, now_ns), piece.offer.lines);
+}
+
+// Returns false until a source that resends its input has passed all that is recorded.
 StatusOr<bool> SourceTask::take_resent(io::Wake* wake) {
-  if (!live_ || !reads_stream() || !pacer_->last_split() || stream_end_ >= pacer_->last_split()->end) return true;
-  std::vector<Split> wanted;
-  for (const auto& [epoch, logged] : recorded_) {
-    const std::vector<Split>& splits = logged.record.shares[0].splits;
-    if (epoch > outbox_.base()) wanted.insert(wanted.end(), splits.begin(), splits.end());
-  }
-  const uint64_t end = pacer_->last_split()->end;
-  auto next = std::find_if(wanted.begin(), wanted.end(), [&](const Split& split) { return split.end > stream_end_; });
-  uint64_t up_to = next == wanted.end() ? end : next->begin > stream_end_ ? next->begin : next->end;
-  StatusOr<LiveInput::Piece> piece = live_->next(world_.clock->now_ns(), up_to);
-  if (!piece.ok()) return piece.status();
-  if (piece->kind == LiveInput::Piece::Kind::kWait) {
-    earlier(wake, piece->wake_ns);
-    return false;
-  }
-  if (piece->kind == LiveInput::Piece::Kind::kLines) {
-    if (next != wanted.end() && stream_end_ >= next->begin) resent_[next->number].append(piece->lines);
-    stream_crc_ = crc32c(piece->lines, stream_crc_);
-    stream_end_ = piece->end;
-    count_resent(piece->lines);
-    wake->kind = io::Wake::Kind::kAgain;
-    if (stream_end_ < end) return false;
-  }
-  bool same = stream_end_ == end && stream_crc_ == recorded_.rbegin()->second.record.stream_crc;
-  if (same || (broken(Variant::kStreamNotCompared) && stream_end_ == end)) return false;
-  return make_error(ErrorId::kInputChanged, "standard input does not bring the bytes again that are committed already",
-                    {{"next", "send the same bytes from the start; or begin anew with --fresh"}});
+  if (!live_ || !traits_.resends) return true;
+  RS_ASSIGN_OR_RETURN(piece, live_->skip_recorded(world_.clock->now_ns()));
+  if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
+  if (piece.offer.kind == Offer::Kind::kSplit) wake->kind = io::Wake::Kind::kAgain;
+  return piece.offer.kind == Offer::Kind::kEnd;
 }
 
 // The log counts most of what comes again, and all of it where nothing has to come again.
@@ -135,9 +108,8 @@ void SourceTask::count_resent(std::string_view lines) {
 // E1: the pacer's record of an epoch is durable before another source records it.
 void SourceTask::close_epoch() {
   RS_CHECK(!recording_, "one record at a time");
-  SourceRecord record = pacer_->close(world_.clock->wall_ns());
-  record.stream_crc = stream_crc_;
-  if (tail_) record.tail = tail_->close_epoch();
+  SourceRecord record = pacer_->close(world_.clock->wall_ns(), source_->splits_left(peers_.size()));
+  record.position = source_->position();
   SectionWriter writer(log_.get());
   writer.source(record);
   const Epoch epoch = record.epoch;
@@ -229,7 +201,7 @@ void SourceTask::lose_pacer() {
   bool touched = !queue_.empty() || std::any_of(drafts_.begin(), drafts_.end(), [&](const auto& draft) {
     return draft.first > kept && !draft.second.done.empty();
   });
-  for (const Dealt& dealt : queue_) release(dealt.split);
+  for (const Dealt& dealt : queue_) source_->release(dealt.split);
   queue_.clear();
   for (auto draft = drafts_.upper_bound(kept); draft != drafts_.end(); draft = drafts_.erase(draft)) {
     counters_.tuples_in.set(counters_.tuples_in.get() - draft->second.tuples);  // Its splits are dealt again.

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/place.h"
-#include "engine/split_reader.h"
+#include "engine/source.h"
 #include "format/text/field.h"
 
 namespace rs {
@@ -60,7 +60,8 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   offset_ = offset;
   text_ = text;
   refused_changed_ = false;
-  if (router_.has_quarantine()) router_.set_place(InputPlace{std::string(input_), offset, true}, text);
+  if (router_.has_quarantine() || graph_.sink_keeps_logs)
+    router_.set_place(InputPlace{std::string(input_), offset, true}, text);
   const Run all{0, static_cast<uint32_t>(text.size())};
   Batch batch{text, {&all, 1}};
   const size_t most = graph_.max_line_bytes;

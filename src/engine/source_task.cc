@@ -1,9 +1,7 @@
 #include "engine/source_task.h"
 
 #include <algorithm>
-#include <set>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
@@ -12,38 +10,44 @@
 #include "format/text/scan.h"
 
 namespace rs {
-namespace {
-// Where a rate makes many short splits that follow each other, their bytes are asked for together.
-std::vector<Split> joined(const std::vector<Split>& splits) {
+SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
+                       std::function<void()> woken)
+    : Task(graph, id, self, world, std::move(woken)),
+      pipeline_(graph, spec(), this),
+      source_(world.connectors->open_source({
+          .graph = graph,
+          .task = id,
+          .incarnation = self,
+          .clock = world.clock,
+          .directory = world.directory,
+          .stream = world.stream_in,
+          .counters = &counters_,
+          .woken = woken_,
+          .note = [this](const std::string& text) { world_.events->task_noted(id_, text); },
+          .resent = [this](std::string_view lines) { count_resent(lines); },
+      })),
+      traits_(source_->traits()) {}
+
+// A rate makes many short splits. Over a network, adjacent ones are fetched together.
+std::vector<Split> SourceTask::fetched_runs(const std::vector<Split>& splits) const {
   std::vector<Split> runs;
   for (const Split& split : splits) {
-    const bool follows = !runs.empty() && runs.back().file == split.file && runs.back().end == split.begin;
-    if (follows)
+    if (traits_.remote && !runs.empty() && runs.back().file == split.file && runs.back().end == split.begin)
       runs.back().end = split.end;
     else
       runs.push_back(split);
   }
   return runs;
 }
-}  // namespace
-
-SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
-                       std::function<void()> woken)
-    : Task(graph, id, self, world, std::move(woken)),
-      pipeline_(graph, spec(), this),
-      reader_(&graph.files, world.directory, reader_kind(graph.policy.input), graph.read_line_bytes) {}
 
 Status SourceTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
   if (!history.ok()) return history.status();
-  bool live = graph_.policy.rate > 0 || graph_.policy.input != SourcePolicy::Input::kFiles;
   if (is_pacer()) {
-    pacer_.emplace(graph_.sources.size(), graph_.policy, SplitDealer(&graph_.files));
+    pacer_.emplace(graph_.sources.size(), graph_.policy);
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});
-    if (graph_.policy.input == SourcePolicy::Input::kTail)
-      tail_.emplace(graph_, history->sources, world_.directory,
-                    [this](const std::string& text) { world_.events->task_noted(id_, text); });
-    if (live) live_.emplace(graph_, world_.directory, world_.stream_in, tail_ ? &*tail_ : nullptr, world_.inputs);
+    if (traits_.sequential) live_.emplace(source_.get(), graph_.policy.rate);
+    RS_RETURN_IF_ERROR(source_->restore(history->sources));
   }
   Epoch base;
   for (LoggedSource& logged : history->sources) {
@@ -57,27 +61,18 @@ Status SourceTask::recover(LogContents&& contents) {
     recorded_.emplace(epoch, std::move(logged));
   }
   ended_ = last_recorded_;
-  if (tail_) RS_RETURN_IF_ERROR(tail_->look(world_.clock->now_ns(), world_.clock->wall_ns()));
   restore_counts(*history);
-  if (live_ && pacer_->last_split()) RS_RETURN_IF_ERROR(live_->seek_behind(*pacer_->last_split()));
   outbox_.start(base, last_recorded_);
   return Ok();
 }
 
-// The count of an epoch is written after its END, so a crash may lose it. A stream is counted as it comes again.
+// The count of an epoch is written after its END, so a crash may lose it. Resent input is counted as it arrives.
 void SourceTask::restore_counts(const TaskHistory& history) {
   const CountedRecord counted = history.counted.value_or(CountedRecord{});
   count_earlier(counted.tuples, counted.bytes);
   for (const auto& [epoch, logged] : recorded_) {
-    if (reads_stream() || epoch <= counted.epoch || broken(Variant::kLostCountsStayLost)) continue;
-    const std::vector<Split>& splits = logged.record.shares[0].splits;
-    if (!tail_) {
-      std::ranges::copy(world_.inputs ? joined(splits) : splits, std::back_inserter(uncounted_));
-      continue;
-    }
-    for (const Split& split : splits)
-      count_earlier(count_newlines(tail_->read_again(logged.record, split, false).value_or("")),
-                    split.end - split.begin);
+    if (traits_.resends || epoch <= counted.epoch || broken(Variant::kLostCountsStayLost)) continue;
+    std::ranges::copy(fetched_runs(logged.record.shares[0].splits), std::back_inserter(uncounted_));
   }
   count_again();
 }
@@ -86,16 +81,16 @@ void SourceTask::restore_counts(const TaskHistory& history) {
 bool SourceTask::count_again() {
   for (; !uncounted_.empty(); uncounted_.pop_front()) {
     const Split& split = uncounted_.front();
-    if (world_.inputs && !is_at_hand(split)) return false;
+    if (!source_->fetch(split)) return false;
     uint64_t tuples = 0;
-    const auto count = [&tuples](std::string_view text) {
+    const auto count = [&tuples](uint64_t, std::string_view text) {
       tuples += count_newlines(text);
       return Ok();
     };
     // Only people want the number: a file that is gone stops the job where its lines are needed, not here.
-    reader_.read(split, count).IgnoreError();
+    source_->read(split, Source::Purpose::kCount, count).IgnoreError();
     count_earlier(tuples, split.end - split.begin);
-    release(split);
+    source_->release(split);
   }
   return true;
 }
@@ -118,7 +113,7 @@ void SourceTask::outbox_base(Epoch base) {
   bool all_known = !recorded_.empty() && last_recorded_ <= base;
   if (all_known && recorded_.at(last_recorded_).record.shares[0].final) outbox_.ended(last_recorded_);
   if (!is_pacer()) dial_pacer();
-  acknowledge_tail(base);
+  acknowledge_source(base);
 }
 
 void SourceTask::made(size_t out, Chunk chunk) {
@@ -159,7 +154,7 @@ StatusOr<io::Wake> SourceTask::work() {
     outbox_.pump();
     wake.kind = io::Wake::Kind::kAgain;
   }
-  if (pacer_) RS_RETURN_IF_ERROR(live_ ? pace_live(&wake) : pace(&wake));
+  if (pacer_) RS_RETURN_IF_ERROR(pace(&wake));
   if (!queue_.empty() && !outbox_.congested() && outbox_.may_open(queue_.front().epoch) && dealt_at_hand()) {
     RS_RETURN_IF_ERROR(work_split());
     wake.kind = io::Wake::Kind::kAgain;
@@ -171,23 +166,15 @@ StatusOr<io::Wake> SourceTask::work() {
 
 // All that was dealt is asked for, so the next split comes while this one is worked on.
 bool SourceTask::dealt_at_hand() {
-  if (!world_.inputs) return true;
-  const bool ready = is_at_hand(queue_.front().split);  // asked for before the others
-  for (size_t i = 1; i < queue_.size(); ++i) is_at_hand(queue_[i].split);
+  const bool ready = source_->fetch(queue_.front().split);  // asked for before the others
+  for (size_t i = 1; i < queue_.size(); ++i) source_->fetch(queue_[i].split);
   return ready;
 }
 
 bool SourceTask::recorded_at_hand(Epoch epoch) {
-  if (!world_.inputs) return true;
   bool all = true;
-  for (const Split& run : joined(recorded_.at(epoch).record.shares[0].splits)) all &= is_at_hand(run);
+  for (const Split& run : fetched_runs(recorded_.at(epoch).record.shares[0].splits)) all &= source_->fetch(run);
   return all;
-}
-
-bool SourceTask::is_at_hand(const Split& split) { return world_.inputs->ready(split.file, split.begin, split.end); }
-
-void SourceTask::release(const Split& split) {
-  if (world_.inputs) world_.inputs->release(split.file, split.begin, split.end);
 }
 
 bool SourceTask::nothing_open() const {
@@ -220,7 +207,7 @@ Status SourceTask::work_split() {
   Dealt dealt = queue_.front();
   queue_.pop_front();
   RS_RETURN_IF_ERROR(process(dealt.epoch, dealt.split, {}));
-  release(dealt.split);
+  source_->release(dealt.split);
   if (pacer_) {
     --peers_[0].outstanding;
   } else {
@@ -245,37 +232,20 @@ Status SourceTask::process(Epoch epoch, const Split& split, std::string_view liv
 
 Status SourceTask::make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text,
                         Counter* tuples) {
-  pipeline->begin(epoch, Origin{id_, split.number}, input_name(split));
-  auto one = [&](std::string_view block) {
+  pipeline->begin(epoch, Origin{id_, split.number}, source_->name(split.file));
+  Fault fault;
+  const auto process_block = [&](uint64_t offset, std::string_view block) {
     tuples->add(count_newlines(block));
-    return pipeline->lines(split.file, text.empty() ? reader_.block_offset() : split.begin, block);
+    Status status = pipeline->lines(split.file, offset, block);
+    fault.offset = pipeline->fault();
+    if (fault.offset) fault.line = tuples->get() - count_newlines(block.substr(*fault.offset - offset)) + 1;
+    return status;
   };
-  // A split of a tail has no text only if its file is gone.
-  const Status read = !text.empty() ? one(text) : tail_ ? Ok() : reader_.read(split, one);
-  RS_RETURN_IF_ERROR(at_split(read, split, text, tuples->get(), pipeline->fault()));
+  const Status read =
+      text.empty() ? source_->read(split, Source::Purpose::kProcess, process_block) : process_block(split.begin, text);
+  if (!read.ok()) return placed(read, source_->place(split, fault));
   pipeline->end_split();
   return Ok();
-}
-
-const std::string& SourceTask::input_name(const Split& split) {
-  if (tail_) return tail_->name(split.file);
-  return reads_stream() ? graph_.stream : graph_.files[split.file].path;
-}
-
-// An error of a split that was read, told with its place.
-Status SourceTask::at_split(const Status& status, const Split& split, std::string_view text, uint64_t lines_read,
-                            std::optional<uint64_t> line) {
-  if (status.ok()) return status;
-  if (!reads_stream()) {
-    if (line && tail_) return placed(status, tail_->place(split.file, *line));
-    if (line && !world_.inputs) return placed(status, reader_.place(split.file, *line));
-    if (line) return placed(status, absl::StrCat(graph_.files[split.file].path, ", byte ", *line));
-    return placed(status, absl::StrCat(input_name(split), ", bytes ", split.begin, " to ", split.end));
-  }
-  if (!line) return placed(status, absl::StrCat("split ", split.number, " of ", graph_.stream));
-  const uint64_t from_it_on = count_newlines(text.substr(*line - split.begin));
-  RS_CHECK(from_it_on <= lines_read, "the line was read");
-  return placed(status, absl::StrCat("line ", lines_read - from_it_on + 1, " of ", graph_.stream));
 }
 
 // E1: END(e) leaves when this task has worked off its splits of e and the record of them is durable.
@@ -292,7 +262,7 @@ Status SourceTask::finish_epochs() {
       if (draft == drafts_.end() || !draft->second.close || recording_ || has_ended()) return Ok();
       const PacerClose& close = *draft->second.close;
       if (done.size() < close.splits) return Ok();
-      RS_RETURN_IF_ERROR(check_inputs(done));
+      RS_RETURN_IF_ERROR(source_->verify(done));
       SourceRecord record{.epoch = epoch, .time_ns = close.time_ns, .shares = {{done, close.final}}};
       SectionWriter writer(log_.get());
       writer.source(record);
@@ -302,7 +272,7 @@ Status SourceTask::finish_epochs() {
       continue;
     }
     if (!outbox_.may_open(epoch)) return Ok();  // E7: an empty epoch, too, stays within the window
-    RS_RETURN_IF_ERROR(pacer_ ? check_inputs(done) : Ok());
+    RS_RETURN_IF_ERROR(pacer_ ? source_->verify(done) : Ok());
     if (working_ <= epoch) {  // else the combiner holds a later epoch, and gave this one away
       enter(epoch);
       pipeline_.end_epoch();
@@ -324,14 +294,6 @@ Status SourceTask::finish_epochs() {
   }
 }
 
-Status SourceTask::check_inputs(const std::vector<Split>& splits) {
-  if (reads_stream() || tail_) return Ok();
-  std::set<uint32_t> files;
-  for (const Split& split : splits) files.insert(split.file);
-  for (uint32_t file : files) RS_RETURN_IF_ERROR(reader_.unchanged(file));
-  return Ok();
-}
-
 // By a pipeline of their own, beside what the open epoch has in its combiner.
 Status SourceTask::make_again(Epoch epoch) {
   auto logged = recorded_.find(epoch);
@@ -339,33 +301,28 @@ Status SourceTask::make_again(Epoch epoch) {
   SourcePipeline again(graph_, spec(), this);
   Counter tuples;
   const std::vector<Split>& splits = logged->second.record.shares[0].splits;
-  for (const Split& split : splits) {
-    RS_CHECK(!reads_stream() || resent_.contains(split.number), "the receivers of a stream die with its source");
-    RS_ASSIGN_OR_RETURN(followed, tail_ ? tail_->read_again(logged->second.record, split, true) : std::string());
-    const std::string_view text = reads_stream() ? resent_.at(split.number) : followed;
-    RS_RETURN_IF_ERROR(make(&again, epoch, split, text, &tuples));
-  }
-  for (const Split& run : joined(splits)) release(run);
+  for (const Split& split : splits) RS_RETURN_IF_ERROR(make(&again, epoch, split, {}, &tuples));
+  for (const Split& run : fetched_runs(splits)) source_->release(run);
+  for (const Split& split : splits) source_->release(split);  // Reading one may have fetched more.
   again.end_epoch();
-  RS_RETURN_IF_ERROR(check_inputs(splits));
+  RS_RETURN_IF_ERROR(source_->verify(splits));
   outbox_.restored(epoch);
   return Ok();
 }
 
 void SourceTask::outbox_acknowledged(Epoch) { trim(); }
 
-void SourceTask::acknowledge_tail(Epoch epoch) {
+void SourceTask::acknowledge_source(Epoch epoch) {
   const auto logged = recorded_.find(epoch);
-  if (!tail_ || logged == recorded_.end()) return;
-  for (const Split& split : logged->second.record.shares[0].splits) tail_->acknowledged(split);
+  if (!pacer_ || logged == recorded_.end()) return;
+  for (const SourceShare& share : logged->second.record.shares)
+    for (const Split& split : share.splits) source_->acknowledge(split);
 }
 
-// The positions of a tail stand in the last durable record that has all logs, and in those behind it.
+// A restart needs the last durable record with a complete position, and all records after it.
 Epoch SourceTask::oldest_needed() const {
-  for (auto logged = recorded_.rbegin(); logged != recorded_.rend(); ++logged) {
-    const std::optional<TailRecord>& tail = logged->second.record.tail;
-    if (logged->first <= last_recorded_ && (!tail || tail->whole)) return logged->first;
-  }
+  for (auto logged = recorded_.rbegin(); logged != recorded_.rend(); ++logged)
+    if (logged->first <= last_recorded_ && source_->is_complete(logged->second.record.position)) return logged->first;
   return last_recorded_;
 }
 
@@ -374,13 +331,11 @@ Epoch SourceTask::oldest_needed() const {
 void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);
-  acknowledge_tail(gone);
+  acknowledge_source(gone);
   const Epoch needed = oldest_needed();
   while (!recorded_.empty() && recorded_.begin()->first <= gone && recorded_.begin()->first < needed) {
-    const std::vector<Split>& splits = recorded_.begin()->second.record.shares[0].splits;
-    for (const Split& split : splits) resent_.erase(split.number);
-    if (world_.inputs)  // its input may have been fetched to make the epoch again
-      for (const Split& run : joined(splits)) release(run);
+    // Its input may have been fetched for a replay that nobody needed in the end.
+    for (const Split& run : fetched_runs(recorded_.begin()->second.record.shares[0].splits)) source_->release(run);
     recorded_.erase(recorded_.begin());
   }
   if (pacer_ && gone.value > 0) pacer_->forget(std::min(gone, Epoch(last_recorded_.value - 1)));

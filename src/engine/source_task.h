@@ -8,9 +8,8 @@
 
 #include "engine/live_input.h"
 #include "engine/pacer.h"
+#include "engine/source.h"
 #include "engine/source_pipeline.h"
-#include "engine/split_reader.h"
-#include "engine/tail/tail.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
 
@@ -52,15 +51,15 @@ class SourceTask : public Task, ChunkSink {
 
   // Pacer's side.
   Status pace(io::Wake* wake);
-  Status pace_live(io::Wake* wake);
+  Status take_lines(int64_t now_ns, io::Wake* wake);
   StatusOr<bool> take_resent(io::Wake* wake);
   void count_resent(std::string_view lines);
-  void deal(int64_t now_ns);
+  Status deal(int64_t now_ns);
+  void close_if_due(int64_t now_ns, bool live, io::Wake* wake);
   void close_epoch();
   bool dealt_at_hand();
   bool recorded_at_hand(Epoch epoch);
-  bool is_at_hand(const Split& split);
-  void release(const Split& split);
+  std::vector<Split> fetched_runs(const std::vector<Split>& splits) const;
   bool nothing_open() const;  // every epoch is ended and acknowledged: a drained job may leave
   void tell_peers();
   void pacer_message(const Message& message);
@@ -74,36 +73,29 @@ class SourceTask : public Task, ChunkSink {
   void source_message(const Message& message);
   Status work_split();
   Status process(Epoch epoch, const Split& split, std::string_view live_lines);
-  // `text`: of the split, if it came by a stream or a tail; else it is read. `tuples` counts its lines.
+  // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
   Status make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text, Counter* tuples);
-  Status at_split(const Status& status, const Split& split, std::string_view text, uint64_t lines_read,
-                  std::optional<uint64_t> line);
   void enter(Epoch epoch);
   Status finish_epochs();
   void settle();
   Status make_again(Epoch epoch);
-  Status check_inputs(const std::vector<Split>& splits);
   void restore_counts(const TaskHistory& history);
   bool count_again();
   void count_earlier(uint64_t tuples, uint64_t bytes);
   bool is_pacer() const { return graph_.sources[0] == id_; }
-  bool reads_stream() const { return graph_.files.empty() && !tail_; }
-  const std::string& input_name(const Split& split);
-  void acknowledge_tail(Epoch epoch);
+  void acknowledge_source(Epoch epoch);
   Epoch oldest_needed() const;
   void report_drained();
   void trim();
 
   SourcePipeline pipeline_;
-  std::optional<Tail> tail_;
-  SplitReader reader_;
+  const std::unique_ptr<Source> source_;
+  const SourceTraits traits_;
   std::optional<Pacer> pacer_;
   std::optional<LiveInput> live_;
   std::vector<Peer> peers_;  // of the pacer; index 0 is itself
   bool drain_ = false, drained_ = false;
-  uint32_t stream_crc_ = 0;                 // of what was taken from a stream
-  uint64_t stream_end_ = 0;                 // how much
-  std::map<uint64_t, std::string> resent_;  // split number -> bytes of recorded epochs, to be made again
+  size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
 
   std::deque<Dealt> queue_;
   std::map<Epoch, Draft> drafts_;
@@ -112,7 +104,7 @@ class SourceTask : public Task, ChunkSink {
   Epoch last_recorded_, ended_;                          // recorded durably; END sent or to be sent
   std::optional<std::pair<Epoch, uint64_t>> recording_;  // record on its way to the disk
   uint64_t tuples_ended_ = 0, bytes_ended_ = 0;          // of all epochs up to ended_, for people
-  uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // of a stream, in this life
+  uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // that skip_recorded() consumed in this life
   std::deque<LoggedCount> counted_ = {LoggedCount{}};    // the last durable one, then the newer ones
   std::deque<Split> uncounted_;                          // recorded input whose count was lost in a crash
   ConnectionId pacer_connection_ = 0;

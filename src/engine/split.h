@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/uuid.h"
 #include "format/table/dialect.h"
 #include "io/file.h"
 
@@ -26,6 +27,7 @@ struct InputFile {
   io::FileStat at_start;                  // as it was when the job first started: it is read to this size
   uint32_t head_bytes = 0, head_crc = 0;  // how many of its bytes were checksummed then, and their CRC-32C
   RecordLayout records = {};              // Set by the planner for a local table, and not stored.
+  Uuid id = {};                           // Of a file in HyDFS.
 };
 
 // Deals the splits of a list of files that do not grow. A value: copying it marks a place.

@@ -8,7 +8,6 @@
 #include "engine/chunk_router.h"
 #include "engine/durable_task.h"
 #include "engine/lines_task.h"
-#include "engine/sink_task.h"
 #include "engine/source_task.h"
 #include "engine/token_sink_task.h"
 
@@ -173,7 +172,7 @@ std::unique_ptr<Task> make_task(const Graph& graph, TaskId id, Incarnation self,
     case TaskKind::kSink:
       if (graph.tasks[id.value].sink->mode == SinkMode::kToken)
         return std::make_unique<TokenSinkTask>(graph, id, self, world, std::move(woken));
-      return std::make_unique<SinkTask>(graph, id, self, world, std::move(woken));
+      return world.connectors->make_local_sink(id, self, world, std::move(woken));
   }
   RS_CHECK(false, "a task has a kind");
 }

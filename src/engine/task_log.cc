@@ -80,7 +80,11 @@ EpochRecord get_epoch(ByteReader* in) {
   return record;
 }
 
+// A source without a position writes five zero bytes, as released versions did. No position is shorter.
+constexpr std::string_view kNoPosition("\0\0\0\0\0", kMinPositionBytes);
+
 std::string encode(const SourceRecord& record) {
+  RS_CHECK(record.position.empty() || record.position.size() >= kMinPositionBytes, "a position fills its field");
   std::string out;
   put_varint(&out, record.epoch.value);
   put_fixed<int64_t>(&out, record.time_ns);
@@ -90,17 +94,7 @@ std::string encode(const SourceRecord& record) {
     put_varint(&out, share.splits.size());
     for (const Split& split : share.splits) encode_split(split, &out);
   }
-  put_fixed<uint32_t>(&out, record.stream_crc);
-  put_varint(&out, record.former_marks.size());
-  for (const TailMark& mark : record.former_marks) {
-    for (const uint64_t number : {uint64_t{mark.number}, mark.inode, uint64_t{mark.head_bytes}})
-      put_varint(&out, number);
-    put_fixed<uint32_t>(&out, mark.head_crc);
-    put_fixed<uint32_t>(&out, mark.start_crc);
-    put_fixed<int64_t>(&out, mark.mtime_ns);
-  }
-  if (record.tail) encode_tail_record(*record.tail, &out);
-  return out;
+  return out.append(record.position.empty() ? kNoPosition : record.position);
 }
 
 SourceRecord get_source(ByteReader* in) {
@@ -114,18 +108,8 @@ SourceRecord get_source(ByteReader* in) {
     uint64_t splits = in->varint();
     for (uint64_t i = 0; i < splits && in->ok(); ++i) share.splits.push_back(decode_split(in));
   }
-  record.stream_crc = in->fixed<uint32_t>();
-  const uint64_t tails = in->varint();
-  for (uint64_t t = 0; t < tails && in->ok(); ++t) {
-    const auto file = static_cast<uint32_t>(in->varint());
-    TailMark mark{.number = file, .inode = in->varint()};
-    mark.head_bytes = static_cast<uint32_t>(in->varint());
-    mark.head_crc = in->fixed<uint32_t>();
-    mark.start_crc = in->fixed<uint32_t>();
-    mark.mtime_ns = in->fixed<int64_t>();
-    record.former_marks.push_back(mark);
-  }
-  if (in->ok() && !in->done()) record.tail = decode_tail_record(in);
+  const std::string_view position = in->raw(std::max(in->remaining(), kNoPosition.size()));
+  if (position != kNoPosition) record.position = position;
   return record;
 }
 }  // namespace

@@ -13,7 +13,6 @@
 #include "engine/inbox.h"
 #include "engine/log.h"
 #include "engine/split.h"
-#include "engine/tail/mark.h"
 
 namespace rs {
 enum class Section : uint8_t {
@@ -50,13 +49,12 @@ struct SourceShare {  // what one source task has of an epoch
   std::vector<Split> splits;
   bool final = false;
 };
+constexpr size_t kMinPositionBytes = 5;
 struct SourceRecord {
   Epoch epoch;
   int64_t time_ns = 0;
   std::vector<SourceShare> shares;  // the pacer's: for each source; else its own alone
-  std::optional<TailRecord> tail;
-  std::vector<TailMark> former_marks;  // What earlier versions recorded instead of `tail`.
-  uint32_t stream_crc = 0;             // of a stream's bytes from its start to this epoch's end (CRC-32C)
+  std::string position = {};        // In the pacer's record: SplitEnumerator::position().
 };
 
 struct CountedRecord {  // of this source task, in all its lives

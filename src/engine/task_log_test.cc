@@ -130,7 +130,7 @@ TEST(TaskLog, TheLastWholeSnapshotCounts) {
 TEST(TaskLog, SourcesAndMarksComeBack) {
   MemoryLog log;
   SectionWriter writer(&log);
-  writer.source({.epoch = Epoch(2), .time_ns = 8, .shares = {{{{1, 0, 5, 9}}, true}, {}}, .stream_crc = 17});
+  writer.source({.epoch = Epoch(2), .time_ns = 8, .shares = {{{{1, 0, 5, 9}}, true}, {}}, .position = "somewhere"});
   writer.counted({Epoch(2), 100, 200});
   writer.synced({55, 66, {.last = Epoch(4), .finals = {true}, .digests = {{{Epoch(4), 12}}}}});
   writer.final({"tmp", 2, 3, 4});
@@ -140,7 +140,7 @@ TEST(TaskLog, SourcesAndMarksComeBack) {
   ASSERT_EQ(history.sources.size(), 1u);
   EXPECT_EQ(history.sources[0].record.shares[0].splits[0], (Split{1, 0, 5, 9}));
   EXPECT_TRUE(history.sources[0].record.shares[0].final);
-  EXPECT_EQ(history.sources[0].record.stream_crc, 17u);
+  EXPECT_EQ(history.sources[0].record.position, "somewhere");
   EXPECT_EQ(history.counted->bytes, 200u);
   EXPECT_EQ(history.synced->inbox.digests[0].at(Epoch(4)), 12u);
   EXPECT_EQ(history.final->temporary, "tmp");

@@ -36,7 +36,9 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
                           .logs = this,
                           .events = this,
                           .sinks = sinks_,
+                          .connectors = connectors_,
                           .former = former_,
+                          .stream_in = &stream_,
                           .stream_out = &stream_};
     task_ = make_task(graph_, id, Incarnation(++life_), world, [] {});
     run();
@@ -118,6 +120,7 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
   io::SimProcess process_ = world_.boot();
   io::Children* children_ = nullptr;
   SinkStore* sinks_ = nullptr;
+  Connectors* connectors_ = nullptr;
   io::SimStream stream_{&world_.processes, world_.processes.start(), io::SimRandom(1, "stdout")};
   Graph graph_;
   std::unique_ptr<Task> task_;

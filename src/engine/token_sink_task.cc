@@ -36,8 +36,10 @@ Status TokenSinkTask::recover(LogContents&& contents) {
     if (token->inbox.last > recovered_.inbox.last) recovered_ = *std::move(token);
   }
   counters_.tuples_out.add(recovered_.tuples);
+  counters_.written_before.add(recovered_.tuples);
   outbox_.start(Epoch(0), Epoch(0));
   const Epoch committed = recovered_.inbox.last;
+  counters_.settled.set(committed.value);
   inbox_.start(std::move(recovered_.inbox), committed, senders_);
   return Ok();
 }
@@ -69,17 +71,22 @@ StatusOr<io::Wake> TokenSinkTask::work() {
   return io::Wake{durable_at_once ? io::Wake::Kind::kAgain : io::Wake::Kind::kIdle};
 }
 
+void TokenSinkTask::commit(Epoch epoch) {
+  inbox_.durable(epoch);
+  counters_.settled.set(std::max(counters_.settled.get(), epoch.value));
+}
+
 // A durable record replaces all earlier records, and so does a committed append.
 void TokenSinkTask::acknowledge_committed() {
   const uint64_t durable = log_->durable_end();
   if (logging_ && logging_->position <= durable) {
-    inbox_.durable(logging_->epoch);
+    commit(logging_->epoch);
     log_->trim(logging_->position);
     logging_.reset();
   }
   const uint64_t committed = sink_->committed();
   while (!pending_.empty() && pending_.front().appends <= committed) {
-    inbox_.durable(pending_.front().epoch);
+    commit(pending_.front().epoch);
     log_->trim(durable + 1);
     pending_.pop_front();
   }
@@ -103,34 +110,29 @@ void TokenSinkTask::write_ahead() {
   for (size_t in = 0; in < inbox_.size(); ++in)
     if (!inbox_.ended(in)) upto = std::min(upto, reached_[in] ? *reached_[in] : 0);
   sort_by_split(&overlay_);
-  Sink::Bytes bytes;
-  for (const Chunk& chunk : overlay_) {
-    if (chunk.origin.split > upto) break;
-    written_tuples_ += chunk.tuples;
-    bytes.push_back(chunk.payload);
-  }
-  if (bytes.empty()) return;
-  overlay_.erase(overlay_.begin(), overlay_.begin() + static_cast<ptrdiff_t>(bytes.size()));
-  sink_->write(std::move(bytes));
+  const auto later = std::ranges::find_if(overlay_, [&](const Chunk& chunk) { return chunk.origin.split > upto; });
+  std::for_each(overlay_.begin(), later, [this](const Chunk& chunk) { write(chunk); });
+  overlay_.erase(overlay_.begin(), later);
+}
+
+void TokenSinkTask::write(const Chunk& chunk) {
+  written_tuples_ += chunk.tuples;
+  if (graph_.sink_keeps_logs) sink_->set_log(chunk.place ? std::string_view(chunk.place->input) : std::string_view());
+  if (chunk.bytes() > 0) sink_->write({chunk.payload});
 }
 
 void TokenSinkTask::close_epoch() {
   std::vector<Chunk> chunks = std::exchange(overlay_, {});  // before close() hands over chunks of the next epoch
   sort_by_split(&chunks);
   std::fill(reached_.begin(), reached_.end(), std::nullopt);
-  const bool wrote = written_tuples_ > 0;
+  for (const Chunk& chunk : chunks) write(chunk);
+  unlogged_ = written_tuples_ == 0;  // Otherwise this append also commits the empty epochs before it.
   counters_.tuples_out.add(std::exchange(written_tuples_, 0));
   inbox_.close();
-  Sink::Bytes bytes;
-  for (const Chunk& chunk : chunks) {
-    counters_.tuples_out.add(chunk.tuples);
-    if (chunk.bytes() > 0) bytes.push_back(chunk.payload);
-  }
-  unlogged_ = !wrote && bytes.empty();  // Otherwise this append also commits the empty epochs before it.
   if (unlogged_) return;
   std::string token = encode_token({counters_.tuples_out.get(), inbox_.state()});
   if (broken(Variant::kAppendWithoutToken)) token.clear();
-  sink_->append(std::move(token), std::move(bytes));
+  sink_->append(std::move(token), {});
   pending_.push_back({inbox_.state().last, ++appends_});
 }
 }  // namespace rs

@@ -30,7 +30,9 @@ class TokenSinkTask : public Task {
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
   void write_ahead();
+  void write(const Chunk& chunk);
   void close_epoch();
+  void commit(Epoch epoch);
   void acknowledge_committed();
   void log_empty_epochs();
 

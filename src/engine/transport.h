@@ -1,11 +1,13 @@
 // The world as one task sees it: whom it can tell something, what it is started with.
 #pragma once
 #include <functional>
+#include <memory>
 
 #include "engine/former_state.h"
 #include "engine/log.h"
 #include "engine/message.h"
 #include "engine/sink.h"
+#include "engine/source.h"
 #include "io/child.h"
 #include "io/clock.h"
 #include "io/file.h"
@@ -36,16 +38,17 @@ class JobEvents {
   virtual void task_noted(TaskId, const std::string& /*text*/) {}  // A note for the user; the job goes on.
 };
 
-// Inputs whose bytes come over a network. Reading a file never waits (io/file.h), so a source asks before it reads, and
-// says when it has read.
-class Inputs {
+class Task;
+struct TaskWorld;
+
+// Opens the two ends of a job. The engine knows no connector by name (connectors/job_connectors.h).
+class Connectors {
  public:
-  virtual ~Inputs() = default;
-  // Are the bytes at hand that reading the lines of [begin, end) takes? These are the byte before `begin`, all up to
-  // the first line end at or behind `end`, and another kReadBytes (split_reader.h), as far as the file goes. If not
-  // they are asked for, and the task is woken when they are here. They stay until the same range is released.
-  virtual bool ready(uint32_t file, uint64_t begin, uint64_t end) = 0;
-  virtual void release(uint32_t file, uint64_t begin, uint64_t end) = 0;
+  virtual ~Connectors() = default;
+  virtual std::unique_ptr<Source> open_source(const SourceContext& context) = 0;
+  // The task of a sink that keeps no token: a local file or standard output (E12a).
+  virtual std::unique_ptr<Task> make_local_sink(TaskId id, Incarnation self, const TaskWorld& world,
+                                                std::function<void()> woken) = 0;
 };
 
 struct TaskWorld {
@@ -56,11 +59,11 @@ struct TaskWorld {
   Incarnations* incarnations;
   LogStore* logs;
   JobEvents* events;
-  SinkStore* sinks = nullptr;      // SinkMode::kToken
-  Inputs* inputs = nullptr;        // null: files can be read at any time
-  FormerStage former;              // where a task begins whose log or output holds nothing
-  io::File* stream_in = nullptr;   // SourcePolicy::Input::kStream
-  io::File* stream_out = nullptr;  // SinkMode::kStream
-  bool on_cluster = false;         // A task that fails is started again, and only the task itself bounds its memory.
+  SinkStore* sinks = nullptr;        // SinkMode::kToken
+  Connectors* connectors = nullptr;  // For sources, and for sinks without tokens.
+  FormerStage former;                // where a task begins whose log or output holds nothing
+  io::File* stream_in = nullptr;     // See SourceContext::stream.
+  io::File* stream_out = nullptr;    // SinkMode::kStream
+  bool on_cluster = false;           // A task that fails is started again, and only the task itself bounds its memory.
 };
 }  // namespace rs

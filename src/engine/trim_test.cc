@@ -23,8 +23,32 @@ struct TestLog : Log {
   Disk* disk;
 };
 
-class TrimTest : public testing::Test, Transport, Incarnations, LogStore, JobEvents {
+// Offers whatever the test has put into `fed`.
+class FedSource : public Source {
+ public:
+  explicit FedSource(std::string* fed) : fed_(*fed) {}
+  SourceTraits traits() const override { return {.sequential = true}; }
+  Status restore(std::span<const LoggedSource>) override { return Ok(); }
+  StatusOr<Offer> poll(const Demand&) override {
+    lines_ = std::exchange(fed_, "");
+    offset_ += lines_.size();
+    return lines_.empty() ? Offer{} : Offer{Offer::Kind::kSplit, 0, offset_ - lines_.size(), offset_, lines_};
+  }
+  Status read(const Split&, Purpose, const Lines&) override { return absl::InternalError("nothing is replayed"); }
+  const std::string& name(uint32_t) override { return lines_; }
+
+ private:
+  std::string& fed_;
+  std::string lines_;
+  uint64_t offset_ = 0;
+};
+
+class TrimTest : public testing::Test, Transport, Incarnations, LogStore, JobEvents, Connectors {
  protected:
+  std::unique_ptr<Source> open_source(const SourceContext&) override { return std::make_unique<FedSource>(&fed_); }
+  std::unique_ptr<Task> make_local_sink(TaskId, Incarnation, const TaskWorld&, std::function<void()>) override {
+    return nullptr;
+  }
   void send(TaskId, Incarnation, Message message) override {
     if (std::holds_alternative<Hello>(message.body)) dialled_ = message.connection;
     if (std::holds_alternative<PacerHello>(message.body)) pacer_ = message.connection;
@@ -48,7 +72,7 @@ class TrimTest : public testing::Test, Transport, Incarnations, LogStore, JobEve
 
   void start(TaskId id) {
     TaskWorld world{
-        .clock = &clock_, .transport = this, .incarnations = this, .logs = this, .events = this, .stream_in = &stream_};
+        .clock = &clock_, .transport = this, .incarnations = this, .logs = this, .events = this, .connectors = this};
     task_ = make_task(graph_, id, Incarnation(1), world, [] {});
     run();
   }
@@ -72,13 +96,11 @@ class TrimTest : public testing::Test, Transport, Incarnations, LogStore, JobEve
   ConnectionId dialled_ = 0, pacer_ = 0;
   std::vector<Body> sent_;
   io::SimClock clock_;
-  io::Processes processes_;
-  io::SimStream stream_{&processes_, processes_.start(), io::SimRandom(1, "stdin")};
+  std::string fed_;
   std::unique_ptr<Task> task_;
 };
 
 TEST_F(TrimTest, ASourceKeepsItsLastDurableRecordAndCount) {
-  graph_.policy.input = SourcePolicy::Input::kStream;
   graph_.tasks = {{.name = "source", .kind = TaskKind::kSource, .outputs = {{.channels = {ChannelId(0)}}}},
                   {.name = "sink"}};
   graph_.channels = {{TaskId(0), TaskId(1)}};
@@ -86,7 +108,7 @@ TEST_F(TrimTest, ASourceKeepsItsLastDurableRecordAndCount) {
   start(TaskId(0));
   say(0, 1, Hello{Incarnation(1), Epoch(0), Epoch(1)});
   auto next_epoch = [&](const char* line) {
-    stream_.feed(line);
+    fed_ = line;
     run();
     clock_.spend(30'000'000);
     run();

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "io/durable_file.h"
+#include "io/path.h"
 #include "io/real/secret_file.h"
 #include "io/real/signals.h"
 #include "membership/member.h"
@@ -49,11 +50,11 @@ NodePaths ClusterFolder::node(const std::string& name) const {
 StatusOr<ClusterFolder> find_cluster(const std::string& given, const Environment& environment,
                                      const std::string& working_directory) {
   const std::string named = given.empty() ? environment("RAINSTORM_CLUSTER").value_or("") : given;
-  if (!named.empty()) return ClusterFolder{absolute_path(named, working_directory)};
+  if (!named.empty()) return ClusterFolder{io::absolute_path(named, working_directory)};
   const std::string state = environment("XDG_STATE_HOME").value_or("");
-  if (state.starts_with('/')) return ClusterFolder{absolute_path(state + "/rainstorm-cluster", "/")};
+  if (state.starts_with('/')) return ClusterFolder{io::absolute_path(state + "/rainstorm-cluster", "/")};
   const std::string home = environment("HOME").value_or("");
-  if (home.starts_with('/')) return ClusterFolder{absolute_path(home + "/.local/state/rainstorm-cluster", "/")};
+  if (home.starts_with('/')) return ClusterFolder{io::absolute_path(home + "/.local/state/rainstorm-cluster", "/")};
   return make_error(ErrorId::kUsage, "nothing says which cluster is meant",
                     {{"next", "set RAINSTORM_CLUSTER to its folder, or HOME"}});
 }

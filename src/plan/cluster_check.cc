@@ -5,7 +5,7 @@
 
 namespace rs {
 Status check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
-  job.source.kind = SourceSpec::Kind::kHydfs;
+  if (!job.source.on_cluster()) job.source.scheme = "hydfs";  // Local input is uploaded.
   const ClusterOptions options{.classic = classic, .emit_changes = emit_changes, .output = "output"};
   return plan_cluster_job(job, {InputFile{.path = "input"}}, options).status();
 }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "io/path.h"
 #include "operators/registry.h"
 
 namespace rs {
@@ -123,26 +124,14 @@ bool read_line(const std::vector<std::string>& fields, JobIdentity* job) {
   return true;
 }
 
-std::string source_scheme(SourceSpec::Kind kind) {
-  switch (kind) {
-    case SourceSpec::Kind::kFile:
-      return "file:";
-    case SourceSpec::Kind::kDir:
-      return "dir:";
-    case SourceSpec::Kind::kTail:
-      return "tail:";
-    case SourceSpec::Kind::kStdin:
-      return "stdin:";
-    case SourceSpec::Kind::kHydfs:
-      return "hydfs:";
-  }
-  RS_CHECK(false, "all kinds are named");
+std::string settings_text(const Settings& settings) {
+  std::string text;
+  for (const auto& [name, value] : settings) text.append(" ").append(name).append("=").append(value);
+  return text;
 }
 
 std::string table_text(TableFormat format, const TableWords& options) {
-  std::string text = format == TableFormat::kCsv ? "as csv" : "as json";
-  for (const auto& [name, value] : options) text += " " + name + "=" + value;
-  return text;
+  return (format == TableFormat::kCsv ? "as csv" : "as json") + settings_text(options);
 }
 
 std::string program_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
@@ -201,10 +190,12 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
 
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) {
   JobIdentity identity;
-  const std::string scheme = source_scheme(job.source.kind);
+  const std::string scheme = job.source.scheme + ":";
   const std::string glob = job.source.unbounded() ? "tail-glob:" : "glob:";
   for (const PathPattern& path : job.source.paths)
-    identity.sources.push_back((path.glob ? glob : scheme) + absolute_path(path.text, working_directory));
+    identity.sources.push_back((path.glob ? glob : scheme) +
+                               (job.source.on_cluster() ? path.text : io::absolute_path(path.text, working_directory)));
+  if (!job.source.settings.empty()) identity.sources.push_back("with" + settings_text(job.source.settings));
   if (job.source.paths.empty()) identity.sources.push_back(scheme);
   if (job.source.format != TableFormat::kNone)
     identity.sources.push_back(table_text(job.source.format, job.source.options));
@@ -223,9 +214,10 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     identity.stages.push_back(std::move(id));
     key = key_behind(stage, key);
   }
-  const bool file = job.sink.kind == SinkSpec::Kind::kFile;
-  RS_CHECK(file != job.sink.path.empty(), "a file has a name, and nothing else");
-  identity.sink = file ? "file:" + absolute_path(job.sink.path, working_directory) : "stdout:";
+  RS_CHECK(job.sink.is_stdout() == job.sink.path.empty(), "all sinks but stdout have a name");
+  identity.sink = job.sink.scheme + ":" +
+                  (job.sink.is_local_file() ? io::absolute_path(job.sink.path, working_directory) : job.sink.path) +
+                  settings_text(job.sink.settings);
   if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
   return identity;
 }
@@ -248,20 +240,6 @@ StatusOr<JobIdentity> parse_identity(std::string_view text) {
   if (job.sink.empty() || job.sources.empty())
     return make_error(ErrorId::kIdentityDamaged, "the job record of this state is not complete");
   return job;
-}
-
-std::string absolute_path(std::string_view path, std::string_view working_directory) {
-  RS_CHECK(working_directory.starts_with('/'), "a working directory is absolute");
-  const std::string whole =
-      path.starts_with('/') ? std::string(path) : std::string(working_directory) + "/" + std::string(path);
-  std::string clean;
-  for (size_t begin = 0; begin < whole.size();) {
-    const size_t end = std::min(whole.find('/', begin), whole.size());
-    const std::string_view part = std::string_view(whole).substr(begin, end - begin);
-    if (!part.empty() && part != ".") clean.append("/").append(part);
-    begin = end + 1;
-  }
-  return clean.empty() ? "/" : clean;
 }
 
 std::vector<std::string> difference(const JobIdentity& recorded, const JobIdentity& now) {

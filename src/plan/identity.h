@@ -38,9 +38,6 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory);
 StatusOr<JobIdentity> parse_identity(std::string_view text);  // kIdentityDamaged
 
-// The path from the root, without "." and doubled slashes; ".." stays, since what it means depends on links.
-std::string absolute_path(std::string_view path, std::string_view working_directory);
-
 // Lines that begin with "- " (recorded) and "+ " (now); empty if the two are equal.
 std::vector<std::string> difference(const JobIdentity& recorded, const JobIdentity& now);
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "io/path.h"
 
 namespace rs {
 namespace {
@@ -109,10 +110,10 @@ TEST(Identity, ChangesAreShownAsADifference) {
 }
 
 TEST(Identity, PathsAreAbsolute) {
-  EXPECT_EQ(absolute_path("a", "/w"), "/w/a");
-  EXPECT_EQ(absolute_path("./a//b/.", "/w/"), "/w/a/b");
-  EXPECT_EQ(absolute_path("/x/../y", "/w"), "/x/../y");
-  EXPECT_EQ(absolute_path(".", "/"), "/");
+  EXPECT_EQ(io::absolute_path("a", "/w"), "/w/a");
+  EXPECT_EQ(io::absolute_path("./a//b/.", "/w/"), "/w/a/b");
+  EXPECT_EQ(io::absolute_path("/x/../y", "/w"), "/x/../y");
+  EXPECT_EQ(io::absolute_path(".", "/"), "/");
 }
 }  // namespace
 }  // namespace rs

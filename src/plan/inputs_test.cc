@@ -1,4 +1,4 @@
-#include "plan/inputs.h"
+#include "connectors/file/inputs.h"
 
 #include <gtest/gtest.h>
 

@@ -6,34 +6,18 @@
 #include <vector>
 
 #include "base/status.h"
+#include "connectors/connector.h"
 #include "plan/table/table.h"
 
 namespace rs {
-// What a path of a source says. In a pattern `*`, `?` and `[..]` match within one component of the path, and a
-// backslash makes the next byte literal; what was quoted in the line arrives so.
-struct PathPattern {
-  std::string text;
-  bool glob = false;  // false: `text` is the path itself
-  bool operator==(const PathPattern&) const = default;
-};
-
-struct SourceSpec {
-  enum class Kind { kFile, kDir, kTail, kStdin, kHydfs };
-  Kind kind = Kind::kStdin;
-  // file, hydfs, tail: one or more; dir: one, no pattern; stdin: none. A name of hydfs that ends in `/`
-  // stands for all files below it.
-  std::vector<PathPattern> paths;
+struct SourceSpec : SourceAddress {
   // csv: and json: read files, standard input or HyDFS as a table.
   TableFormat format = TableFormat::kNone;
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
-  bool unbounded() const { return kind == Kind::kTail; }
 };
 
-struct SinkSpec {
-  enum class Kind { kFile, kStdout, kHydfs };
-  Kind kind = Kind::kStdout;
-  std::string path;
+struct SinkSpec : SinkAddress {
   bool csv = false;
   TableWords options = {};
 };

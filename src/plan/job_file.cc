@@ -18,8 +18,22 @@ constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages"
 constexpr std::string_view kLaterFields[] = {"env", "tests"};
 constexpr std::string_view kStageFields[] = {"name", "run", "exec", "by", "aggregate", "parallel"};
 constexpr std::string_view kLaterStageFields[] = {"protocol", "on_error", "limits", "files", "batch"};
-constexpr std::string_view kSources[] = {"file", "dir", "tail", "stdin", "csv", "json"};
-constexpr std::string_view kSinks[] = {"file", "stdout", "csv"};
+
+// The keys that can name the source or the sink, each with the options that may stand beside it.
+using Schemes = std::vector<std::pair<std::string_view, std::vector<std::string_view>>>;
+
+template <class Connector>
+Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
+  Schemes schemes;
+  for (const Connector* connector : connectors) {
+    schemes.push_back({connector->scheme, {}});
+    for (const Setting& setting : connector->settings) schemes.back().second.push_back(setting.name);
+  }
+  const std::span<const std::string_view> table_options = table_option_names(of_sink);
+  schemes.push_back({"csv", {table_options.begin(), table_options.end()}});
+  if (!of_sink) schemes.push_back({"json", {}});
+  return schemes;
+}
 
 std::string fields_text(std::span<const std::string_view> fields) {
   std::string text = "fields are";
@@ -119,10 +133,10 @@ class JobFileReader {
     return path;
   }
 
-  // The entries beside `csv` as the words NAME=VALUE, which the parser checks.
-  void add_table_options(const YAML::Node& map, std::vector<Token>* words) {
+  // Adds the entries beside the scheme as words NAME=VALUE, which the parser checks.
+  void add_options(const YAML::Node& map, const std::string& scheme, std::vector<Token>* words) {
     for (const auto& entry : map) {
-      if (entry.first.Scalar() == "csv") continue;
+      if (entry.first.Scalar() == scheme) continue;
       if (entry.second.IsScalar())
         words->push_back(token(entry.second, entry.first.Scalar() + "="));
       else
@@ -130,15 +144,15 @@ class JobFileReader {
     }
   }
 
-  // The one entry of a map such as { file: PATH }; only `csv` has options beside it. False: a fault was told.
-  bool one_of(const YAML::Node& map, std::string_view what, std::span<const std::string_view> schemes,
-              std::string* scheme) {
+  // Finds the scheme of a map such as { file: PATH }, which may have options beside it. False if a fault was reported.
+  bool one_of(const YAML::Node& map, std::string_view what, const Schemes& all, std::string* scheme) {
     const std::string form = what == "source" ? "source: { file: \"logs/*.log\" }" : "sink: { file: out.tsv }";
-    if (map.IsMap() && map["csv"]) {
-      const std::span<const std::string_view> options = table_option_names(what == "sink");
-      std::vector<std::string_view> fields(options.begin(), options.end());
-      fields.emplace_back("csv");
-      *scheme = "csv";
+    std::vector<std::string_view> schemes;
+    for (auto [name, fields] : all) {
+      schemes.push_back(name);
+      if (fields.empty() || !map.IsMap() || !map[std::string(name)]) continue;
+      fields.push_back(name);
+      *scheme = name;
       return known(map, absl::StrCat("the ", std::string(what)), fields, {});
     }
     if (!map.IsMap() || map.size() != 1)
@@ -158,34 +172,36 @@ class JobFileReader {
   void read_source(const YAML::Node& source) {
     std::string scheme;
     if (!source || source.IsNull()) return;  // standard input
-    if (!one_of(source, "source", kSources, &scheme)) return;
+    if (!one_of(source, "source", schemes_of(source_connectors(), false), &scheme)) return;
     const YAML::Node value = source[scheme];
+    const SourceConnector* connector = find_source(scheme);  // Null for a table format.
+    const bool patterns = connector == nullptr || connector->patterns;
     std::vector<Token> words;
-    if (scheme == "stdin") {
-      words.push_back({.text = "stdin:"});
+    if (connector != nullptr && connector->names == SourceConnector::Names::kNone) {
+      words.push_back({.text = scheme + ":"});
     } else if (value.IsScalar()) {
       // Job files from before tail: had patterns may name a log such as a[1].log.
-      const bool literal = scheme == "dir" || (scheme == "tail" && value.Scalar().find('*') == std::string::npos);
+      const bool literal = !patterns || (scheme == "tail" && value.Scalar().find('*') == std::string::npos);
       words.push_back(path_token(value, scheme, !literal));
     } else {
       for (size_t i = 0; value.IsSequence() && i < value.size(); ++i) {
         if (!value[i].IsScalar()) return fault(value[i].Mark(), "a path is a text", "file: [a.log, b.log]");
-        words.push_back(path_token(value[i], scheme, scheme != "dir"));
+        words.push_back(path_token(value[i], scheme, patterns));
       }
     }
     if (words.empty()) return fault(value.Mark(), "the source has no path", "file: \"logs/*.log\", or a list of paths");
-    if (scheme == "csv") add_table_options(source, &words);
+    add_options(source, scheme, &words);
     add(parser_.source(words, scheme));
   }
 
   void read_sink(const YAML::Node& sink) {
     std::string scheme;
     if (!sink || sink.IsNull()) return;  // standard output
-    if (!one_of(sink, "sink", kSinks, &scheme) || scheme == "stdout") return;
+    if (!one_of(sink, "sink", schemes_of(sink_connectors(), true), &scheme) || scheme == "stdout") return;
     const YAML::Node path = sink[scheme];
     if (!path.IsScalar()) return fault(path.Mark(), "the path of the sink is a text", "sink: { file: out.tsv }");
     std::vector<Token> words = {token(path, scheme + ":")};
-    if (scheme == "csv") add_table_options(sink, &words);
+    add_options(sink, scheme, &words);
     add(parser_.sink(words, words[0].begin));
   }
 

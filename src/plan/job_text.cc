@@ -13,11 +13,6 @@ namespace rs {
 namespace {
 constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
-const char* scheme_text(SourceSpec::Kind kind) {
-  constexpr const char* kNames[] = {"file", "dir", "tail", "stdin", "hydfs"};
-  return kNames[static_cast<size_t>(kind)];
-}
-
 const char* format_text(TableFormat format) { return format == TableFormat::kCsv ? "csv" : "json"; }
 
 // A pattern as a word of a line: what acts stands bare, all else is quoted where it must be.
@@ -98,15 +93,19 @@ Status check_utf8(const JobSpec& job) {
 std::string one_line(const JobSpec& job) {
   std::string line;
   const bool table = job.source.format != TableFormat::kNone;
-  std::string scheme = table ? format_text(job.source.format) : scheme_text(job.source.kind);
-  if (table && job.source.kind == SourceSpec::Kind::kHydfs) scheme += ":hydfs";
+  std::string scheme = table ? format_text(job.source.format) : job.source.scheme;
+  if (table && job.source.on_cluster()) scheme += ":" + job.source.scheme;
   for (const PathPattern& path : job.source.paths)
     absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":",
                     path.glob           ? quote_pattern(path.text)
                     : path.text.empty() ? ""
                                         : quote_word(path.text));
   if (job.source.paths.empty()) line = scheme + (table ? ":-" : ":");
-  for (const auto& [name, value] : job.source.options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
+  const auto add_options = [&line](const Settings& options) {
+    for (const auto& [name, value] : options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
+  };
+  add_options(job.source.options);
+  add_options(job.source.settings);
   for (const StageSpec& stage : job.stages) {
     absl::StrAppend(&line, " |");
     if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
@@ -115,48 +114,44 @@ std::string one_line(const JobSpec& job) {
     if (needs_exec(stage)) absl::StrAppend(&line, " exec");
     for (const std::string& word : stage.argv) absl::StrAppend(&line, " ", quote_word(word));
   }
-  const bool named = job.sink.kind != SinkSpec::Kind::kStdout;
-  const char* const place = job.sink.kind == SinkSpec::Kind::kHydfs ? "hydfs:" : job.sink.csv ? "" : "file:";
+  const bool named = !job.sink.is_stdout();
+  const std::string place = job.sink.csv && !job.sink.on_cluster() ? "" : job.sink.scheme + ":";
   if (named || job.sink.csv)
     absl::StrAppend(&line, job.sink.csv ? " > csv:" : " > ", place, named ? quote_word(job.sink.path) : "-");
-  for (const auto& [name, value] : job.sink.options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
+  add_options(job.sink.options);
+  add_options(job.sink.settings);
   return line;
 }
 
 StatusOr<std::string> job_file_text(const JobSpec& job,
                                     const std::vector<std::pair<std::string, std::string>>& options) {
-  if (job.source.kind == SourceSpec::Kind::kHydfs) return not_here("a source");
-  if (job.sink.kind == SinkSpec::Kind::kHydfs) return not_here("a sink");
+  RS_RETURN_IF_ERROR(check_runs_here(job));
   RS_RETURN_IF_ERROR(check_utf8(job));
-  RS_RETURN_IF_ERROR(check_one_number(job));
   std::string text = "apiVersion: rainstorm/v1\nsource:\n";
   std::vector<std::string> paths;
-  for (const PathPattern& path : job.source.paths) paths.push_back(path_pattern(path));
+  for (const PathPattern& path : job.source.paths)
+    paths.push_back(job.source.on_cluster() ? path.text : path_pattern(path));
   const bool table = job.source.format != TableFormat::kNone;
   if (table && paths.empty()) paths = {"-"};
   const auto add_options = [&text](const TableWords& words) {
     for (const auto& [name, given] : words) absl::StrAppend(&text, "  ", name, ": ", yaml_word(given), "\n");
   };
-  const bool single = paths.size() == 1 && !(job.source.unbounded() && paths[0].find_first_of(kActs) != kActs.npos);
+  const bool single =
+      paths.size() == 1 && !(job.source.scheme == "tail" && paths[0].find_first_of(kActs) != kActs.npos);
   const std::string value = paths.empty() ? "true" : single ? yaml_word(paths[0]) : yaml_list(paths);
-  absl::StrAppend(&text, "  ", table ? format_text(job.source.format) : scheme_text(job.source.kind), ": ", value,
-                  "\n");
+  absl::StrAppend(&text, "  ", table ? format_text(job.source.format) : job.source.scheme, ": ", value, "\n");
   add_options(job.source.options);
+  add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
     absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(stage.argv), "\n");
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
-  const bool file = job.sink.kind == SinkSpec::Kind::kFile;
-  absl::StrAppend(&text, "sink:\n  ",
-                  job.sink.csv ? "csv: "
-                  : file       ? "file: "
-                               : "stdout: ",
-                  file           ? yaml_word(job.sink.path)
-                  : job.sink.csv ? "\"-\""
-                                 : "true",
-                  "\n");
+  const char* const unnamed = job.sink.csv ? "\"-\"" : "true";
+  absl::StrAppend(&text, "sink:\n  ", job.sink.csv ? "csv" : job.sink.scheme, ": ",
+                  job.sink.is_stdout() ? unnamed : yaml_word(job.sink.path), "\n");
   add_options(job.sink.options);
+  add_options(job.sink.settings);
   if (!options.empty()) absl::StrAppend(&text, "options:\n");
   for (const auto& [name, given] : options)  // "true" is a flag's
     absl::StrAppend(&text, "  ", name, ": ", given == "true" ? given : yaml_word(given), "\n");

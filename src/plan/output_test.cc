@@ -1,4 +1,4 @@
-#include "plan/output.h"
+#include "connectors/file/output.h"
 
 #include <gtest/gtest.h>
 

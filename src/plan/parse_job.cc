@@ -11,10 +11,7 @@
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 8> kSchemes = {"file", "dir", "tail", "stdin", "stdout", "hydfs", "csv", "json"};
 constexpr std::array<std::string_view, 5> kLaterSchemes = {"http", "https", "tcp", "kafka", "s3"};
-constexpr std::string_view kSourceHint = "sources are file: dir: tail: stdin: csv: json:, and hydfs: on a cluster";
-constexpr std::string_view kSinkHint = "sinks are file: csv: stdout:, and hydfs: on a cluster";
 constexpr std::array<std::string_view, 23> kDataEndings = {
     "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
     "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
@@ -31,6 +28,29 @@ std::string_view scheme_of(std::string_view word) {
   constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789+-";
   return word.substr(0, colon).find_first_not_of(kLetters) == std::string_view::npos ? word.substr(0, colon)
                                                                                      : std::string_view();
+}
+
+// The schemes of all connectors and of the table formats.
+std::vector<std::string_view> known_schemes() {
+  std::vector<std::string_view> schemes = {"csv", "json"};
+  for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
+  for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
+  return schemes;
+}
+
+template <class Connector>
+std::string list_schemes(std::string text, std::span<const Connector* const> connectors, std::string_view formats) {
+  for (const Connector* connector : connectors) text.append(" ").append(connector->scheme).append(":");
+  return text.append(formats);
+}
+
+// The connector with the longest scheme that the word begins with, so `tail:hydfs:` wins over `tail:`.
+const SourceConnector* source_of(std::string_view word) {
+  const SourceConnector* found = nullptr;
+  for (const SourceConnector* source : source_connectors())
+    if (word.starts_with(std::string(source->scheme) + ":") && (!found || source->scheme.size() > found->scheme.size()))
+      found = source;
+  return found;
 }
 
 // A first word that was surely meant as data: nobody has a program of such a name in PATH.
@@ -122,10 +142,10 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
     return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"),
                 source ? "csv: reads tabs too, and json: reads JSON Lines"
                        : "> csv:PATH separator=tab writes tabs; > file:PATH writes records as they are");
-  if (holds(kLaterSchemes, scheme))
-    return fail(ErrorId::kBadScheme, word, name + " is not in this version", source ? kSourceHint : kSinkHint);
-  const std::string_view near = nearest(scheme, kSchemes);
-  std::string next(source ? kSourceHint : kSinkHint);
+  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json:")
+                            : list_schemes("sinks are", sink_connectors(), " csv:");
+  if (holds(kLaterSchemes, scheme)) return fail(ErrorId::kBadScheme, word, name + " is not in this version", next);
+  const std::string_view near = nearest(scheme, known_schemes());
   if (!near.empty()) next = "did you mean " + std::string(near) + ":   (" + next + ")";
   return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"), next);
 }
@@ -144,6 +164,9 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
   std::vector<Token> places;
   for (const Token& word : element) {
+    if (word.text.starts_with(head + "stream:") || word.text.starts_with(head + "tail:hydfs:"))
+      return fail(ErrorId::kBadSource, word, head + " reads files and standard input, and no live data",
+                  "read its lines, and name fields as in `by json:.user` or `by csv:3`");
     if (word.text.starts_with(head) && word.text != head)
       places.push_back(place_of_table(word, "stdin:"));
     else if (scheme == "csv" && is_assignment(word))
@@ -157,6 +180,8 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
 }
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
+  if (words.front().text.starts_with("csv:stream:"))
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes a file with a header, and no stream", "> stream:NAME");
   std::vector<Token> rest = {place_of_table(words.front(), "stdout:")};
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
   RS_RETURN_IF_ERROR(sink(rest, into));
@@ -169,25 +194,42 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
 
 Status JobParser::source(TokenSpan element, std::string_view scheme) {
   if (scheme == "csv" || scheme == "json") return table_source(element, scheme);
-  using Kind = SourceSpec::Kind;
-  constexpr std::array<std::pair<std::string_view, Kind>, 5> kKinds = {{{"file", Kind::kFile},
-                                                                        {"dir", Kind::kDir},
-                                                                        {"tail", Kind::kTail},
-                                                                        {"stdin", Kind::kStdin},
-                                                                        {"hydfs", Kind::kHydfs}}};
-  const auto* kind = std::find_if(kKinds.begin(), kKinds.end(), [&](const auto& k) { return k.first == scheme; });
-  if (kind == kKinds.end()) return unknown_scheme(element.front(), scheme, true);
-  job_.source.kind = kind->second;
-  for (const Token& word : element) RS_RETURN_IF_ERROR(add_path(word, scheme));
-  const bool many = job_.source.kind != Kind::kDir && job_.source.kind != Kind::kStdin;
-  if (element.size() > 1 && !many)
-    return fail(ErrorId::kBadSource, element[1], std::string(scheme) + ": stands alone as the source",
-                "only file:, tail: and hydfs: may be given several times");
+  const SourceConnector* connector = source_of(element.front().text);
+  if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
+  job_.source.scheme = connector->scheme;
+  size_t names = 0;
+  for (const Token& word : element) {
+    if (!connector->settings.empty() && is_assignment(word)) {
+      RS_RETURN_IF_ERROR(setting(word, connector->settings, &job_.source.settings));
+      continue;
+    }
+    RS_RETURN_IF_ERROR(add_path(word, *connector));
+    if (++names > 1 && connector->names != SourceConnector::Names::kSeveral)
+      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": stands alone as the source",
+                  "only file:, tail: and hydfs: may be given several times");
+  }
   return Ok();
 }
 
-Status JobParser::add_path(const Token& word, std::string_view scheme) {
-  const std::string head = std::string(scheme) + ":";
+Status JobParser::setting(const Token& word, std::span<const Setting> known, Settings* settings) const {
+  const size_t equals = word.text.find('=');
+  const std::string name = word.text.substr(0, equals), value = word.text.substr(equals + 1);
+  const auto found = std::ranges::find(known, name, &Setting::name);
+  if (found == known.end()) {
+    std::string next = "options are";
+    for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
+    return fail(ErrorId::kBadValue, word, "no option is called " + name, next);
+  }
+  if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
+  if (settings->emplace(name, value).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option stands here twice", "leave one out");
+}
+
+Status JobParser::add_path(const Token& word, const SourceConnector& connector) {
+  const std::string head = std::string(connector.scheme) + ":";
+  if (word.text.starts_with(head) && source_of(word.text) != &connector)
+    return fail(ErrorId::kBadSource, word, "a job reads one kind of source, and this one begins with `" + head + "`",
+                "a job of its own for each");
   if (!word.text.starts_with(head)) {
     return fail(ErrorId::kBadSource, word,
                 "`" + word.text + "` follows the source, and has no `" + head + "` before it",
@@ -195,15 +237,18 @@ Status JobParser::add_path(const Token& word, std::string_view scheme) {
                                    : "a path with a space is quoted as a whole; a stage begins with `|`");
   }
   PathPattern path{word.glob ? word.pattern.substr(head.size()) : word.text.substr(head.size()), word.glob};
-  if (job_.source.kind == SourceSpec::Kind::kStdin) {
+  if (connector.names == SourceConnector::Names::kNone) {
     if (path.text.empty()) return Ok();
-    return fail(ErrorId::kBadSource, word, "stdin: takes no path", "a file is read by file:" + path.text);
+    return fail(ErrorId::kBadSource, word, head + " takes no path", "a file is read by file:" + path.text);
   }
   if (path.text.empty())
     return fail(ErrorId::kBadSource, word, head + " has no path", "write it behind the colon, without a space");
-  if (path.glob && job_.source.kind != SourceSpec::Kind::kFile && !job_.source.unbounded())
+  if (path.glob && !connector.patterns)
     return fail(ErrorId::kBadSource, word, "patterns work in file: and tail: only",
-                "quote it, if it is the name itself");
+                connector.location == Location::kCluster && connector.names == SourceConnector::Names::kSeveral
+                    ? head + "PREFIX/ stands for all files below that name; quote it, if it is the name itself"
+                    : "quote it, if it is the name itself");
+  if (connector.check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
   job_.source.paths.push_back(std::move(path));
   return Ok();
 }
@@ -214,20 +259,24 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   if (word.kind != Token::Kind::kWord)
     return fail(ErrorId::kJobSyntax, word, "a sink stands here", "> file:PATH, or > stdout:");
   if (word.text.starts_with("csv:")) return table_sink(words, into);
-  if (words.size() > 1) {
-    const Token& more = words[1];
+  const std::string_view scheme = scheme_of(word.text);
+  const SinkConnector* connector = find_sink(scheme);
+  for (const Token& more : words.subspan(1)) {
+    if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
+      RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
+      continue;
+    }
     const bool second = more.kind == Token::Kind::kInto;
     return fail(ErrorId::kBadSink, more, second ? "a job has one sink" : "nothing may follow the sink",
                 second ? "leave one out" : "the sink is the last word; a path with a space is quoted as a whole");
   }
   if (word.text == "-") return Ok();
-  const std::string_view scheme = scheme_of(word.text);
   if (scheme.empty())
     return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, and a sink has one",
                 "> file:" + quote_word(word.text) + "   (on a cluster > hydfs:" + quote_word(word.text) + ")");
-  if (scheme != "file" && scheme != "stdout" && scheme != "hydfs") return unknown_scheme(word, scheme, false);
+  if (connector == nullptr) return unknown_scheme(word, scheme, false);
   std::string path = word.text.substr(scheme.size() + 1);
-  if (scheme == "stdout") {
+  if (connector->location == Location::kStandardStream) {
     if (path.empty()) return Ok();
     return fail(ErrorId::kBadSink, word, "stdout: takes no path", "a file is written by > file:" + path);
   }
@@ -236,10 +285,12 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
                 "write it behind the colon, without a space");
-  if (path.ends_with('/') && scheme != "hydfs")
+  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(path)));
+  if (path.ends_with('/') && !connector->folders)
     return fail(ErrorId::kBadSink, word, "a folder can't be a sink", "name a file in it");
-  job_.sink = {scheme == "hydfs" ? SinkSpec::Kind::kHydfs : SinkSpec::Kind::kFile, std::move(path)};
-  return Ok();
+  job_.sink.scheme = scheme;
+  job_.sink.path = std::move(path);
+  return at_word(word, check_no_feedback(job_.source, job_.sink));
 }
 
 // 4x, or 2-16x where the job chooses.
@@ -296,7 +347,7 @@ Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
   for (const Token& word : rest) stage->argv.push_back(word.text);
   if (forced) return Ok();
   const std::string_view scheme = scheme_of(name.text);
-  if (holds(kSchemes, scheme) || holds(kLaterSchemes, scheme))
+  if (std::ranges::count(known_schemes(), scheme) > 0 || holds(kLaterSchemes, scheme))
     return fail(ErrorId::kJobSyntax, name, "`" + name.text + "` stands where a stage is",
                 "a source is the first of the line, a sink the last, behind `>`");
   if (is_assignment(name) && !name.quoted)

@@ -30,7 +30,8 @@ class JobParser {
   Status table_sink(TokenSpan words, size_t into);
   Status table_option(const Token& word, bool of_sink);
   Status at_word(const Token& word, const Status& error) const;  // The same error, with that word as its place.
-  Status add_path(const Token& word, std::string_view scheme);
+  Status add_path(const Token& word, const SourceConnector& connector);
+  Status setting(const Token& word, std::span<const Setting> known, Settings* settings) const;
   Status stage(TokenSpan element);
   Status parallel(const Token& word, StageSpec* stage) const;
   Status named(TokenSpan rest, bool forced, StageSpec* stage) const;

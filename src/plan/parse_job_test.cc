@@ -28,7 +28,7 @@ std::string show(std::string_view line) {
   if (!job.ok()) return "error: " + std::string(job.status().message());
   std::string text = show(job->source) + "\n";
   for (const StageSpec& stage : job->stages) text += show(stage) + "\n";
-  return text + (job->sink.kind == SinkSpec::Kind::kStdout ? "into stdout" : "into " + job->sink.path);
+  return text + (job->sink.is_stdout() ? "into stdout" : "into " + job->sink.path);
 }
 
 struct Good {

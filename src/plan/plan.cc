@@ -49,7 +49,8 @@ class Planner {
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
     plan_.notes = table_.notes;
-    start_segment(source_kind(), source_count());
+    start_segment(source_binding(), source_count());
+    graph_.sink_keeps_logs = job_.sink.connector().keeps_logs && job_.source.connector().names_logs;
     graph_.files = files_;
     RS_CHECK(!table_.read || cluster_ || files_.empty() || files_.size() == job_.source.table->files.size(),
              "each file of the table was looked at");
@@ -77,22 +78,21 @@ class Planner {
   std::vector<std::vector<TaskId>> processes() const { return processes_; }
 
  private:
-  SourcePolicy::Input source_kind() const {
-    switch (job_.source.kind) {
-      case SourceSpec::Kind::kTail:
-        return SourcePolicy::Input::kTail;
-      case SourceSpec::Kind::kStdin:
-        if (files_.empty()) return SourcePolicy::Input::kStream;
-        [[fallthrough]];
-      default:
-        return options_.packed ? SourcePolicy::Input::kPacked : SourcePolicy::Input::kFiles;
-    }
+  SourceBinding source_binding() const {
+    SourceBinding source{.connector = job_.source.scheme,
+                         .config = options_.source_config,
+                         .packed = options_.packed,
+                         .endless = job_.source.unbounded()};
+    if (job_.source.on_cluster() && files_.empty())
+      for (const PathPattern& path : job_.source.paths) source.names.push_back(path.text);
+    return source;
   }
 
   // A stateless first stage with a written parallelism decides how many tasks read.
   uint32_t source_count() const {
     if (options_.sources > 0) return options_.sources;
-    if (source_kind() != SourcePolicy::Input::kFiles) return 1;
+    const bool file_on_stdin = job_.source.is_stdin() && !files_.empty();
+    if (options_.packed || !(job_.source.connector().parallel || file_on_stdin)) return 1;
     if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
     const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
                          job_.stages[0].parallel_most == 0;  // who reads stays
@@ -124,14 +124,14 @@ class Planner {
     return id;
   }
 
-  void start_segment(SourcePolicy::Input input, uint32_t sources) {
+  void start_segment(SourceBinding source, uint32_t sources) {
     graph_ = {};
     graph_.former_text_rules = options_.former_text_rules;
     graph_.job_id = options_.job_id;
     graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
     graph_.program_limits = options_.program_limits;
     graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
-    graph_.policy.input = input;
+    graph_.source = std::move(source);
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
     group_.clear();
     for (uint32_t s = 0; s < sources; ++s) group_.push_back(add_task(TaskKind::kSource, absl::StrCat("source.", s)));
@@ -256,10 +256,12 @@ class Planner {
     if (own_key) spec = spec->with_key(key_);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
-      return make_error(
-          ErrorId::kOptionClash, name + " gives its answer at the end of the input, so it can't go with changes",
-          {{"next", job_.source.unbounded() ? "a tail has no end: file: reads what is there now, or leave out " + name
-                                            : "leave out --emit changes, or " + name}});
+      return make_error(ErrorId::kOptionClash,
+                        name + " gives its answer at the end of the input, so it can't go with changes",
+                        {{"next", !job_.source.unbounded() ? "leave out --emit changes, or " + name
+                                  : job_.source.scheme == "stream"
+                                      ? "a stream has no end: until=end reads what is there now, or leave out " + name
+                                      : "a tail has no end: file: reads what is there now, or leave out " + name}});
     }
     uint32_t count = spec->traits().one_task != nullptr ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
     connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, name);
@@ -287,7 +289,7 @@ class Planner {
       planned().kind = "program, one process";
       finish({.mode = SinkMode::kStream});
       plan_.programs.push_back(spec);
-      start_segment(SourcePolicy::Input::kStream, 1);
+      start_segment({.connector = "stdin"}, 1);
       graph_.stream = "the output of " + argv[0];
       return Ok();
     }
@@ -320,7 +322,7 @@ class Planner {
   // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
   std::string meant_instead(const std::vector<std::string>& argv) const {
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
-    const bool reads_stdin = index_ == 0 && job_.source.kind == SourceSpec::Kind::kStdin && argv.size() == 1;
+    const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
     return reads_stdin ? "file:" + argv[0] + " as the source, if it is a file to be read" : "";
   }
 
@@ -346,11 +348,13 @@ class Planner {
   void finish(const SinkSpecPhysical& sink) {
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
     if (!aggregates_) graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
+    if (plan_.segments.empty()) pace_followed_cluster();
     if (!options_.quarantine.empty()) add_quarantine();
     connect(TaskKind::kSink, 1, {}, "sink");
     task(group_[0]).sink = sink;
     const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
     graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
+    fit_epochs_to_sink();
     plan_.segments.push_back(std::move(graph_));
   }
 
@@ -362,7 +366,7 @@ class Planner {
     const bool to_folder = cluster_->output.ends_with('/');
     const auto sink_of = [&](size_t number) {
       const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
-      return SinkSpecPhysical{.mode = SinkMode::kToken, .path = cluster_->output + part};
+      return token_sink(cluster_->output + part);
     };
     const uint32_t before = static_cast<uint32_t>(graph_.tasks.size());
     const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
@@ -389,7 +393,25 @@ class Planner {
       }
     }
     pace_on_cluster();
+    fit_epochs_to_sink();
     plan_.segments.push_back(std::move(graph_));
+  }
+
+  void fit_epochs_to_sink() {
+    const uint64_t of_each_source = job_.sink.connector().epoch_bytes / graph_.sources.size();
+    graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, of_each_source);
+  }
+
+  SinkSpecPhysical token_sink(std::string name) const {
+    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
+    if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
+    return sink;
+  }
+
+  // A source that follows the cluster spaces its splits itself (connectors/watch_timer.h), so an epoch need not age.
+  void pace_followed_cluster() {
+    if (job_.source.on_cluster() && job_.source.unbounded() && options_.rate == 0 && !programs_)
+      graph_.policy.live_min_ns = 0;
   }
 
   void pace_on_cluster() {
@@ -399,23 +421,25 @@ class Planner {
     policy.epoch_bytes = std::min(policy.epoch_bytes, bytes);
     uint64_t input = 0;
     for (const InputFile& file : files_) input += file.at_start.size;
+    input = job_.source.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
     policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes, kClusterSplitBytes);
     policy.live_min_ns = std::max(policy.live_min_ns, kClusterLiveNs);
     policy.live_max_ns = std::max(policy.live_max_ns, kClusterLiveMostNs);
     if (policy.rate > 0) graph_.window_epochs = kClusterShortEpochs;
+    pace_followed_cluster();
   }
 
   void finish_with_sink() {
+    if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
     SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
-    if (job_.sink.kind == SinkSpec::Kind::kStdout || options_.sink_is_stream) {
+    if (job_.sink.is_stdout() || options_.sink_is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
       sink.mode = SinkMode::kTemporary;
     } else if (aggregates_ && !emits_changes()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      // What was read of a tail may be gone when it is to be made again.
-      const bool again = !aggregates_ && !programs_ && job_.source.kind != SourceSpec::Kind::kTail;
+      const bool again = !aggregates_ && !programs_ && job_.source.connector().repeatable;
       sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     finish(sink);
@@ -448,12 +472,14 @@ std::vector<std::string> JobPlan::quarantines() const {
   return paths;
 }
 
-Status not_here(std::string_view what) {
-  return make_error(ErrorId::kBadScheme, absl::StrCat(std::string(what), " of hydfs: is on a cluster"),
-                    {{"next", "rainstorm submit '...' runs the same line there"}});
-}
-
-Status check_one_number(const JobSpec& job) {
+Status check_runs_here(const JobSpec& job) {
+  const auto needs_cluster = [](const char* what) {
+    return make_error(ErrorId::kBadScheme, what, {{"next", "rainstorm submit '...' runs the same line there"}});
+  };
+  if ((job.source.on_cluster() && job.source.format != TableFormat::kNone) || (job.sink.on_cluster() && job.sink.csv))
+    return needs_cluster("a table in hydfs: is read and written on a cluster");
+  if (job.sink.on_cluster() && job.sink.path.ends_with('/'))
+    return needs_cluster("a folder as the output has a file for each task of a job on a cluster");
   for (const StageSpec& stage : job.stages)
     if (stage.parallel_most > 0)
       return make_error(
@@ -463,15 +489,13 @@ Status check_one_number(const JobSpec& job) {
 }
 
 StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options) {
-  if (job.source.kind == SourceSpec::Kind::kHydfs) return not_here("a source");
-  if (job.sink.kind == SinkSpec::Kind::kHydfs) return not_here("a sink");
-  RS_RETURN_IF_ERROR(check_one_number(job));
+  RS_RETURN_IF_ERROR(check_runs_here(job));
   return Planner(job, files, options).plan();
 }
 
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options) {
-  RS_CHECK(job.source.kind == SourceSpec::Kind::kHydfs && !options.output.empty(), "it reads and writes HyDFS");
+  RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
   const PlanOptions common{.cores = options.tasks,
                            .state = true,
                            .emit_changes = options.emit_changes || options.classic,
@@ -479,7 +503,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .rate = options.rate,
                            .max_line_bytes = options.max_line_bytes,
                            .quarantine = options.quarantine,
-                           .program_limits = options.program_limits};
+                           .program_limits = options.program_limits,
+                           .source_config = options.source_config};
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

@@ -26,6 +26,7 @@ struct PlanOptions {
   bool sink_is_stream = false;     // stdout, or a path that is no regular file
   bool former_text_rules = false;  // Graph
   ProgramLimits program_limits = {};
+  std::string source_config = {}, sink_config = {};  // What connectors in a cluster have resolved.
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -40,10 +41,10 @@ struct JobPlan {
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
-// A file or standard streams in one process: kBadScheme for hydfs:, which `rainstorm submit` runs on a cluster.
+// Plans the job for one process.
 StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options);
-Status not_here(std::string_view what);       // that error
-Status check_one_number(const JobSpec& job);  // kBadParallel: a stage has a range of tasks
+// Refuses what only `rainstorm submit` can do: a range of tasks, a folder as the output, and tables in the cluster.
+Status check_runs_here(const JobSpec& job);
 
 struct ClusterOptions {
   uint32_t tasks = 1;  // of a stage that does not say
@@ -53,10 +54,14 @@ struct ClusterOptions {
   bool classic = false;
   bool emit_changes = false;
   double rate = 0;
-  std::string output;  // a name of HyDFS; one that ends in '/': each task of the last stage writes a file below it
+  // The name of the job's sink, or of a HyDFS file if it has none. If it ends in '/', each task of the last stage
+  // writes a file below it.
+  std::string output;
   std::string quarantine = {};  // A name of HyDFS; empty: a bad line ends the job.
   uint64_t max_line_bytes = kDefaultLineLimitBytes;
   ProgramLimits program_limits = {};
+  std::string source_config = {};
+  uint64_t input_bytes = 0;  // Of a finite input. Zero: those of its files.
 };
 
 struct ClusterPlan {

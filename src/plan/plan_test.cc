@@ -270,11 +270,10 @@ TEST(Plan, SegmentsAroundWholeStreamPrograms) {
   ASSERT_EQ(planned->segments.size(), 3u);
   ASSERT_EQ(planned->programs.size(), 2u);
   EXPECT_EQ(planned->programs[1].argv, (std::vector<std::string>{"sort", "--buffer-size=2147483648b"}));
-  using Input = SourcePolicy::Input;
-  const Input inputs[] = {Input::kFiles, Input::kStream, Input::kStream};
+  const std::string inputs[] = {"file", "stdin", "stdin"};
   for (size_t i = 0; i < 3; ++i) {
     const Graph& graph = planned->segments[i];
-    EXPECT_EQ(graph.policy.input, inputs[i]);
+    EXPECT_EQ(graph.source.connector, inputs[i]);
     EXPECT_EQ(graph.sources.size(), i == 0 ? 2u : 1u);
     EXPECT_EQ(sink(graph).mode, i == 2 ? SinkMode::kTemporary : SinkMode::kStream);
     EXPECT_EQ(sink(graph).path, i == 2 ? "o" : "");

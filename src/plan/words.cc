@@ -248,12 +248,4 @@ Status error_at(ErrorId id, std::string_view line, size_t offset, std::string_vi
   return make_error(id, std::string(path) + ":" + row + ":" + column_from(begin) + ": " + std::string(message),
                     details);
 }
-
-std::string quote_word(std::string_view word) {
-  constexpr std::string_view kBare = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_^";
-  if (!word.empty() && word.find_first_not_of(kBare) == std::string_view::npos) return std::string(word);
-  std::string quoted = "'";
-  for (char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 }  // namespace rs

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/quote.h"
 #include "base/status.h"
 
 namespace rs {
@@ -26,7 +27,4 @@ StatusOr<std::vector<Token>> split_words(std::string_view line);
 // path:line:column, stands first in the message.
 Status error_at(ErrorId id, std::string_view line, size_t offset, std::string_view message, std::string_view next,
                 std::string_view path = {});
-
-// The word as a person would type it into a job: bare where it can be, else in single quotes.
-std::string quote_word(std::string_view word);
 }  // namespace rs

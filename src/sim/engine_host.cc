@@ -96,7 +96,7 @@ Status EngineHost::open_logs() {
 }
 
 Status EngineHost::open_streams() {
-  if (job_.graph.policy.input == SourcePolicy::Input::kStream) {
+  if (job_.graph.source.connector == "stdin") {
     io::SimRandom pieces(world_.seed, absl::StrCat("stream ", boot_number_));
     stream_in_ = std::make_unique<io::SimStream>(&world_.processes, process_->id, pieces);
     feed_stream(0);
@@ -139,7 +139,8 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
                   .incarnations = this,
                   .logs = logs_.get(),
                   .events = life.get(),
-                  .sinks = &sinks_};
+                  .sinks = &sinks_,
+                  .connectors = &connectors_};
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   Life* raw = life.get();

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "connectors/job_connectors.h"
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
 #include "io/sim/stream.h"
@@ -104,6 +105,7 @@ class EngineHost : public Exchange, Incarnations {
   std::unique_ptr<Journal> journal_;
   NullLogStore nothing_;
   SimSinks sinks_;
+  JobConnectors connectors_{&job_.graph};
   std::unique_ptr<io::SimStream> stream_in_;
   std::unique_ptr<io::File> stream_out_;
   std::unique_ptr<LogWatch> logs_;

@@ -159,7 +159,7 @@ void FaultInjector::child_hang() {
 void FaultInjector::input() {
   // Once: a file that is written to and then grows cannot be told from one that only grew.
   if (counts_["input"] > 1) return;
-  if (job_.graph.policy.input == SourcePolicy::Input::kStream) return host_.bring_other_stream();
+  if (job_.graph.source.connector == "stdin") return host_.bring_other_stream();
   const InputFile& file = random_.pick(job_.graph.files);
   std::string bytes = world_.disk.contents(file.path);
   uint64_t how = job_.endless() ? 1 : random_.below(4);

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/tail/tail.h"
+#include "connectors/tail/tail.h"
 #include "format/pack.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/by/by.h"
@@ -176,9 +176,9 @@ class Builder {
     policy.combine_splits = static_cast<uint32_t>(knob("combine_splits"));
     policy.epoch_ns = static_cast<int64_t>(random_.between(200'000, 5'000'000));
     policy.rate = static_cast<double>(knob("rate"));
-    if (workload_.input == "packed") policy.input = SourcePolicy::Input::kPacked;
-    if (!job_.logs.empty()) policy.input = SourcePolicy::Input::kTail;
-    if (workload_.input == "stream") policy.input = SourcePolicy::Input::kStream;
+    graph.source.packed = workload_.input == "packed";
+    if (!job_.logs.empty()) graph.source = {.connector = "tail", .endless = true};
+    if (workload_.input == "stream") graph.source.connector = "stdin";
     policy.live_epoch_bytes = policy.epoch_bytes;
     policy.live_min_ns = static_cast<int64_t>(random_.between(10'000, 1'000'000));
     policy.live_max_ns = policy.live_min_ns * 4;

@@ -37,7 +37,7 @@ struct Job {
   uint64_t total = 0;                 // lines of the input
   std::vector<FutureLog> logs;        // of a tail
   std::string stream, other_stream;   // the other one is not what a state has begun with
-  bool endless() const { return graph.policy.input == SourcePolicy::Input::kTail; }
+  bool endless() const { return graph.source.endless; }
 };
 
 Job make_job(const Workload& workload, io::SimWorld* world);

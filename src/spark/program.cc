@@ -8,10 +8,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "connectors/file/inputs.h"
+#include "connectors/file/output.h"
 #include "format/text/python_text.h"
-#include "plan/inputs.h"
 #include "plan/job_text.h"
-#include "plan/output.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/table/recognize.h"
@@ -64,8 +64,8 @@ class ProgramWriter {
   }
 
  private:
-  bool from_stdin() const { return job_.source.kind == SourceSpec::Kind::kStdin; }
-  bool to_file() const { return job_.sink.kind == SinkSpec::Kind::kFile; }
+  bool from_stdin() const { return job_.source.is_stdin(); }
+  bool to_file() const { return job_.sink.is_local_file(); }
   void put(const std::string& statement, size_t depth = 1) {
     RS_CHECK(statement.find('\n') == statement.npos, "a statement is one line");
     if (statement.empty() && (body_.empty() || body_.ends_with("RDD:\n"))) return;
@@ -74,7 +74,7 @@ class ProgramWriter {
 
   Status look_at_inputs() {
     const bool is_table = job_.source.format != TableFormat::kNone;
-    const SourceSpec copy{SourceSpec::Kind::kFile, {{launch_.stdin_copy}}};
+    const SourceSpec copy{{"file", {{launch_.stdin_copy}}}};
     StatusOr<std::vector<InputPath>> found = expand_inputs(launch_.stdin_copy.empty() ? job_.source : copy, files_);
     if (found.ok()) inputs_ = *found;
     if (is_table || error_id(found.status()) != ErrorId::kNoInput) RS_RETURN_IF_ERROR(found.status());
@@ -111,8 +111,7 @@ class ProgramWriter {
   StatusOr<std::string> input_names() const {
     if (from_stdin()) return launch_.monitored ? python_strs({launch_.stdin_copy}) : "input_arguments()";
     RS_CHECK(!job_.source.paths.empty(), "all sources but stdin have a path");
-    if (job_.source.kind == SourceSpec::Kind::kDir)
-      return absl::Substitute("folder_files($0)", python_str(job_.source.paths[0].text));
+    if (job_.source.scheme == "dir") return absl::Substitute("folder_files($0)", python_str(job_.source.paths[0].text));
     std::vector<std::string> items;
     for (const PathPattern& path : job_.source.paths) {
       const std::optional<std::string> text = path.glob ? python_glob(path.text) : path.text;
@@ -175,12 +174,13 @@ class ProgramWriter {
 Status check_for_spark(const RunOptions& options) {
   const JobSpec& job = options.job;
   const bool bounded = !job.source.unbounded();
+  const std::string in_cluster = (job.source.on_cluster() ? job.source.scheme : job.sink.scheme) + ":";
   const struct {
     bool applies;
     const char *what, *why, *next = "leave it out, or use the embedded engine";
   } refusals[] = {
-      {job.source.kind == SourceSpec::Kind::kHydfs || job.sink.kind == SinkSpec::Kind::kHydfs,
-       "hydfs:", "Spark has no client for it", "use file:, and copy with rainstorm fs get and fs put"},
+      {job.source.on_cluster() || job.sink.on_cluster(), in_cluster.c_str(), "Spark has no client for it",
+       "use file:, and copy with rainstorm fs get and fs put"},
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
        "a descriptor as the sink", "the driver has descriptors of its own", "write to stdout: or to a file"},

@@ -100,7 +100,7 @@ class SparkRun {
   Status write_program() {
     SparkLaunch launch{.monitored = true,
                        .checkpoint = site_.absolute(options_.state.value_or(scratch_ + "/state")) + ".spark"};
-    if (options_.job.source.kind == SourceSpec::Kind::kStdin) {
+    if (options_.job.source.is_stdin()) {
       launch.stdin_copy = scratch_ + "/stdin";
       RS_RETURN_IF_ERROR(copy_stdin(launch.stdin_copy));
     }

@@ -36,7 +36,7 @@ bool decode_versioned(std::string_view bytes, Value* value) {
   return bytes.starts_with(kVersion) && read_fields(bytes.substr(1), value);
 }
 
-bool is_within_limits(const Append& append) {
+bool fits_one_part(const Append& append) {
   size_t bytes = append.text.size() + append.token.size();
   for (const Span& span : append.spans) {
     if (span.log.size() > kMaxLabelBytes) return false;
@@ -45,9 +45,10 @@ bool is_within_limits(const Append& append) {
   return bytes <= kMaxTextBytes && append.token.size() <= kMaxTokenBytes &&
          std::max(append.label.size(), append.key.size()) <= kMaxLabelBytes;
 }
+}  // namespace
 
 bool is_within_limits(const Request& request) {
-  if (const auto* append = std::get_if<Append>(&request)) return is_within_limits(*append);
+  if (const auto* append = std::get_if<Append>(&request)) return fits_one_part(*append);
   if (const auto* read = std::get_if<Read>(&request)) return read->length > 0 && read->length <= kMaxTextBytes;
   if (const auto* open = std::get_if<OpenWriter>(&request))
     return open->label.size() <= kMaxLabelBytes && open->writer.id != Uuid() && open->writer.epoch > 0;
@@ -56,7 +57,6 @@ bool is_within_limits(const Request& request) {
   if (const auto* set = std::get_if<SetRetention>(&request)) return set->retention.age_ns >= 0;
   return true;
 }
-}  // namespace
 
 // Lists the fields of a message in the order of the format.
 #define RS_STORAGE_FIELDS(Type, ...)   \
@@ -73,6 +73,7 @@ RS_STORAGE_FIELDS(Remove, m.target)
 RS_STORAGE_FIELDS(Read, m.target, m.offset, m.length)
 RS_STORAGE_FIELDS(WatchStream, m.target, m.end)
 RS_STORAGE_FIELDS(WatchFiles, m.names, m.watcher, m.cursor)
+RS_STORAGE_FIELDS(ListFiles, m.name)
 RS_STORAGE_FIELDS(WriterId, m.id, m.epoch)
 RS_STORAGE_FIELDS(OpenWriter, m.target, m.writer, m.label, m.temporary)
 RS_STORAGE_FIELDS(CloseWriter, m.target, m.writer)

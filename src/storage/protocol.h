@@ -17,6 +17,7 @@ constexpr size_t kMaxTextBytes = size_t{1} << 20;      // Of one Read, and of te
 constexpr size_t kMaxTokenBytes = size_t{256} << 10;   // Of a writer's token.
 constexpr size_t kMaxLabelBytes = 1024;                // Of a writer's label, a log's name and an idempotency key.
 constexpr size_t kMaxAppendBytes = size_t{256} << 20;  // Of all parts of one append to a stream.
+constexpr size_t kMaxListingBytes = size_t{2} << 20;   // Of the FileChanges that a task is sent.
 constexpr int64_t kWatchNs = kSecond;                  // A watch without news is answered after this time.
 
 // A stream deletes its oldest lines when either limit is exceeded. Zero means no limit.
@@ -77,8 +78,14 @@ struct WatchStream {
 // kWatchNs. A name that ends in a slash matches all files below it. With an empty cursor every file counts as new.
 struct WatchFiles {
   std::vector<std::string> names;
-  Uuid watcher;  // Drawn by the caller. A watch replaces the earlier ones of its watcher.
+  Uuid watcher;  // Drawn by the caller. It sends one watch at a time, with the cursor of the last reply.
   std::string cursor = {};
+};
+
+// Answered with FileChanges without a cursor: the file of this name, or all files below a name that ends in a slash, in
+// byte order. The list is complete, and includes every append acknowledged before the request.
+struct ListFiles {
+  std::string name;
 };
 
 struct WriterId {
@@ -130,8 +137,8 @@ struct Append {
 };
 
 // The order is part of the format.
-using Request =
-    std::variant<Create, Stat, SetRetention, Remove, Read, WatchStream, WatchFiles, OpenWriter, CloseWriter, Append>;
+using Request = std::variant<Create, Stat, SetRetention, Remove, Read, WatchStream, WatchFiles, OpenWriter, CloseWriter,
+                             Append, ListFiles>;
 
 struct Range {
   uint64_t first = 0, end = 0;  // Of the bytes that can be read. In a stream both are line boundaries.
@@ -186,7 +193,8 @@ struct Appended {
 // The order is part of the format.
 using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended>;
 
-const Target* target_of(const Request& request);  // Null for WatchFiles.
+const Target* target_of(const Request& request);  // Null for WatchFiles and ListFiles.
+bool is_within_limits(const Request& request);
 
 // True if the request may or may not have been carried out, and repeating it later can succeed.
 bool is_transient(const Status& status);

@@ -96,7 +96,9 @@ void Ledger::apply_lines(const Lines& lines) {
 
 Checkpoint Ledger::checkpoint() {
   std::erase_if(writers_, [this](const auto& entry) {
-    return entry.second.temporary && entry.second.active_ns < time_ns_ - kKeyLifetimeNs;
+    const WriterRow& row = entry.second;
+    const int64_t idle_ns = time_ns_ - row.active_ns;
+    return (row.temporary && idle_ns > kKeyLifetimeNs) || (row.closed && idle_ns > kClosedWriterLifetimeNs);
   });
   Checkpoint checkpoint{.end = end_, .end_line = end_line_, .time_ns = time_ns_, .retention = retention_};
   for (const auto& [id, row] : writers_)

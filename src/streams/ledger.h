@@ -12,7 +12,8 @@
 
 namespace rs::streams {
 constexpr int64_t kKeyLifetimeNs = int64_t{24} * 3600 * kSecond;  // Also that of an idle temporary writer.
-constexpr int64_t kUploadLifetimeNs = 120 * kSecond;              // Far longer than a node repeats a request.
+constexpr int64_t kClosedWriterLifetimeNs = 30 * kKeyLifetimeNs;
+constexpr int64_t kUploadLifetimeNs = 120 * kSecond;  // Far longer than a node repeats a request.
 constexpr size_t kMaxKeys = 100'000;
 constexpr size_t kMaxPartitions = 256;
 

@@ -21,6 +21,17 @@ TEST(Ledger, ACheckpointKeepsWritersKeysAndFences) {
   EXPECT_EQ(next.key({3, 3})->offset, 16u);
 }
 
+TEST(Ledger, AClosedWriterExpiresAndAnOpenOneDoesNot) {
+  Ledger ledger({});
+  for (const uint64_t id : {1, 2}) ledger.apply(WriterOpened{0, {{id, id}, 1}, "job"});
+  ledger.apply(WriterClosed{0, {{1, 1}, 1}});
+  ledger.advance(kClosedWriterLifetimeNs);
+  EXPECT_EQ(ledger.checkpoint().writers.size(), 2u);
+  ledger.advance(100 * kClosedWriterLifetimeNs);
+  EXPECT_EQ(ledger.checkpoint().writers.size(), 1u);
+  EXPECT_NE(ledger.writer({2, 2}), nullptr);
+}
+
 TEST(Ledger, KeysAndTemporaryWritersExpireAfterADay) {
   Ledger ledger({});
   ledger.apply(WriterOpened{0, {{1, 1}, 1}, "command", true});

@@ -1,5 +1,6 @@
 #include "streams/parts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -25,9 +26,12 @@ StatusOr<storage::Appended::Outcome> StagedParts::stage(const Key& key, uint32_t
     drop(key);
     return append_too_large();
   }
-  if (bytes_ + text.size() + kPartOverheadBytes > max_bytes_)
-    return make_error(ErrorId::kStreamBusy, "the stream's owner has no memory left for the parts of long appends");
+  // An older append takes the memory of newer ones. Otherwise all of them could wait for each other.
+  while (bytes_ + text.size() + kPartOverheadBytes > max_bytes_)
+    if (staged == 0 || !drop_newer_than(found->second.number))
+      return make_error(ErrorId::kStreamBusy, "the stream's owner has no memory left for the parts of long appends");
   Staged& append = appends_[key];
+  if (staged == 0) append.number = ++begun_;
   bytes_ += text.size() + kPartOverheadBytes;
   append.text_bytes += text.size();
   append.active_ns = now_ns;
@@ -49,6 +53,14 @@ void StagedParts::drop(const Key& key) {
   RS_CHECK(bytes_ >= cost, "staged parts were counted");
   bytes_ -= cost;
   appends_.erase(found);
+}
+
+// Drops the newest append, unless that is the one with this number.
+bool StagedParts::drop_newer_than(uint64_t number) {
+  const auto newest = std::ranges::max_element(appends_, {}, [](const auto& append) { return append.second.number; });
+  if (newest->second.number == number) return false;
+  drop(Key(newest->first));
+  return true;
 }
 
 void StagedParts::drop_idle(int64_t now_ns) {

@@ -33,9 +33,12 @@ class StagedParts {
     Pieces pieces;
     uint64_t text_bytes = 0;
     int64_t active_ns = 0;
+    uint64_t number = 0;  // Appends are numbered in the order in which they began.
   };
+  bool drop_newer_than(uint64_t number);
+
   const uint64_t max_bytes_;
-  uint64_t bytes_ = 0;
+  uint64_t bytes_ = 0, begun_ = 0;
   std::map<Key, Staged> appends_;
 };
 

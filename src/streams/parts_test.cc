@@ -29,5 +29,14 @@ TEST(StagedParts, IsBoundedAndFreesIdleAppends) {
   EXPECT_TRUE(parts.stage({.sequence = 2}, 0, text, 0).ok());
   EXPECT_EQ(parts.before({.sequence = 1}, 1), std::nullopt);
 }
+
+TEST(StagedParts, TheOldestAppendAlwaysGetsMemory) {
+  StagedParts parts(10'000);
+  const std::string text(4'000, 'a');
+  for (const uint64_t sequence : {2, 1}) ASSERT_TRUE(parts.stage({.sequence = sequence}, 0, text, 0).ok());
+  EXPECT_EQ(error_id(parts.stage({.sequence = 1}, 1, text, 0).status()), ErrorId::kStreamBusy);
+  EXPECT_EQ(parts.stage({.sequence = 2}, 1, text, 0).value(), PartOutcome::kStaged);
+  EXPECT_EQ(parts.stage({.sequence = 1}, 1, text, 0).value(), PartOutcome::kRestart);
+}
 }  // namespace
 }  // namespace rs::streams

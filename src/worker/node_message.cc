@@ -2,6 +2,7 @@
 
 #include <iterator>
 #include <type_traits>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -16,6 +17,7 @@ constexpr uint32_t kSmallBytes = 64;          // a few numbers
 constexpr uint32_t kWordsBytes = 256u << 10;  // what people read
 constexpr uint32_t kTokenBytes = 1u << 20;    // of a sink's append: grows with its channels
 constexpr uint32_t kRecordBytes = 4u << 20;   // of a job, with the endpoints of its processes
+constexpr uint32_t kMaxStorageReplyBytes = storage::kMaxListingBytes + kWordsBytes;
 constexpr uint32_t kPieceBytes = kMaxPieceBytes + kSmallBytes;
 }  // namespace
 
@@ -42,9 +44,10 @@ void fields_of(AppendSink& m, Fields& f) {
 }
 inline std::string* payload_of(AppendSink& m) { return &m.bytes; }
 template <class Fields>
-void fields_of(ReadInput& m, Fields& f) {
-  f(m.call, m.file, m.offset, m.length);
+void fields_of(StorageRequest& m, Fields& f) {
+  f(m.call, m.request);
 }
+inline std::string* payload_of(StorageRequest& m) { return &m.text; }
 template <class Fields>
 void fields_of(Peers& m, Fields& f) {
   f(m.record, m.endpoints);
@@ -70,10 +73,10 @@ void fields_of(StoreFailed& m, Fields& f) {
   f(m.task, choice(m.code, absl::StatusCode::kUnauthenticated), m.why);
 }
 template <class Fields>
-void fields_of(InputBytes& m, Fields& f) {
-  f(m.call, m.why);
+void fields_of(StorageReply& m, Fields& f) {
+  f(m.call, m.reply);
 }
-inline std::string* payload_of(InputBytes& m) { return &m.bytes; }
+inline std::string* payload_of(StorageReply& m) { return &m.text; }
 template <class Fields>
 void fields_of(StopTask&, Fields&) {}
 template <class Fields>
@@ -111,6 +114,32 @@ bool read_kind(size_t wanted, std::string body, NodeMessage* message) {
 }
 }  // namespace
 
+StorageRequest storage_request(uint64_t call, storage::Request request) {
+  auto* append = std::get_if<storage::Append>(&request);
+  std::string text = append == nullptr ? "" : std::exchange(append->text, "");
+  return {call, storage::encode(std::move(request)), std::move(text)};
+}
+
+StorageReply storage_reply(uint64_t call, StatusOr<storage::Reply> reply) {
+  auto* bytes = reply.ok() ? std::get_if<storage::Bytes>(&*reply) : nullptr;
+  std::string text = bytes == nullptr ? "" : std::exchange(bytes->text, "");
+  return {call, storage::encode(std::move(reply)), std::move(text)};
+}
+
+StatusOr<storage::Request> request_of(StorageRequest message) {
+  StatusOr<storage::Request> request = storage::decode_request(message.request);
+  if (auto* append = request.ok() ? std::get_if<storage::Append>(&*request) : nullptr)
+    append->text = std::move(message.text);
+  if (request.ok() && !storage::is_within_limits(*request)) return absl::DataLossError("an append is too long");
+  return request;
+}
+
+StatusOr<storage::Reply> reply_of(StorageReply message) {
+  StatusOr<storage::Reply> reply = storage::decode_reply(message.reply);
+  if (auto* bytes = reply.ok() ? std::get_if<storage::Bytes>(&*reply) : nullptr) bytes->text = std::move(message.text);
+  return reply;
+}
+
 io::Frame encode_message(NodeMessage message) {
   io::Frame frame{static_cast<uint16_t>(kFirstNodeMessage + message.index()), {}};
   if (const auto* report = std::get_if<TaskReport>(&message)) {
@@ -141,14 +170,14 @@ const std::map<uint16_t, uint32_t>& node_message_bounds() {
                                 kSmallBytes,                    // TrimLog
                                 kSmallBytes,                    // OpenSink
                                 kPieceBytes + kTokenBytes,      // AppendSink
-                                kSmallBytes,                    // ReadInput
+                                kPieceBytes + kWordsBytes,      // StorageRequest
                                 kRecordBytes,                   // Peers
                                 kMaxRecordBytes + kPieceBytes,  // LogRecords
                                 kSmallBytes,                    // LogDurable
                                 kTokenBytes + kSmallBytes,      // SinkOpened
                                 kSmallBytes,                    // SinkCommitted
                                 kWordsBytes,                    // StoreFailed
-                                kPieceBytes + kWordsBytes,      // InputBytes
+                                kMaxStorageReplyBytes,          // StorageReply
                                 kSmallBytes,                    // StopTask
                                 kSmallBytes};                   // DropSink
     static_assert(std::size(longest) == std::variant_size_v<NodeMessage>);

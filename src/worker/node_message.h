@@ -12,6 +12,7 @@
 #include "base/status.h"
 #include "control/process_report.h"
 #include "io/network.h"
+#include "storage/protocol.h"
 
 namespace rs {
 constexpr uint32_t kMaxPieceBytes = 1u << 20;  // of what goes in pieces; LogRecords may be longer by one record
@@ -42,10 +43,10 @@ struct AppendSink {  // in pieces, of which the last one has the token; all of t
   std::string bytes;
   bool last = true;
 };
-struct ReadInput {  // answered by InputBytes with the same number, in any order
+struct StorageRequest {  // Answered by a StorageReply with the same number, in any order.
   uint64_t call = 0;
-  uint32_t file = 0;                // of SubmittedJob::inputs
-  uint64_t offset = 0, length = 0;  // at most kMaxPieceBytes
+  std::string request;  // storage::encode() of the request without `text`.
+  std::string text;     // Of an Append. It travels apart so that it is not copied.
 };
 
 // From the node.
@@ -77,10 +78,10 @@ struct StoreFailed {  // of the task's log or output: final. A fenced writer end
   absl::StatusCode code = absl::StatusCode::kInternal;
   std::string why;  // the error as people read it
 };
-struct InputBytes {
+struct StorageReply {
   uint64_t call = 0;
-  std::string bytes;  // fewer than asked for: the file ends there
-  std::string why;    // not empty: it can't be read
+  std::string reply;
+  std::string text;  // Of Bytes.
 };
 struct StopTask {};  // the record does not name it any more
 
@@ -89,8 +90,13 @@ struct DropSink {  // from the process: the pieces since the last whole append b
 };
 
 using NodeMessage =
-    std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, ReadInput, Peers, LogRecords,
-                 LogDurable, SinkOpened, SinkCommitted, StoreFailed, InputBytes, StopTask, DropSink>;
+    std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, StorageRequest, Peers, LogRecords,
+                 LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask, DropSink>;
+
+StorageRequest storage_request(uint64_t call, storage::Request request);
+StorageReply storage_reply(uint64_t call, StatusOr<storage::Reply> reply);
+StatusOr<storage::Request> request_of(StorageRequest message);
+StatusOr<storage::Reply> reply_of(StorageReply message);
 
 io::Frame encode_message(NodeMessage message);
 StatusOr<NodeMessage> decode_message(io::Frame frame);      // kDataLoss

@@ -16,14 +16,14 @@ std::vector<NodeMessage> node_messages() {
           TrimLog{TaskId(1), 300},
           OpenSink{TaskId(2)},
           AppendSink{TaskId(2), "a token", "lines\n", true},
-          ReadInput{9, 1, 1u << 30, 1000},
+          StorageRequest{9, "a request", "its text"},
           Peers{"a job's record", {"unix:/tmp/a", ""}},
           LogRecords{TaskId(1), 7, {"seven", "", "nine"}, true, 9},
           LogDurable{TaskId(1), 9},
           SinkOpened{TaskId(2), "a token"},
           SinkCommitted{TaskId(2), 12},
           StoreFailed{TaskId(2), absl::StatusCode::kFailedPrecondition, "a newer writer has taken over"},
-          InputBytes{9, "some bytes\0of a file", ""},
+          StorageReply{9, "a reply", "some bytes of a file"},
           StopTask{},
           DropSink{TaskId(2)}};
 }

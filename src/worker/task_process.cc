@@ -10,11 +10,12 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "connectors/job_connectors.h"
 #include "control/layout.h"
 #include "engine/task.h"
 #include "worker/channels.h"
-#include "worker/node_inputs.h"
 #include "worker/node_link.h"
+#include "worker/node_storage.h"
 #include "worker/node_stores.h"
 #include "worker/process_log.h"
 #include "worker/shipped_programs.h"
@@ -33,6 +34,10 @@ constexpr int64_t kUnreachableNs = 10 * kSecond;
 constexpr int64_t kSilentFilesNs = 3 * kSecond;       // from then on the job says that it waits for HyDFS
 constexpr int64_t kLastWordsNs = 200 * kMillisecond;  // for the report of a failure to leave
 
+std::string sink_name(const TaskSpec& task) {
+  return writes_file(task) ? task.sink->path : task.sink->connector + ":" + task.sink->path;
+}
+
 // A task and its sink count as the task.
 ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t pid) {
   RS_CHECK(start.process.value < job.processes.size(), "whoever starts a process has looked it up");
@@ -46,7 +51,7 @@ ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t
     const bool first = begins_group(task);
     if (first && process > 0) ++report.stage;
     report.number = first ? 1 : report.number + 1;
-    report.operation = task.sink ? "> " + task.sink->path : absl::StrJoin(task.stages, " | ");
+    report.operation = task.sink ? "> " + sink_name(task) : absl::StrJoin(task.stages, " | ");
     if (task.in.empty() && report.operation.empty()) report.operation = "read";
   }
   const auto& sink = job.graph.tasks[job.processes[start.process.value].back().value].sink;
@@ -80,6 +85,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void task_finished(TaskId task) override;
   void task_drained(TaskId task) override;
   void task_failed(TaskId task, Status why) override;
+  void task_noted(TaskId task, const std::string& text) override;
 
   Member& member(TaskId task);
   void deliver(TaskId to, Message message);
@@ -106,7 +112,8 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   NodeLink node_;
   Channels channels_;
   NodeStores stores_;
-  NodeInputs inputs_;
+  NodeStorageClient storage_;
+  JobConnectors connectors_;
   ShippedPrograms programs_;
   std::vector<Member> members_;              // last: tasks use all the others
   bool woken_ = false;                       // a task has something to do
@@ -117,7 +124,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   Epoch told_epoch_;
   ProcessReport::State told_ = ProcessReport::State::kExited;  // none yet
   int64_t told_ns_ = 0;
-  int64_t answered_ns_ = 0;  // when its node last answered, or it had asked nothing: about logs, outputs and inputs
+  int64_t answered_ns_ = 0;  // when its node last answered, or it had asked nothing: about logs and outputs
   bool ended_ = false;
   int64_t leave_ns_ = 0;  // when it has ended: then it goes
   Status status_;
@@ -135,22 +142,26 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
       channels_({job_, layout_, start_.process.value, start_.incarnation}, deps.clock, deps.network,
                 [this](TaskId to, Message message) { deliver(to, std::move(message)); }),
       stores_([this](NodeMessage message) { node_.send(std::move(message)); }),
-      inputs_(
-          job_.graph, [this](NodeMessage message) { node_.send(std::move(message)); }, [this] { woken_ = true; }),
+      storage_(deps.clock, [this](NodeMessage message) { node_.send(std::move(message)); }),
+      connectors_(&job_.graph,
+                  {.storage = &storage_,
+                   .writer_of = [this](TaskId task) { return sink_writer_id(job_.id, layout_, task.value); },
+                   .label = job_.id}),
       programs_(job_.programs, start_.programs, deps.children) {
   see(record);  // E11: it is no older than this incarnation
   TaskWorld world{.clock = deps.clock,
-                  .directory = &inputs_,
+                  .directory = nullptr,
                   .children = deps.children == nullptr ? nullptr : &programs_,
                   .transport = this,
                   .incarnations = this,
                   .logs = &stores_,
                   .events = this,
-                  .sinks = &stores_,
-                  .inputs = &inputs_,
+                  .connectors = &connectors_,
                   .on_cluster = true};
   for (const TaskId task : job_.processes[start_.process.value]) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
+    // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
+    world.sinks = writes_file(job_.graph.tasks[task.value]) ? static_cast<SinkStore*>(&stores_) : &connectors_;
     world.former = former_stage(job_, task, record.begins_behind);
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, [this] { woken_ = true; })});
   }
@@ -209,8 +220,12 @@ void TaskProcess::Parts::task_drained(TaskId task) {
   told_ns_ = 0;
 }
 
+void TaskProcess::Parts::task_noted(TaskId task, const std::string& text) {
+  log_event(LogLevel::kWarn, text, {{"task", job_.graph.tasks[task.value].name}});
+}
+
 void TaskProcess::Parts::task_failed(TaskId task, Status why) {
-  const bool replaced = stores_.fenced();
+  const bool replaced = stores_.fenced() || error_id(why) == ErrorId::kFsFenced;
   log_event(replaced ? LogLevel::kInfo : LogLevel::kError, replaced ? "task was replaced" : "task failed",
             {{"task", job_.graph.tasks[task.value].name}, {"reason", error_words(why)}});
   end(replaced ? Ok() : why, deps_.clock->now_ns());
@@ -224,7 +239,7 @@ io::Wake TaskProcess::Parts::step() {
   }
   for (NodeMessage& message : said) take(std::move(message));
   io::Wake wake = ended_ ? io::Wake{} : step_tasks();
-  const int64_t next_ns = std::min(node_.step(now_ns), channels_.step());
+  const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
   if (!node_.status().ok() && !ended_) {
     log_event(LogLevel::kWarn, "the process has no node any more", {{"reason", std::string(node_.status().message())}});
     end(Ok(), now_ns);
@@ -251,8 +266,8 @@ io::Wake TaskProcess::Parts::step_tasks() {
 void TaskProcess::Parts::take(NodeMessage message) {
   if (ended_) return;
   if (const auto* peers = std::get_if<Peers>(&message)) return see(*peers);
+  if (auto* reply = std::get_if<StorageReply>(&message)) return storage_.take(std::move(*reply));
   answered_ns_ = deps_.clock->now_ns();
-  if (auto* bytes = std::get_if<InputBytes>(&message)) return inputs_.take(std::move(*bytes));
   if (std::holds_alternative<StopTask>(message)) return end(Ok(), deps_.clock->now_ns());
   stores_.handle(std::move(message));
 }
@@ -307,7 +322,7 @@ void TaskProcess::Parts::report(int64_t now_ns) {
   const bool advanced = is_changing_ && committed() > told_epoch_;
   if (state == told_ && !due && !advanced) return;
   if (due) log_.tick();
-  if (!stores_.waits() && !inputs_.waits()) answered_ns_ = now_ns;
+  if (!stores_.waits()) answered_ns_ = now_ns;
   told_ = state;
   told_ns_ = now_ns;
   told_epoch_ = committed();
@@ -331,10 +346,12 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.stopped_behind = stopped_behind_;
   report.at_ns = scales_ ? now_ns : 0;
   report.unreachable = channels_.unreachable(now_ns - kUnreachableNs);
-  report.waits_for_files = now_ns - answered_ns_ >= kSilentFilesNs;
+  report.waits_for_files = now_ns - std::min(answered_ns_, storage_.waiting_since_ns()) >= kSilentFilesNs;
   for (const Member& member : members_) {
     const TaskCounters& counters = member.task->counters();
     report.missing_numbers += counters.missing_numbers.get();
+    report.lag_bytes += counters.lag_bytes.get();
+    report.expiring_bytes += counters.expiring_bytes.get();
     report.tasks.push_back({.task = member.task->id(),
                             .tuples_in = counters.tuples_in.get(),
                             .tuples_out = counters.tuples_out.get(),

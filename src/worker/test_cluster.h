@@ -301,8 +301,10 @@ class TestCluster final : public io::Loop {
   void handle(io::ConnectionId connection, DropSink* drop) {
     if (stores_[drop->task].owner == connection) stores_[drop->task].staged.clear();
   }
-  void handle(io::ConnectionId connection, ReadInput* ask) {
-    send(connection, InputBytes{ask->call, inputs_[ask->file].content.substr(ask->offset, ask->length)});
+  void handle(io::ConnectionId connection, StorageRequest* ask) {
+    const auto read = std::get<storage::Read>(request_of(*ask).value());
+    const auto input = std::ranges::find(inputs_, read.target.name, &TestInput::name);
+    send(connection, storage_reply(ask->call, storage::Bytes{input->content.substr(read.offset, read.length)}));
   }
 
   SubmittedJob job_, next_;

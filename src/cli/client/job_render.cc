@@ -19,8 +19,17 @@ std::string time_of(const Json& job) { return duration_text(std::max(0.0, real_i
 std::string rate_of(const Json& each) { return count_text(std::max(0.0, real_in(each, "rate"))); }
 std::string count_in(const Json& object, const char* name) { return grouped(number_in(object, name)); }
 
+std::string expiring_text(const Json& job) {
+  return "retention will soon delete " + bytes_text(static_cast<double>(number_in(job, "expiring_bytes"))) + " that " +
+         text_in(job, "job") + " has not read; then the job stops";
+}
+
 std::string waiting_line(const Json& job) { return text_in(job, "job") + " waits: " + text_in(job, "reason") + "\n"; }
 }  // namespace
+
+std::string output_text(const Json& job) {
+  return (job.contains("sink") ? text_in(job, "sink") : "hydfs") + ":" + text_in(job, "output");
+}
 
 bool has_ended(const Json& job) {
   const std::string state = text_in(job, "state");
@@ -54,6 +63,7 @@ std::string jobs_table(const Json& answer) {
                      count_in(job, "tuples_in"), count_in(job, "tuples_out"), has_ended(job) ? "-" : rate_of(job),
                      on_one_line(text_in(job, "text"))});
     if (text_in(job, "state") == "WAITING") waiting += waiting_line(job);
+    if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
   }
   return table.size() == 1 ? "no job runs, and none ended within a week\n" : aligned(table) + waiting;
 }
@@ -76,12 +86,14 @@ std::string job_text(const Json& job) {
       for (std::string line; std::getline(lines, line); label.clear()) rows.push_back({label, on_one_line(line)});
     }
   }
-  rows.insert(rows.end(), {{"delivery", text_in(job, "delivery")},
-                           {"output", "hydfs:" + text_in(job, "output")},
-                           {"submitted", text_in(job, "submitted")}});
+  rows.insert(
+      rows.end(),
+      {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}, {"submitted", text_in(job, "submitted")}});
   if (!ended.empty()) rows.push_back({"ended", ended});
   rows.insert(rows.end(), {{"time", time_of(job)}, {"in", in}, {"out", count_in(job, "tuples_out") + " tuples"}});
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});
+  if (job.contains("lag_bytes")) rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes")))});
+  if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
   rows.insert(rows.end(),
               {{"tasks", count_in(job, "tasks") + ", started again " + count_in(job, "retries")},
                {"duplicates", count_of(number_in(job, "duplicates_rejected"), "epoch", "epochs") + " rejected"}});
@@ -105,8 +117,7 @@ std::string job_end_line(const Json& job) {
   std::string state = text_in(job, "state");
   for (char& c : state) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
   if (state == "canceled")  // its tasks may have written more than they had reported
-    return text_in(job, "job") + " canceled after " + time_of(job) +
-           "; what it wrote is in hydfs:" + text_in(job, "output") + "\n";
+    return text_in(job, "job") + " canceled after " + time_of(job) + "; what it wrote is in " + output_text(job) + "\n";
   const double seconds = std::max(0.0, real_in(job, "seconds"));
   const uint64_t in = number_in(job, "tuples_in");
   std::string text = text_in(job, "job") + " " + state + ": " + count_of(in, "tuple", "tuples") + " in, " +
@@ -116,6 +127,6 @@ std::string job_end_line(const Json& job) {
                                      std::pair("duplicates rejected", number_in(job, "duplicates_rejected"))})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
-  return missing_numbers_note(number_in(job, "missing_numbers")) + text + "; in hydfs:" + text_in(job, "output") + "\n";
+  return missing_numbers_note(number_in(job, "missing_numbers")) + text + "; in " + output_text(job) + "\n";
 }
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "cli/client/fields.h"
 #include "cli/table.h"
 #include "io/address.h"
+#include "io/path.h"
 #include "node/config.h"
 #include "node/machines/setup.h"
 #include "plan/identity.h"
@@ -55,8 +56,9 @@ class MachineCommand {
       return make_error(ErrorId::kNoClusterKey, absl::StrCat("--key: ", why.message()));
     };
     StatusOr<std::unique_ptr<io::File>> file =
-        path == "-" ? backend_.std_in()
-                    : backend_.directory->open(absolute_path(path, console_.working_directory), io::OpenMode::kRead);
+        path == "-"
+            ? backend_.std_in()
+            : backend_.directory->open(io::absolute_path(path, console_.working_directory), io::OpenMode::kRead);
     if (!file.ok()) return unreadable(file.status());
     std::string text;
     for (char block[256]; text.size() < kMostKeyFileBytes;) {

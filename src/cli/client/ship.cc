@@ -10,7 +10,7 @@
 #include "cli/client/local_file.h"
 #include "cli/client/meter.h"
 #include "cli/client/upload.h"
-#include "plan/inputs.h"
+#include "connectors/file/inputs.h"
 #include "plan/job_text.h"
 
 namespace rs {
@@ -48,11 +48,13 @@ class Shipping {
     shipped_.text = line;
     for (const StageSpec& stage : job.stages)
       if (stage.kind == StageSpec::Kind::kProgram) RS_RETURN_IF_ERROR(program(stage.argv[0]));
-    if (job.source.kind == SourceSpec::Kind::kHydfs && !job.source.table) return Ok();
-    if (job.source.kind == SourceSpec::Kind::kTail)
-      return make_error(ErrorId::kNotYet, "a job on the cluster can't follow a file of this machine",
-                        {{"next", "rainstorm run follows it here; or read what is there now: file:"}});
-    if (job.sink.csv && job.sink.kind == SinkSpec::Kind::kHydfs) {  // The job appends behind its header.
+    if (job.source.on_cluster() && !job.source.table) return Ok();
+    if (job.source.unbounded())
+      return make_error(
+          ErrorId::kNotYet, "a job on the cluster can't follow a file of this machine",
+          {{"next",
+            "ship it with rainstorm run --state NAME 'tail:PATH > stream:NAME', and submit 'stream:NAME | ...'"}});
+    if (job.sink.csv && job.sink.on_cluster()) {  // The job appends behind its header.
       RS_CHECK(!table->outline.header.empty(), "the columns of the sink are known");
       LocalInput header = LocalInput::of(table->outline.header);
       const Status made = send(job.sink.path, &header);
@@ -63,10 +65,10 @@ class Shipping {
       shipped_.uploads.push_back(job.sink.path);
     }
     JobSpec there = job;
-    if (job.source.kind != SourceSpec::Kind::kHydfs) {
+    if (!job.source.on_cluster()) {
       const StatusOr<std::string> name = upload_source(job.source, table);
       if (!name.ok()) return name.status();
-      there.source.kind = SourceSpec::Kind::kHydfs;
+      there.source.scheme = "hydfs";
       there.source.paths = {{*name}};
     }
     shipped_.text = one_line(there);
@@ -78,7 +80,7 @@ class Shipping {
   // Several inputs are read in the order of their names.
   StatusOr<std::string> upload_source(const SourceSpec& source, SubmittedTable* table) {
     std::vector<std::string> paths = {"-"};
-    if (source.kind != SourceSpec::Kind::kStdin) {
+    if (!source.is_stdin()) {
       const auto inputs = expand_inputs(source, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       paths.clear();

@@ -18,20 +18,26 @@
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/values.h"
+#include "connectors/file/output.h"
 #include "plan/cluster_check.h"
-#include "plan/output.h"
 
 namespace rs {
 namespace {
 constexpr int64_t kSubmitAnswerMs = 20'000;  // a node itself gives up after 15 s without any progress
 
 // A job appends to its output, so repeating one that has not finished would repeat lines.
-Status with_output_note(const Status& why, const std::string& output) {
-  if (output.starts_with(".jobs/")) return why;
+Status with_output_note(const Status& why, const Json& job) {
+  if (text_in(job, "output").starts_with(".jobs/")) return why;
   ErrorReport report = report_of(why);
-  report.details.emplace_back("note", "what it wrote stays in hydfs:" + output +
+  report.details.emplace_back("note", "what it wrote stays in " + output_text(job) +
                                           ", and a new job appends to that: name another output to avoid repeats");
   return make_error(report.row->id, report.message, report.details);
+}
+
+// The command that shows the output of a job, without the output's name.
+std::string viewer(const Json& job) {
+  if (text_in(job, "sink") == "stream") return "stream tail ";
+  return text_in(job, "output").ends_with('/') ? "fs ls " : "fs tail -f ";
 }
 
 class Submission {
@@ -65,7 +71,7 @@ class Submission {
  private:
   bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
   bool shows_output() const {
-    return command_.classic || (job_.sink.kind == SinkSpec::Kind::kStdout && !local_output_);
+    return (command_.classic && job_.sink.scheme != "stream") || (job_.sink.is_stdout() && !local_output_);
   }
 
   Status read() {
@@ -86,16 +92,17 @@ class Submission {
     auto job = parse_job(line);
     if (!job.ok()) return job.status();
     job_ = *std::move(job);
-    if (job_.sink.kind == SinkSpec::Kind::kFile && !job_.sink.csv)
-      return make_error(ErrorId::kBadSink, "a job on the cluster writes no file of this machine",
-                        {{"next", "> hydfs:NAME; or no sink, and the shell's: rainstorm submit '...' > FILE"}});
+    if (job_.sink.is_local_file() && !job_.sink.csv)
+      return make_error(
+          ErrorId::kBadSink, "a job on the cluster writes no file of this machine",
+          {{"next", "> hydfs:NAME or > stream:NAME; or no sink, and the shell's: rainstorm submit '...' > FILE"}});
     return job_.source.format == TableFormat::kNone ? check() : Ok();
   }
 
   Status check() const { return check_cluster_job(job_, command_.classic, !command_.emit.empty()); }
 
   Status read_table() {
-    if (command_.detach && job_.sink.csv && job_.sink.kind != SinkSpec::Kind::kHydfs)
+    if (command_.detach && job_.sink.csv && !job_.sink.on_cluster())
       return make_error(ErrorId::kOptionClash, "--detach leaves before this csv: can be written here",
                         {{"next", "> csv:hydfs:NAME"}});
     auto table = prepare_table(&job_, backend_, client_, cancelled_);
@@ -103,13 +110,13 @@ class Submission {
     table_ = *std::move(table);
     for (const std::string& note : table_.outline.notes)
       if (!command_.json && !command_.quiet) console_.err("note: " + note + "\n");
-    if (job_.sink.kind == SinkSpec::Kind::kFile) RS_RETURN_IF_ERROR(open_local_output());
+    if (job_.sink.is_local_file()) RS_RETURN_IF_ERROR(open_local_output());
     return check();
   }
 
   // To the cluster it is a job without a sink, whose output is fetched when it has finished.
   Status open_local_output() {
-    if (job_.source.kind == SourceSpec::Kind::kFile) {
+    if (!job_.source.on_cluster()) {
       const auto inputs = expand_inputs(job_.source, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       RS_RETURN_IF_ERROR(
@@ -118,7 +125,7 @@ class Submission {
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
-    job_.sink.kind = SinkSpec::Kind::kStdout;
+    job_.sink.scheme = "stdout";
     return Ok();
   }
 
@@ -204,8 +211,12 @@ class Submission {
     const uint64_t begin = number_in(job, "output_begin");
     const std::string behind =
         begin == 0 || job_.sink.csv ? "" : ", behind the " + grouped(begin) + " bytes that it has already";
-    console_.err(text_in(job, "job") + " runs, " + text_in(job, "delivery") + ", into hydfs:" + text_in(job, "output") +
-                 behind + "\n");
+    console_.err(text_in(job, "job") + " runs, " + text_in(job, "delivery") + ", into " + output_text(job) + behind +
+                 "\n");
+    if (job_.source.unbounded() && output_text(job).starts_with("hydfs:"))
+      console_.err(
+          "note: a file only grows, and every append to it takes some memory on its nodes for good; a job that runs "
+          "for days should write to stream:NAME\n");
   }
 
   StatusOr<int> follow(const Json& job) {
@@ -220,9 +231,8 @@ class Submission {
     auto end = follow_job(what, console_, backend_, client_, cancelled_);
     if (!end.ok() || !has_ended(*end)) {
       if (notes)
-        console_.err(id + " goes on: rainstorm jobs " + id + " tells how far it is, rainstorm fs " +
-                     (output.ends_with('/') ? "ls " : "tail -f ") + output + " its output; rainstorm stop " + id +
-                     " ends it\n");
+        console_.err(id + " goes on: rainstorm jobs " + id + " tells how far it is, rainstorm " + viewer(job) + output +
+                     " its output; rainstorm stop " + id + " ends it\n");
       if (!end.ok()) return end.status();
       return static_cast<int>(Exit::kOk);  // its reader left, and what that means is said for all commands alike
     }
@@ -231,7 +241,7 @@ class Submission {
     if (!quarantined.ok()) return quarantined.status();
     if (counts) (*end)["quarantined"] = *quarantined;
     if (command_.json) (shows_output() ? console_.err : console_.out)(dumped(*end) + "\n");
-    if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, output);
+    if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, job);
     tuples_in_ = number_in(*end, "tuples_in");
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end));

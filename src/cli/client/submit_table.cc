@@ -2,10 +2,10 @@
 
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "connectors/file/inputs.h"
 #include "format/packed_file.h"
 #include "format/table/record_view.h"
 #include "plan/cluster_check.h"
-#include "plan/inputs.h"
 #include "plan/table/recognize.h"
 #include "plan/words.h"
 
@@ -71,11 +71,9 @@ StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& dire
 StatusOr<SubmittedTable> prepare_table(JobSpec* job, const ClientBackend& backend, ApiClient* client,
                                        const std::function<bool()>& cancelled) {
   SubmittedTable found;
-  const SourceSpec::Kind kind = job->source.kind;
-  StatusOr<SourceTable> table = kind == SourceSpec::Kind::kHydfs ? recognize_in_hydfs(*job, client)
-                                : kind == SourceSpec::Kind::kStdin
-                                    ? recognize_in_stream(*job, backend, cancelled, &found)
-                                    : recognize_in_files(*job, *backend.directory, &found);
+  StatusOr<SourceTable> table = job->source.on_cluster() ? recognize_in_hydfs(*job, client)
+                                : job->source.is_stdin() ? recognize_in_stream(*job, backend, cancelled, &found)
+                                                         : recognize_in_files(*job, *backend.directory, &found);
   if (!table.ok()) return table.status();
   job->source.options = words_of(*table);
   job->source.table = *std::move(table);

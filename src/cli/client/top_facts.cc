@@ -87,7 +87,7 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
                .state = text_in(job, "state"),
                .reason = text_in(job, "reason"),
                .ended = has_ended(job),
-               .lag_bytes = total - std::min(total, read),
+               .lag_bytes = job.contains("lag_bytes") ? number_in(job, "lag_bytes") : total - std::min(total, read),
                .restarts = number_in(job, "retries")};
     for (const Json& task : list_in(tasks, "tasks"))
       if (text_in(task, "job") == one.id && number_in(task, "task") > 0)

@@ -10,6 +10,7 @@
 #include "cli/client/jobs.h"
 #include "cli/client/submit.h"
 #include "cli/client/upload.h"
+#include "cli/dlq/connector_output.h"
 #include "cli/dlq/store.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
@@ -33,6 +34,13 @@ Status upload_bytes(const UploadCall& call, std::string bytes, ApiClient client,
 StatusOr<Json> stat_output(const std::string& output, ApiClient* client) {
   return ask_json(
       {.target = "/api/v1/files/" + encode_component(output.ends_with('/') ? output + "part-00001" : output)}, client);
+}
+
+// The sink of the job, unless it writes HyDFS files or is not known.
+std::optional<SinkAddress> other_sink(const DlqJob& job) {
+  const StatusOr<JobSpec> parsed = parse_job(job.line);
+  if (!parsed.ok() || !parsed->sink.on_cluster() || parsed->sink.scheme == "hydfs") return std::nullopt;
+  return parsed->sink;
 }
 
 class ClusterDlq final : public DlqStore {
@@ -65,7 +73,8 @@ class ClusterDlq final : public DlqStore {
     job_ = job_in(contents.ledger);
     if (job_.line.empty()) RS_RETURN_IF_ERROR(ask_for_job());
     contents.job = {.line = job_.line};
-    if (!job_.output.empty() && !job_.output.starts_with(kJobFolder)) contents.job.output = "hydfs:" + job_.output;
+    if (!job_.output.empty() && !job_.output.starts_with(kJobFolder))
+      contents.job.output = other_sink(job_).value_or(SinkAddress{"hydfs"}).scheme + ":" + job_.output;
     return contents;
   }
 
@@ -107,6 +116,11 @@ class ClusterDlq final : public DlqStore {
   }
 
   StatusOr<uint64_t> claim_output() override {
+    if (const std::optional<SinkAddress> sink = other_sink(job_)) {
+      RS_ASSIGN_OR_RETURN(identity, connector_output_identity(*sink, client_));
+      if (identity == job_.output_identity) return 0;
+      return cannot_append(sink->scheme + ":" + sink->path + " is not known to be the one that the job wrote");
+    }
     const StatusOr<Json> file = stat_output(job_.output, client_);
     if (!file.ok() && error_id(file.status()) != ErrorId::kFileMissing) return file.status();
     if (job_.output_identity.empty()) return cannot_append("it is not known which file " + id_ + " wrote");
@@ -117,6 +131,11 @@ class ClusterDlq final : public DlqStore {
   // An upload commits only once its ticket is in the ledger, and the next begins only once that one can't commit (H18).
   Status deliver(const DlqDecision& decision) override {
     RS_CHECK(!job_.output.empty() && !decision.result.empty(), "the output was claimed, and something is owed to it");
+    if (const std::optional<SinkAddress> sink = other_sink(job_)) {
+      // No record follows a decision until it is delivered, so the length of the ledger names it.
+      const storage::WriterId writer{derived_uuid(id_ + "/dlq"), records_};
+      return append_once(*sink, writer, std::to_string(records_), decision.result, client_);
+    }
     UploadCall call{.kind = "append", .name = job_.output};
     if (call.name.ends_with('/')) {
       call.name += "part-replayed";
@@ -181,9 +200,13 @@ std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Consol
 
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend) {
   RS_CHECK(!job.empty() && !record.line.empty(), "the job was submitted");
-  const StatusOr<Json> file = stat_output(record.output, client);
-  if (!file.ok()) return file.status();
-  record.output_identity = text_in(*file, "id");
+  if (const std::optional<SinkAddress> sink = other_sink(record)) {
+    RS_ASSIGN_OR_RETURN(identity, connector_output_identity(*sink, client));
+    record.output_identity = identity;
+  } else {
+    RS_ASSIGN_OR_RETURN(file, stat_output(record.output, client));
+    record.output_identity = text_in(file, "id");
+  }
   return upload_bytes({.name = ledger_file(job, 1)}, encode_dlq_record(record), *client, backend);
 }
 

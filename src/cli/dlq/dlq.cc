@@ -20,6 +20,7 @@
 #include "embedded/state_folder.h"
 #include "engine/quarantine_row.h"
 #include "format/text/utf8_bytes.h"
+#include "io/path.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/words.h"
@@ -228,9 +229,8 @@ class DlqCommand {
   StatusOr<JobSpec> stages_from(uint32_t stage) const {
     if (stage == 0) {
       StatusOr<JobSpec> given = parse_job(command_.through);
-      if (!given.ok() ||
-          (given->source.kind == SourceSpec::Kind::kStdin && given->source.format == TableFormat::kNone &&
-           given->sink.kind == SinkSpec::Kind::kStdout && !given->sink.csv))
+      if (!given.ok() || (given->source.is_stdin() && given->source.format == TableFormat::kNone &&
+                          given->sink.is_stdout() && !given->sink.csv))
         return given;
       return make_error(ErrorId::kUsage, "--through takes stages, without a source or a sink",
                         {{"next", "--through 'STAGE | ...' > FILE"}});
@@ -318,7 +318,7 @@ bool looks_like_job_id(const std::string& word) {
 // `word` is the file itself, or the state of its job.
 StatusOr<std::string> find_quarantine(const std::string& word, const Console& console, io::Directory* files) {
   if (files->stat(word).value_or(io::FileStat{}).type == io::FileStat::Type::kRegular)
-    return quarantine_path(absolute_path(word, console.working_directory));
+    return quarantine_path(io::absolute_path(word, console.working_directory));
   if (const StatusOr<std::string> folder = state_folder(console, word); folder.ok()) {
     const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
     if (job && !job->quarantine.empty()) return job->quarantine;

@@ -46,8 +46,8 @@ class LocalDlq final : public DlqStore {
       return make_error(ErrorId::kReplayRefused, "the job ran in another folder, where its programs are looked up",
                         {{"next", "cd " + quote_word(job_.folder)}});
     const std::string in = ledger_path(path_) + ".in", out = ledger_path(path_) + ".out";
-    stages.source = {.kind = SourceSpec::Kind::kFile, .paths = {{in}}};
-    stages.sink = {.kind = SinkSpec::Kind::kFile, .path = out};
+    stages.source = {{.scheme = "file", .paths = {{in}}}};
+    stages.sink = {{.scheme = "file", .path = out}};
     Status status = write_scratch(in, lines);
     if (status.ok()) status = write_scratch(out, "");
     if (status.ok()) status = run_to_end(stages);

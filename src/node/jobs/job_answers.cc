@@ -88,6 +88,8 @@ void add_process(const AnswerFacts& facts, const JobRecord& record, ProcessId pr
   const ProcessReport* report = facts.leader.report(record, process);
   if (report == nullptr) return;
   for (const TaskFacts& task : report->tasks) info->duplicates_rejected += task.duplicates_rejected;
+  info->lag_bytes += report->lag_bytes;
+  info->expiring_bytes += report->expiring_bytes;
   if (report->stage == 0 && !report->tasks.empty()) {
     info->tuples_in += report->tasks.front().tuples_in;
     info->bytes_in += report->tasks.front().bytes_in;
@@ -115,6 +117,8 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   JobInfo info{.id = record.id, .text = record.text, .state = state_text(record.state), .reason = record.reason};
   info.delivery = record.exactly_once ? "exactly-once" : "at-least-once";
   info.output = record.output;
+  info.sink = record.sink;
+  info.endless = record.endless;
   info.output_begin = record.output_begin;
   info.submitted_wall_ns = record.submitted_wall_ns;
   info.ended_wall_ns = record.ended_wall_ns;

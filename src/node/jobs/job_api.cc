@@ -161,4 +161,10 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
   }
   return std::make_unique<Operation>(answer);
 }
+
+bool JobApi::has_live_jobs() const {
+  return std::ranges::any_of(host_.jobs().all(), [](const auto& job) {
+    return job.second.record.endless && !has_ended(job.second.record.state);
+  });
+}
 }  // namespace rs

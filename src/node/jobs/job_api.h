@@ -9,6 +9,7 @@ class JobApi final : public JobService {
  public:
   explicit JobApi(JobHost& host) : host_(host) {}
   std::unique_ptr<JobOperation> begin(const JobOrder& order) override;
+  bool has_live_jobs() const override;
 
  private:
   JobHost& host_;

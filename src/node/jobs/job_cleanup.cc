@@ -1,5 +1,6 @@
 #include "node/jobs/job_cleanup.h"
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "connectors/connector.h"
 #include "control/layout.h"
 #include "control/submitted_job.h"
 #include "hydfs/name.h"
@@ -24,8 +26,9 @@ constexpr size_t kMostAtOnce = 8;  // a new leader looks at a week of jobs, besi
 class JobCleanup::Removal {
  public:
   // Of a job that has ended; of one that runs, of its former layout.
-  Removal(const files::Deps& files, const JobRecord& record, bool with_output)
+  Removal(const files::Deps& files, storage::Service* storage, const JobRecord& record, bool with_output)
       : files_(files),
+        storage_(*storage),
         record_(record),
         with_output_(with_output),
         last_(record.minted + 1),
@@ -85,8 +88,11 @@ class JobCleanup::Removal {
     for (uint32_t id = 0; id < job->graph.tasks.size() && has_ended(record_.state); ++id) {
       const TaskKind kind = job->graph.tasks[id].kind;
       if (kind != TaskKind::kTransparent) remove_log(*job, TaskId(id));
-      if (kind == TaskKind::kSink && !broken(Variant::kCleanedWithoutFence))
+      if (kind != TaskKind::kSink || broken(Variant::kCleanedWithoutFence)) continue;
+      if (writes_file(job->graph.tasks[id]))
         end_session(*job, *output_of(*job, TaskId(id)), TaskId(id));
+      else
+        close_writer(*job, *job->graph.tasks[id].sink, TaskId(id));
     }
     for (size_t i = 0; i < job->inputs.size() && has_ended(record_.state); ++i) {
       const std::string& name = job->graph.files[i].path;
@@ -106,6 +112,10 @@ class JobCleanup::Removal {
       for (size_t i = 0; i < tasks.size(); ++i) {
         if (kind == TaskKind::kDurable || kind == TaskKind::kSink) remove_log(job, tasks[i]);
         if (kind != TaskKind::kSink) continue;
+        if (!writes_file(job.graph.tasks[first])) {
+          close_writer(job, *job.graph.tasks[first].sink, tasks[i]);
+          continue;
+        }
         const bool is_quarantine = job.graph.tasks[first].sink->refused;
         end_session(job, is_quarantine ? *job.quarantine : job.outputs[i % job.outputs.size()], tasks[i]);
       }
@@ -146,6 +156,20 @@ class JobCleanup::Removal {
       hydfs::EntryHead end = hydfs::expiry_of(options.file, options.writer, options.epoch);
       calls_.call({0, hydfs::group_of(options.name), hydfs::SubmitAsk{std::move(end), nullptr}},
                   [this](const auto&) { one_less(); });
+    });
+  }
+
+  // Fences the writer of another connector. If its output was removed, there is nothing left to fence. On a full
+  // disk the writer stays open, because the deletions that would make room must not wait for it.
+  void close_writer(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
+    ++left_;
+    send_close(find_sink(sink.connector)->close(sink, {sink_writer(job, record_.layout, task), UINT64_MAX}), task);
+  }
+  void send_close(const storage::Request& request, TaskId task) {
+    closing_[task] = storage_.call(request, [this, request, task](const StatusOr<storage::Reply>& reply) {
+      const bool timed_out = storage::is_transient(reply.status()) && !absl::IsResourceExhausted(reply.status());
+      if (timed_out) return send_close(storage::Request(request), task);
+      one_less();
     });
   }
 
@@ -190,6 +214,7 @@ class JobCleanup::Removal {
   }
 
   const files::Deps& files_;
+  storage::Service& storage_;
   const JobRecord record_;
   const bool with_output_;
   const Incarnation last_;
@@ -197,14 +222,16 @@ class JobCleanup::Removal {
   std::unique_ptr<WholeFile> reading_;
   std::vector<std::unique_ptr<files::LogChain>> logs_;
   std::vector<std::unique_ptr<hydfs::Writer>> sessions_;
+  std::map<TaskId, std::unique_ptr<storage::Call>> closing_;
   std::unique_ptr<FileOperation> listing_;
   bool listed_ = false, is_whole_ = true;
   size_t left_ = 0;
   Phase phase_ = Phase::kWorks;
 };
 
-JobCleanup::JobCleanup(const files::Deps& files, std::function<void(io::MetaTransaction)> commit)
-    : files_(files), commit_(std::move(commit)) {}
+JobCleanup::JobCleanup(const files::Deps& files, storage::Service* storage,
+                       std::function<void(io::MetaTransaction)> commit)
+    : files_(files), storage_(*storage), commit_(std::move(commit)) {}
 JobCleanup::~JobCleanup() = default;
 
 void JobCleanup::stop() {
@@ -238,7 +265,7 @@ void JobCleanup::remove_former(const KnownJob& job, const Leader& leader) {
   // A node that lags may see the next change without ever seeing the end of this one.
   if (former.layout != record.layout) former = {.layout = record.layout};
   if (!former.removal && has_loaded(record, leader.reports(record)))
-    former.removal = std::make_unique<Removal>(files_, record, false);
+    former.removal = std::make_unique<Removal>(files_, &storage_, record, false);
   if (!former.removal || former.removal->phase() == Removal::Phase::kWorks) return;
   if (former.told == job.revision && files_.clock.now_ns() < former.retry_ns) return;
   former.told = job.revision;
@@ -255,7 +282,7 @@ void JobCleanup::remove_ended(const KnownJob& job) {
   if (clean_.contains(id) && !old) return;
   const auto found = under_way_.find(id);
   if (found == under_way_.end()) {
-    if (under_way_.size() < kMostAtOnce) under_way_[id] = std::make_unique<Removal>(files_, job.record, old);
+    if (under_way_.size() < kMostAtOnce) under_way_[id] = std::make_unique<Removal>(files_, &storage_, job.record, old);
   } else if (found->second->phase() == Removal::Phase::kWorks) {
     found->second->step();
   } else {

@@ -13,12 +13,14 @@
 
 #include "control/leader.h"
 #include "node/files/deps.h"
+#include "storage/service.h"
 
 namespace rs {
 class JobCleanup {
  public:
   // `commit`: what becomes of a record, if it is still the one that was seen.
-  JobCleanup(const files::Deps& files, std::function<void(io::MetaTransaction)> commit);  // borrowed
+  JobCleanup(const files::Deps& files, storage::Service* storage,
+             std::function<void(io::MetaTransaction)> commit);  // borrowed
   ~JobCleanup();
 
   void step(const KnownJobs& jobs, const Leader& leader);  // while this node leads
@@ -30,6 +32,7 @@ class JobCleanup {
   void remove_ended(const KnownJob& job);
 
   const files::Deps& files_;
+  storage::Service& storage_;
   const std::function<void(io::MetaTransaction)> commit_;
   std::map<std::string, std::unique_ptr<Removal>> under_way_;  // of ended jobs
   struct Former {

@@ -53,9 +53,9 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
       drained_(options_.node),
       leadership_(options_.node),
       files_({deps.files, deps.directory, options_.folder + "/programs", options_.own_path}),
-      task_links_({deps.files, deps.job_network, options_.log_segment_bytes}),
+      task_links_({deps.files, deps.storage, deps.job_network, options_.log_segment_bytes}),
       children_(&deps.children, options_.own_path),
-      cleanup_(deps.files, [this](io::MetaTransaction next) {
+      cleanup_(deps.files, &deps.storage, [this](io::MetaTransaction next) {
         commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
       }) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");

@@ -25,7 +25,6 @@ Status check_output_names(const SubmittedJob& job) {
 
 JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
     : files_(files), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
-  RS_CHECK(!job->outputs.empty(), "each job has a sink");
   if (const Status status = check_output_names(*job); !status.ok()) {
     finish(status);
     return;

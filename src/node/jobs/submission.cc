@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "connectors/hydfs/lookup.h"
 #include "control/layout.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
@@ -21,12 +22,6 @@ constexpr int64_t kPatienceMs = 15'000;
 constexpr uint32_t kMostTasksByDefault = 4;  // of a stage
 constexpr uint32_t kMostClassicTasks = 64;   // of a stage whose size the classic command leaves to the job
 
-Status no_input(const std::string& name) {
-  const char* const missing = name.ends_with('/') ? "the cluster has no file below " : "the cluster has no file ";
-  return make_error(ErrorId::kFileMissing, absl::StrCat(missing, name),
-                    {{"next", "rainstorm fs ls shows the files; rainstorm fs put FILE NAME makes one"}});
-}
-
 Status no_member() {
   return make_error(ErrorId::kNoQuorum, "this node sees no member of the cluster, not even itself");
 }
@@ -37,7 +32,8 @@ Submission::Submission(JobHost* host, JobRequest request, Done done)
       request_(std::move(request)),
       done_(std::move(done)),
       begun_ns_(host->deps().clock.now_ns()),
-      calls_(host->deps().files, kPatienceMs) {
+      calls_(host->deps().files, kPatienceMs),
+      client_(&host->deps().storage) {
   begin();
 }
 
@@ -55,9 +51,9 @@ void Submission::begin() {
   parsed_ = *std::move(parsed);
   if (request_.max_line_bytes > kLargestLineLimitBytes)
     return finish(make_error(ErrorId::kBadValue, "max_line_bytes: a line has at most 16 MiB"));
-  if (parsed_.source.kind != SourceSpec::Kind::kHydfs || parsed_.sink.kind == SinkSpec::Kind::kFile)
+  if (!parsed_.source.on_cluster() || parsed_.sink.is_local_file())
     return finish(
-        make_error(ErrorId::kBadScheme, "a job on the cluster reads and writes files of the cluster",
+        make_error(ErrorId::kBadScheme, "a job on the cluster reads and writes files and streams of the cluster",
                    {{"next", "hydfs:NAME | ... > hydfs:NAME; rainstorm submit uploads a local file itself"}}));
   if (parsed_.source.format != TableFormat::kNone) {
     StatusOr<SourceTable> table = table_of(parsed_.source.format, parsed_.source.options);
@@ -84,7 +80,8 @@ void Submission::reserve() {
                                RS_CHECK(job_.id.empty(), "a job gets one number");
                                job_.id = absl::StrCat("j", number);
                                prepare(spec_name(job_.id));
-                               look_up_input();
+                               source_resolver_.emplace(new_resolver());
+                               resolve_source();
                              });
 }
 
@@ -100,23 +97,37 @@ void Submission::step() {
                              {{"why", health.ok() ? "it does not answer" : std::string(health.message())},
                               {"next", "rainstorm status says more about the store"}}));
   }
-  while (listing_ && !finished_) {
-    FileStep step = listing_->next();
-    if (step.kind == FileStep::Kind::kNothing) return;
-    if (step.kind == FileStep::Kind::kFile) listed_.push_back(std::move(step.file));
-    if (step.kind == FileStep::Kind::kProblem) return finish(make_error(ErrorId::kNoQuorum, step.problem.what));
-    if (step.kind != FileStep::Kind::kEnd) continue;
-    listing_.reset();
-    if (!step.status.ok()) return finish(step.status);
-    if (listed_.empty()) return finish(no_input(parsed_.source.paths[next_input_].text));
-    std::sort(listed_.begin(), listed_.end(), [](const FileInfo& a, const FileInfo& b) { return a.name < b.name; });
-    for (const FileInfo& file : std::exchange(listed_, {})) {
-      inputs_.push_back({.path = file.name, .at_start = {.type = io::FileStat::Type::kRegular, .size = file.size}});
-      job_.inputs.push_back(parse_uuid(file.id).value_or(Uuid()));
-    }
-    ++next_input_;
-    look_up_input();
-  }
+  if (source_resolver_ && !finished_) resolve_source();
+  if (sink_resolver_ && !finished_) resolve_sink();
+}
+
+Resolver Submission::new_resolver() {
+  io::Random& random = host_.deps().random;
+  const uint64_t high = random.next();
+  return {&client_, random_uuid(high, random.next()), nullptr};
+}
+
+void Submission::resolve_source() {
+  const SourceSpec& source = parsed_.source;
+  auto resolved = source_resolver_->run([&](Resolver* asked) { return source.connector().resolve(source, asked); });
+  if (!resolved) return;
+  source_resolver_.reset();
+  if (!resolved->ok()) return finish(resolved->status());
+  source_ = **std::move(resolved);
+  for (const InputFile& file : source_.files) job_.inputs.push_back(file.id);
+  look_up_program();
+}
+
+// The output is created last, when the job has been planned and nothing else can refuse it.
+void Submission::resolve_sink() {
+  const SinkSpec& sink = parsed_.sink;
+  const auto config = sink_resolver_->run([&](Resolver* asked) { return sink.connector().resolve(sink, asked); });
+  if (!config) return;
+  sink_resolver_.reset();
+  if (!config->ok()) return finish(config->status());
+  for (TaskSpec& task : job_.graph.tasks)
+    if (task.sink && !writes_file(task)) task.sink->config = **config;
+  find_files();
 }
 
 void Submission::look(const std::string& name, std::function<void(std::optional<hydfs::FileFact>)> found) {
@@ -129,39 +140,11 @@ void Submission::look(const std::string& name, std::function<void(std::optional<
               });
 }
 
-void Submission::look_up_input() {
-  if (next_input_ == parsed_.source.paths.size()) return look_up_program();
-  const std::string name = parsed_.source.paths[next_input_].text;
-  if (name.ends_with('/')) {
-    listing_ =
-        files::make_operation(files(), {.kind = FileOrder::Kind::kList, .name = name, .patience_ms = kPatienceMs});
-    return step();
-  }
-  look(name, [this, name](const std::optional<hydfs::FileFact>& file) {
-    if (!file) return finish(no_input(name));
-    inputs_.push_back({.path = name, .at_start = {.type = io::FileStat::Type::kRegular, .size = file->size}});
-    job_.inputs.push_back(file->id);
-    ++next_input_;
-    look_up_input();
-  });
-}
-
-// One that is named twice may have grown between the two looks at it. It is read twice as it was at the first.
-void Submission::settle_inputs() {
-  RS_CHECK(inputs_.size() == job_.inputs.size(), "each input was found, with its id");
-  std::map<std::string, size_t> first;
-  for (size_t i = 0; i < inputs_.size(); ++i) {
-    const size_t seen = first.try_emplace(inputs_[i].path, i).first->second;
-    inputs_[i].at_start = inputs_[seen].at_start;
-    job_.inputs[i] = job_.inputs[seen];
-  }
-}
-
 void Submission::look_up_program() {
   if (next_program_ == request_.programs.size()) return plan();
   const JobProgram& program = request_.programs[next_program_];
   look(program.file, [this, program](const std::optional<hydfs::FileFact>& file) {
-    if (!file) return finish(no_input(program.file));
+    if (!file) return finish(no_such_input(program.file));
     job_.programs.push_back({program.argv0, program.file, program.hash, file->id});
     ++next_program_;
     look_up_program();
@@ -169,10 +152,11 @@ void Submission::look_up_program() {
 }
 
 void Submission::plan() {
-  settle_inputs();
   const auto living = static_cast<uint32_t>(host_.living().size());
   if (living == 0) return finish(no_member());
-  const bool named = parsed_.sink.kind == SinkSpec::Kind::kHydfs;
+  const bool named = parsed_.sink.on_cluster();
+  if (named) record_.sink = parsed_.sink.scheme;
+  record_.endless = parsed_.source.unbounded();
   record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
   if (request_.classic && record_.output.ends_with('/'))
     return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
@@ -189,8 +173,10 @@ void Submission::plan() {
       .output = record_.output,
       .quarantine = request_.quarantine ? quarantine_name(job_.id) : "",
       .max_line_bytes = request_.max_line_bytes > 0 ? request_.max_line_bytes : kDefaultLineLimitBytes,
-      .program_limits = {request_.batch_timeout_ms, request_.program_memory_bytes, request_.program_processes}};
-  StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, inputs_, options);
+      .program_limits = {request_.batch_timeout_ms, request_.program_memory_bytes, request_.program_processes},
+      .source_config = source_.config,
+      .input_bytes = source_.bytes};
+  StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, source_.files, options);
   if (!plan.ok()) return finish(plan.status());
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
@@ -202,7 +188,9 @@ void Submission::plan() {
   if (!scale(plan->stages)) return;
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].kind != TaskKind::kTransparent) prepare(log_name(job_, record_.layout, TaskId(task)));
-  find_outputs();
+  if (writes_file(job_.graph.tasks.back())) return find_files();
+  sink_resolver_.emplace(new_resolver());
+  resolve_sink();
 }
 
 // Says in the record which stages the leader may change. The classic command leaves those out that can't.
@@ -251,9 +239,9 @@ Status Submission::fit_ranges(std::vector<Scaling::Range>* ranges) const {
 }
 
 // The quarantine is made like an output, and then kept apart from them.
-void Submission::find_outputs() {
+void Submission::find_files() {
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
-    if (job_.graph.tasks[task].sink && output_of(job_, TaskId(task)) == nullptr)
+    if (writes_file(job_.graph.tasks[task]) && output_of(job_, TaskId(task)) == nullptr)
       job_.outputs.push_back({.name = job_.graph.tasks[task].sink->path});
   outputs_.emplace(files(), &job_, [this](const Status& status) {
     if (!status.ok()) return finish(status);
@@ -288,7 +276,7 @@ void Submission::write_record() {
   record_.text = job_.text.substr(0, kMostRecordText);
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
-  for (const InputFile& input : inputs_) record_.input_bytes += input.at_start.size;
+  record_.input_bytes = source_.bytes;
   ProcessCounts running;
   for (const auto& [id, job] : host_.jobs().all()) count_processes(job.record, &running);
   const std::vector<Uuid> living = usable_nodes(host_.nodes());

@@ -12,6 +12,7 @@
 #include "hydfs/writer.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
+#include "node/jobs/service_client.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
 
@@ -28,13 +29,14 @@ class Submission {
  private:
   void begin();
   void reserve();
-  void look_up_input();
-  void settle_inputs();
+  void resolve_source();
+  void resolve_sink();
+  Resolver new_resolver();
   void look_up_program();
   void plan();
   bool scale(const std::vector<PlannedStage>& stages);
   Status fit_ranges(std::vector<Scaling::Range>* ranges) const;
-  void find_outputs();
+  void find_files();
   void write_spec();
   void write_record();
   void prepare(const std::string& name);
@@ -50,10 +52,10 @@ class Submission {
   JobSpec parsed_;
   SubmittedJob job_;
   JobRecord record_;
-  std::vector<InputFile> inputs_;
-  size_t next_input_ = 0, next_program_ = 0;
-  std::unique_ptr<FileOperation> listing_;
-  std::vector<FileInfo> listed_;
+  ServiceClient client_;
+  std::optional<Resolver> source_resolver_, sink_resolver_;  // Each is set while it waits for the cluster.
+  ResolvedSource source_;
+  size_t next_program_ = 0;
   std::optional<JobOutputs> outputs_;
   std::optional<hydfs::Writer> spec_writer_;
   io::MetaCall committing_;  // the last one

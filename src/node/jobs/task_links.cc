@@ -73,7 +73,8 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
   // A process of a former layout may dial late. Its task ids would open the logs and outputs of other tasks.
   if (report != nullptr && report->report.job == job->job->id && report->report.incarnation >= job->oldest) {
     if (!line.stores) {
-      const TaskStores::Options options{*job->job, job->layout, report->report.incarnation, deps_.segment_bytes};
+      const TaskStores::Options options{*job->job, job->layout, report->report.incarnation, deps_.segment_bytes,
+                                        &deps_.storage};
       line.stores = std::make_unique<TaskStores>(
           deps_.files, options, [job, connection](NodeMessage said) { say(job, connection, std::move(said)); });
       if (!job->peers.record.empty()) say(job, connection, job->peers);

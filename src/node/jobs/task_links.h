@@ -19,6 +19,7 @@ class TaskLinks {
  public:
   struct Deps {
     const files::Deps& files;  // borrowed
+    storage::Service& storage;
     // A network of this node for one job (worker/task_process.h); its `wake` wakes the node's loop.
     std::function<std::unique_ptr<io::Network>(const SubmittedJob&)> network;
     uint64_t segment_bytes;  // of the logs of tasks

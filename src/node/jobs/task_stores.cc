@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "hydfs/name.h"
 
 namespace rs {
 namespace {
@@ -16,6 +15,18 @@ constexpr size_t kMostBatchBytes = size_t{1} << 20;  // of records in one messag
 constexpr unsigned kDropBits = 24;                   // so often may an incarnation drop something
 
 StoreFailed failed(TaskId task, const Status& why) { return {task, why.code(), report_of(why).message}; }
+
+// A task process runs beside the programs of users. It may use only the streams and files whose ids it was given, and
+// learn only of those below the names that its source follows.
+bool may_ask(const SubmittedJob& job, const storage::Request& request) {
+  const std::vector<std::string>& names = job.graph.source.names;
+  if (const auto* watch = std::get_if<storage::WatchFiles>(&request)) return watch->names == names;
+  if (const auto* list = std::get_if<storage::ListFiles>(&request)) return std::ranges::count(names, list->name) > 0;
+  const bool reads_or_appends =
+      std::holds_alternative<storage::Read>(request) || std::holds_alternative<storage::WatchStream>(request) ||
+      std::holds_alternative<storage::OpenWriter>(request) || std::holds_alternative<storage::Append>(request);
+  return reads_or_appends && storage::target_of(request)->id != Uuid();
+}
 
 // LAYOUT.TASK
 std::string place_of(const SubmittedJob& job, uint32_t layout, TaskId task) {
@@ -31,7 +42,9 @@ std::string log_name(const SubmittedJob& job, uint32_t layout, TaskId task) {
 }
 
 Uuid sink_writer(const SubmittedJob& job, uint32_t layout, TaskId task) {
-  return derived_uuid(absl::StrCat(job.id, "/sink/", place_of(job, layout, task)));
+  const auto tasks = static_cast<uint32_t>(job.graph.tasks.size());
+  return is_former(job, task) ? sink_writer_id(job.id, layout - 1, task.value - tasks)
+                              : sink_writer_id(job.id, layout, task.value);
 }
 
 hydfs::WriterEpoch sink_epoch(Incarnation incarnation) { return hydfs::WriterEpoch(incarnation.value << kDropBits); }
@@ -130,11 +143,7 @@ class TaskStores::TaskSink {
 };
 
 TaskStores::TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say)
-    : deps_(deps),
-      options_(options),
-      say_(std::move(say)),
-      calls_(deps, files::kJobPatienceMs),
-      inputs_(options.job.inputs.size()) {
+    : deps_(deps), options_(options), say_(std::move(say)) {
   RS_CHECK(options_.incarnation.value > 0 && say_, "it writes as an incarnation, which fences the older ones");
   RS_CHECK(options_.job.inputs.size() == options_.job.graph.files.size(), "a file is read by its name and its id");
 }
@@ -168,10 +177,8 @@ bool TaskStores::handle(NodeMessage message) {
     sink->second->drop();
     return true;
   }
-  const auto* ask = std::get_if<ReadInput>(&message);
-  if (ask == nullptr || ask->file >= inputs_.size() || ask->length > hydfs::kMaxPayloadBytes) return false;
-  read(*ask);
-  return true;
+  auto* request = std::get_if<StorageRequest>(&message);
+  return request != nullptr && forward(std::move(*request));
 }
 
 bool TaskStores::open_log(TaskId task) {
@@ -188,30 +195,17 @@ bool TaskStores::open_sink(TaskId task) {
   return true;
 }
 
-// The first read asks the primary, and so learns what a reader must be shown. Then the replica on this node is asked,
-// if there is one: its bytes need no network.
-void TaskStores::read(const ReadInput& ask) {
-  const hydfs::GroupId group = hydfs::group_of(options_.job.graph.files[ask.file].path);
-  const Input& input = inputs_[ask.file];
-  const hydfs::BytesAsk bytes{options_.job.inputs[ask.file], ask.offset, static_cast<uint32_t>(ask.length), input.token,
-                              false};
-  hydfs::Host& host = deps_.fs.host();
-  if (!input.near || !input.token || host.groups().count(group) == 0)
-    return calls_.call({0, group, bytes}, [this, ask](auto reply) { answer(ask, std::move(reply)); });
-  calls_.call_node(host.options().node, {0, group, bytes}, [this, ask](auto reply) {
-    if (reply.ok() && reply->kind == hydfs::Reply::Kind::kBytes) return answer(ask, std::move(reply));
-    inputs_[ask.file].near = false;  // it can't, or is far behind: the primary can
-    read(ask);
+bool TaskStores::forward(StorageRequest message) {
+  const uint64_t call = message.call;
+  StatusOr<storage::Request> request = request_of(std::move(message));
+  if (!request.ok() || options_.storage == nullptr || !may_ask(options_.job, *request)) return false;
+  calls_[call] = options_.storage->call(*std::move(request), [this, call](StatusOr<storage::Reply> reply) {
+    StorageReply answer = storage_reply(call, std::move(reply));
+    if (answer.reply.size() > storage::kMaxListingBytes)
+      answer = storage_reply(call, make_error(ErrorId::kInputKind, "the job follows too many files"));
+    say_(std::move(answer));
+    calls_.erase(call);
   });
-}
-
-void TaskStores::answer(const ReadInput& ask, StatusOr<hydfs::Reply> reply) {
-  const std::string& name = options_.job.graph.files[ask.file].path;
-  if (!reply.ok()) return say_(InputBytes{ask.call, "", report_of(reply.status()).message});
-  if (reply->kind != hydfs::Reply::Kind::kBytes)
-    return say_(InputBytes{ask.call, "", absl::StrCat(name, " was removed while it was read")});
-  std::optional<hydfs::LogIndex>& token = inputs_[ask.file].token;
-  token = token ? std::max(*token, reply->index) : reply->index;
-  say_(InputBytes{ask.call, std::move(reply->text), ""});
+  return true;
 }
 }  // namespace rs

@@ -1,17 +1,16 @@
-// What one task process keeps in HyDFS through its node: the logs of its tasks, what they append to the output, and the
-// inputs that they read. Belongs to the node's loop.
+// What one task process keeps in HyDFS through its node: the logs of its tasks, what they append to a file, and the
+// storage requests of their connectors. Belongs to the node's loop.
 #pragma once
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "control/submitted_job.h"
 #include "hydfs/writer.h"
 #include "node/files/log_chain.h"
+#include "storage/service.h"
 #include "worker/node_message.h"
 
 namespace rs {
@@ -34,13 +33,14 @@ class TaskStores {
     uint32_t layout = 0;
     Incarnation incarnation;  // writes as this one: older ones are fenced, and this one by newer ones
     uint64_t segment_bytes = files::LogChainOptions().segment_bytes;  // of the logs
+    storage::Service* storage = nullptr;
   };
   // `say`: to the process. What was asked of the file system is told to deps.news.
   TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say);
   ~TaskStores();
 
-  // One of OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, DropSink, ReadInput. False: it breaks the protocol, as a
-  // task that is not there does, or a record before the log was opened.
+  // One of OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, DropSink, StorageRequest. False: it breaks the protocol,
+  // as a task that is not there does, or a record before the log was opened.
   bool handle(NodeMessage message);
 
  private:
@@ -48,19 +48,13 @@ class TaskStores {
   class TaskSink;
   bool open_log(TaskId task);
   bool open_sink(TaskId task);
-  struct Input {
-    std::optional<hydfs::LogIndex> token;  // whoever shows this index shows all of the file (H10)
-    bool near = true;                      // the replica on this node answers, if there is one
-  };
-  void read(const ReadInput& ask);
-  void answer(const ReadInput& ask, StatusOr<hydfs::Reply> reply);
+  bool forward(StorageRequest message);
 
   const files::Deps& deps_;
   const Options options_;
   const std::function<void(NodeMessage)> say_;
-  files::Calls calls_;
   std::map<TaskId, std::unique_ptr<TaskLog>> logs_;
   std::map<TaskId, std::unique_ptr<TaskSink>> sinks_;
-  std::vector<Input> inputs_;  // by their place in the job
+  std::map<uint64_t, std::unique_ptr<storage::Call>> calls_;  // The storage requests in flight, by their numbers.
 };
 }  // namespace rs

@@ -2,8 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "connectors/file/inputs.h"
 #include "node/query/message.h"
-#include "plan/inputs.h"
 
 namespace rs {
 namespace {

@@ -1,5 +1,6 @@
 #include "node/storage/node_storage.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -36,8 +37,12 @@ std::unique_ptr<storage::Call> NodeStorage::call(storage::Request request, Done 
     deps.news();
     done(std::move(reply));
   };
-  if (!is_for_stream(request))
-    return refuse(make_error(ErrorId::kNotYet, "this node serves no storage requests for files"), std::move(report));
+  if (auto* watch = std::get_if<storage::WatchFiles>(&request))
+    return watches_.call(std::move(*watch), std::move(report));
+  if (!is_for_stream(request)) {
+    if (Status fault = check_file_request(request); !fault.ok()) return refuse(std::move(fault), std::move(report));
+    return files_.call(std::move(request), std::move(report));
+  }
   if (Status name = storage::check_stream_name(storage::target_of(request)->name); !name.ok())
     return refuse(std::move(name), std::move(report));
   return streams::call_stream(&deps_.fs, &deps_.random, std::move(request), std::move(report));
@@ -57,12 +62,14 @@ void NodeStorage::serve(hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydf
   if (!request.ok()) return done(streams::service_reply(request.status()));
   const bool confirmed = ask.needs == hydfs::ServiceAsk::Needs::kConfirmedPrimary;
   if (is_for_stream(*request)) return streams_.serve(group, *std::move(request), {std::move(done), confirmed});
-  done(streams::service_reply(make_error(ErrorId::kNotYet, "this node serves no storage requests for files")));
+  if (const auto* watch = std::get_if<storage::WatchFiles>(&*request)) return watches_.serve(*watch, std::move(done));
+  done(streams::service_reply(make_error(ErrorId::kApiRequest, "nodes do not pass this request on")));
 }
 
 int64_t NodeStorage::step() {
   for (const auto& refusal : std::exchange(refusals_, {}))
     if (const auto report = refusal.lock()) (*report)();
-  return streams_.step();
+  files_.step();
+  return std::min(streams_.step(), watches_.step());
 }
 }  // namespace rs

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "node/files/deps.h"
+#include "node/storage/file_requests.h"
+#include "node/storage/file_watches.h"
 #include "storage/service.h"
 #include "streams/owner.h"
 
@@ -28,6 +30,8 @@ class NodeStorage final : public storage::Service {
 
   const files::Deps& deps_;
   streams::Owner streams_;
+  FileRequests files_{deps_};
+  FileWatches watches_{deps_};
   std::vector<std::weak_ptr<std::function<void()>>> refusals_;  // Weak, because their calls may be cancelled.
 };
 }  // namespace rs

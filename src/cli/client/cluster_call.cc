@@ -1,0 +1,83 @@
+#include "cli/client/cluster_call.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/error.h"
+#include "cli/client/api_client.h"
+#include "cli/client/failover.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kStorageAnswerMs = 20'000;  // A node itself gives up after 15 s.
+
+// The connection of one thread. It moves to another node when its own fails.
+class ClusterConnection {
+ public:
+  ClusterConnection(ClientCommand command, const Console& console, const ClientBackend& backend)
+      : command_(std::move(command)), console_(console), client_(command_, console, backend) {}
+
+  // A cluster that has nodes is waited for, but a folder without any is a mistake.
+  Status check_folder() {
+    if (!client_.named_node().empty()) return Ok();
+    RS_ASSIGN_OR_RETURN(folder, find_cluster(command_.cluster, console_.environment, console_.working_directory));
+    RS_ASSIGN_OR_RETURN(names, client_.backend().node_names(folder));
+    return names.empty() ? client_.choose(ApiClient::Whose::kAny) : Ok();
+  }
+
+  StatusOr<storage::Reply> call(const storage::Request& request, const std::function<bool()>& cancelled) {
+    client_.set_cancelled(cancelled);
+    const StatusOr<std::string> body = post(request);
+    if (body.ok()) {
+      answered_ = true;
+      return storage::decode_reply(*body);
+    }
+    if (absl::IsCancelled(body.status())) return body.status();
+    if (failover_) client_.change_to_another();
+    // Once a node has answered, a refusal may be passing: one that has just started does not know the tokens yet.
+    if (!answered_ || storage::is_transient(body.status())) return body.status();
+    return make_error(ErrorId::kUnreachable, report_of(body.status()).message);
+  }
+
+ private:
+  StatusOr<std::string> post(const storage::Request& request) {
+    if (!failover_) {
+      RS_RETURN_IF_ERROR(client_.choose(ApiClient::Whose::kAny));
+      failover_.emplace(&client_);
+    }
+    client_.learn_machines();
+    io::HttpCall call = storage_call(request);
+    return failover_->send(&call);
+  }
+
+  const ClientCommand command_;
+  const Console& console_;
+  ApiClient client_;
+  std::optional<Failover> failover_;
+  bool answered_ = false;
+};
+}  // namespace
+
+io::HttpCall storage_call(storage::Request request) {
+  io::HttpCall call{.method = "POST", .target = "/api/v1/storage", .body = storage::encode(std::move(request))};
+  call.headers.emplace_back("Content-Type", "application/octet-stream");
+  call.answer_ms = kStorageAnswerMs;
+  return call;
+}
+
+ConnectCluster cluster_connector(const std::string& cluster, const std::string& node, const Console& console,
+                                 const ClientBackend& backend) {
+  ClientCommand command;
+  command.cluster = cluster;
+  command.node = node;
+  return [command, &console, &backend]() -> StatusOr<ClusterCall> {
+    // Shared only because a std::function has to be copyable.
+    const auto connection = std::make_shared<ClusterConnection>(command, console, backend);
+    RS_RETURN_IF_ERROR(connection->check_folder());
+    return ClusterCall([connection](const storage::Request& request, const std::function<bool()>& cancelled) {
+      return connection->call(request, cancelled);
+    });
+  };
+}
+}  // namespace rs

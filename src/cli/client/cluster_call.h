@@ -1,0 +1,15 @@
+// Storage requests over the public API, for a `rainstorm run` whose source or sink lies in a cluster.
+#pragma once
+#include <string>
+
+#include "cli/client/backend.h"
+#include "cli/console.h"
+#include "embedded/run.h"
+
+namespace rs {
+io::HttpCall storage_call(storage::Request request);  // Its answer is for storage::decode_reply.
+
+// `cluster` and `node` are the values of --cluster and --node, or empty. Console and backend outlive the result.
+ConnectCluster cluster_connector(const std::string& cluster, const std::string& node, const Console& console,
+                                 const ClientBackend& backend);
+}  // namespace rs

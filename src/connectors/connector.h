@@ -1,0 +1,136 @@
+// The descriptors of sources and sinks. Each folder of this module defines its own, and connectors.def lists them. The
+// parser, job files, help, completion, --plan, `run` and `submit` learn everything about a connector from here.
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/resolver.h"
+#include "connectors/storage_client.h"
+#include "engine/sink.h"
+#include "engine/source.h"
+
+namespace rs {
+// A path or name of a source. In a pattern `*`, `?` and `[..]` match within one component of the path, and a
+// backslash makes the next byte literal; what was quoted in the job arrives that way.
+struct PathPattern {
+  std::string text;
+  bool glob = false;  // If false, `text` is the path itself.
+  bool operator==(const PathPattern&) const = default;
+};
+using Settings = std::map<std::string, std::string>;  // The words NAME=VALUE after a source or sink, as typed.
+
+struct SourceConnector;
+struct SinkConnector;
+
+// A source as the job names it.
+struct SourceAddress {
+  std::string scheme = "stdin";
+  std::vector<PathPattern> paths = {};
+  Settings settings = {};
+  const SourceConnector& connector() const;
+  bool unbounded() const;
+  bool is_stdin() const { return scheme == "stdin"; }
+  bool on_cluster() const;
+};
+
+// A sink as the job names it.
+struct SinkAddress {
+  std::string scheme = "stdout";
+  std::string path = {};
+  Settings settings = {};
+  const SinkConnector& connector() const;
+  bool is_stdout() const { return scheme == "stdout"; }
+  bool is_local_file() const;
+  bool on_cluster() const;
+};
+
+enum class Location {
+  kStandardStream,
+  kLocal,    // Paths of the machine on which the command runs.
+  kCluster,  // Names that the storage protocol reaches, from `run` and from `submit`.
+};
+
+struct Setting {
+  std::string_view name, values, summary;  // For help: "from", "oldest|latest|TIME", "where to start".
+  Status (*check)(std::string_view value) = nullptr;
+};
+
+// A local file that a source reads.
+struct InputPath {
+  std::string path;  // As the user gave it, with the pattern replaced.
+  io::FileStat stat;
+  bool packed = false;  // It is compressed, so it is read from its start.
+};
+
+// What a source in the cluster resolves to. A job keeps it, so every restart reads the same input.
+struct ResolvedSource {
+  std::vector<InputFile> files = {};
+  std::string config = {};
+  uint64_t bytes = 0;  // Of a finite input, for progress.
+};
+
+struct SourceConnector {
+  enum class Names { kNone, kOne, kSeveral };
+  std::string_view scheme;             // Without the last colon: "file", "tail:hydfs".
+  std::string_view argument, summary;  // For help: "PATH", and what the source does.
+  Location location = Location::kLocal;
+  Names names = Names::kSeveral;
+  bool patterns = false;   // Its paths may hold `*`, `?` and `[..]`.
+  bool parallel = true;    // Several tasks can read it. Otherwise the pacer reads all of it.
+  bool repeatable = true;  // A recorded split can be read again, so a local sink need not log its bytes (E12a).
+  bool names_logs = true;  // Its partitions are files or logs whose names a sink may keep.
+  std::span<const Setting> settings = {};
+  Status (*check_name)(std::string_view name) = nullptr;  // Null: the parser accepts any name.
+  bool (*is_endless)(const SourceAddress&) = nullptr;     // Null: it always ends.
+  // True if the source would read what the job writes to this sink. Null: never. Local files: file/output.h.
+  bool (*reads)(const SourceAddress&, const SinkAddress&) = nullptr;
+
+  // A local source has `list`, and one in the cluster has `resolve`. Both run when a job first starts.
+  StatusOr<std::vector<InputPath>> (*list)(const SourceAddress&, io::Directory&) = nullptr;
+  StatusOr<ResolvedSource> (*resolve)(const SourceAddress&, Resolver*) = nullptr;
+  // `storage` is null unless the source is in the cluster.
+  std::unique_ptr<Source> (*open)(const SourceContext&, StorageClient* storage) = nullptr;
+};
+
+// What a sink with tokens is opened with (SinkStore::open). Everything outlives the sink.
+struct SinkContext {
+  const SinkSpecPhysical& spec;
+  StorageClient* storage = nullptr;
+  storage::WriterId writer = {};
+  std::string label = {};  // Names the job to the readers of a stream.
+  bool temporary = false;  // The job has no state, so nobody will ask for its token again.
+  std::string* last_token = nullptr;
+  std::function<void()> woken = nullptr;
+};
+
+struct SinkConnector {
+  std::string_view scheme, argument, summary;
+  Location location = Location::kLocal;
+  bool folders = false;  // On a cluster, a name that ends in a slash gives each task of the last stage its own output.
+  uint64_t epoch_bytes = UINT64_MAX;  // The most input of one epoch, for a sink that limits the size of a commit.
+  bool keeps_logs = false;            // It stores which log each line came from.
+  std::span<const Setting> settings = {};
+  Status (*check_name)(std::string_view name) = nullptr;
+
+  // The functions of a sink in the cluster, which keeps tokens (E12). A local sink is written by file/sink_task.h.
+  // `resolve` creates what is missing when a job first starts, and returns SinkSpecPhysical::config.
+  StatusOr<std::string> (*resolve)(const SinkAddress&, Resolver*) = nullptr;
+  std::unique_ptr<Sink> (*open)(const SinkContext&) = nullptr;
+  // The request that fences a writer for good once its job has ended.
+  storage::Request (*close)(const SinkSpecPhysical&, const storage::WriterId&) = nullptr;
+};
+
+std::span<const SourceConnector* const> source_connectors();
+std::span<const SinkConnector* const> sink_connectors();
+const SourceConnector* find_source(std::string_view scheme);  // Null if there is none.
+const SinkConnector* find_sink(std::string_view scheme);
+
+// Fails with kOutputIsInput if the job would read its own output in the cluster.
+Status check_no_feedback(const SourceAddress& source, const SinkAddress& sink);
+}  // namespace rs

@@ -1,0 +1,237 @@
+// What the engine expects of every source and every sink in connectors.def. The input is put into every kind of
+// place, so a connector that reads one of them needs no setup of its own here.
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "connectors/connector_rig.h"
+#include "connectors/source_rig.h"
+
+namespace rs {
+namespace {
+struct SourceCase {
+  const SourceConnector* connector = nullptr;
+  bool rated = false;  // A job with a rate reads in order, a few lines at a time.
+};
+
+std::vector<SourceCase> source_cases() {
+  std::vector<SourceCase> cases;
+  for (const SourceConnector* connector : source_connectors())
+    for (const bool rated : {false, true}) cases.push_back({connector, rated});
+  return cases;
+}
+
+class SourceContract : public SourceRig, public testing::WithParamInterface<SourceCase> {
+ protected:
+  const SourceConnector& connector() const { return *GetParam().connector; }
+
+  void append(const std::string& text) {
+    piped_ += text;
+    if (!local_) local_ = process_.directory->open("/in/a", io::OpenMode::kReadWrite).value();
+    ASSERT_TRUE(local_->pwrite(piped_.size() - text.size(), text).ok());
+    storage_.append(Kind::kFile, "in", text);
+    storage_.append(Kind::kStream, "in", text);
+  }
+
+  void open(const std::string& text) {
+    world_.disk.put("/in/a", "");
+    append(text);
+    graph_.policy.rate = GetParam().rated ? 1000 : 0;
+    SourceAddress address{.scheme = std::string(connector().scheme)};
+    if (connector().names != SourceConnector::Names::kNone)
+      address.paths = {{connector().location == Location::kCluster ? "in" : "/in/a"}};
+    if (!resolve(address).ok()) {  // It reads a folder.
+      address.paths = {{"/in"}};
+      ASSERT_TRUE(resolve(address).ok());
+    }
+    ASSERT_TRUE(start().ok());
+  }
+
+  // Mostly short lines, some of them empty, and some longer than a split or a block.
+  std::string some_lines(size_t count) {
+    std::string text;
+    for (size_t line = 0; line < count; ++line) {
+      const size_t length = random_.below(line % 97 == 50 ? 400'000 : line % 7 == 0 ? 3000 : 40);
+      absl::StrAppend(&text, length == 0 ? "" : absl::StrCat(line, " ", std::string(length, 'x')), "\n");
+    }
+    return text;
+  }
+  Demand some_demand() {
+    return {.bytes = 1 + random_.below(random_.below(4) == 0 ? 300'000 : 2000),
+            .lines = GetParam().rated ? 1 + random_.below(20) : UINT64_MAX};
+  }
+
+  io::SimRandom random_{1, "contract"};
+  std::unique_ptr<io::File> local_;
+};
+
+TEST_P(SourceContract, TheDescriptorIsComplete) {
+  EXPECT_EQ(find_source(connector().scheme), &connector()) << "no two sources have the same scheme";
+  EXPECT_FALSE(connector().summary.empty());
+  EXPECT_EQ(connector().argument.empty(), connector().names == SourceConnector::Names::kNone);
+  EXPECT_EQ(connector().list != nullptr, connector().location == Location::kLocal);
+  EXPECT_EQ(connector().resolve != nullptr, connector().location == Location::kCluster);
+  for (const Setting& setting : connector().settings) EXPECT_FALSE(setting.check("no such value").ok()) << setting.name;
+}
+
+TEST_P(SourceContract, EveryLineIsReadOnceAndInOrderAcrossRestarts) {
+  const std::string input = some_lines(600);
+  open(input);
+  std::string text;
+  while (const std::optional<std::string> lines = next(some_demand()).value()) {
+    ASSERT_TRUE(lines->empty() || lines->back() == '\n') << "a split has whole lines";
+    text += *lines;
+    if (random_.below(3) == 0) acknowledge_all();
+    if (random_.below(4) == 0) {
+      ASSERT_TRUE(start().ok());
+    }
+  }
+  EXPECT_TRUE(text == input) << text.size() << " of " << input.size() << " bytes";
+}
+
+TEST_P(SourceContract, ARestartMayAddOrRemoveTheRate) {
+  const std::string input = some_lines(300);
+  open(input);
+  std::string text;
+  while (const std::optional<std::string> lines = next(some_demand()).value()) {
+    text += *lines;
+    graph_.policy.rate = random_.coin() ? 1000 : 0;
+    ASSERT_TRUE(start().ok());
+  }
+  EXPECT_TRUE(text == input) << text.size() << " of " << input.size() << " bytes";
+}
+
+TEST_P(SourceContract, ARecordedSplitIsReadAgainInTheSameBlocks) {
+  open(some_lines(300));
+  while (next(some_demand()).value()) continue;
+  ASSERT_GT(records_.size(), 1u);
+  ASSERT_TRUE(start().ok());
+  for (const LoggedSource& logged : records_)
+    ASSERT_TRUE(read(split_of(logged)).value() == first_reads_[split_of(logged).number]) << split_of(logged).number;
+}
+
+TEST_P(SourceContract, AFiniteSourceEndsAndAnEndlessOneFollows) {
+  open("one\ntwo\n");
+  EXPECT_EQ(rest(), "one\ntwo\n");
+  EXPECT_EQ(ended_, !graph_.source.endless);
+  if (!connector().parallel && !graph_.source.endless) return;  // A pipe ends where its writer says.
+  append("three\n");
+  EXPECT_EQ(rest(), graph_.source.endless ? "three\n" : "");
+  append("four\n");
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(rest(), graph_.source.endless ? "four\n" : "");
+  EXPECT_TRUE(error_.ok()) << error_;
+}
+
+TEST_P(SourceContract, AnEmptyInputHasNoSplits) {
+  open("");
+  EXPECT_EQ(rest(), "");
+  EXPECT_TRUE(records_.empty());
+  EXPECT_EQ(ended_, !graph_.source.endless);
+}
+
+TEST_P(SourceContract, ALineBeyondTheLimitIsAnError) {
+  graph_.read_line_bytes = graph_.max_line_bytes = 300'000;
+  open("short\n" + std::string(2'000'000, 'x') + "\n");
+  EXPECT_LT(rest().size(), 100u);
+  EXPECT_EQ(error_id(error_), ErrorId::kLineTooLong) << error_;
+}
+
+TEST_P(SourceContract, ATruncatedPositionIsRefused) {
+  open("one\ntwo\n");
+  rest();
+  const std::string position = records_.back().record.position;
+  EXPECT_TRUE(position.empty() || position.size() >= kMinPositionBytes);
+  for (size_t length = 1; length < position.size(); ++length) {
+    records_.back().record.position = position.substr(0, length);
+    EXPECT_FALSE(start().ok()) << length << " of " << position.size() << " bytes";
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(All, SourceContract, testing::ValuesIn(source_cases()), [](const auto& each) {
+  return absl::StrReplaceAll(std::string(each.param.connector->scheme), {{":", "_"}}) +
+         (each.param.rated ? "_rated" : "");
+});
+
+class SinkContract : public ConnectorRig, public testing::WithParamInterface<const SinkConnector*> {
+ protected:
+  SinkContract() {
+    world_.disk.put("/d/anchor", "");
+    connectors_ = &all_;
+    sinks_ = &all_;
+    const Location location = connector().location;
+    SinkSpecPhysical sink{.connector = std::string(connector().scheme)};
+    if (location == Location::kLocal) sink.mode = SinkMode::kAppend, sink.path = "/d/out";
+    if (location == Location::kCluster) {
+      sink.mode = SinkMode::kToken, sink.path = "out";
+      sink.config = storage_.resolve([&](Resolver* r) {
+                              return connector().resolve({sink.connector, "out"}, r);
+                            })
+                        .value();
+    }
+    graph_.tasks = {{.name = "sender"}, {.name = "sink", .kind = TaskKind::kSink, .sink = sink, .in = {ChannelId(0)}}};
+    graph_.channels = {{TaskId(0), TaskId(1)}};
+  }
+  ~SinkContract() override { task_.reset(); }
+  const SinkConnector& connector() const { return *GetParam(); }
+
+  void restart() {
+    start(TaskId(1));
+    settle();
+    welcome(0);
+  }
+  void settle(uint64_t rounds = 8) {
+    for (; rounds > 0; --rounds) {
+      world_.clock.spend(600 * kMillisecond);
+      storage_.answer();
+      sync();
+    }
+  }
+  std::string output() const {
+    if (connector().location == Location::kCluster) return storage_.objects.begin()->second.text;
+    return connector().location == Location::kLocal ? file("/d/out") : stream_.written();
+  }
+
+  TestStorage storage_;
+  JobConnectors all_{&graph_, {.storage = &storage_, .writer_of = [](TaskId) { return derived_uuid("writer"); }}};
+};
+
+TEST_P(SinkContract, TheDescriptorIsComplete) {
+  EXPECT_EQ(find_sink(connector().scheme), &connector()) << "no two sinks have the same scheme";
+  EXPECT_FALSE(connector().summary.empty());
+  const bool keeps_tokens = connector().location == Location::kCluster;
+  EXPECT_EQ(connector().resolve != nullptr, keeps_tokens);
+  EXPECT_EQ(connector().open != nullptr, keeps_tokens);
+  EXPECT_EQ(connector().close != nullptr, keeps_tokens);
+}
+
+// Standard output can't take anything back, so it is only restarted between epochs.
+TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
+  constexpr uint64_t kEpochs = 40;
+  const auto text_of = [](uint64_t e) {
+    return e % 5 == 0 ? "" : std::string(e % 13 == 0 ? 2'500'000 : e, 'x') + "\n";
+  };
+  io::SimRandom random(1, "restarts");
+  restart();
+  while (!finished_ && acknowledged(0) < kEpochs) {
+    const uint64_t next = acknowledged(0) + 1;
+    std::vector<Chunk> chunks;
+    if (!text_of(next).empty()) chunks.push_back(lines(next, next, text_of(next)));
+    epoch(0, next, chunks, next == kEpochs);
+    const bool crashes = random.below(3) == 0;
+    settle(crashes && connector().location != Location::kStandardStream ? random.below(4) : 8);
+    if (crashes) restart();
+    ASSERT_TRUE(failure_.ok()) << failure_;
+    ASSERT_TRUE(crashes || acknowledged(0) == next) << "epoch " << next << " was not acknowledged";
+  }
+  settle();
+  std::string expected;
+  for (uint64_t e = 1; e <= kEpochs; ++e) expected += text_of(e);
+  EXPECT_TRUE(output() == expected) << output().size() << " of " << expected.size() << " bytes";
+  EXPECT_TRUE(finished_);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, SinkContract, testing::ValuesIn(sink_connectors().begin(), sink_connectors().end()),
+                         [](const auto& each) { return std::string(each.param->scheme); });
+}  // namespace
+}  // namespace rs

@@ -1,0 +1,36 @@
+// The descriptors of `file:` and `dir:`.
+#include "connectors/file/file_source.h"
+#include "connectors/file/inputs.h"
+#include "connectors/registry.h"
+
+namespace rs {
+namespace {
+std::unique_ptr<Source> open_files(const SourceContext& context, StorageClient*) {
+  return std::make_unique<FileSource>(context.graph, context.directory);
+}
+}  // namespace
+
+const SourceConnector kFileSource = {
+    .scheme = "file",
+    .argument = "PATH",
+    .summary = "a file, or all that match a pattern (* ? [a-z] **); several are read in turn",
+    .patterns = true,
+    .list = list_files,
+    .open = open_files,
+};
+
+const SourceConnector kDirSource = {
+    .scheme = "dir",
+    .argument = "PATH",
+    .summary = "the files of a folder in byte order, without dot files and subfolders",
+    .names = SourceConnector::Names::kOne,
+    .list = list_folder,
+    .open = open_files,
+};
+
+const SinkConnector kFileSink = {
+    .scheme = "file",
+    .argument = "PATH",
+    .summary = "a file of this machine",
+};
+}  // namespace rs

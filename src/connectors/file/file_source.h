@@ -1,0 +1,35 @@
+// Reads the files of Graph::files, each to the size that it had when the job first started. Splits are dealt as
+// nominal byte ranges. With compressed files or a rate, the pacer reads the files in order instead.
+#pragma once
+#include "connectors/file/split_reader.h"
+#include "engine/source.h"
+
+namespace rs {
+class FileSource : public Source {
+ public:
+  FileSource(const Graph& graph, io::Directory* directory);
+
+  SourceTraits traits() const override { return {.sequential = graph_.policy.rate > 0 || graph_.source.packed}; }
+  Status restore(std::span<const LoggedSource> records) override;
+  StatusOr<Offer> poll(const Demand& demand) override;
+  size_t splits_left(size_t most) const override;
+
+  Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  Status verify(std::span<const Split> splits) override;
+  const std::string& name(uint32_t file) override { return graph_.files[file].path; }
+  std::string place(const Split& split, const Fault& fault) override;
+
+ private:
+  StatusOr<Offer> read_in_order(uint64_t lines);
+  // Called before the file is read in order at `offset`. False if the bytes are not at hand yet.
+  virtual bool fetch_ahead(uint32_t /*file*/, uint64_t /*offset*/) { return true; }
+
+  const Graph& graph_;
+  SplitDealer dealer_;
+  SplitReader reader_;
+  SplitReader ordered_;  // A replay must not move the position of the reader that goes through the files in order.
+  uint32_t file_ = 0;
+  uint64_t offset_ = 0;
+  bool may_be_inside_line_ = false;
+};
+}  // namespace rs

@@ -1,0 +1,173 @@
+#include "connectors/file/split_reader.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/time.h"
+#include "engine/chunk.h"
+#include "format/table/record_view.h"
+#include "format/text/scan.h"
+
+namespace rs {
+namespace {
+Status changed(const InputFile& input, const char* how) {
+  return make_error(ErrorId::kInputChanged, absl::StrCat(input.path, " ", how, " since the job started"),
+                    {{"next", "nothing wrong was committed; start again with --fresh, or bring the file back"}});
+}
+}  // namespace
+
+SplitReader::SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind,
+                         size_t max_line_bytes)
+    : files_(files), directory_(directory), kind_(kind), max_line_bytes_(max_line_bytes) {}
+
+Status SplitReader::open(uint32_t file) {
+  if (open_ && open_index_ == file) return Ok();
+  RS_CHECK(file < files_->size(), "a split is of a known file");
+  StatusOr<std::unique_ptr<io::File>> opened = directory_->open((*files_)[file].path, io::OpenMode::kRead);
+  if (absl::IsNotFound(opened.status())) return changed((*files_)[file], "is gone");
+  if (!opened.ok()) return opened.status();
+  packing_ = Packing::kNone;
+  if (kind_ == Kind::kPacked) {
+    const StatusOr<Packing> packing = packing_of(**opened);
+    if (!packing.ok()) return packing.status();
+    packing_ = *packing;
+  }
+  open_ = unpacked(*std::move(opened), packing_, (*files_)[file].path);
+  if (!counts_lines_) open_ = record_view(std::move(open_), (*files_)[file].records);
+  open_index_ = file;
+  return unchanged(file);
+}
+
+StatusOr<uint64_t> SplitReader::size(uint32_t file) {
+  RS_RETURN_IF_ERROR(open(file));
+  return packing_ == Packing::kNone ? (*files_)[file].at_start.size : kUnknown;
+}
+
+Status SplitReader::shorter(uint32_t file) const {
+  return make_error(ErrorId::kInputChanged, absl::StrCat(name(file), " became shorter while it was read"));
+}
+
+// Reads up to `most` bytes at `offset` into the buffer behind its first `at` bytes.
+StatusOr<size_t> SplitReader::fill(uint64_t offset, size_t at, size_t most) {
+  if (buffer_.size() < at + most + 1) buffer_.resize(at + most + 1);  // room for a '\n' that is missing
+  size_t got = 0;
+  while (got < most) {
+    StatusOr<io::ReadResult> read = open_->read(offset + got, {buffer_.data() + at + got, most - got});
+    if (!read.ok()) return read.status();
+    if (read->kind != io::ReadResult::Kind::kData) break;
+    got += read->size;
+  }
+  return got;
+}
+
+Status SplitReader::read(const Split& split, const std::function<Status(std::string_view lines)>& lines) {
+  RS_RETURN_IF_ERROR(open(split.file));
+  // Of a compressed file all splits end with a line, or where a '\n' was missing.
+  const bool packed = packing_ != Packing::kNone;
+  const uint64_t limit = packed ? split.end : std::max((*files_)[split.file].at_start.size, split.end);
+  bool skipping = split.begin > 0;                    // up to the end of the line that an earlier split has
+  uint64_t start = split.begin - (skipping ? 1 : 0);  // file offset of buffer_[0]
+  size_t held = 0;
+  while (true) {
+    size_t most = std::min<uint64_t>(kReadBytes, limit - start - held);
+    StatusOr<size_t> got = fill(start + held, held, most);
+    if (!got.ok()) return got.status();
+    held += *got;
+    const bool unended = packed && start + held + 1 == limit;
+    if (*got < most && !unended) return shorter(split.file);
+    bool at_limit = start + held == limit || unended;
+    if (at_limit && held > 0 && buffer_[held - 1] != '\n') buffer_[held++] = '\n';
+    std::string_view text(buffer_.data(), held);
+    size_t begin = 0;
+    if (skipping) {
+      begin = line_end(text, 0);
+      skipping = begin == text.size() && !(begin > 0 && text.back() == '\n');
+      if (start + begin >= split.end) return Ok();  // no line starts in this split
+    }
+    bool last = start + held >= split.end;
+    // The line that holds byte end-1 is the last one that starts in this split.
+    size_t end =
+        last ? line_end(text, std::max<uint64_t>(split.end - 1, start) - start) : line_begin(text, text.size());
+    bool whole = !last || text[end - 1] == '\n';
+    if (!whole) end = std::max(begin, line_begin(text, end));
+    if (line_end(text, begin) - begin > max_line_bytes_ + 1) return too_long(split.file, start + begin);
+    if (end > begin && !skipping) {
+      const std::string_view block = text.substr(begin, end - begin);
+      block_offset_ = start + begin;
+      RS_RETURN_IF_ERROR(lines(block));
+    }
+    if (last && whole) return Ok();
+    size_t keep_from = skipping ? text.size() : std::max(begin, end);
+    held -= keep_from;
+    start += keep_from;
+    std::memmove(buffer_.data(), buffer_.data() + keep_from, held);
+  }
+}
+
+StatusOr<std::string_view> SplitReader::block(uint32_t file, uint64_t offset, uint64_t limit, bool at_end) {
+  RS_RETURN_IF_ERROR(open(file));
+  size_t most = std::min<uint64_t>(kReadBytes, limit - offset);
+  while (true) {
+    StatusOr<size_t> got = fill(offset, 0, most);
+    if (!got.ok()) return got.status();
+    std::string_view text(buffer_.data(), *got);
+    size_t end = text.empty() || text.back() == '\n' ? text.size() : line_begin(text, text.size());
+    const bool ended = packing_ != Packing::kNone && *got < most;
+    if (at_end && *got < most && !ended) return shorter(file);
+    bool all = offset + *got >= limit || ended;
+    if (line_end(text, 0) > max_line_bytes_ + (end > 0)) return too_long(file, offset);
+    if (end == 0 && all && at_end && *got > 0) {
+      buffer_[*got] = '\n';
+      return std::string_view(buffer_.data(), *got + 1);
+    }
+    if (end > 0 || all || *got < most) return text.substr(0, end);
+    most = std::min<uint64_t>(most * 2, limit - offset);
+  }
+}
+
+Status SplitReader::unchanged(uint32_t file) {
+  const InputFile& input = (*files_)[file];
+  StatusOr<io::FileStat> now = directory_->stat(input.path);
+  const char* why = nullptr;
+  if (!now.ok()) {
+    if (now.status().code() != absl::StatusCode::kNotFound) return now.status();  // not seen is not gone
+    why = "is gone";
+  } else if (now->inode != input.at_start.inode) {
+    why = "was replaced by another file";
+  } else if (now->size < input.at_start.size) {
+    why = "became shorter";
+  } else if (now->size == input.at_start.size && now->mtime_ns != input.at_start.mtime_ns) {
+    why = "was written to";
+  }
+  if (!why) return Ok();
+  const bool sampled = input.head_bytes > 0 && input.head_bytes < input.at_start.size;  // See input_digest.h.
+  const int64_t time_ns = input.at_start.mtime_ns;
+  if (!sampled || !now.ok() || now->size != input.at_start.size || now->mtime_ns == time_ns) return changed(input, why);
+  return make_error(
+      ErrorId::kInputChanged,
+      absl::StrCat(input.path, " ", why, " since the job started, and the state has only samples of it"),
+      {{"next", absl::StrCat("if it is an identical copy, give it its time back: touch -d @", time_ns / kSecond, ".",
+                             absl::Dec(time_ns % kSecond, absl::kZeroPad9), " FILE; else start again with --fresh")}});
+}
+
+std::string SplitReader::place(uint32_t file, uint64_t offset) {
+  uint64_t line = 1;
+  counts_lines_ = true;
+  open_.reset();
+  if (!open(file).ok()) return absl::StrCat(name(file), ", byte ", offset);
+  for (uint64_t at = 0; at < offset;) {
+    StatusOr<size_t> got = fill(at, 0, std::min<uint64_t>(kReadBytes, offset - at));
+    if (!got.ok() || *got == 0) break;
+    line += count_newlines({buffer_.data(), *got});
+    at += *got;
+  }
+  return absl::StrCat(name(file), ":", line);
+}
+
+Status SplitReader::too_long(uint32_t file, uint64_t offset) {
+  return line_too_long(place(file, offset), max_line_bytes_);
+}
+}  // namespace rs

@@ -1,0 +1,56 @@
+// Reads the lines of a split: those that start in its range. A file ends its last line (a missing '\n' is added);
+// a line over the job's bound is an error with file and line, never cut.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/chunk.h"
+#include "engine/source.h"
+#include "format/packed_file.h"
+#include "io/file.h"
+
+namespace rs {
+class SplitReader {
+ public:
+  enum class Kind {
+    kWhole,   // files that stay as they are
+    kPacked,  // so do these, and some are compressed: all that follows speaks of their text
+  };
+  SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind = Kind::kWhole,
+              size_t max_line_bytes = kDefaultLineLimitBytes);
+  // Calls `lines` with blocks of complete lines, valid during the call.
+  Status read(const Split& split, const std::function<Status(std::string_view lines)>& lines);
+  uint64_t block_offset() const { return block_offset_; }  // of what `lines` is called with
+  // A block of whole lines from `offset` on, at most up to `limit`: for inputs that are read as they come. Empty: no
+  // whole line there yet, or a compressed file ends there. `at_end`: there is nothing behind `limit`, so the last line
+  // may lack its '\n'.
+  StatusOr<std::string_view> block(uint32_t file, uint64_t offset, uint64_t limit, bool at_end);
+  std::string place(uint32_t file, uint64_t offset);  // path:line. Ends the reading: it needs the buffer
+  // Before each commit: fails if the file is another one, shorter, or of the same size with another mtime.
+  Status unchanged(uint32_t file);
+  // Where a file that stays as it is ends; that of a compressed one is found only by reading.
+  StatusOr<uint64_t> size(uint32_t file);
+  static constexpr uint64_t kUnknown = UINT64_MAX;
+
+ private:
+  Status open(uint32_t file);
+  const std::string& name(uint32_t file) const { return (*files_)[file].path; }
+  Status shorter(uint32_t file) const;
+  StatusOr<size_t> fill(uint64_t offset, size_t at, size_t most);
+  Status too_long(uint32_t file, uint64_t offset);
+
+  const std::vector<InputFile>* files_;
+  io::Directory* directory_;
+  const Kind kind_;
+  const size_t max_line_bytes_;
+  uint64_t block_offset_ = 0;
+  std::unique_ptr<io::File> open_;
+  uint32_t open_index_ = 0;
+  Packing packing_ = Packing::kNone;  // of the open file
+  bool counts_lines_ = false;         // place() needs the lines of the file, and not the records of its table.
+  std::string buffer_;
+};
+}  // namespace rs

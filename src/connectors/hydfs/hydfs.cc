@@ -1,0 +1,110 @@
+// `hydfs:` as a finite source and as a sink, and their descriptors.
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/file/file_source.h"
+#include "connectors/hydfs/lookup.h"
+#include "connectors/hydfs/remote_files.h"
+#include "connectors/registry.h"
+#include "connectors/storage_sink.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kWindowBytes = uint64_t{1} << 20;  // Under a rate a file is fetched in windows of this size.
+
+class HydfsSource final : public FileSource {
+ public:
+  HydfsSource(const Graph& graph, std::unique_ptr<RemoteFiles> files)
+      : FileSource(graph, files.get()), inputs_(graph.files), files_(std::move(files)) {}
+
+  SourceTraits traits() const override { return {.sequential = FileSource::traits().sequential, .remote = true}; }
+  bool fetch(const Split& split) override { return files_->ready(split.file, split.begin, split.end); }
+  void release(const Split& split) override { files_->release(split.file, split.begin, split.end); }
+
+ private:
+  // The next window is requested before it is needed. The first one starts where a restart continues, which may be
+  // inside a line.
+  bool fetch_ahead(uint32_t file, uint64_t offset) override {
+    const uint64_t size = inputs_[file].at_start.size, begin = offset - offset % kWindowBytes;
+    const auto window = [&](uint64_t first) { return Split{0, file, first, std::min(first + kWindowBytes, size)}; };
+    if (window_ && *window_ != window(begin)) release(*window_);
+    window_ = window(begin);
+    const bool ready = fetch(*window_);
+    if (begin + kWindowBytes < size) fetch(window(begin + kWindowBytes));
+    return ready;
+  }
+
+  const std::vector<InputFile>& inputs_;
+  const std::unique_ptr<RemoteFiles> files_;
+  std::optional<Split> window_;
+};
+
+// A file that is named twice may grow between the two lookups. It is read twice as it was at the first.
+StatusOr<ResolvedSource> resolve_files(const SourceAddress& source, Resolver* resolver) {
+  ResolvedSource resolved;
+  std::map<std::string, storage::FileChange> first;
+  for (const PathPattern& path : source.paths) {
+    RS_ASSIGN_OR_RETURN(found, look_up_files(path.text, resolver));
+    if (found.empty()) return no_such_input(path.text);
+    for (const storage::FileChange& each : found) {
+      const storage::FileChange& file = first.try_emplace(each.name, each).first->second;
+      resolved.files.push_back(
+          {.path = file.name, .at_start = {.type = io::FileStat::Type::kRegular, .size = file.size}, .id = file.id});
+      resolved.bytes += file.size;
+    }
+  }
+  return resolved;
+}
+
+// The config is the file's id, followed by a newline if the file's last line lacks one.
+StatusOr<std::string> resolve_output(const SinkAddress& sink, Resolver* resolver) {
+  storage::Target target{storage::Target::Kind::kFile, sink.path, resolver->fresh_id()};
+  RS_ASSIGN_OR_RETURN(file, resolver->ask<storage::Info>(storage::Create{.target = target, .may_exist = true}));
+  target.id = file.id;
+  std::string config;
+  put_uuid(&config, file.id);
+  if (file.range.end == 0) return config;
+  RS_ASSIGN_OR_RETURN(last, resolver->ask<storage::Bytes>(storage::Read{target, file.range.end - 1, 1}));
+  return last.text == "\n" ? config : config + "\n";
+}
+
+storage::Target output_file(const SinkSpecPhysical& sink) {
+  ByteReader config(sink.config);
+  return {storage::Target::Kind::kFile, sink.path, take_uuid(&config)};
+}
+
+std::unique_ptr<Sink> open_output(const SinkContext& context) {
+  RS_CHECK(context.spec.config.size() >= kUuidBytes, "the output was resolved");
+  return std::make_unique<StorageSink>(context, output_file(context.spec), context.spec.config.substr(kUuidBytes));
+}
+}  // namespace
+
+const SourceConnector kHydfsSource = {
+    .scheme = "hydfs",
+    .argument = "NAME",
+    .summary = "a file of the cluster, or with a slash at the end all files below that name",
+    .location = Location::kCluster,
+    .resolve = resolve_files,
+    .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
+      return std::make_unique<HydfsSource>(context.graph,
+                                           std::make_unique<RemoteFiles>(context.graph, storage, context.woken));
+    },
+};
+
+const SinkConnector kHydfsSink = {
+    .scheme = "hydfs",
+    .argument = "NAME",
+    .summary = "appends to a file of the cluster, and creates it if it is missing",
+    .location = Location::kCluster,
+    .folders = true,
+    .resolve = resolve_output,
+    .open = open_output,
+    .close = [](const SinkSpecPhysical& sink, const storage::WriterId& writer) -> storage::Request {
+      return storage::CloseWriter{output_file(sink), writer};
+    },
+};
+}  // namespace rs

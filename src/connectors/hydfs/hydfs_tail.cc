@@ -1,0 +1,266 @@
+#include "connectors/hydfs/hydfs_tail.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/fields.h"
+#include "connectors/hydfs/lookup.h"
+#include "connectors/hydfs/remote_files.h"
+#include "connectors/registry.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kPositionMark = "HYT1";  // Names the format. Complete or not is the byte after it.
+constexpr uint64_t kTurnBytes = 8u << 20;           // After so many bytes of one file, the others get their turn.
+constexpr size_t kFewFiles = 64;                    // Below this number, removed files are not searched for.
+}  // namespace
+
+template <class Fields>
+void fields_of(FollowedOffset& file, Fields& f) {
+  f(file.number, file.id, file.name, file.offset);
+}
+template <class Fields>
+void fields_of(HydfsTailPosition& position, Fields& f) {
+  f(position.complete, position.next_number, position.files);
+}
+
+std::string encode_position(const HydfsTailPosition& position) {
+  return std::string(kPositionMark) + write_fields(position);
+}
+
+std::optional<HydfsTailPosition> decode_hydfs_tail_position(std::string_view bytes) {
+  HydfsTailPosition position;
+  if (!bytes.starts_with(kPositionMark) || !read_fields(bytes.substr(kPositionMark.size()), &position))
+    return std::nullopt;
+  return position;
+}
+
+HydfsTail::HydfsTail(const SourceContext& context, StorageClient* client)
+    : context_(context), client_(*client), files_at_next_search_(kFewFiles) {
+  watch_.names = context.graph.source.names;
+  watch_.watcher = derived_uuid(absl::StrCat(context.graph.source.config, context.incarnation.value));
+}
+
+HydfsTail::File& HydfsTail::file_of(const FollowedOffset& mark) {
+  const storage::Target target{storage::Target::Kind::kFile, mark.name, mark.id};
+  numbers_[mark.id] = mark.number;
+  next_number_ = std::max(next_number_, mark.number + 1);
+  return files_.try_emplace(mark.number, File{mark, RangeCache(&client_, target, context_.woken)}).first->second;
+}
+
+// A file that a later complete position lacks stays known here, and the next search removes it again.
+Status HydfsTail::restore(std::span<const LoggedSource> records) {
+  for (const LoggedSource& logged : records) {
+    const std::optional<HydfsTailPosition> position = decode_hydfs_tail_position(logged.record.position);
+    if (!position) return make_error(ErrorId::kStateDamaged, "the positions of the followed files can't be read");
+    next_number_ = std::max(next_number_, position->next_number);
+    for (const FollowedOffset& mark : position->files) {
+      File& file = file_of(mark);
+      file.size = file.acknowledged = file.mark.offset = mark.offset;
+    }
+  }
+  for (const LoggedSource& logged : records) {
+    for (const Split& split : logged.record.shares[0].splits) {
+      const auto file = files_.find(split.file);
+      if (file == files_.end()) return make_error(ErrorId::kStateDamaged, "a recorded split names no followed file");
+      file->second.acknowledged = std::min(file->second.acknowledged, split.begin);
+      unacknowledged_.push_back(split);
+    }
+  }
+  for (const auto& [number, file] : files_) lag_ += file.size - file.acknowledged;
+  return Ok();
+}
+
+StatusOr<int64_t> HydfsTail::discover() {
+  const int64_t now_ns = context_.clock->now_ns();
+  if (const auto changes = take_reply<storage::FileChanges>(&watching_)) {
+    RS_RETURN_IF_ERROR(changes->status());
+    take_changes(**changes);
+    if (!(*changes)->files.empty()) timer_.heard_news(now_ns);
+  }
+  forget_removed();
+  if (watching_) return kNever;
+  if (now_ns < timer_.next_ns()) return timer_.next_ns();
+  watching_ = client_.send(watch_, context_.woken);
+  return kNever;
+}
+
+void HydfsTail::take_changes(const storage::FileChanges& changes) {
+  watch_.cursor = changes.cursor;
+  for (const storage::FileChange& change : changes.files) {
+    const auto known = numbers_.find(change.id);
+    File& file = known != numbers_.end() ? files_.at(known->second) : file_of({next_number_, change.id, change.name});
+    if (file.removed || change.size <= file.size) continue;
+    lag_ += change.size - std::exchange(file.size, change.size);
+    if (!std::exchange(file.queued, true)) turns_.push_back(file.mark.number);
+  }
+  context_.counters->lag_bytes.set(lag_);
+}
+
+// Watches do not report removals. Each time the number of known files has doubled, those that a listing lacks are
+// forgotten, so that the position does not grow with every file that ever existed.
+void HydfsTail::forget_removed() {
+  if (const auto listed = take_reply<storage::FileChanges>(&listing_)) {
+    if (!listed->ok()) {  // The listing is too long for one reply.
+      unlisted_.clear();
+      files_at_next_search_ = 2 * files_.size();
+      return;
+    }
+    for (const storage::FileChange& file : (*listed)->files)
+      if (const auto known = numbers_.find(file.id); known != numbers_.end()) unlisted_.erase(known->second);
+    if (++listed_names_ < watch_.names.size()) {
+      listing_ = client_.send(storage::ListFiles{watch_.names[listed_names_]}, context_.woken);
+      return;
+    }
+    for (const uint32_t number : std::exchange(unlisted_, {})) {
+      const File& file = files_.at(number);
+      if (file.queued || file.acknowledged < file.mark.offset) continue;
+      lag_ -= file.size - file.acknowledged;
+      numbers_.erase(file.mark.id);
+      changed_.erase(number);
+      files_.erase(number);
+    }
+    files_at_next_search_ = std::max(kFewFiles, 2 * files_.size());
+    marks_until_complete_ = 0;
+  }
+  if (listing_ || files_.size() < files_at_next_search_) return;
+  for (const auto& [number, file] : files_) unlisted_.insert(number);
+  listed_names_ = 0;
+  listing_ = client_.send(storage::ListFiles{watch_.names.front()}, context_.woken);
+}
+
+StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
+  while (!turns_.empty()) {
+    File& file = files_.at(turns_.front());
+    if (!file.has_lines() || turn_bytes_ >= kTurnBytes) {
+      end_turn();
+      continue;
+    }
+    const uint64_t begin = file.mark.offset;
+    const auto lines = file.cache.lines_from(begin, file.size, context_.graph.read_line_bytes, &buffer_);
+    if (error_id(lines.status()) == ErrorId::kFileMissing) {
+      lose(&file);
+      continue;
+    }
+    RS_RETURN_IF_ERROR(lines.status());
+    if (!lines->fetched) break;
+    if (begin == 0) RS_RETURN_IF_ERROR(check_plain_text(file.mark.name, buffer_));
+    if (lines->text.empty()) {
+      file.unfinished = file.size;
+      continue;
+    }
+    const std::string_view text = first_lines(lines->text, demand.lines);
+    file.mark.offset += text.size();
+    turn_bytes_ += text.size();
+    changed_.insert(file.mark.number);
+    unacknowledged_.push_back({0, file.mark.number, begin, file.mark.offset});
+    return Offer{Offer::Kind::kSplit, file.mark.number, begin, file.mark.offset, text};
+  }
+  return Offer{.kind = Offer::Kind::kWait};
+}
+
+void HydfsTail::end_turn() {
+  File& file = files_.at(turns_.front());
+  turns_.pop_front();
+  turn_bytes_ = 0;
+  file.cache.release(RangeCache::kSequentialReader);
+  file.queued = file.has_lines();
+  if (file.queued) turns_.push_back(file.mark.number);
+}
+
+void HydfsTail::lose(File* file) {
+  context_.note(absl::StrCat("hydfs:", file->mark.name, " was removed before its last ", file->size - file->mark.offset,
+                             " bytes were read"));
+  lag_ -= std::exchange(file->size, file->mark.offset) - file->mark.offset;
+  file->removed = true;
+}
+
+// The complete positions take no more room, in sum, than the partial ones between them.
+std::string HydfsTail::position() {
+  HydfsTailPosition position{.complete = changed_.size() >= marks_until_complete_, .next_number = next_number_};
+  marks_until_complete_ = position.complete ? files_.size() : marks_until_complete_ - changed_.size();
+  if (position.complete) {
+    for (const auto& [number, file] : files_)
+      if (file.mark.offset > 0) position.files.push_back(file.mark);
+  } else {
+    for (const uint32_t number : changed_) position.files.push_back(files_.at(number).mark);
+  }
+  changed_.clear();
+  return encode_position(position);
+}
+
+bool HydfsTail::is_complete(std::string_view position) const {
+  return position.size() > kPositionMark.size() && position[kPositionMark.size()] != 0;
+}
+
+// The engine may skip epochs when it acknowledges, so all splits up to this one count.
+void HydfsTail::acknowledge(const Split& split) {
+  const auto acknowledged = files_.find(split.file);
+  while (acknowledged != files_.end() && acknowledged->second.acknowledged < split.end) {
+    RS_CHECK(!unacknowledged_.empty(), "an acknowledged split was offered or restored");
+    File& file = files_.at(unacknowledged_.front().file);
+    lag_ -= unacknowledged_.front().end - std::exchange(file.acknowledged, unacknowledged_.front().end);
+    unacknowledged_.pop_front();
+  }
+  context_.counters->lag_bytes.set(lag_);
+}
+
+bool HydfsTail::fetch(const Split& split) {
+  RangeCache& cache = files_.at(split.file).cache;
+  cache.hold({split.begin, split.end}, split.begin, split.end);
+  return cache.fetch(split.begin, split.end);
+}
+
+void HydfsTail::release(const Split& split) {
+  if (const auto file = files_.find(split.file); file != files_.end())
+    file->second.cache.release({split.begin, split.end});
+}
+
+Status HydfsTail::read(const Split& split, Purpose, const Lines& lines) {
+  const RangeCache& cache = files_.at(split.file).cache;
+  RS_RETURN_IF_ERROR(cache.status());
+  cache.copy(split.begin, split.end, &buffer_);
+  return lines(split.begin, buffer_);
+}
+
+const std::string& HydfsTail::name(uint32_t file) { return files_.at(file).mark.name; }
+
+namespace {
+// A file that is named has to exist. Below a name that ends in a slash, files may appear later. The config makes the
+// job's watches distinct from those of other jobs.
+StatusOr<ResolvedSource> resolve_followed(const SourceAddress& source, Resolver* resolver) {
+  for (const PathPattern& path : source.paths) {
+    RS_ASSIGN_OR_RETURN(found, look_up_files(path.text, resolver));
+    if (found.empty() && !path.text.ends_with('/')) return no_such_input(path.text);
+  }
+  return ResolvedSource{.config = uuid_text(resolver->fresh_id())};
+}
+
+bool follows_output(const SourceAddress& source, const SinkAddress& sink) {
+  const auto covers = [](const std::string& outer, const std::string& inner) {
+    return outer.ends_with('/') ? inner.starts_with(outer) : inner == outer;
+  };
+  return sink.scheme == kHydfsSink.scheme && std::ranges::any_of(source.paths, [&](const PathPattern& path) {
+           return covers(path.text, sink.path) || covers(sink.path, path.text);
+         });
+}
+}  // namespace
+
+const SourceConnector kHydfsTailSource = {
+    .scheme = "tail:hydfs",
+    .argument = "NAME",
+    .summary = "follows a file of the cluster, or with a slash at the end all files below that name; it never ends",
+    .location = Location::kCluster,
+    .parallel = false,
+    .repeatable = false,
+    .is_endless = [](const SourceAddress&) { return true; },
+    .reads = follows_output,
+    .resolve = resolve_followed,
+    .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
+      return std::make_unique<HydfsTail>(context, storage);
+    },
+};
+}  // namespace rs

@@ -1,0 +1,17 @@
+#include "connectors/hydfs/lookup.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+
+namespace rs {
+StatusOr<std::vector<storage::FileChange>> look_up_files(const std::string& name, Resolver* resolver) {
+  RS_ASSIGN_OR_RETURN(found, resolver->ask<storage::FileChanges>(storage::ListFiles{name}));
+  return std::move(found.files);
+}
+
+Status no_such_input(const std::string& name) {
+  const char* const missing = name.ends_with('/') ? "the cluster has no file below " : "the cluster has no file ";
+  return make_error(ErrorId::kFileMissing, absl::StrCat(missing, name),
+                    {{"next", "rainstorm fs ls shows the files; rainstorm fs put FILE NAME makes one"}});
+}
+}  // namespace rs

@@ -1,0 +1,122 @@
+#include "connectors/hydfs/remote_files.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/source.h"
+#include "format/packed_file.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kLineRoomBytes = 64u << 10;  // asked for beyond a range at first: most lines end there
+
+Status read_only() { return absl::PermissionDeniedError("a task on a cluster has no files but its inputs"); }
+}  // namespace
+
+Status check_plain_text(const std::string& name, std::string_view head) {
+  if (packing_of(head) == Packing::kNone) return Ok();
+  return make_error(ErrorId::kInputKind,
+                    absl::StrCat(name, " is compressed, binary or in UTF-16, and a job on the cluster reads text"),
+                    {{"next", "rainstorm submit unpacks a file of your machine: 'file:logs.gz | ...'"}});
+}
+
+class RemoteFiles::InputView final : public io::File {
+ public:
+  explicit InputView(const Input* input) : input_(*input) {}
+  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
+    RS_RETURN_IF_ERROR(input_.cache.status());
+    RS_RETURN_IF_ERROR(input_.not_text);
+    if (offset >= input_.size || to.empty()) return io::ReadResult{};
+    const std::string_view bytes = input_.cache.bytes_at(offset).substr(0, to.size());
+    if (bytes.empty()) return absl::InternalError(absl::StrCat("byte ", offset, " of an input was not asked for"));
+    std::memcpy(to.data(), bytes.data(), bytes.size());
+    return io::ReadResult{io::ReadResult::Kind::kData, bytes.size()};
+  }
+  StatusOr<uint64_t> size() override { return input_.size; }
+  Status append(std::string_view) override { return read_only(); }
+  Status pwrite(uint64_t, std::string_view) override { return read_only(); }
+  Status fdatasync() override { return read_only(); }
+  Status preallocate(uint64_t) override { return read_only(); }
+  StatusOr<int64_t> lock(std::string_view) override { return read_only(); }
+
+ private:
+  const Input& input_;
+};
+
+RemoteFiles::RemoteFiles(const Graph& graph, StorageClient* client, const std::function<void()>& woken)
+    : graph_(graph) {
+  for (const InputFile& file : graph.files) {
+    const storage::Target target{storage::Target::Kind::kFile, file.path, file.id};
+    inputs_.try_emplace(file.path, Input{RangeCache(client, target, woken), file.at_start.size});
+  }
+}
+
+bool RemoteFiles::ready(uint32_t file, uint64_t begin, uint64_t end) {
+  RS_CHECK(file < graph_.files.size() && begin < end, "a range of an input");
+  Input& input = inputs_.at(graph_.files[file].path);
+  const Extent first{begin - std::min<uint64_t>(begin, 1), std::min(input.size, end + kReadBytes + kLineRoomBytes)};
+  Extent& extent = input.ranges.try_emplace({begin, end}, first).first->second;
+  while (true) {
+    input.cache.hold({begin, end}, extent.from, extent.upto);
+    if (!input.cache.fetch(extent.from, extent.upto)) return false;
+    if (!input.cache.status().ok()) return true;  // Reading it reports the error.
+    if (extent.from == 0) input.not_text = check_plain_text(graph_.files[file].path, input.cache.bytes_at(0));
+    if (extent.whole || !input.not_text.ok()) return true;
+    extend(input, end, &extent);
+  }
+}
+
+// SplitReader continues in blocks of kReadBytes until the last line is whole, and doubles them for a longer line.
+void RemoteFiles::extend(const Input& input, uint64_t end, Extent* extent) const {
+  RS_CHECK(extent->from < extent->upto && extent->upto <= input.size, "a range within its file");
+  const bool too_long = extent->upto - end > 2 * (graph_.read_line_bytes + kReadBytes);  // The reader stops there.
+  extent->whole = extent->upto == input.size || too_long;
+  if (extent->whole) return;
+  const uint64_t line = input.cache.find_newline(end - 1, extent->upto);
+  if (line == extent->upto) {
+    extent->upto = std::min(input.size, extent->upto + std::max(extent->upto - end, kLineRoomBytes));
+    return;
+  }
+  const uint64_t block = line - std::min<uint64_t>(line - extent->from, kReadBytes);
+  const bool is_short = block == extent->from || input.cache.find_newline(block, line) < line;
+  const uint64_t needed = std::min(input.size, line + 1 + (is_short ? kReadBytes : line - extent->from));
+  extent->whole = needed <= extent->upto;
+  extent->upto = std::max(needed, extent->upto);
+}
+
+void RemoteFiles::release(uint32_t file, uint64_t begin, uint64_t end) {
+  RS_CHECK(file < graph_.files.size() && begin < end, "what was asked for is released");
+  Input& input = inputs_.at(graph_.files[file].path);
+  input.ranges.erase({begin, end});
+  input.cache.release({begin, end});
+}
+
+uint64_t RemoteFiles::held_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [name, input] : inputs_) bytes += input.cache.held_bytes();
+  return bytes;
+}
+
+StatusOr<std::unique_ptr<io::File>> RemoteFiles::open_like(const std::string& path, io::OpenMode mode,
+                                                           const std::string&) {
+  if (mode != io::OpenMode::kRead) return read_only();
+  const auto input = inputs_.find(path);
+  if (input == inputs_.end()) return absl::NotFoundError(path + " is no input of this job");
+  return std::make_unique<InputView>(&input->second);
+}
+
+StatusOr<io::FileStat> RemoteFiles::stat(const std::string& path) {
+  const auto file = std::ranges::find(graph_.files, path, &InputFile::path);
+  if (file == graph_.files.end()) return absl::NotFoundError(path + " is no input of this job");
+  return file->at_start;
+}
+
+StatusOr<std::vector<std::string>> RemoteFiles::list(const std::string&) { return read_only(); }
+Status RemoteFiles::make(const std::string&) { return read_only(); }
+Status RemoteFiles::rename(const std::string&, const std::string&) { return read_only(); }
+Status RemoteFiles::remove(const std::string&) { return read_only(); }
+Status RemoteFiles::sync(const std::string&) { return read_only(); }
+}  // namespace rs

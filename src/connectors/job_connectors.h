@@ -1,0 +1,38 @@
+// Opens the source and the sinks of one graph by their descriptors. Whoever runs tasks puts one into their TaskWorld.
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "connectors/connector.h"
+#include "engine/transport.h"
+
+namespace rs {
+// What a job needs to reach the cluster. A job with only local connectors leaves it empty.
+struct ClusterAccess {
+  StorageClient* storage = nullptr;
+  std::function<Uuid(TaskId)> writer_of = nullptr;  // The id under which a sink writes, in all its incarnations.
+  std::string label = {};                           // See SinkContext.
+  bool temporary = false;
+};
+
+class JobConnectors final : public Connectors, public SinkStore {
+ public:
+  explicit JobConnectors(const Graph* graph, ClusterAccess cluster = {})
+      : graph_(*graph), cluster_(std::move(cluster)) {}
+
+  std::unique_ptr<Source> open_source(const SourceContext& context) override;
+  std::unique_ptr<Task> make_local_sink(TaskId id, Incarnation self, const TaskWorld& world,
+                                        std::function<void()> woken) override;
+  std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
+                             std::function<void()> woken) override;
+
+ private:
+  const Graph& graph_;
+  const ClusterAccess cluster_;
+};
+
+// True if this version has the connectors that a stored graph names, and all of them can run on a cluster.
+bool has_cluster_connectors(const Graph& graph);
+}  // namespace rs

@@ -1,0 +1,113 @@
+#include "connectors/stdio/pipe_source.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "base/variants.h"
+#include "format/packing.h"
+#include "format/text/scan.h"
+
+namespace rs {
+Status PipeSource::restore(std::span<const LoggedSource> records) {
+  for (const LoggedSource& logged : records) {
+    const std::vector<Split>& splits = logged.record.shares[0].splits;
+    wanted_.insert(wanted_.end(), splits.begin(), splits.end());
+    recorded_position_ = logged.record.position;
+  }
+  if (!wanted_.empty()) recorded_end_ = wanted_.back().end;
+  return Ok();
+}
+
+// The checksum, and a zero byte (docs/formats/task-log.md).
+std::string PipeSource::position() {
+  std::string bytes;
+  if (crc_ == 0) return bytes;
+  put_fixed(&bytes, crc_);
+  bytes.push_back(0);
+  return bytes;
+}
+
+void PipeSource::acknowledge(const Split& split) {
+  while (!wanted_.empty() && wanted_.front().number <= split.number) wanted_.pop_front();
+  texts_.erase(texts_.begin(), texts_.upper_bound(split.number));
+}
+
+StatusOr<Offer::Kind> PipeSource::skip_recorded() {
+  if (offset_ >= recorded_end_) return Offer::Kind::kEnd;
+  const bool keeps = !wanted_.empty() && wanted_.front().begin <= offset_;
+  const uint64_t up_to = wanted_.empty() ? recorded_end_ : keeps ? wanted_.front().end : wanted_.front().begin;
+  RS_ASSIGN_OR_RETURN(offer, take(UINT64_MAX, up_to));
+  if (offer.kind == Offer::Kind::kRetry) return offer.kind;
+  if (offer.kind == Offer::Kind::kSplit) {
+    if (keeps) texts_[wanted_.front().number].append(offer.lines);
+    if (keeps && offset_ == up_to) wanted_.pop_front();
+    resent_(offer.lines);
+    if (offset_ < recorded_end_) return offer.kind;
+  }
+  if (offset_ == recorded_end_ && (position() == recorded_position_ || broken(Variant::kStreamNotCompared)))
+    return Offer::Kind::kSplit;
+  return make_error(ErrorId::kInputChanged, "standard input does not bring the bytes again that are committed already",
+                    {{"next", "send the same bytes from the start; or begin anew with --fresh"}});
+}
+
+// Takes at most so many lines, and no byte at or after `up_to`.
+StatusOr<Offer> PipeSource::take(uint64_t lines, uint64_t up_to) {
+  RS_ASSIGN_OR_RETURN(whole, fill());
+  if (whole.empty()) return Offer{.kind = ended_ ? Offer::Kind::kEnd : Offer::Kind::kRetry};
+  const std::string_view text = first_lines(whole.substr(0, std::min<uint64_t>(whole.size(), up_to - offset_)), lines);
+  RS_CHECK(!text.empty(), "a split has bytes");
+  handed_out_ = text.size();
+  offset_ += text.size();
+  crc_ = crc32c(text, crc_);
+  return Offer{Offer::Kind::kSplit, 0, offset_ - text.size(), offset_, text};
+}
+
+// Returns the whole lines that have arrived and were not handed out.
+StatusOr<std::string_view> PipeSource::fill() {
+  RS_CHECK(handed_out_ <= whole_ && whole_ <= held_, "only whole lines were handed out");
+  held_ -= handed_out_;
+  whole_ -= handed_out_;
+  if (handed_out_ > 0) std::memmove(buffer_.data(), buffer_.data() + handed_out_, held_);
+  handed_out_ = 0;
+  while (!ended_ && whole_ < kReadBytes / 2 && held_ - whole_ <= graph_.read_line_bytes) {
+    if (buffer_.size() < held_ + kReadBytes + 1) buffer_.resize(held_ + kReadBytes + 1);  // and a '\n' that is missing
+    StatusOr<io::ReadResult> got = pipe_->read(offset_ + held_, {buffer_.data() + held_, kReadBytes});
+    if (!got.ok()) return got.status();
+    if (got->kind == io::ReadResult::Kind::kWait) break;
+    const bool first = offset_ == 0 && held_ == 0;
+    const std::string_view more(buffer_.data() + held_, got->size);  // nothing is searched twice
+    const size_t lines = line_begin(more, more.size());
+    if (lines > 0 && held_ + line_end(more, 0) - whole_ <= graph_.read_line_bytes + 1) whole_ = held_ + lines;
+    held_ += got->size;
+    const Packing packing = first ? packing_of({buffer_.data(), held_}) : Packing::kNone;
+    if (packing != Packing::kNone && packing != Packing::kUtf16)
+      return make_error(ErrorId::kInputKind, graph_.stream + " is compressed or binary, and a job passes lines of text",
+                        {{"next", "let the shell run that program behind the job: rainstorm run '...' | gzip"}});
+    if (got->kind == io::ReadResult::Kind::kEof) {
+      if (held_ - whole_ > graph_.read_line_bytes) break;
+      ended_ = true;
+      if (held_ > whole_) buffer_[held_++] = '\n';
+      whole_ = held_;
+    }
+  }
+  if (whole_ == 0 && held_ > graph_.read_line_bytes && !ended_)  // else what stands before it comes first
+    return line_too_long(absl::StrCat(graph_.stream, ", byte ", offset_), graph_.read_line_bytes);
+  return std::string_view(buffer_.data(), whole_);
+}
+
+Status PipeSource::read(const Split& split, Purpose, const Lines& lines) {
+  const auto text = texts_.find(split.number);
+  RS_CHECK(text != texts_.end(), "the receivers of a pipe restart only together with its source");
+  return lines(split.begin, text->second);
+}
+
+std::string PipeSource::place(const Split& split, const Fault& fault) {
+  if (!fault.offset) return absl::StrCat("split ", split.number, " of ", graph_.stream);
+  return absl::StrCat("line ", fault.line, " of ", graph_.stream);
+}
+}  // namespace rs

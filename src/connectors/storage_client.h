@@ -1,0 +1,45 @@
+// How a connector reaches the streams and files of a cluster: through its node in a task process, and over HTTP in
+// `rainstorm run`.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "base/error.h"
+#include "storage/protocol.h"
+
+namespace rs {
+// A request in flight. It belongs to the thread that sent it. Destroying it gives up on the reply.
+class PendingReply {
+ public:
+  virtual ~PendingReply() = default;
+  virtual std::optional<StatusOr<storage::Reply>> take() = 0;  // Returns nothing until the reply has arrived.
+};
+
+class StorageClient {
+ public:
+  virtual ~StorageClient() = default;
+  // The client of a running job repeats a request for as long as the cluster is away, so every error is final. `woken`
+  // may be called from any thread when the reply has arrived.
+  virtual std::unique_ptr<PendingReply> send(storage::Request request, std::function<void()> woken) = 0;
+};
+
+// The reply as the kind that its request is answered with.
+template <class Kind>
+StatusOr<Kind> reply_as(StatusOr<storage::Reply> reply) {
+  if (!reply.ok()) return reply.status();
+  if (auto* wanted = std::get_if<Kind>(&*reply)) return std::move(*wanted);
+  return make_error(ErrorId::kApiAnswer, "a storage request got a reply of another kind");
+}
+
+// Takes the reply of `pending` if there is a request and it has been answered, and then resets `pending`.
+template <class Kind>
+std::optional<StatusOr<Kind>> take_reply(std::unique_ptr<PendingReply>* pending) {
+  std::optional<StatusOr<storage::Reply>> reply = *pending ? (*pending)->take() : std::nullopt;
+  if (!reply) return std::nullopt;
+  pending->reset();
+  return reply_as<Kind>(*std::move(reply));
+}
+}  // namespace rs

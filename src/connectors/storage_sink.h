@@ -1,0 +1,54 @@
+// A sink that appends through the storage protocol (E12). One request is in flight at a time, and the epochs that wait
+// meanwhile become one append with the last one's token.
+#pragma once
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "connectors/connector.h"
+
+namespace rs {
+class StorageSink final : public Sink {
+ public:
+  // `prefix` is written before the first bytes that this writer ever appends.
+  StorageSink(const SinkContext& context, storage::Target target, std::string prefix = "");
+
+  void set_log(std::string_view log) override { log_ = log; }
+  void write(Bytes bytes) override;
+  void drop() override { open_ = {}; }
+  void append(std::string token, Bytes bytes) override;
+  uint64_t committed() override;
+  Status status() override;
+
+ private:
+  struct Batch {
+    Bytes pieces;
+    std::vector<storage::Span> spans;
+    uint64_t bytes = 0;
+    std::string token;
+    uint64_t epochs = 0;  // The calls of append() that it holds.
+    void add_span(std::string_view log, uint64_t length);
+  };
+  void step();
+  void fail(const Status& why);
+  void take_state(StatusOr<storage::WriterState> state);
+  void take_outcome(const StatusOr<storage::Appended>& appended);
+  void open_writer();
+  void begin_append();
+  void send_part();
+
+  StorageClient& client_;
+  const storage::OpenWriter writer_;
+  const std::function<void()> woken_;
+  std::string* last_token_;  // Null once it has been filled in.
+  std::string prefix_, log_;
+  Status status_ = absl::UnavailableError("the output is being opened");
+  std::unique_ptr<PendingReply> opening_, appending_;
+  Batch open_;                 // Written since the last append().
+  std::deque<Batch> waiting_;  // The first one is being sent if appending_ is set.
+  uint64_t sequence_ = 0, committed_ = 0;
+  uint32_t part_ = 0;  // The next part of the first batch, and how many of its bytes the parts before it hold.
+  uint64_t sent_ = 0;
+};
+}  // namespace rs

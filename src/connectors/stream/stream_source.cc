@@ -1,0 +1,190 @@
+#include "connectors/stream/stream_source.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/fields.h"
+#include "base/variants.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kExtentMark = "STX1", kOffsetMark = "STP1";  // They name the formats.
+constexpr uint64_t kLineAheadBytes = 16u << 10;  // Requested after a split that ends inside a line.
+
+template <class Value>
+std::optional<Value> decode_marked(std::string_view mark, std::string_view bytes) {
+  Value value;
+  if (!bytes.starts_with(mark) || !read_fields(bytes.substr(mark.size()), &value)) return std::nullopt;
+  return value;
+}
+
+Status overtaken(const std::string& name, const std::string& missed) {
+  return make_error(ErrorId::kStreamExpired, absl::StrCat("retention has overtaken the job in stream:", name),
+                    {{"where", missed},
+                     {"next", absl::StrCat("keep lines longer (rainstorm stream set ", name,
+                                           " --keep ...) or give the job more tasks, and start it again")}});
+}
+}  // namespace
+
+template <class Fields>
+void fields_of(StreamExtent& extent, Fields& f) {
+  f(extent.id, extent.begin, extent.end);
+}
+template <class Fields>
+void fields_of(StreamPosition& position, Fields& f) {
+  f(position.offset, position.at_line);
+}
+
+std::string encode_extent(const StreamExtent& extent) { return std::string(kExtentMark) + write_fields(extent); }
+std::optional<StreamExtent> decode_extent(std::string_view bytes) {
+  return decode_marked<StreamExtent>(kExtentMark, bytes);
+}
+std::string encode_position(const StreamPosition& position) {
+  return std::string(kOffsetMark) + write_fields(position);
+}
+std::optional<StreamPosition> decode_stream_position(std::string_view bytes) {
+  return decode_marked<StreamPosition>(kOffsetMark, bytes);
+}
+
+StreamSource::StreamSource(const SourceContext& context, StorageClient* client)
+    : context_(context),
+      client_(*client),
+      extent_(decode_extent(context.graph.source.config).value_or(StreamExtent{})),
+      target_{storage::Target::Kind::kStream, context.graph.source.names.at(0), extent_.id},
+      name_("stream:" + target_.name),
+      cache_(client, target_, context.woken),
+      next_{extent_.begin} {}
+
+Status StreamSource::restore(std::span<const LoggedSource> records) {
+  const std::optional<StreamPosition> last =
+      records.empty() ? next_ : decode_stream_position(records.back().record.position);
+  if (extent_.id == Uuid() || !last)
+    return make_error(ErrorId::kStateDamaged, "the job's position in " + name_ + " can't be read");
+  next_ = *last;
+  acknowledged_ = next_.offset;
+  for (const LoggedSource& logged : records)
+    for (const SourceShare& share : logged.record.shares)
+      if (!share.splits.empty()) acknowledged_ = std::min(acknowledged_, share.splits.front().begin);
+  // The position may lie inside a line, so it does not count as an end of the stream. The first watch tells that.
+  known_end_ = extent_.end.value_or(extent_.begin);
+  return Ok();
+}
+
+// A finite job watches too, to learn of retention, but does not wait for news.
+StatusOr<int64_t> StreamSource::discover() {
+  const int64_t now_ns = context_.clock->now_ns();
+  if (const auto range = take_reply<storage::Range>(&watching_)) {
+    RS_RETURN_IF_ERROR(range->status());
+    if ((*range)->end > range_.end) timer_.heard_news(now_ns);
+    RS_RETURN_IF_ERROR(take_range(**range));
+  }
+  if (watching_) return kNever;
+  if (now_ns < timer_.next_ns()) return timer_.next_ns();
+  watching_ = client_.send(storage::WatchStream{target_, extent_.end ? UINT64_MAX : range_.end}, context_.woken);
+  return kNever;
+}
+
+// After a failover an answer may be older than the one before it.
+Status StreamSource::take_range(const storage::Range& range) {
+  const bool starts = range_.end == 0 && next_.offset == extent_.begin;
+  if (starts && context_.incarnation.value > 1 && broken(Variant::kStreamStartNotRecorded)) next_ = {range.end};
+  range_ = {std::max(range_.first, range.first), std::max(range_.end, range.end), range.expiring};
+  if (!extent_.end) known_end_ = std::max(known_end_, range_.end);
+  if (broken(Variant::kStreamSkipsExpired) && next_.offset < range_.first) next_ = {range_.first};
+  report_lag();
+  const uint64_t missed_end = std::min(range_.first, known_end_);
+  if (next_.offset >= missed_end) return Ok();
+  return overtaken(target_.name, absl::StrCat("it missed the ", missed_end - next_.offset, " bytes from offset ",
+                                              next_.offset, " to ", missed_end));
+}
+
+void StreamSource::report_lag() {
+  const auto ahead = [this](uint64_t offset) { return offset - std::min(offset, acknowledged_); };
+  const uint64_t expiring = ahead(std::min(range_.expiring, known_end_));
+  context_.counters->lag_bytes.set(ahead(known_end_));
+  context_.counters->expiring_bytes.set(expiring);
+  if (expiring > 0 && !warned_)
+    context_.note(absl::StrCat("retention will soon delete ", expiring, " bytes of ", name_, " that are still unread"));
+  warned_ = expiring > 0 || (warned_ && ahead(known_end_) > 0);
+}
+
+void StreamSource::acknowledge(const Split& split) {
+  acknowledged_ = std::max(acknowledged_, split.end);
+  report_lag();
+}
+
+StatusOr<Offer> StreamSource::poll(const Demand& demand) {
+  if (next_.offset >= known_end_) return Offer{.kind = extent_.end ? Offer::Kind::kEnd : Offer::Kind::kWait};
+  if (traits().sequential) return read_in_order(demand.lines);
+  const StreamPosition begin = next_;
+  next_.offset = std::min(known_end_, begin.offset + demand.bytes);
+  next_.at_line = next_.offset == known_end_;
+  return Offer{Offer::Kind::kSplit,        begin.at_line ? kAtLine : kInsideLine, begin.offset, next_.offset, {},
+               next_.offset == extent_.end};
+}
+
+// If an earlier start without a rate stopped inside a line, the rest of that line belongs to its last split.
+StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
+  const uint64_t from = next_.offset - (next_.at_line ? 0 : 1);
+  const auto whole = cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_);
+  RS_RETURN_IF_ERROR(cache_status());
+  RS_RETURN_IF_ERROR(whole.status());
+  if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
+  RS_CHECK(!whole->text.empty(), "a stream ends with a whole line");
+  const bool skips = !next_.at_line;
+  const std::string_view text = first_lines(whole->text, skips ? 1 : lines);
+  next_ = {from + text.size()};
+  if (skips) return poll({.lines = lines});
+  return Offer{Offer::Kind::kSplit, kAtLine, from, next_.offset, text};
+}
+
+bool StreamSource::fetch(const Split& split) {
+  const uint64_t from = first_needed(split);
+  cache_.hold({split.begin, split.end}, from, split.end);
+  return cache_.fetch(from, split.end) && (!cache_.status().ok() || fetch_last_line(split).has_value());
+}
+
+// Returns the offset after the line that holds the split's last byte, or nothing while some of it is on its way. The
+// search stops early at an error, and after the longest line that the job reads.
+std::optional<uint64_t> StreamSource::fetch_last_line(const Split& split) {
+  for (uint64_t at = split.end - 1; at < split.end + context_.graph.read_line_bytes;) {
+    if (at >= split.end) {
+      const uint64_t ahead = std::max(kLineAheadBytes, at - split.end);
+      cache_.hold({split.begin, split.end}, first_needed(split), at + ahead);
+      if (!cache_.fetch_some(at, ahead)) return std::nullopt;
+    }
+    const std::string_view bytes = cache_.bytes_at(at);
+    if (!cache_.status().ok()) return at;
+    RS_CHECK(!bytes.empty(), "the split was fetched");
+    if (const size_t newline = bytes.find('\n'); newline != std::string_view::npos) return at + newline + 1;
+    at += bytes.size();
+  }
+  return UINT64_MAX;
+}
+
+Status StreamSource::cache_status() const {
+  if (error_id(cache_.status()) != ErrorId::kStreamExpired) return cache_.status();
+  return overtaken(target_.name, report_of(cache_.status()).message);
+}
+
+Status StreamSource::read(const Split& split, Purpose, const Lines& lines) {
+  RS_RETURN_IF_ERROR(cache_status());
+  uint64_t at = split.file == kAtLine ? split.begin : cache_.find_newline(split.begin - 1, split.end) + 1;
+  if (at >= split.end) return Ok();  // No line starts in it.
+  const uint64_t end = fetch_last_line(split).value();
+  const size_t longest = context_.graph.read_line_bytes;
+  while (at < split.end) {
+    // A block ends with the line that holds its last nominal byte.
+    const uint64_t nominal = std::min(split.end, at + kReadBytes);
+    const uint64_t newline = cache_.find_newline(nominal - 1, split.end);
+    const uint64_t upto = newline < split.end ? newline + 1 : end;
+    if (upto - nominal > longest) return line_too_long(absl::StrCat(name_, ", byte ", nominal), longest);
+    cache_.copy(at, upto, &buffer_);
+    RS_RETURN_IF_ERROR(lines(at, buffer_));
+    at = upto;
+  }
+  return Ok();
+}
+}  // namespace rs

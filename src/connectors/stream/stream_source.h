@@ -1,0 +1,74 @@
+// The source `stream:` (docs/design/0038-streams.md). The pacer watches where the stream ends and deals ranges of
+// offsets to all source tasks. A line belongs to the range in which it starts. Under a rate the pacer reads in order.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "connectors/range_cache.h"
+#include "connectors/watch_timer.h"
+#include "engine/source.h"
+
+namespace rs {
+// The part of a stream that a job reads, fixed when the job first starts (S8). Both offsets are line boundaries.
+struct StreamExtent {
+  Uuid id;
+  uint64_t begin = 0;
+  std::optional<uint64_t> end = {};  // None: the job never ends.
+};
+std::string encode_extent(const StreamExtent& extent);
+std::optional<StreamExtent> decode_extent(std::string_view bytes);
+
+// The offset at which the next split begins (docs/formats/task-log.md).
+struct StreamPosition {
+  uint64_t offset = 0;
+  bool at_line = true;  // A line is known to begin there.
+};
+std::string encode_position(const StreamPosition& position);
+std::optional<StreamPosition> decode_stream_position(std::string_view bytes);
+
+class StreamSource final : public Source {
+ public:
+  StreamSource(const SourceContext& context, StorageClient* client);
+
+  SourceTraits traits() const override { return {.sequential = context_.graph.policy.rate > 0, .remote = true}; }
+  Status restore(std::span<const LoggedSource> records) override;
+  StatusOr<int64_t> discover() override;
+  StatusOr<Offer> poll(const Demand& demand) override;
+  bool is_caught_up() const override { return !extent_.end && next_.offset >= known_end_; }
+  std::string position() override { return encode_position(next_); }
+  void acknowledge(const Split& split) override;
+
+  bool fetch(const Split& split) override;
+  void release(const Split& split) override { cache_.release({split.begin, split.end}); }
+  Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  const std::string& name(uint32_t) override { return name_; }
+
+ private:
+  // Split::file tells whether the byte before the split is needed to find its first line. Retention may have deleted
+  // that byte while all of the split is still there.
+  enum SplitStart : uint32_t { kAtLine, kInsideLine };
+
+  static uint64_t first_needed(const Split& split) { return split.begin - (split.file == kInsideLine ? 1 : 0); }
+  Status take_range(const storage::Range& range);
+  void report_lag();
+  StatusOr<Offer> read_in_order(uint64_t lines);
+  std::optional<uint64_t> fetch_last_line(const Split& split);
+  Status cache_status() const;
+
+  const SourceContext context_;
+  StorageClient& client_;
+  const StreamExtent extent_;
+  const storage::Target target_;
+  const std::string name_;
+  RangeCache cache_;
+  std::string buffer_;
+
+  StreamPosition next_;
+  uint64_t known_end_ = 0, acknowledged_ = 0;
+  storage::Range range_;  // As the last watch reported it.
+  bool warned_ = false;
+  std::unique_ptr<PendingReply> watching_;
+  WatchTimer timer_;
+};
+}  // namespace rs

@@ -1,0 +1,98 @@
+// The source `tail:` and its descriptor. Following the logs is the work of Tail (tail.h).
+#include <map>
+#include <optional>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/time.h"
+#include "connectors/file/inputs.h"
+#include "connectors/registry.h"
+#include "connectors/tail/tail.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kStalledLookNs = 10 * kMillisecond;  // Logs are watched also while the job takes no lines.
+
+class TailSource final : public Source {
+ public:
+  explicit TailSource(const SourceContext& context) : context_(context) {}
+
+  SourceTraits traits() const override { return {.sequential = true}; }
+
+  Status restore(std::span<const LoggedSource> records) override {
+    std::vector<TailEpoch> epochs;
+    for (const LoggedSource& logged : records) {
+      std::optional<TailPosition> position = decode_tail_position(logged.record.position);
+      if (!position) return make_error(ErrorId::kStateDamaged, "the positions of the followed logs can't be read");
+      if (position->record) texts_.merge(position->record->texts);
+      epochs.push_back({logged.record.shares[0].splits, *std::move(position)});
+    }
+    tail_.emplace(context_.graph, epochs, context_.directory, context_.note);
+    return discover().status();
+  }
+
+  StatusOr<int64_t> discover() override {
+    const int64_t now_ns = context_.clock->now_ns();
+    RS_RETURN_IF_ERROR(tail().look(now_ns, context_.clock->wall_ns()));
+    return now_ns + kStalledLookNs;
+  }
+
+  StatusOr<Offer> poll(const Demand& demand) override {
+    RS_ASSIGN_OR_RETURN(whole, tail().peek());
+    if (whole.empty()) return Offer{.kind = Offer::Kind::kRetry};
+    const std::string_view lines = first_lines(whole, demand.lines);
+    const Split split = tail().consume(lines);
+    return Offer{Offer::Kind::kSplit, split.file, split.begin, split.end, lines};
+  }
+
+  std::string position() override {
+    TailRecord record = tail().close_epoch();
+    std::string bytes = encode_tail_position(record);
+    texts_.merge(record.texts);
+    return bytes;
+  }
+  bool is_complete(std::string_view position) const override { return is_whole_tail_position(position); }
+
+  void acknowledge(const Split& split) override {
+    tail().acknowledged(split);
+    texts_.erase(texts_.begin(), texts_.upper_bound(split.number));
+  }
+
+  // A split has no lines any more only if its file is gone.
+  Status read(const Split& split, Purpose purpose, const Lines& lines) override {
+    if (const auto kept = texts_.find(split.number); kept != texts_.end()) return lines(split.begin, kept->second);
+    RS_ASSIGN_OR_RETURN(text, tail().read_again(split, purpose == Purpose::kProcess));
+    return text.empty() ? Ok() : lines(split.begin, text);
+  }
+
+  const std::string& name(uint32_t file) override { return tail().name(file); }
+  std::string place(const Split& split, const Fault& fault) override {
+    return fault.offset ? tail().place(split.file, *fault.offset) : Source::place(split, fault);
+  }
+
+ private:
+  Tail& tail() {
+    RS_CHECK(tail_.has_value(), "only the pacer reads followed logs, and it restores them first");
+    return *tail_;
+  }
+
+  const SourceContext context_;
+  std::optional<Tail> tail_;
+  std::map<uint64_t, std::string> texts_;  // The recorded lines of small splits that are not acknowledged, by number.
+};
+}  // namespace
+
+const SourceConnector kTailSource = {
+    .scheme = "tail",
+    .argument = "PATH",
+    .summary = "a log, or all that match a pattern, followed through rotation; it never ends",
+    .patterns = true,
+    .parallel = false,
+    .repeatable = false,
+    .is_endless = [](const SourceAddress&) { return true; },
+    .list = list_plain_files,
+    .open = [](const SourceContext& context, StorageClient*) -> std::unique_ptr<Source> {
+      return std::make_unique<TailSource>(context);
+    },
+};
+}  // namespace rs

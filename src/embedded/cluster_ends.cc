@@ -1,0 +1,71 @@
+#include "embedded/cluster_ends.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "base/time.h"
+#include "embedded/cluster_queue.h"
+#include "io/real/host.h"
+#include "io/real/real.h"
+#include "io/real/signals.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kResolveNapNs = 200'000;
+constexpr int64_t kClosingNs = 2 * kSecond;
+
+Uuid writer_of_run(uint64_t job_id) { return derived_uuid(absl::StrCat("run/", job_id)); }
+}  // namespace
+
+// The threads of the queue have ended when this returns, so a guardian can still be forked.
+template <class Function>
+auto ClusterEnds::wait_for(const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr)) {
+  RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, &clock_));
+  const uint64_t high = random_.next();
+  Resolver resolver(queue.get(), random_uuid(high, random_.next()), [] {});
+  for (const int64_t begun_ns = clock_.now_ns();;) {
+    if (auto result = resolver.run(resolve)) return *std::move(result);
+    const int64_t waited_ns = clock_.now_ns() - begun_ns;
+    if (io::caught_signals() > 0 || waited_ns > patience_ns) return absl::CancelledError("the cluster did not answer");
+    if (patience_ns == kNever) queue->report_outage(watch_);
+    io::nap_ns(waited_ns < kSecond ? kResolveNapNs : 20 * kMillisecond);
+  }
+}
+
+Status ClusterEnds::resolve_source(StateJob* record) {
+  const SourceSpec& source = options_.job.source;
+  if (!source.on_cluster()) return Ok();
+  const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
+  RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
+  record->files = std::move(resolved.files);
+  record->source_config = std::move(resolved.config);
+  return Ok();
+}
+
+Status ClusterEnds::resolve_sink(StateJob* record) {
+  const SinkSpec& sink = options_.job.sink;
+  if (!sink.on_cluster()) return Ok();
+  for (const InputFile& input : record->files)
+    if (sink.scheme == options_.job.source.scheme && input.path == sink.path)
+      return make_error(ErrorId::kOutputIsInput, input.path + " would be read while it is written",
+                        {{"next", "write to another file"}});
+  const auto resolve = [&sink](Resolver* resolver) { return sink.connector().resolve(sink, resolver); };
+  RS_ASSIGN_OR_RETURN(config, wait_for(resolve, kNever));
+  record->sink_config = std::move(config);
+  return Ok();
+}
+
+ClusterAccess ClusterEnds::access(StorageClient* storage, uint64_t job_id) const {
+  return {.storage = storage,
+          .writer_of = [job_id](TaskId) { return writer_of_run(job_id); },
+          .label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name(),
+          .temporary = !options_.state};
+}
+
+void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {
+  const storage::Request close = find_sink(sink.connector)->close(sink, {writer_of_run(job_id), UINT64_MAX});
+  const auto resolve = [&close](Resolver* resolver) { return resolver->ask<storage::WriterState>(close); };
+  wait_for(resolve, kClosingNs).IgnoreError();
+}
+}  // namespace rs

@@ -1,0 +1,33 @@
+// The source and the sink of a `rainstorm run` that lie in a cluster: what they resolve to when the job first starts,
+// and the sink's writer.
+#pragma once
+#include "connectors/job_connectors.h"
+#include "embedded/run.h"
+#include "embedded/state_record.h"
+#include "io/clock.h"
+
+namespace rs {
+class ClusterEnds {
+ public:
+  ClusterEnds(const RunOptions& options, const RunWatch& watch, io::Clock* clock, io::Random* random)
+      : options_(options), watch_(watch), clock_(*clock), random_(*random) {}
+  bool exist() const { return options_.job.source.on_cluster() || options_.job.sink.on_cluster(); }
+
+  // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
+  Status resolve_source(StateJob* record);
+  Status resolve_sink(StateJob* record);  // Creates the output if it is missing.
+
+  ClusterAccess access(StorageClient* storage, uint64_t job_id) const;
+  // Frees what the cluster keeps for the sink of a job that will never write again. A failure is ignored.
+  void close_writer(const SinkSpecPhysical& sink, uint64_t job_id);
+
+ private:
+  template <class Function>
+  auto wait_for(const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr));
+
+  const RunOptions& options_;
+  const RunWatch& watch_;
+  io::Clock& clock_;
+  io::Random& random_;
+};
+}  // namespace rs

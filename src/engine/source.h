@@ -1,0 +1,127 @@
+// The interface between the engine and the connector that a job reads from. The engine deals splits, records them with
+// their epoch and asks for them again after a crash (E1). The connector knows what a split is and where it stands.
+// Threads: a Source belongs to its task's thread, and never waits for a network.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/graph.h"
+#include "engine/metrics.h"
+#include "engine/task_log.h"
+#include "io/clock.h"
+#include "io/file.h"
+
+namespace rs {
+constexpr size_t kReadBytes = 256u << 10;  // A block of this size stays in the L2 cache while the chain works on it.
+
+Status line_too_long(const std::string& place, size_t most);
+std::string_view first_lines(std::string_view text, uint64_t lines);  // All of `text` if it has no more lines.
+
+// What the pacer can take next.
+struct Demand {
+  uint64_t bytes = kSplitBytes;  // The largest split that a source which is not sequential may offer.
+  uint64_t lines = UINT64_MAX;   // The most lines that a sequential source may offer; --rate lowers it.
+  size_t reader = 0;             // The index of the source task that will read the split.
+};
+
+struct Offer {
+  enum class Kind {
+    kSplit,
+    kRetry,  // There is nothing now, and the source has to be polled again shortly.
+    kWait,   // There is nothing now for this reader. The source wakes the task when there is.
+    kEnd,    // There will never be more.
+  };
+  Kind kind = Kind::kRetry;
+  uint32_t file = 0;  // The partition: a file, a log or a stream. Its meaning is the connector's, as are the offsets.
+  uint64_t begin = 0, end = 0;
+  std::string_view lines = {};  // From a sequential source: the whole lines of the split, valid until the next call.
+  bool last = false;            // No split follows.
+};
+
+// The half of a source that finds the input and cuts it into splits. Only the pacer uses it.
+class SplitEnumerator {
+ public:
+  virtual ~SplitEnumerator() = default;
+
+  // Continues after the epochs that the pacer's log holds, oldest first. It is called first, and once.
+  virtual Status restore(std::span<const LoggedSource> records) = 0;
+  // Looks for new input. It is called at every step, also while the job takes nothing in. Returns the time at which it
+  // wants to be called again, or kNever.
+  virtual StatusOr<int64_t> discover();
+  // Hands out the next split. A source with partitions that must stay with one task chooses by Demand::reader.
+  virtual StatusOr<Offer> poll(const Demand& demand) = 0;
+  // For a source that is not sequential: true if all input that it knows of has been handed out, so that epochs close
+  // early (E1).
+  virtual bool is_caught_up() const { return false; }
+  // How many more splits there will be, counted up to `most`. Source tasks that get none can finish early (E18).
+  virtual size_t splits_left(size_t most) const { return most; }
+
+  // The position after all splits so far, for the record of the epoch that closes. The engine does not look into it.
+  // It is empty, or has at least kMinPositionBytes.
+  virtual std::string position() { return ""; }
+  // False if the position holds only the changes since the one before, which the log must then keep.
+  virtual bool is_complete(std::string_view /*position*/) const { return true; }
+  // The pacer's receivers hold this split and all before it, so the pacer never reads them again.
+  virtual void acknowledge(const Split&) {}
+  // For SourceTraits::resends: consumes some of the input that earlier starts have recorded. Returns kSplit after
+  // progress, kRetry while nothing has arrived, and kEnd when all of it has been seen and compared.
+  virtual StatusOr<Offer::Kind> skip_recorded() { return Offer::Kind::kEnd; }
+};
+
+// The line that ended a job, as far as the engine can tell.
+struct Fault {
+  std::optional<uint64_t> offset;  // Within the split's partition. None if no single line is at fault.
+  uint64_t line = 0;               // Its number among the lines that this task has read.
+};
+
+// The half of a source that reads splits. Every source task uses it.
+class SplitReading {
+ public:
+  enum class Purpose { kProcess, kCount };  // kCount: the lines are only counted, so their loss need not be reported.
+  using Lines = std::function<Status(uint64_t offset, std::string_view lines)>;
+  virtual ~SplitReading() = default;
+
+  // True if read() can run without waiting. Otherwise the bytes are requested, and the task is woken when they arrive.
+  // They are kept until the same range is released. The range may be several adjacent splits.
+  virtual bool fetch(const Split&) { return true; }
+  virtual void release(const Split&) {}
+  // Passes the lines that start in the split to `lines`. The borders of the blocks depend on the split alone, so a
+  // replay makes the same chunks (E3). A sequential source passes what it offered.
+  virtual Status read(const Split& split, Purpose purpose, const Lines& lines) = 0;
+  // Runs before an epoch ends, and fails if the input of these splits has changed since it was read.
+  virtual Status verify(std::span<const Split> /*splits*/) { return Ok(); }
+
+  virtual const std::string& name(uint32_t file) = 0;  // Of a partition, for messages.
+  virtual std::string place(const Split& split, const Fault& fault);
+};
+
+struct SourceTraits {
+  bool sequential = false;  // The pacer reads all input itself, in order. Otherwise it deals splits without reading.
+  bool remote = false;      // Its bytes come over a network, so adjacent splits are fetched together.
+  bool resends = false;     // After a restart the input arrives again from its start, and can't be read at an offset.
+};
+
+class Source : public SplitEnumerator, public SplitReading {
+ public:
+  virtual SourceTraits traits() const = 0;
+};
+
+// What a source is opened with. Everything outlives the source.
+struct SourceContext {
+  const Graph& graph;
+  TaskId task = {};
+  Incarnation incarnation = {};
+  io::Clock* clock = nullptr;
+  io::Directory* directory = nullptr;
+  io::File* stream = nullptr;             // Standard input, or the output of the program before this part of the job.
+  TaskCounters* counters = nullptr;       // For lag_bytes and expiring_bytes.
+  std::function<void()> woken = nullptr;  // Wakes the task. Any thread may call it.
+  std::function<void(const std::string&)> note = nullptr;        // Tells the user; the job continues.
+  std::function<void(std::string_view lines)> resent = nullptr;  // Counts the lines that skip_recorded() consumes.
+};
+}  // namespace rs
