@@ -26,6 +26,7 @@ rs_module(worker   USES control)
 rs_module(api      USES io storage)
 rs_module(node     USES api streams worker)
 rs_module(cli      USES node spark)
+rs_embed(cli job_schema.inc job_schema.json.in)
 target_compile_definitions(cli PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 rs_module(sim      USES node embedded)
 

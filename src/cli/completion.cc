@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/options.h"
+#include "cli/connector_help.h"
 #include "cli/help.h"
 #include "cli/options.h"
 
@@ -24,7 +25,7 @@ std::string joined(const List& words, std::string_view before = "") {
 
 constexpr std::string_view kBash = R"(# rainstorm completion bash > ~/.local/share/bash-completion/completions/rainstorm
 _rainstorm() {
-  local word=${COMP_WORDS[COMP_CWORD]} before= each next= options=
+  local word=${COMP_WORDS[COMP_CWORD]} before= each next= options= sources=
   for each in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     [[ $each == -* ]] || before="$before${before:+ }$each"
   done
@@ -32,6 +33,10 @@ _rainstorm() {
 )";
 constexpr std::string_view kBashEnd = R"(  esac
   [[ $word == -* ]] && next=$options
+  if [[ $sources && $word == [\'\"]* ]]; then
+    next=$sources word=${word:1}
+    compopt -o nospace 2>/dev/null
+  fi
   COMPREPLY=($(compgen -W "$next" -- "$word"))
 }
 complete -o default -F _rainstorm rainstorm
@@ -40,7 +45,7 @@ complete -o default -F _rainstorm rainstorm
 constexpr std::string_view kZsh = R"(#compdef rainstorm
 # rainstorm completion zsh > "${fpath[1]}/_rainstorm"
 _rainstorm() {
-  local before= each next= options=
+  local before= each next= options= sources=
   for each in ${words[2,CURRENT-1]}; do
     [[ $each == -* ]] || before="$before${before:+ }$each"
   done
@@ -49,6 +54,8 @@ _rainstorm() {
 constexpr std::string_view kZshEnd = R"(  esac
   if [[ $PREFIX == -* ]]; then
     compadd -- ${=options}
+  elif [[ -n $sources && -n $compstate[quote] ]]; then
+    compadd -S '' -- ${=sources}
   elif [[ -n $next ]]; then
     compadd -- ${=next}
   else
@@ -58,13 +65,17 @@ constexpr std::string_view kZshEnd = R"(  esac
 if [[ $funcstack[1] == _rainstorm ]]; then _rainstorm "$@"; else compdef _rainstorm rainstorm; fi
 )";
 
+// After these commands a quoted word is a job, which begins with its source.
+bool starts_job(const CommandNode& node) { return node.words == "run" || node.words == "submit"; }
+
 // bash and zsh agree on `case`.
 std::string cases() {
   std::string text;
   for (const CommandNode& node : command_tree()) {
     const std::string pattern = node.words.empty() ? "''" : absl::StrCat("'", node.words, "' | '", node.words, " '*");
     absl::StrAppend(&text, "    ", pattern, ")\n      next=\"", joined(node.next), "\"\n      options=\"",
-                    joined(node.options), "\" ;;\n");
+                    joined(node.options), starts_job(node) ? "\"\n      sources=\"" + joined(source_prefixes()) : "",
+                    "\" ;;\n");
   }
   return text;
 }
@@ -87,6 +98,7 @@ end
     std::string next = joined(node.next);
     if (next == kStateNames) next = next.substr(1);  // fish has no $ before the parenthesis
     if (!next.empty()) absl::StrAppend(&text, head("behind"), " -f -a \"", next, "\"\n");
+    if (starts_job(node)) absl::StrAppend(&text, head("behind"), " -a \"", joined(source_prefixes()), "\"\n");
     for (const std::string& option : node.options)
       absl::StrAppend(&text, head("within"), " -l ", option.substr(2), "\n");
   }

@@ -33,6 +33,7 @@ TEST(Completion, OffersWhatMayFollow) {
   EXPECT_EQ(offered("rainstorm --json fs get --rep"), "--replica\n");
   EXPECT_EQ(offered("rainstorm node run --confi"), "--config\n");
   EXPECT_EQ(offered("rainstorm run fil"), "\n") << "then files are offered";
+  EXPECT_EQ(offered("rainstorm submit \"'str\""), "stream:\n");
   EXPECT_EQ(offered("rainstorm completion z"), "zsh\n");
 }
 

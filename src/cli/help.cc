@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "cli/connector_help.h"
 #include "cli/exit_codes.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_job_pages.h"
@@ -26,12 +27,13 @@ namespace {
 constexpr size_t kColumns = 80;
 constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
+constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
-constexpr std::array kPages = {kRunPage,        kSubmitPage,   kJobsPage,   kDlqPage,    kPipelinePage, kVerbsPage,
-                               kTablesPage,     kJobFilePage,  kStatePage,  kSparkPage,  kNodePage,     kNodeRunPage,
-                               kNodeConfigPage, kMachinesPage, kStatusPage, kConfigPage, kLogsPage,     kGrepPage,
-                               kFsPage,         kStreamPage,   kShellPage,  kDevPage,    kExplainPage,  kCompletionPage,
-                               kVersionPage,    kExitPage,     kErrorsPage, kManPage};
+constexpr std::array kPages = {
+    kRunPage,        kSubmitPage,  kJobsPage,  kDlqPage,    kPipelinePage, kConnectorsPage, kVerbsPage,    kTablesPage,
+    kJobFilePage,    kStatePage,   kSparkPage, kNodePage,   kNodeRunPage,  kNodeConfigPage, kMachinesPage, kStatusPage,
+    kConfigPage,     kLogsPage,    kGrepPage,  kFsPage,     kStreamPage,   kShellPage,      kDevPage,      kExplainPage,
+    kCompletionPage, kVersionPage, kExitPage,  kErrorsPage, kSchemaPage,   kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -39,6 +41,8 @@ std::string column(std::string_view text, size_t width) {
 }
 
 std::string text_of_page(const HelpPage& page) {
+  if (page.topic == kConnectorsPage.topic)
+    return absl::StrReplaceAll(std::string(page.text), {{"$SOURCES", sources_help()}, {"$SINKS", sinks_help()}});
   if (page.topic != kVerbsPage.topic) return std::string(page.text);
   const std::string reserved = absl::StrJoin(reserved_words(), " ", absl::StreamFormatter());
   return absl::StrReplaceAll(std::string(page.text), {{"$VERBS", verbs_help()}, {"$RESERVED", reserved}});
@@ -120,6 +124,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == kExitPage.topic) return exit_page();
   if (topic == "token" || topic == "key") topic = kMachinesPage.topic;
   if (topic == kErrorsPage.topic) return errors_page();
+  if (topic == kSchemaPage.topic) return job_schema();
   if (topic == kManPage.topic) return man_page();
   for (const HelpPage& page : kPages)
     if (page.topic == topic) return text_of_page(page);

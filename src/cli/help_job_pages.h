@@ -10,16 +10,15 @@ Runs the same line as `run` (rainstorm help pipeline) on the nodes of a cluster.
 The job outlives this command and any node: what dies is replaced, and each
 input line affects the output exactly once.
 
-  source  hydfs:NAME     a file of the cluster (rainstorm help fs)
-          hydfs:PREFIX/  all files below that name
+  source  stream:NAME, hydfs:NAME, tail:hydfs:NAME (rainstorm help connectors)
           file: dir: stdin:  local input, which is sent to the cluster first
   stage   a verb, or a program: a local ./tokenize.py is sent along, awk is
           looked up in PATH on the nodes. It runs batch by batch, so it must
           treat each line by itself
           4x count       four tasks
           2-16x count    two to sixteen, as many as its load needs
-  sink    hydfs:NAME     the job appends to it. Without a sink the output gets a
-                         file of its own, and is shown here
+  sink    stream:NAME    the job appends to it; hydfs:NAME is the same. Without
+                         a sink the output gets a file, and is shown here
 
 The command shows the output as it is committed, and ends with the job: exit
 code 3 if that failed. Ctrl-C leaves the job running, and says how to find it.
@@ -109,7 +108,7 @@ A WAITING job says what it lacks, and goes on when that is there.
 top shows jobs, their stages (0: the sources), and the tasks of an opened stage.
 BUSY, BLOCKED and IDLE say how the average task spent the last second: it
 worked; it waited for room in the next stage or the output; it had no input.
-LAG is what the sources have not read yet, STATE what the tasks keep. * marks
+LAG is the input that is not processed yet, STATE what the tasks keep. * marks
 the stage for which the others wait. Without a terminal it prints one table.
 
   rainstorm jobs j12

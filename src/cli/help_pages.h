@@ -59,6 +59,8 @@ command goes on where it was.
                     had no input; with a file name also as a picture
   --engine spark[=MASTER]
                     run it on Apache Spark (see: rainstorm help spark)
+  --cluster D --node n4
+                    the cluster and the node to ask, for stream: and hydfs:
   --save FILE.yaml  only write the job and its options to a file; - prints them
   -q, --quiet       errors only
   --json            the end of the run, and errors, as one JSON object
@@ -70,19 +72,15 @@ command goes on where it was.
 inline constexpr HelpPage kPipelinePage = {"pipeline", "how a job is written",
                                            R"(SOURCE | STAGE | ... > SINK
 
-  source  file:PATH   a file or a pattern (* ? [..], ** for all folders below);
-                      several are read in turn: file:a.txt file:b.txt
-          dir:PATH    the files of a folder, without sub-folders and dot files
-          tail:PATH   a log that grows, or a pattern; several may be given, and
-                      files that appear later join. Rotation is followed
-                      (docs/logs.md)
+  source  file:PATH, tail:PATH, stream:NAME and others (rainstorm help
+          connectors); several are read in turn: file:a.txt file:b.txt
           csv:PATH    a table; also json:PATH (rainstorm help tables)
           stdin:      the default; - is the same
-          hydfs:NAME  a file of a cluster; as a sink too (rainstorm help submit)
   stage   a verb (rainstorm help verbs) or any program with its arguments
           4x STAGE    as four tasks
           exec NAME   the program NAME, where a verb has the same name
-  sink    file:PATH, csv:PATH, or stdout: (the default; - is the same)
+  sink    file:PATH, csv:PATH, stream:NAME, hydfs:NAME, or stdout: (the default;
+          - is the same)
 
 gzip, zstd and UTF-16 are recognized by their first bytes and decoded; one task
 reads such files in turn. A byte-order mark is dropped.
@@ -103,6 +101,21 @@ run again, with RAINSTORM_TRIAL=1, to check that.
   zcat access.log.gz | rainstorm run 'words | count | top 20'
 )"};
 
+// help.cc fills in $SOURCES and $SINKS from the descriptors of the connectors.
+inline constexpr HelpPage kConnectorsPage = {"connectors", "what a job reads from and writes to",
+                                             R"(Sources:
+$SOURCES
+Sinks:
+$SINKS
+Settings follow the name: stream:web from=latest. With a source that never ends,
+results by key are written whenever they change. `run` reaches the streams and
+files of a cluster too, and waits while the cluster is away. See docs/logs.md
+for tail:, and docs/streams.md for stream: and tail:hydfs:.
+
+  rainstorm run --state ship 'tail:/var/log/nginx/*.log > stream:web'
+  rainstorm submit --detach 'stream:web | grep " 500 " > stream:errors'
+)"};
+
 inline constexpr HelpPage kJobFilePage = {"job-file", "a job to keep: job.yaml",
                                           R"(rainstorm run --save job.yaml 'JOB'  write a job file
 rainstorm check job.yaml             list its faults, with line and column
@@ -110,7 +123,7 @@ rainstorm run job.yaml               run it; the command line overrides options
 
   apiVersion: rainstorm/v1
   name: errors-by-path             # may be left out
-  source: { file: "logs/*.log" }   # or dir, tail, csv, json; default: stdin
+  source: { file: "logs/*.log" }   # any connector, csv or json; default: stdin
   stages:
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
       parallel: 4
@@ -122,7 +135,8 @@ rainstorm run job.yaml               run it; the command line overrides options
 Paths are relative to the folder in which the job is run. Options: state, rate,
 emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
 at-least-once, batch-timeout, program-memory, program-processes.
-Editors check the form with docs/api/job.schema.json.
+Settings stand beside their connector: { stream: web, from: latest }.
+Editors check the form with the output of rainstorm help schema.
 )"};
 
 // help.cc fills in $VERBS and $RESERVED from the registry of operators.
@@ -197,8 +211,9 @@ tail: becomes Structured Streaming, which needs Spark 4 and pyarrow. Its logs
 may only grow: a rotation stops the job. --state X keeps the checkpoint in the
 folder X.spark.
 
-Refused: hydfs:, --rate, --on-error quarantine, --fresh, --plan, --profile, and
-without tail: also --state and --emit changes. docs/spark.md has the full list.
+Refused: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
+--profile, and without tail: also --state and --emit changes. docs/spark.md has
+the full list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'

@@ -1,0 +1,94 @@
+#include "cli/connector_help.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/check.h"
+#include "cli/json.h"
+#include "cli/render.h"
+#include "connectors/connector.h"
+
+namespace rs {
+namespace {
+constexpr size_t kSummaryColumn = 20, kPageWidth = 80;
+
+// A term that reaches the summary's column gets a line of its own.
+std::string help_row(const std::string& term, std::string_view summary) {
+  const std::string indent(kSummaryColumn, ' ');
+  std::string text = wrapped(summary, kPageWidth - kSummaryColumn);
+  RS_CHECK(text.ends_with('\n'), "a descriptor has a summary");
+  text.pop_back();
+  return absl::StrCat(term, term.size() + 1 < kSummaryColumn ? indent.substr(term.size()) : "\n" + indent,
+                      absl::StrReplaceAll(text, {{"\n", "\n" + indent}}), "\n");
+}
+
+template <class Connector>
+std::string help_rows(std::span<const Connector* const> connectors) {
+  std::string rows;
+  for (const Connector* connector : connectors) {
+    rows +=
+        help_row("  " + std::string(connector->scheme) + ":" + std::string(connector->argument), connector->summary);
+    for (const Setting& setting : connector->settings)
+      rows += help_row("    " + std::string(setting.name) + "=" + std::string(setting.values), setting.summary);
+  }
+  return rows;
+}
+
+// The definition in the schema that the value of a connector's field has to match. Empty: any value.
+std::string definition_of(const SinkConnector& sink) { return sink.argument.empty() ? "" : "name"; }
+std::string definition_of(const SourceConnector& source) {
+  if (source.names == SourceConnector::Names::kNone) return "";
+  return source.patterns ? "paths" : source.names == SourceConnector::Names::kSeveral ? "names" : "name";
+}
+
+std::string schema_field(std::string_view name, const std::string& definition, std::string_view description) {
+  return absl::StrCat("        ", json_text(name), ": { ",
+                      definition.empty() ? "" : R"("$ref": "#/$defs/)" + definition + "\", ", R"("description": )",
+                      json_text(description), " },\n");
+}
+
+struct SchemaPart {
+  std::string fields;
+  std::string with_settings;  // The alternatives under which a map may have more than one field.
+};
+
+template <class Connector>
+SchemaPart schema_part(std::span<const Connector* const> connectors) {
+  SchemaPart part;
+  std::vector<std::string_view> settings;
+  for (const Connector* connector : connectors) {
+    part.fields += schema_field(connector->scheme, definition_of(*connector), connector->summary);
+    if (!connector->settings.empty())
+      part.with_settings += R"({ "required": [)" + json_text(connector->scheme) + "] }, ";
+    for (const Setting& setting : connector->settings) {
+      if (std::ranges::count(settings, setting.name) > 0) continue;
+      settings.push_back(setting.name);
+      part.fields +=
+          schema_field(setting.name, "name", std::string(setting.values) + ": " + std::string(setting.summary));
+    }
+  }
+  return part;
+}
+}  // namespace
+
+std::string sources_help() { return help_rows(source_connectors()); }
+std::string sinks_help() { return help_rows(sink_connectors()); }
+
+std::string job_schema() {
+  static constexpr char kTemplate[] =
+#include <job_schema.inc>
+      ;
+  const SchemaPart sources = schema_part(source_connectors()), sinks = schema_part(sink_connectors());
+  return absl::StrReplaceAll(kTemplate, {{"$SOURCES_WITH_SETTINGS", sources.with_settings},
+                                         {"$SINKS_WITH_SETTINGS", sinks.with_settings},
+                                         {"$SOURCES", sources.fields},
+                                         {"$SINKS", sinks.fields}});
+}
+
+std::vector<std::string> source_prefixes() {
+  std::vector<std::string> prefixes;
+  for (const SourceConnector* connector : source_connectors()) prefixes.push_back(std::string(connector->scheme) + ":");
+  return prefixes;
+}
+}  // namespace rs

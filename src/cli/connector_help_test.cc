@@ -1,0 +1,34 @@
+#include "cli/connector_help.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <sstream>
+
+#include "cli/help.h"
+#include "connectors/connector.h"
+#include "plan/job_file.h"
+
+namespace rs {
+namespace {
+TEST(ConnectorHelp, TheSchemaInTheManualIsTheGeneratedOne) {
+  std::stringstream text;
+  text << std::ifstream("docs/api/job.schema.json").rdbuf();
+  EXPECT_EQ(text.str(), job_schema()) << "rainstorm help schema > docs/api/job.schema.json";
+}
+
+TEST(ConnectorHelp, EveryConnectorIsInHelpSchemaAndJobFiles) {
+  const std::string page = help_page("connectors").value();
+  const auto expect_known = [&](const std::string& end, const std::string& scheme, const std::string& value) {
+    EXPECT_NE(page.find("  " + scheme + ":"), std::string::npos) << scheme;
+    EXPECT_NE(job_schema().find('"' + scheme + "\": {"), std::string::npos) << scheme;
+    const JobFile file =
+        parse_job_file("j", "apiVersion: rainstorm/v1\n" + end + ": { '" + scheme + "': " + value + " }");
+    EXPECT_TRUE(file.faults.empty()) << scheme;
+    EXPECT_EQ(end == "source" ? file.job.source.scheme : file.job.sink.scheme, scheme);
+  };
+  for (const SourceConnector* source : source_connectors()) expect_known("source", std::string(source->scheme), "a");
+  for (const SinkConnector* sink : sink_connectors()) expect_known("sink", std::string(sink->scheme), "a");
+}
+}  // namespace
+}  // namespace rs
