@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "node/file_api.h"
 #include "sim/compare.h"
+#include "sim/jobs/stream_download.h"
 
 namespace rs::sim {
 namespace {
@@ -126,18 +127,30 @@ void JobClients::submit(size_t number, NodeCore& core) {
   if (world_.clock.now_ns() < submission.at_ns) return;
   if (!submission.operation) {
     JobOrder order{.kind = JobOrder::Kind::kSubmit, .request = submission.job.request};
-    absl::StrAppend(&order.request.text, "out/", number, ".", ++submission.tries);
+    absl::StrAppend(&order.request.text, number, ".", ++submission.tries);
     submission.operation = JobApi(core.jobs()).begin(order);
   }
   const std::optional<StatusOr<JobAnswer>> answer = submission.operation->poll();
   if (!answer) return;
   submission.operation.reset();
   submission.done = answer->ok();
+  if (submission.done && submission.job.feed != nullptr) submission.job.feed->begin();
   submission.node = (submission.node + 1) % cluster_.size();
   submission.at_ns = world_.clock.now_ns() + kAgainNs;
 }
 
+// A job that never ends is drained once its output is complete. Its last input line changes the output, so it has
+// then read everything.
+void JobClients::drain_if_complete(Reader* reader) {
+  const RandomJob& job = *reader->expected;
+  if (reader->ended || job.feed == nullptr || !job.feed->is_done() || world_.clock.now_ns() < reader->drain_ns) return;
+  reader->drain_ns = world_.clock.now_ns() + kAgainNs;
+  if (wrong_whole(job.expected, reader->content).empty())
+    request({.kind = JobOrder::Kind::kStop, .job = reader->id, .drain = true});
+}
+
 void JobClients::look() {
+  for (auto& [id, reader] : readers_) drain_if_complete(&reader);
   const io::MetaTable& table = cluster_.meta().table();
   if (std::exchange(looked_, table.revision()) == table.revision()) return;
   for (const io::MetaEntry& entry : table.below(kJobKeys)) see(decode_record(entry.value).value());
@@ -147,12 +160,13 @@ void JobClients::see(const JobRecord& record) {
   const auto [at, fresh] = readers_.try_emplace(record.id);
   Reader& reader = at->second;
   if (fresh) {
-    const std::vector<std::string> words = absl::StrSplit(record.output, absl::ByAnyChar("/."));
+    const std::vector<std::string> words = absl::StrSplit(record.output, absl::ByAnyChar("/.-"));
     size_t number = 0;
     RS_CHECK(words.size() == 3 && absl::SimpleAtoi(words[1], &number), "outputs are named here");
     reader.id = record.id;
     reader.job = absl::StrCat(record.id, ", ", record.text);
     reader.output = record.output;
+    reader.in_stream = record.sink == "stream";
     reader.begin = record.output_begin;
     reader.expected = &submissions_[number].job;
     reader.node = some_node();
@@ -161,6 +175,9 @@ void JobClients::see(const JobRecord& record) {
   if (reader.expected->lies && names_nondeterminism(record.reason)) {
     reader.stopped = true;
     ++lies_found_;
+  } else if (may_be_overtaken(record.text) && record.reason.find("retention has overtaken") != std::string::npos) {
+    reader.stopped = true;
+    ++overtaken_;
   } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {
     verdict_.breach(Invariant::kReason, absl::StrCat(record.id, ": ", record.text, ": ", record.reason));
   }
@@ -179,7 +196,8 @@ void JobClients::read(Reader* reader, NodeCore& core) {
   if (!reader->download) {
     const DownloadOrder order{
         .name = reader->output, .from = reader->begin + reader->content.size(), .follow = !reader->ended};
-    reader->download = files::make_download(core.file_deps(), order);
+    reader->download = reader->in_stream ? std::make_unique<StreamDownload>(&core.storage(), order.name, order.from)
+                                         : files::make_download(core.file_deps(), order);
   }
   while (reader->download) {
     const DownloadPiece piece = reader->download->next(kPieceBytes);
@@ -208,6 +226,7 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
     verdict_.breach(Invariant::kSeen, absl::StrCat(reader->job, ": a reader saw ", shown(reader->seen)));
   reader->whole = !reader->expected->request.quarantine;
   reader->output = quarantine_name(reader->id);
+  reader->in_stream = false;
   reader->begin = 0;
   reader->content.clear();
 }

@@ -34,6 +34,7 @@ class JobClients {
   void look();  // at the records, between two events
   uint64_t submitted() const { return readers_.size(); }
   uint64_t lies_found() const { return lies_found_; }    // jobs that rightly failed with NONDETERMINISM
+  uint64_t overtaken() const { return overtaken_; }      // Jobs that rightly failed because of retention.
   uint64_t quarantined() const { return quarantined_; }  // lines, of all jobs
 
  private:
@@ -59,9 +60,9 @@ class JobClients {
     bool stopped = false, ended = false, whole = false, done = false;  // whole: the output was read to its end
     std::unique_ptr<FileDownload> download;
     std::unique_ptr<FileOperation> listing;  // of what the job keeps
-    bool keeps = false;
+    bool keeps = false, in_stream = false;
     std::string seen, content;  // while the job ran; by the present download
-    int64_t again_ns = 0;
+    int64_t again_ns = 0, drain_ns = 0;
   };
   struct Request {  // of somebody, about a job that runs
     size_t node = 0;
@@ -78,6 +79,7 @@ class JobClients {
   std::string wrong_end(const Reader& reader) const;
   void look_for_files(Reader* reader, NodeCore& core);
   void see(const JobRecord& record);
+  void drain_if_complete(Reader* reader);
   Reader* some_running();
   size_t some_node() { return random_.below(cluster_.size()); }
   void wake(size_t node);
@@ -91,6 +93,6 @@ class JobClients {
   std::map<std::string, Reader> readers_;  // by job
   std::list<Request> requests_;
   io::Revision looked_;
-  uint64_t lies_found_ = 0, quarantined_ = 0;
+  uint64_t lies_found_ = 0, overtaken_ = 0, quarantined_ = 0;
 };
 }  // namespace rs::sim

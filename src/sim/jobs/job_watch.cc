@@ -126,6 +126,7 @@ void JobWatch::leaves(const TaskLife& life, const Status& why) {
   if (why.ok()) return;
   ++counts_["tasks that failed"];
   if (is_lying(life.begun_with().text) && error_id(why) == ErrorId::kNondeterminism) return;
+  if (may_be_overtaken(life.begun_with().text) && error_id(why) == ErrorId::kStreamExpired) return;
   if (is_current(life))
     verdict_.breach(absl::IsDataLoss(why) ? Invariant::kNoLoss : Invariant::kReason,
                     absl::StrCat("process ", life.number().value, " of ", life.job(), ": ", why.ToString()));

@@ -1,6 +1,7 @@
 #include "sim/jobs/jobs_run.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +36,8 @@ class JobsRun {
     make_cluster();
     if (!run(kFormsNs, [this] { return formed() && clients_.stored(); }) && !over())
       verdict_.breach(Invariant::kEnds, "the cluster does not form");
+    prepare_feeds();
+    if (over()) return outcome();
     const auto weather_ns = static_cast<int64_t>(knob("weather_s")) * kSecond;
     for (RandomJob& job : jobs_)
       clients_.submit(std::move(job), static_cast<int64_t>(knobs_.below(static_cast<uint64_t>(weather_ns / 2))));
@@ -60,6 +63,8 @@ class JobsRun {
     out.counts.insert(faults_.steps().counts().begin(), faults_.steps().counts().end());
     out.counts["jobs"] = clients_.submitted();
     out.counts["jobs that failed for a lying stage"] = clients_.lies_found();
+    out.counts["jobs that never end"] = feeds_.size();
+    out.counts["jobs that retention overtook"] = clients_.overtaken();
     out.counts["lines quarantined"] = clients_.quarantined();
     return out;
   }
@@ -121,28 +126,67 @@ class JobsRun {
 
   void make_jobs() {
     for (uint64_t number = knob("jobs"); number > 0; --number) {
-      const std::string folder = absl::StrCat("in/", number, "/");
+      const bool endless = workload_.knob("live").high > 0 && knobs_.below(100) < knob("live");
       const uint64_t odd = knob("odd_jobs");
       const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 4)) : Oddity::kNone;
-      std::vector<InputText> inputs;
-      uint64_t lines = 0;
-      for (uint64_t file = knob("inputs"); file > 0; --file) {
-        const uint64_t of_file = knob("lines");
-        inputs.insert(inputs.begin(), {absl::StrCat(folder, file), random_text(of_file, oddity, &knobs_)});
-        lines += of_file;
-      }
-      for (const InputText& input : inputs) clients_.store(input);
-      if (knobs_.coin()) clients_.store({absl::StrCat("out/", jobs_.size(), ".1"), "what was there before\n"});
-      const uint64_t seconds = knob("seconds");
-      const bool scales = workload_.knob("mark").high > 0;
-      const JobHabits habits{.classic = knob("classic"),
-                             .programs = knob("programs"),
-                             .rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds),
-                             .mark = scales ? knob("mark") : 0,
-                             .oddity = oddity,
-                             .size = workload_.knob("job_size").high};
-      jobs_.push_back(random_job(folder, inputs, habits, &knobs_));
+      jobs_.push_back(endless ? endless_job(number, oddity == Oddity::kLying ? Oddity::kNone : oddity)
+                              : finite_job(number, oddity));
     }
+  }
+
+  JobHabits draw_habits(Oddity oddity, double rate) {
+    const bool scales = workload_.knob("mark").high > 0;
+    return {.classic = knob("classic"),
+            .programs = knob("programs"),
+            .rate = rate,
+            .mark = scales ? knob("mark") : 0,
+            .oddity = oddity,
+            .size = workload_.knob("job_size").high};
+  }
+
+  RandomJob finite_job(uint64_t number, Oddity oddity) {
+    const std::string folder = absl::StrCat("in/", number, "/");
+    std::vector<InputText> inputs;
+    uint64_t lines = 0;
+    for (uint64_t file = knob("inputs"); file > 0; --file) {
+      const uint64_t of_file = knob("lines");
+      inputs.insert(inputs.begin(), {absl::StrCat(folder, file), random_text(of_file, oddity, &knobs_)});
+      lines += of_file;
+    }
+    for (const InputText& input : inputs) clients_.store(input);
+    if (knobs_.coin()) clients_.store({absl::StrCat("out/", jobs_.size(), ".1"), "what was there before\n"});
+    const uint64_t seconds = knob("seconds");
+    const double rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds);
+    return random_job("hydfs:" + folder, inputs, draw_habits(oddity, rate), &knobs_);
+  }
+
+  RandomJob endless_job(uint64_t number, Oddity oddity) {
+    enum Input { kFollowedFile, kFromOldest, kFromLatest, kBriefRetention };
+    const auto input = static_cast<Input>(knobs_.below(4));
+    const uint64_t lines = knob("lines");
+    const std::string name = (input == kBriefRetention ? std::string(kBriefStream) : "in-") + std::to_string(number);
+    FeedPlan plan{.target = {.name = name, .id = derived_uuid(name)},
+                  .before = input == kBriefRetention ? "" : random_text(knobs_.below(lines), Oddity::kNone, &knobs_),
+                  .text = random_text(lines, oddity, &knobs_) + "a last\n",
+                  .duration_ns = static_cast<int64_t>(knob("seconds")) * kSecond};
+    if (input == kFollowedFile) plan.target.kind = storage::Target::Kind::kFile;
+    if (input == kBriefRetention) plan.retention.bytes = plan.text.size() / knobs_.between(2, 5);
+    const std::string source =
+        (input == kFollowedFile ? "tail:hydfs:" : "stream:") + name + (input == kFromLatest ? " from=latest" : "");
+    JobHabits habits = draw_habits(oddity, knobs_.below(4) == 0 ? static_cast<double>(lines) : 0);
+    habits.endless = true;
+    const std::string read = (input == kFromLatest ? "" : plan.before) + plan.text;
+    feed_plans_.emplace(jobs_.size(), std::move(plan));
+    return random_job(source, {{name, read}}, habits, &knobs_);
+  }
+
+  void prepare_feeds() {
+    if (feed_plans_.empty()) return;
+    port_.emplace(&world_, &cluster_);
+    for (const auto& [job, plan] : feed_plans_)
+      jobs_[job].feed = &feeds_.emplace_back(plan, &world_, &*port_, &verdict_);
+    if (!run(kFormsNs, [this] { return std::ranges::all_of(feeds_, &Feed::is_prepared); }) && !over())
+      verdict_.breach(Invariant::kEnds, "the inputs can't be created");
   }
 
   const Weather workload_;
@@ -154,6 +198,9 @@ class JobsRun {
   JobClients clients_;
   JobFaults faults_;
   std::vector<RandomJob> jobs_;
+  std::map<size_t, FeedPlan> feed_plans_;  // By the job's index.
+  std::optional<StreamPort> port_;
+  std::deque<Feed> feeds_;
   bool finished_ = false;
 
   // true: it came about in time.

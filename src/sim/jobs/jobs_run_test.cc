@@ -58,6 +58,11 @@ TEST(JobsRun, TheLeaderDiesAndPausesAtEachStepOfAJob) {
                       absl::StrCat("fault leader ", what, " at ", kJobSteps[step]), &seed);
 }
 
+TEST(JobsRun, RetentionOvertakesSomeJobsThatNeverEnd) {
+  uint64_t seed = 1;
+  expect_survived(small("knob live = 100\nfault hang = 3\n"), "jobs that retention overtook", &seed);
+}
+
 TEST(JobsRun, StormsMeetOtherChangesSeveralSourcesAndTheEndOfTheInput) {
   const Weather storms =
       parse_jobs_workload("storms",

@@ -33,6 +33,8 @@ std::string as_typed(const std::string& what) {
 
 bool is_lying(const std::string& job_text) { return job_text.find(kLie) != std::string::npos; }
 
+bool may_be_overtaken(const std::string& job_text) { return job_text.find(kBriefStream) != std::string::npos; }
+
 bool names_nondeterminism(std::string_view error) { return error.find("came again with other content") != error.npos; }
 
 void vary_lie(Graph* graph, Incarnation incarnation) {
@@ -59,7 +61,7 @@ std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random) {
   return text;
 }
 
-RandomJob random_job(const std::string& folder, const std::vector<InputText>& inputs, const JobHabits& habits,
+RandomJob random_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
                      io::SimRandom* random) {
   RandomJob job;
   job.lies = habits.oddity == Oddity::kLying;
@@ -68,13 +70,13 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
   job.request.rate = habits.rate;
   job.request.quarantine = habits.oddity == Oddity::kPoisoned;
   if (job.request.classic && habits.mark > 0) job.request.marks = {habits.mark / 2, habits.mark};
-  job.request.text = absl::StrCat("hydfs:", folder);
+  job.request.text = source;
   Workload as_reference{.stages = {{.kind = Kind::kSource, .what = "identity"}}};
   const uint64_t stages = job.lies ? 2 : random->between(habits.oddity == Oddity::kOverloaded ? 2 : 1, habits.size);
   const bool counts = job.lies || (habits.oddity != Oddity::kNondeterministic && random->coin());
   for (uint64_t stage = 1; stage <= stages; ++stage) {
     const bool counted = stage == stages && counts;
-    if (counted) job.request.emit_changes = !job.request.classic && random->coin();
+    if (counted) job.request.emit_changes = !job.request.classic && (habits.endless || random->coin());
     const bool running = job.request.classic || job.request.emit_changes;
     job.totals = counted && !running;
     as_reference.stages.push_back(counted ? StageSpec{.kind = Kind::kFold, .what = running ? "changes" : "count"}
@@ -83,7 +85,7 @@ RandomJob random_job(const std::string& folder, const std::vector<InputText>& in
     absl::StrAppend(&job.request.text, " | ", random->between(1, habits.size), "x ",
                     as_typed(as_reference.stages.back().what));
   }
-  absl::StrAppend(&job.request.text, " > hydfs:");
+  absl::StrAppend(&job.request.text, habits.endless && random->below(4) > 0 ? " > stream:out-" : " > hydfs:out/");
 
   std::vector<std::string> contents;
   for (const InputText& input : inputs) contents.push_back(input.content);

@@ -6,6 +6,7 @@
 #include "api/job_service.h"
 #include "engine/graph.h"
 #include "io/sim/random.h"
+#include "sim/jobs/feed.h"
 #include "sim/reference.h"
 
 namespace rs::sim {
@@ -28,6 +29,7 @@ struct RandomJob {
   uint64_t input_lines = 0;
   bool totals = false;  // which are there at the end alone
   bool lies = false;
+  Feed* feed = nullptr;  // Of a job that never ends. It begins when the job has been submitted.
 };
 
 struct JobHabits {
@@ -36,6 +38,7 @@ struct JobHabits {
   double rate = 0;
   uint64_t mark = 0;  // a classic job scales: each task gets at most so many tuples/s, and half of it at least
   Oddity oddity = Oddity::kNone;
+  bool endless = false;
   uint64_t size = 3;  // the most stages, and the most tasks of each; at least 2
 };
 
@@ -43,7 +46,9 @@ std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random);
 bool is_lying(const std::string& job_text);
 bool names_nondeterminism(std::string_view error);
 void vary_lie(Graph* graph, Incarnation incarnation);  // Leaves other jobs as they are.
-// Reads `inputs`, which all lie in `folder`, in the order of their names.
-RandomJob random_job(const std::string& folder, const std::vector<InputText>& inputs, const JobHabits& habits,
+bool may_be_overtaken(const std::string& job_text);    // Its stream's retention is meant to be too short.
+constexpr std::string_view kBriefStream = "brief-";    // The names of such streams begin with this.
+// `source` is as a person types it, and yields `inputs` in their order.
+RandomJob random_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
                      io::SimRandom* random);
 }  // namespace rs::sim

@@ -13,7 +13,8 @@ Status node_is_dead() { return make_error(ErrorId::kUnreachable, "the node is de
 
 StreamPort::StreamPort(io::SimWorld* world, NodeCluster* cluster)
     : world_(*world), cluster_(*cluster), random_(world->seed, "stream port") {
-  cluster->dies = [this](size_t node) {
+  cluster->dies = [this, before = cluster->dies](size_t node) {
+    if (before) before(node);
     std::vector<uint64_t> lost;
     for (const auto& [id, flight] : flights_)
       if (flight.node == node) lost.push_back(id);

@@ -12,7 +12,7 @@
 namespace rs::sim {
 class StreamPort {
  public:
-  StreamPort(io::SimWorld* world, NodeCluster* cluster);  // Takes over the cluster's `dies`.
+  StreamPort(io::SimWorld* world, NodeCluster* cluster);  // Adds itself to the cluster's `dies`.
 
   // `done` runs later, outside of all nodes. If the node is dead or dies, it gets kUnreachable.
   void send(storage::Request request, storage::Service::Done done);
