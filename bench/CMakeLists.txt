@@ -27,6 +27,10 @@ target_link_libraries(bench_unlogged PRIVATE cli)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_report_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/report_test.py)
   rs_test(bench_plots_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/plots_test.py)
+  rs_test(bench_streams_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/streams_test.py)
+  rs_test(bench_streams_short TIMEOUT 300 LABEL bench ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/streams.py --short -k latency,backlog,silence,soak
+          --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_short TIMEOUT 300 LABEL bench ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/run --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_queries_short TIMEOUT 300 LABEL bench ALONE

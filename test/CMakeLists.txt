@@ -68,6 +68,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(failures TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/failures --binary $<TARGET_FILE:rainstorm>)
     rs_test(live TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/live --binary $<TARGET_FILE:rainstorm>)
     rs_test(streams TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/streams --binary $<TARGET_FILE:rainstorm>)
+    rs_test(demo_live TIMEOUT 300 LABEL job CLUSTER COMMAND ${tests}/demo --live --binary $<TARGET_FILE:rainstorm>)
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER
             COMMAND ${tests}/chaos/jobs --short --binary $<TARGET_FILE:rainstorm>)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "base/check.h"
 
 namespace rs::hydfs {
@@ -215,8 +214,8 @@ void Server::look(GroupId group, const LookAsk& look, LogIndex commit, Reply rep
     if (file != nullptr) reply.files.push_back(fact(*file));
     return done(std::move(reply));
   }
-  for (const FileRow* file : table.files(commit)) {
-    if (!absl::StartsWith(file->name, look.name) || file->name <= look.after) continue;
+  for (const FileRow* file : table.files_below(look.name, commit)) {
+    if (file->name <= look.after) continue;
     reply.more = reply.files.size() == kMaxFacts;
     if (reply.more) break;
     reply.files.push_back(fact(*file));
