@@ -171,6 +171,10 @@ StatusOr<ApiReply> post_stream_lines(const ApiRequest& request, const NodeServic
   StatusOr<std::string> text = std::move(request.http.body);
   if (says_gzip || text->starts_with("\x1f\x8b")) text = streams->gunzip(*text, kMaxIngestTextBytes);
   if (!text.ok()) return stream_problem(text.status());
+  if (!streams->is_plain_text(*text))
+    return stream_problem(make_error(ErrorId::kApiRequest, "the body is compressed, binary or in UTF-16",
+                                     {{"next", "send lines of UTF-8, plain or compressed with gzip"}}),
+                          kUnsupportedMediaType);
   if (!text->empty() && !text->ends_with('\n')) text->push_back('\n');
   if (!append.spans.empty()) append.spans[0].bytes = text->size();
   append.upload = streams->new_id();

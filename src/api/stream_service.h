@@ -21,6 +21,7 @@ class StreamService {
   virtual Uuid new_id() = 0;
   // Fails with kApiRequest, or with kStreamAppendSize if the text has more than `max_bytes`.
   virtual StatusOr<std::string> gunzip(std::string_view compressed, size_t max_bytes) = 0;
+  virtual bool is_plain_text(std::string_view body) = 0;  // False if it is compressed, an archive or in UTF-16.
 };
 
 // One line of JSON: the schema Stream of docs/api/openapi.yaml.

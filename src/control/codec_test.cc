@@ -77,6 +77,24 @@ TEST(ControlCodec, ARecordOfTheFirstFormatIsRead) {
   EXPECT_EQ(encode_record(record), bytes) << "and nodes of that version read it as long as its layout stays";
 }
 
+TEST(ControlCodec, OnlyLiveJobsNeedTheThirdFormat) {
+  JobRecord record{.id = "j1", .minted = 1, .processes = {{{1, 1}, Incarnation(1)}}};
+  record.sink = "stream";
+  record.endless = true;
+  EXPECT_EQ(encode_record(record)[0], 3);
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+  ProcessReport report{.job = "j1", .incarnation = Incarnation(1)}, read;
+  report.lag_bytes = 7;
+  report.expiring_bytes = 5;
+  std::string bytes;
+  encode_report(report, &bytes);
+  ByteReader in(bytes);
+  ASSERT_TRUE(decode_report(&in, &read));
+  EXPECT_EQ(bytes[0], 3);
+  EXPECT_EQ(read.lag_bytes, 7u);
+  EXPECT_EQ(read.expiring_bytes, 5u);
+}
+
 TEST(ControlCodec, ARecordWithImpossibleIncarnationsIsDamaged) {
   JobRecord record{.id = "j1", .minted = 2, .processes = {{{1, 1}, Incarnation(1)}, {{1, 1}, Incarnation(2)}}};
   std::string node;

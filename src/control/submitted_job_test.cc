@@ -54,6 +54,21 @@ TEST(SubmittedJob, OnlyAQuarantineOrLimitsNeedTheThirdFormat) {
   EXPECT_EQ(read.quarantine.value().file, job.quarantine->file);
 }
 
+TEST(SubmittedJob, OtherConnectorsNeedTheFourthFormat) {
+  auto plan = plan_cluster_job(parse_job("stream:a | count > stream:b").value(), {}, {.output = "b"}).value();
+  SubmittedJob job{.id = "j1", .key = "secret", .graph = std::move(plan.graph), .processes = std::move(plan.processes)};
+  job.graph.source.config = "an extent";
+  job.graph.tasks.back().sink->config = "an id";
+  EXPECT_EQ(encode_job(job)[0], 4);
+  const SubmittedJob read = decode_job(encode_job(job)).value();
+  EXPECT_EQ(read.graph.source.names, std::vector<std::string>{"a"});
+  EXPECT_EQ(read.graph.source.config, "an extent");
+  EXPECT_TRUE(read.graph.source.endless);
+  EXPECT_EQ(read.graph.tasks.back().sink->config, "an id");
+  job.graph.source.connector = "of a later version";
+  EXPECT_EQ(error_id(decode_job(encode_job(job)).status()), ErrorId::kJournalFormat);
+}
+
 TEST(SubmittedJob, AnotherVersionIsNamed) {
   std::string bytes = encode_job(submitted_job());
   bytes[0] = 9;

@@ -175,8 +175,7 @@ class EmbeddedRun {
     record_.packed = site_.packed;
     record_.quarantine = site_.quarantine;
     RS_RETURN_IF_ERROR(plan());
-    RS_RETURN_IF_ERROR(check_programs_exist(plan_));
-    return cluster_.resolve_source(&record_);
+    return check_programs_exist(plan_);
   }
 
   // A state belongs to one job, so what helps against a bad line is no use to one that has begun.
@@ -190,9 +189,20 @@ class EmbeddedRun {
       return make_error(report.row->id, report.message, details);
     }
     const bool of_tuple = std::count(std::begin(kOfTuples), std::end(kOfTuples), report.row->id) > 0;
-    if (!options_.state || !of_tuple || !options_.quarantine.empty()) return status;
+    const bool of_stream =
+        resumed_ && (report.row->id == ErrorId::kStreamMissing || report.row->id == ErrorId::kStreamExpired);
+    if (!of_stream && (!options_.state || !of_tuple || !options_.quarantine.empty())) return status;
     ErrorDetails details = report.details;
     std::erase_if(details, [](const auto& detail) { return detail.first == "next"; });
+    if (report.row->id == ErrorId::kStreamMissing)
+      details.emplace_back("note",
+                           "the state belongs to a stream that was removed; a new one of that name does not count");
+    if (of_stream) {
+      details.emplace_back("next", "--fresh discards the state, and reads the source again from its start");
+      return make_error(report.row->id, report.message, details);
+    }
+    if (report.row->id == ErrorId::kLineTooLong && options_.max_line_bytes < kLargestLineLimitBytes)
+      details.emplace_back("note", "with a higher limit, up to --max-line 16MiB, the same state continues");
     details.emplace_back("next",
                          "a state keeps to its job: begin it anew with --fresh --on-error quarantine:FILE, or with a "
                          "filter before this stage");
@@ -247,6 +257,7 @@ class EmbeddedRun {
   // A job that is refused neither leaves a new state behind nor discards an old one.
   Status open_state() {
     if (options_.fresh) RS_RETURN_IF_ERROR(plan_as_new());
+    if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_source(&record_));
     const bool folder_existed = directory_->stat(*options_.state).ok();
     StatusOr<std::unique_ptr<StateFolder>> state =
         StateFolder::lock(*options_.state, random_->next(), directory_.get());
@@ -279,6 +290,7 @@ class EmbeddedRun {
       const bool has_next = !is_stream && has_other_parallelism(*recorded, now);  // a stream can't be read twice
       if (!has_next) RS_RETURN_IF_ERROR(check_same_job(*recorded, now));
       record_ = **std::move(record);
+      resumed_ = true;
       if (has_next) next_ = fixed_;
       plan_as_recorded(*recorded);
       RS_RETURN_IF_ERROR(check_same_options());
@@ -718,6 +730,7 @@ class EmbeddedRun {
   StateJob record_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
+  bool resumed_ = false;   // The state was made by an earlier run.
   SinkSpecPhysical sink_;  // Of the plan that ran last.
 };
 }  // namespace

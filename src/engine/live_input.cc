@@ -8,7 +8,8 @@
 
 namespace rs {
 namespace {
-constexpr int64_t kNapNs = 1'000'000, kLongNapNs = 4'000'000, kIdleNs = 1'000'000'000;
+// A source that has to be polled is polled less often the longer it has been silent: every 4 ms after a second.
+constexpr int64_t kNapNs = 1'000'000, kLongestNapNs = 20'000'000, kNapsPerSilence = 250;
 }  // namespace
 
 // After t seconds exactly floor(t * rate) lines have been allowed, however late each step comes.
@@ -28,7 +29,8 @@ LiveInput::Piece LiveInput::pace(const Offer& offer, int64_t now_ns, int64_t wak
   }
   waits_ = true;
   if (waiting_since_ns_ < 0) waiting_since_ns_ = now_ns;
-  if (wake_ns == 0) wake_ns = now_ns + (now_ns - waiting_since_ns_ > kIdleNs ? kLongNapNs : kNapNs);
+  if (wake_ns == 0)
+    wake_ns = now_ns + std::clamp((now_ns - waiting_since_ns_) / kNapsPerSilence, kNapNs, kLongestNapNs);
   return {offer, wake_ns};
 }
 

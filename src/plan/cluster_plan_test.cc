@@ -53,7 +53,7 @@ TEST(ClusterPlan, AStageThatMayGrowHasTasksOfItsOwn) {
   EXPECT_EQ(processes("hydfs:a | 1-4x grep x > hydfs:out"), "source.0 grep.0 sink.0; rotate; one");
   EXPECT_EQ(processes("hydfs:a | 1-4x count > hydfs:out"), "source.0 count.0 sink.0; key; one");
   EXPECT_EQ(one_line(*parse_job("hydfs:a | 2-16x count > hydfs:out")), "hydfs:a | 2-16x count > hydfs:out");
-  EXPECT_EQ(error_id(check_one_number(*parse_job("file:a | 2-16x count"))), ErrorId::kBadParallel);
+  EXPECT_EQ(error_id(check_runs_here(*parse_job("file:a | 2-16x count"))), ErrorId::kBadParallel);
 }
 
 TEST(ClusterPlan, InAFolderEachTaskWritesAFileOfItsOwn) {

@@ -8,8 +8,7 @@
 namespace rs {
 namespace {
 std::string show(const SourceSpec& source) {
-  constexpr const char* kNames[] = {"file", "dir", "tail", "stdin", "hydfs"};
-  std::string text = kNames[static_cast<int>(source.kind)];
+  std::string text = source.scheme;
   for (const PathPattern& path : source.paths) text += (path.glob ? " glob=" : " ") + path.text;
   return text;
 }
@@ -63,6 +62,8 @@ TEST(ParseJob, SourcesAndSinks) {
       {"> file:x", "stdin\ninto x"},
       {"hydfs:logs/ hydfs:a | count > hydfs:b", "hydfs logs/ a\nverb [count]\ninto b"},
       {"hydfs:a | count > hydfs:b/", "hydfs a\nverb [count]\ninto b/"},
+      {"stream:a from=10m until=end | count > stream:b", "stream a\nverb [count]\ninto b"},
+      {"tail:hydfs:logs/ tail:hydfs:a > hydfs:b", "tail:hydfs logs/ a\ninto b"},
       {"file:a:b > file:'c>d'", "file a:b\ninto c>d"},
       {"file:a>file:b", "file a\ninto b"},
       {"file:/a/b.txt|identity>file:/c", "file /a/b.txt\nverb [identity]\ninto /c"},

@@ -56,7 +56,7 @@ TEST(NodeMessage, TheLongestFitItsBound) {
   const std::string piece(kMaxPieceBytes, 'p');
   const io::Frame sink = encode_message(AppendSink{TaskId(UINT32_MAX), std::string(100'000, 't'), piece, true});
   EXPECT_LE(sink.body.size(), bounds.at(sink.type));
-  const io::Frame input = encode_message(InputBytes{UINT64_MAX, piece, ""});
+  const io::Frame input = encode_message(storage_reply(UINT64_MAX, storage::Bytes{piece}));
   EXPECT_LE(input.body.size(), bounds.at(input.type));
   const io::Frame found = encode_message(LogRecords{TaskId(1), UINT64_MAX, {piece, std::string(kMaxRecordBytes, 'r')}});
   EXPECT_LE(found.body.size(), bounds.at(found.type));

@@ -53,7 +53,7 @@ class StreamAppender {
 
   Status open_input() {
     if (command_.words.size() == 1 || command_.words[1] == "-") {
-      input_ = backend_.std_in();
+      input_ = as_text(backend_.std_in(), input_name_);
       return Ok();
     }
     input_name_ = command_.words[1];

@@ -93,11 +93,12 @@ Status StreamSource::take_range(const storage::Range& range) {
   range_ = {std::max(range_.first, range.first), std::max(range_.end, range.end), range.expiring};
   if (!extent_.end) known_end_ = std::max(known_end_, range_.end);
   if (broken(Variant::kStreamSkipsExpired) && next_.offset < range_.first) next_ = {range_.first};
-  report_lag();
   const uint64_t missed_end = std::min(range_.first, known_end_);
-  if (next_.offset >= missed_end) return Ok();
-  return overtaken(target_.name, absl::StrCat("it missed the ", missed_end - next_.offset, " bytes from offset ",
-                                              next_.offset, " to ", missed_end));
+  if (next_.offset < missed_end)
+    return overtaken(target_.name, absl::StrCat("it missed the ", missed_end - next_.offset, " bytes from offset ",
+                                                next_.offset, " to ", missed_end));
+  report_lag();
+  return Ok();
 }
 
 void StreamSource::report_lag() {
@@ -180,7 +181,10 @@ Status StreamSource::read(const Split& split, Purpose, const Lines& lines) {
     const uint64_t nominal = std::min(split.end, at + kReadBytes);
     const uint64_t newline = cache_.find_newline(nominal - 1, split.end);
     const uint64_t upto = newline < split.end ? newline + 1 : end;
-    if (upto - nominal > longest) return line_too_long(absl::StrCat(name_, ", byte ", nominal), longest);
+    if (upto - nominal > longest) {
+      cache_.copy(at, nominal, &buffer_);
+      return line_too_long(absl::StrCat(name_, ", byte ", at + buffer_.rfind('\n') + 1), longest);
+    }
     cache_.copy(at, upto, &buffer_);
     RS_RETURN_IF_ERROR(lines(at, buffer_));
     at = upto;

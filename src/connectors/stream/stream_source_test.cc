@@ -108,7 +108,8 @@ TEST(StreamPositionTest, RandomValuesRoundTrip) {
   io::SimRandom random(1, "positions");
   for (int round = 0; round < 500; ++round) {
     const uint64_t offset = random.below(uint64_t{2} << random.below(62));
-    const StreamPosition position = decode_stream_position(encode_position({offset, round % 2 == 0})).value();
+    const StreamPosition position =
+        decode_stream_position(encode_position(StreamPosition{offset, round % 2 == 0})).value();
     EXPECT_EQ(position.offset, offset);
     EXPECT_EQ(position.at_line, round % 2 == 0);
     const StreamExtent extent{derived_uuid("id"), offset, round % 3 == 0 ? std::optional(2 * offset) : std::nullopt};

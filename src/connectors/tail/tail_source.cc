@@ -34,12 +34,13 @@ class TailSource final : public Source {
   StatusOr<int64_t> discover() override {
     const int64_t now_ns = context_.clock->now_ns();
     RS_RETURN_IF_ERROR(tail().look(now_ns, context_.clock->wall_ns()));
-    return now_ns + kStalledLookNs;
+    return now_ns + (silent_ ? 2 : 1) * kStalledLookNs;
   }
 
   StatusOr<Offer> poll(const Demand& demand) override {
     RS_ASSIGN_OR_RETURN(whole, tail().peek());
-    if (whole.empty()) return Offer{.kind = Offer::Kind::kRetry};
+    silent_ = whole.empty();
+    if (silent_) return Offer{.kind = Offer::Kind::kRetry};
     const std::string_view lines = first_lines(whole, demand.lines);
     const Split split = tail().consume(lines);
     return Offer{Offer::Kind::kSplit, split.file, split.begin, split.end, lines};
@@ -78,6 +79,7 @@ class TailSource final : public Source {
 
   const SourceContext context_;
   std::optional<Tail> tail_;
+  bool silent_ = false;                    // The last poll found no line.
   std::map<uint64_t, std::string> texts_;  // The recorded lines of small splits that are not acknowledged, by number.
 };
 }  // namespace

@@ -7,10 +7,25 @@
 namespace rs {
 namespace {
 constexpr char kQuestionFormat = 1;
-constexpr char kLongAnswerFormat = 2;  // For each job its missing numbers follow; written only if one has some.
+constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3;  // Each adds fields for every job.
 
-bool needs_long_format(const NodeAnswer& answer) {
-  return std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.missing_numbers > 0; });
+// An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
+char answer_format(const NodeAnswer& answer) {
+  char format = kQuestionFormat;
+  for (const JobInfo& job : answer.answer.jobs) {
+    if (job.endless || job.sink != JobInfo().sink || job.lag_bytes > 0 || job.expiring_bytes > 0)
+      return kLiveAnswerFormat;
+    if (job.missing_numbers > 0) format = kLongAnswerFormat;
+  }
+  return format;
+}
+
+template <class Fields>
+void later_job_fields(char format, std::vector<JobInfo>* jobs, Fields& f) {
+  for (JobInfo& job : *jobs) {
+    if (format >= kLongAnswerFormat) f(job.missing_numbers);
+    if (format >= kLiveAnswerFormat) f(job.sink, job.endless, job.lag_bytes, job.expiring_bytes);
+  }
 }
 }  // namespace
 
@@ -40,9 +55,10 @@ void fields_of(NodeAnswer& answer, Fields& f) {
 
 std::string encode(const NodeQuestion& question) { return kQuestionFormat + write_fields(question); }
 std::string encode(const NodeAnswer& answer) {
-  if (!needs_long_format(answer)) return kQuestionFormat + write_fields(answer);
-  std::string bytes = kLongAnswerFormat + write_fields(answer);
-  for (const JobInfo& job : answer.answer.jobs) put_varint(&bytes, job.missing_numbers);
+  std::string bytes = answer_format(answer) + write_fields(answer);
+  std::vector<JobInfo> jobs = answer.answer.jobs;
+  StructWriter writer(&bytes);
+  later_job_fields(answer_format(answer), &jobs, writer);
   return bytes;
 }
 bool decode(std::string_view bytes, NodeQuestion* question) {
@@ -53,8 +69,7 @@ bool decode(std::string_view bytes, NodeAnswer* answer) {
   const char format = in.fixed<char>();
   StructReader reader(&in);
   reader(*answer);
-  if (format == kLongAnswerFormat)
-    for (JobInfo& job : answer->answer.jobs) reader(job.missing_numbers);
-  return reader.ok() && in.done() && format == (needs_long_format(*answer) ? kLongAnswerFormat : kQuestionFormat);
+  later_job_fields(format, &answer->answer.jobs, reader);
+  return reader.ok() && in.done() && format == answer_format(*answer);
 }
 }  // namespace rs

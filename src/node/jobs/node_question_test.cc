@@ -6,8 +6,29 @@ namespace rs {
 namespace {
 // Who asks another node than the leader gets the same answer.
 TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
-  const JobInfo job{
-      "j7", "hydfs:a | count", "FAILED", "why", "exactly-once", "out", 1, 2, 3, 4.5, 6, 7, 8, 9, 10, 11, 12, 14, 13.5};
+  const JobInfo job{"j7",
+                    "hydfs:a | count",
+                    "FAILED",
+                    "why",
+                    "exactly-once",
+                    "out",
+                    1,
+                    2,
+                    3,
+                    4.5,
+                    6,
+                    7,
+                    8,
+                    9,
+                    10,
+                    11,
+                    12,
+                    14,
+                    13.5,
+                    "stream",
+                    true,
+                    15,
+                    16};
   const JobTask task{"j7", 1, 2, "n3", 4, "count", "jobs/j7/count.0.log", "running", 5, 6.5, 7.5, 0.5, 0.25, 8, 9};
   NodeAnswer read;
   ASSERT_TRUE(decode(encode(NodeAnswer{.id = 8, .trouble = "none", .answer = {{job}, {task}}}), &read));
@@ -15,7 +36,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   EXPECT_EQ(read.trouble, "none");
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
-               tasks, restarts, duplicates, missing, rate] =
+               tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring] =
       read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
@@ -24,7 +45,8 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   EXPECT_EQ(std::tie(in, out, bytes, total, tasks, restarts, duplicates, rate),
             std::tie(job.tuples_in, job.tuples_out, job.bytes_in, job.bytes_total, job.tasks, job.restarts,
                      job.duplicates_rejected, job.rate));
-  EXPECT_EQ(missing, job.missing_numbers);
+  EXPECT_EQ(std::tie(missing, sink, endless, lag, expiring),
+            std::tie(job.missing_numbers, job.sink, job.endless, job.lag_bytes, job.expiring_bytes));
   ASSERT_EQ(read.answer.tasks.size(), 1U);
   const auto& [of, stage, number, node, pid, operation, log, runs, incarnation, pace, pace_out, busy, blocked, keys,
                kept] = read.answer.tasks[0];

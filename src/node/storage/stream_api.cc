@@ -17,6 +17,10 @@ Uuid StreamApi::new_id() {
   return random_uuid(high, deps_.random.next());
 }
 
+bool StreamApi::is_plain_text(std::string_view body) {
+  return packing_of(body.substr(0, kSignatureBytes)) == Packing::kNone;
+}
+
 StatusOr<std::string> StreamApi::gunzip(std::string_view compressed, size_t max_bytes) {
   const auto malformed = [](const std::string& why) {
     return make_error(ErrorId::kApiRequest, "the body is not valid gzip: " + why);

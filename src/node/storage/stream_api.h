@@ -11,6 +11,7 @@ class StreamApi final : public StreamService {
   std::unique_ptr<FileOperation> list() override;
   Uuid new_id() override;
   StatusOr<std::string> gunzip(std::string_view compressed, size_t max_bytes) override;
+  bool is_plain_text(std::string_view body) override;
 
  private:
   const files::Deps& deps_;

@@ -140,10 +140,11 @@ void JobClients::submit(size_t number, NodeCore& core) {
 }
 
 // A job that never ends is drained once its output is complete. Its last input line changes the output, so it has
-// then read everything.
+// then read everything, unless its stages drop all lines.
 void JobClients::drain_if_complete(Reader* reader) {
   const RandomJob& job = *reader->expected;
   if (reader->ended || job.feed == nullptr || !job.feed->is_done() || world_.clock.now_ns() < reader->drain_ns) return;
+  reader->stopped |= job.expected.lines.empty();
   reader->drain_ns = world_.clock.now_ns() + kAgainNs;
   if (wrong_whole(job.expected, reader->content).empty())
     request({.kind = JobOrder::Kind::kStop, .job = reader->id, .drain = true});

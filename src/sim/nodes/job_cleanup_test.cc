@@ -27,6 +27,7 @@ class JobCleanupTest : public testing::Test {
     job.graph.tasks[1].outputs = {{.channels = {ChannelId(1)}}};
     job.graph.tasks[2].in = {ChannelId(1)};
     job.graph.sources = {TaskId(0)};
+    job.graph.source.connector = "hydfs";
     for (const std::string name : {"in", ".jobs/uploads/7/in"}) {
       job.graph.files.push_back({.path = name});
       job.inputs.push_back(make(name, "line\n"));
