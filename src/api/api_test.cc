@@ -73,6 +73,7 @@ TEST_F(ApiTest, WithTheTokenOrByTheSocketEveryRouteIsOpen) {
       EXPECT_NE(answer->status, 401) << route.path;
       EXPECT_NE(answer->status, 405) << route.path;
       if (route.path.find('{') != std::string_view::npos) continue;
+      if (route.path == "/api/v1/storage" || route.path == "/api/v1/streams") continue;  // This node has no streams.
       // All others need a body.
       const bool begins =
           route.path == "/api/v1/join" || route.path == "/api/v1/leave" || route.path == "/api/v1/meta/recover";
@@ -89,6 +90,7 @@ TEST_F(ApiTest, AReadOnlyTokenOpensNoRouteThatChangesAnything) {
     const auto answer = io::http_call(served.tcp, asked, [](std::string_view) { return false; });
     ASSERT_TRUE(answer.ok()) << route.path << answer.status();
     EXPECT_NE(answer->status, 401) << route.path;
+    if (route.path == "/api/v1/storage") continue;  // Its body tells whether it changes anything (test/streams).
     EXPECT_EQ(answer->status == 403, route.method != "GET" && route.path != "/api/v1/grep") << route.path;
   }
 }

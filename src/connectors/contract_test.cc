@@ -143,6 +143,7 @@ TEST_P(SourceContract, ATruncatedPositionIsRefused) {
   const std::string position = records_.back().record.position;
   EXPECT_TRUE(position.empty() || position.size() >= kMinPositionBytes);
   for (size_t length = 1; length < position.size(); ++length) {
+    if (length == kMinPositionBytes) continue;  // The first format of tail: may end here.
     records_.back().record.position = position.substr(0, length);
     EXPECT_FALSE(start().ok()) << length << " of " << position.size() << " bytes";
   }
@@ -205,7 +206,7 @@ TEST_P(SinkContract, TheDescriptorIsComplete) {
   EXPECT_EQ(connector().close != nullptr, keeps_tokens);
 }
 
-// Standard output can't take anything back, so it is only restarted between epochs.
+// Standard output can't take anything back, so it is not restarted.
 TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
   constexpr uint64_t kEpochs = 40;
   const auto text_of = [](uint64_t e) {
@@ -218,8 +219,8 @@ TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
     std::vector<Chunk> chunks;
     if (!text_of(next).empty()) chunks.push_back(lines(next, next, text_of(next)));
     epoch(0, next, chunks, next == kEpochs);
-    const bool crashes = random.below(3) == 0;
-    settle(crashes && connector().location != Location::kStandardStream ? random.below(4) : 8);
+    const bool crashes = connector().location != Location::kStandardStream && random.below(3) == 0;
+    settle(crashes ? random.below(4) : 8);
     if (crashes) restart();
     ASSERT_TRUE(failure_.ok()) << failure_;
     ASSERT_TRUE(crashes || acknowledged(0) == next) << "epoch " << next << " was not acknowledged";

@@ -86,11 +86,12 @@ class SourceRig : public testing::Test {
   StatusOr<Blocks> read(const Split& split) {
     while (!source_->fetch(split)) storage_.answer();
     Blocks blocks;
-    RS_RETURN_IF_ERROR(source_->read(split, Source::Purpose::kProcess, [&](uint64_t offset, std::string_view lines) {
+    const Status status = source_->read(split, Source::Purpose::kProcess, [&](uint64_t offset, std::string_view lines) {
       blocks.emplace_back(offset, lines);
       return Ok();
-    }));
+    });
     source_->release(split);
+    RS_RETURN_IF_ERROR(status);
     return blocks;
   }
 

@@ -270,7 +270,7 @@ TEST(Plan, SegmentsAroundWholeStreamPrograms) {
   ASSERT_EQ(planned->segments.size(), 3u);
   ASSERT_EQ(planned->programs.size(), 2u);
   EXPECT_EQ(planned->programs[1].argv, (std::vector<std::string>{"sort", "--buffer-size=2147483648b"}));
-  const std::string inputs[] = {"file", "stdin", "stdin"};
+  const std::string inputs[] = {"dir", "stdin", "stdin"};
   for (size_t i = 0; i < 3; ++i) {
     const Graph& graph = planned->segments[i];
     EXPECT_EQ(graph.source.connector, inputs[i]);

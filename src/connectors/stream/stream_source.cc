@@ -135,7 +135,9 @@ StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
   if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
   RS_CHECK(!whole->text.empty(), "a stream ends with a whole line");
   const bool skips = !next_.at_line;
-  const std::string_view text = first_lines(whole->text, skips ? 1 : lines);
+  // The split is no longer than the first block that read() would make of it.
+  const size_t block_end = std::min(whole->text.find('\n', kReadBytes - 1), whole->text.size() - 1) + 1;
+  const std::string_view text = first_lines(whole->text.substr(0, block_end), skips ? 1 : lines);
   next_ = {from + text.size()};
   if (skips) return poll({.lines = lines});
   return Offer{Offer::Kind::kSplit, kAtLine, from, next_.offset, text};
