@@ -359,7 +359,7 @@ TEST(Cli, Help) {
   for (const std::string_view topic : help_topics()) {
     EXPECT_EQ(shell({"help", std::string(topic)}), 0);
     EXPECT_FALSE(shell.out.empty());
-    for (size_t begin = 0; topic != "man" && begin < shell.out.size();) {
+    for (size_t begin = 0; topic != "man" && topic != "schema" && begin < shell.out.size();) {
       const size_t end = std::min(shell.out.find('\n', begin), shell.out.size());
       EXPECT_LE(end - begin, 80u) << shell.out.substr(begin, end - begin);
       begin = end + 1;

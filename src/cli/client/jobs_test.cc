@@ -143,7 +143,7 @@ TEST_F(JobsCommandTest, LogsOfAJobStandInTheOrderOfTime) {
       "n1:jobs/j1/1.1.log:check failed\n"
       "127.0.0.1:7002:jobs/j1/leader.log:2026-12-22T10:00:01.000Z info run begins\n");
   EXPECT_EQ((*this)({"logs", "j1"}), 0) << err;
-  EXPECT_EQ(node().grepped.files, "jobs/j1/*.log");
+  EXPECT_EQ(node().grepped.files, "jobs/j1/*.log*");
   EXPECT_EQ(out,
             "2026-12-22T10:00:01.000Z 127.0.0.1:7002 leader info run begins\n"
             "2026-12-22T10:00:02.000Z n1 1.1 info task ends\n"

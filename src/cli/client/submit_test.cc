@@ -233,7 +233,7 @@ TEST_F(SubmitTest, WhatAJobWaitsForIsTold) {
 TEST_F(SubmitTest, WhatCannotRunOnACluster) {
   const std::pair<const char*, const char*> rows[] = {
       {"hydfs:a | count > file:b", "> hydfs:NAME"},
-      {"tail:a | count", "rainstorm run follows it here"},
+      {"tail:a | count", "ship it with rainstorm run"},
       {"job.yaml", "submit takes a job as a line"},
       {"hydfs:a | | count", "next"},
       {"file:/there/is/no/such/file | sort", "give it the result: rainstorm submit '...' | sort"},  // before it is sent
