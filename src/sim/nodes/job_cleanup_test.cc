@@ -12,6 +12,13 @@
 
 namespace rs::sim {
 namespace {
+struct NoStreams final : storage::Service {
+  std::unique_ptr<storage::Call> call(storage::Request, Done) override {
+    ADD_FAILURE() << "a job that writes a file sends no storage request";
+    return nullptr;
+  }
+} no_streams;
+
 class JobCleanupTest : public testing::Test {
  protected:
   JobCleanupTest() {
@@ -107,7 +114,8 @@ class JobCleanupTest : public testing::Test {
     FileLife& node = fs.cluster.life(leader);
     const files::Deps deps{node.files(), fs.world.clock, fs.random, fs.deps->view, fs.deps->news};
     std::unique_ptr<JobCleanup> cleanup;
-    node.command([&](auto&) { cleanup = std::make_unique<JobCleanup>(deps, [this](const auto&) { ++commits; }); });
+    node.command(
+        [&](auto&) { cleanup = std::make_unique<JobCleanup>(deps, &no_streams, [this](const auto&) { ++commits; }); });
     const int64_t end_ns = fs.world.clock.now_ns() + ns;
     while (fs.world.clock.now_ns() < end_ns) {
       between();
