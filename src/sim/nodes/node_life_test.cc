@@ -72,7 +72,12 @@ TEST_F(NodesTest, ASubmissionWithoutAnOutcomeIsNotRefused) {
   ASSERT_TRUE(begin_jobs());
   std::unique_ptr<JobOperation> submission;
   cluster[1].order([&](NodeCore& core) { submission = JobApi(core.jobs()).begin(kSubmitted); });
-  ASSERT_TRUE(run([this] { return !cluster.meta().table().below(kJobKeys).empty(); }));
+  const auto is_recorded = [this] { return !cluster.meta().table().below(kJobKeys).empty(); };
+  cluster.serve = [&](size_t serving, NodeCore&) {  // A submission advances when it is polled.
+    if (serving == 1 && submission && !is_recorded()) submission->poll();
+  };
+  ASSERT_TRUE(run(is_recorded));
+  cluster.serve = [](size_t, NodeCore&) {};
   const Uuid& node = cluster[1].core().files().files().host().options().node;
   cluster.meta().cut_off(derived_uuid(uuid_text(node) + " jobs"));
   ASSERT_TRUE(eventually(1, [&](NodeCore&) {
