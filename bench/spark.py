@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs three jobs once with each engine, compares the answers, and writes the times into docs/spark.md."""
+"""Runs three jobs once with each engine, compares the answers, and writes the times into docs/using/spark.md."""
 from __future__ import annotations
 
 import argparse
@@ -50,7 +50,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(dir=ROOT / "build") as folder:
         figures = table(options.binary, 1_000_000 if options.short else 64_000_000, Path(folder))
     print(figures)
-    page, mark = ROOT / "docs/spark.md", "<!-- bench/spark.py -->\n"
+    page, mark = ROOT / "docs/using/spark.md", "<!-- bench/spark.py -->\n"
     before, _, after = page.read_text().split(mark)
     if not options.short:
         page.write_text(mark.join([before, f"\n{figures}\n", after]))

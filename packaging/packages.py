@@ -55,7 +55,8 @@ def installed_tree() -> Iterator[Path]:
         for step in (["--preset", "release", "--log-level=WARNING"], ["--build", "build/release", "-t", "rainstorm_static"]):
             subprocess.run(["cmake", *step], cwd=ROOT, stdout=sys.stderr, check=True)
     except (OSError, subprocess.CalledProcessError) as error:
-        sys.exit(f"{error}\nThe build needs Debian 12 and the packages that `./dev setup` installs; see docs/install.md.")
+        sys.exit(f"{error}\nThe build needs Debian 12 and the packages that `./dev setup` installs; "
+                 "see docs/operating/install.md.")
     os.umask(0o022)
     with tempfile.TemporaryDirectory() as scratch:
         tree = Path(scratch, NAME)

@@ -27,7 +27,7 @@ rainstorm node watch             each join, leave, suspicion, refutation,
                                  failure, switch and drop as it happens
 rainstorm node recover-meta [LOST-NODE ...]
                                  refill an empty or restored meta store from
-                                 the nodes' copies (docs/meta-store.md)
+                                 the nodes' copies (docs/operating/meta-store.md)
 rainstorm node run [OPTIONS]     be a node (rainstorm help node-run)
 rainstorm node init              set up real machines (rainstorm help machines)
 

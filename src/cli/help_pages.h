@@ -109,8 +109,8 @@ Sinks:
 $SINKS
 Settings follow the name: stream:web from=latest. With a source that never ends,
 results by key are written whenever they change. `run` reaches the streams and
-files of a cluster too, and waits while the cluster is away. See docs/logs.md
-for tail:, and docs/streams.md for stream: and tail:hydfs:.
+files of a cluster too, and waits while the cluster is away. See docs/using/logs.md
+for tail:, and docs/using/streams.md for stream: and tail:hydfs:.
 
   rainstorm run --state ship 'tail:/var/log/nginx/*.log > stream:web'
   rainstorm submit --detach 'stream:web | grep " 500 " > stream:errors'
@@ -212,7 +212,7 @@ may only grow: a rotation stops the job. --state X keeps the checkpoint in the
 folder X.spark.
 
 Refused: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
---profile, and without tail: also --state and --emit changes. docs/spark.md has
+--profile, and without tail: also --state and --emit changes. docs/using/spark.md has
 the full list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py

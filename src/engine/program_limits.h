@@ -1,4 +1,4 @@
-// What the user allows one run of a program, with all that it forks. 0 stands for the default (docs/programs.md).
+// What the user allows one run of a program, with all that it forks. 0 stands for the default (docs/using/programs.md).
 #pragma once
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-// Writes a job as a PySpark program that needs nothing of RainStorm (docs/spark.md).
+// Writes a job as a PySpark program that needs nothing of RainStorm (docs/using/spark.md).
 #pragma once
 #include <string>
 #include <vector>

@@ -21,7 +21,7 @@ exec {binary} "$@" < "$case/stdin"
 """
 # These commands are about signals, crashes, terminals, limits or endless input, and have no answer to compare.
 WITHOUT_ANSWER = re.compile(r"[^&]& |&$|&-|\b(yes \||tail:|timeout |ulimit |script |mount |unshare |mkfifo |sleep )|FAILPOINT")
-# Tests whose name holds one of these show a difference that docs/spark.md names.
+# Tests whose name holds one of these show a difference that docs/using/spark.md names.
 DIFFERENT = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # No limit of lines.
              "remembers earlier lines", "can tell trials", "if a retry succeeds",  # No trials, and Spark's own retries.
              "a clock, random numbers", "2-16x is refused"]

@@ -5,8 +5,8 @@
 //   meta_gone      an empty one does for good, and an operator orders the recovery
 //   meta_restored  a backup is taken, and takes its place some seconds later; one node's copy ends in between
 //
-// A node that has seen nothing that the new store lacks can't tell it from the right one. As docs/meta-store.md asks of
-// operators, such nodes reach it only after a node that can tell has judged it.
+// A node that has seen nothing that the new store lacks can't tell it from the right one. As
+// docs/operating/meta-store.md asks of operators, such nodes reach it only after a node that can tell has judged it.
 #pragma once
 #include <optional>
 #include <set>
