@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(rainstorm VERSION 0.1.0 LANGUAGES CXX)
+project(rainstorm VERSION 0.3.0 LANGUAGES CXX)
 
 include(cmake/settings.cmake)
 include(cmake/module.cmake)
@@ -28,6 +28,10 @@ rs_module(node     USES api streams worker)
 rs_module(cli      USES node spark)
 rs_embed(cli job_schema.inc job_schema.json.in)
 target_compile_definitions(cli PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
+set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
+add_custom_target(commit BYPRODUCTS ${commit_source}
+                  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
+target_sources(cli PRIVATE ${commit_source})
 rs_module(sim      USES node embedded)
 
 if(RS_SANITIZE)  # These take longest to optimize, and the sanitized tests spend little time in them.

@@ -5,6 +5,7 @@
 #include "cli/client/client.h"
 #include "cli/client/cluster_call.h"
 #include "cli/client/local_file.h"
+#include "cli/commit.h"
 #include "cli/completion.h"
 #include "cli/dev.h"
 #include "cli/exit_codes.h"
@@ -136,8 +137,9 @@ int Commands::explain() {
 }
 
 int Commands::version() {
-  if (invocation_.json) return say(JsonObject().text("version", RAINSTORM_VERSION).str() + "\n");
-  return say(std::string("rainstorm ") + RAINSTORM_VERSION + "\n");
+  if (invocation_.json)
+    return say(JsonObject().text("version", RAINSTORM_VERSION).text("commit", build_commit()).str() + "\n");
+  return say(std::string("rainstorm " RAINSTORM_VERSION " (commit ") + build_commit() + ")\n");
 }
 
 int Commands::plan() {
