@@ -28,27 +28,27 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_report_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/report_test.py)
   rs_test(bench_plots_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/plots_test.py)
   rs_test(bench_streams_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/bench/streams_test.py)
-  rs_test(bench_streams_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_streams_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/streams.py --short -k latency,backlog,silence,soak
           --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_short TIMEOUT 300 LABEL bench ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/run --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_queries_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_queries_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/queries.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_nodes_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_nodes_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/nodes.py --short --binary $<TARGET_FILE:rainstorm>
           --simulator $<TARGET_FILE:bench_nodes> --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_hydfs_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_hydfs_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/hydfs.py --short --binary $<TARGET_FILE:rainstorm>
           --client $<TARGET_FILE:bench_hydfs> --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_rescale_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_rescale_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rescale.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_failures_short TIMEOUT 300 LABEL bench CLUSTER
+  rs_test(bench_failures_short TIMEOUT 300 LABEL bench LONG CLUSTER
           COMMAND ${CMAKE_SOURCE_DIR}/bench/failures.py --short -k own_gaps --rows node --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_jobs_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_jobs_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/jobs.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
 endif()

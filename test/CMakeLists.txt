@@ -3,17 +3,20 @@
 get_property(checks GLOBAL PROPERTY RS_HEADER_CHECKS)
 add_custom_target(header_check DEPENDS ${checks})
 
-# rs_test(NAME TIMEOUT seconds LABEL label [QUICK] [ALONE|CLUSTER|BUILD] COMMAND ...): runs at the root. QUICK: a part of
-# `./dev test`, as unit tests are; the others are `./dev test --all`. ALONE: it fills the machine itself. CLUSTER: nodes
-# that wait most of the time; beside one of these there is room for a BUILD, which is niced.
+# rs_test(NAME TIMEOUT seconds LABEL label [QUICK|LONG] [ALONE|CLUSTER|BUILD] COMMAND ...) adds a test that runs at the root.
+# QUICK tests and unit tests make up `./dev test`, and LONG tests `./dev test --long`. CI runs all but the LONG ones, and
+# has 55 minutes on two cores for that, of which a clean build takes 20.
+# An ALONE test needs the whole machine. A CLUSTER test mostly waits, so one BUILD test may run beside it at low priority.
 function(rs_test name)
-  cmake_parse_arguments(T "QUICK;ALONE;CLUSTER;BUILD" "TIMEOUT;LABEL" "COMMAND" ${ARGN})
+  cmake_parse_arguments(T "QUICK;LONG;ALONE;CLUSTER;BUILD" "TIMEOUT;LABEL" "COMMAND" ${ARGN})
   if(T_BUILD)
     list(PREPEND T_COMMAND nice)
   endif()
   add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   if(T_QUICK)
     list(APPEND T_LABEL quick)
+  elseif(T_LONG)
+    list(APPEND T_LABEL long)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_ALONE})
   if(T_CLUSTER)
@@ -26,8 +29,8 @@ endfunction()
 # Jobs, faults and floods against the binary of this build, whatever its flavour.
 if(TARGET rainstorm_sim)
   rs_test(sim_short TIMEOUT 300 LABEL sim QUICK COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 200 --quiet)
-  rs_test(sim TIMEOUT 1200 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 2500)
-  rs_test(sim_replay TIMEOUT 600 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 200 --twice --quiet)
+  rs_test(sim TIMEOUT 1200 LABEL sim LONG COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 2500)
+  rs_test(sim_replay TIMEOUT 600 LABEL sim LONG COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 200 --twice --quiet)
   rs_test(sim_variants TIMEOUT 1200 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> --caught src/sim/caught.txt)
   rs_test(model TIMEOUT 900 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> model --short)
   set_tests_properties(model PROPERTIES COST 1000)  # one core for minutes: begins first, before the unit tests
@@ -48,7 +51,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(machines TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/acceptance/machines --short --binary $<TARGET_FILE:rainstorm>)
     set_tests_properties(machines PROPERTIES SKIP_RETURN_CODE 77)
     rs_test(programs TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/programs --binary $<TARGET_FILE:rainstorm>)
-    rs_test(spark TIMEOUT 1200 LABEL job COMMAND ${tests}/spark/run --short --binary $<TARGET_FILE:rainstorm>)
+    rs_test(spark TIMEOUT 1200 LABEL job LONG COMMAND ${tests}/spark/run --short --binary $<TARGET_FILE:rainstorm>)
     set_tests_properties(spark PROPERTIES SKIP_RETURN_CODE 77)
     rs_test(logs TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/logs --binary $<TARGET_FILE:rainstorm>)
     rs_test(queries TIMEOUT 1200 LABEL job CLUSTER COMMAND ${tests}/queries --binary $<TARGET_FILE:rainstorm>)
@@ -75,6 +78,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(chaos_files TIMEOUT 900 LABEL job CLUSTER
             COMMAND ${tests}/chaos/files --short --binary $<TARGET_FILE:rainstorm>)
   endif()
+  rs_test(docs TIMEOUT 300 LABEL job CLUSTER COMMAND ${tests}/docs --binary $<TARGET_FILE:rainstorm>)
   rs_test(demo_lines TIMEOUT 300 LABEL job COMMAND ${tests}/demo --lines --size 3000000
           --folder ${CMAKE_BINARY_DIR}/demo --binary $<TARGET_FILE:rainstorm>)
 endif()
@@ -85,16 +89,13 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(tidy_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy_test.py)
   rs_test(file_history_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/test/file_history_test.py)
   rs_test(dev_test TIMEOUT 60 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/test/dev_test.py)
-  rs_test(install TIMEOUT 1200 LABEL job BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/install --short)
+  rs_test(install TIMEOUT 1200 LABEL job LONG BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/install --short)
   set_tests_properties(install PROPERTIES SKIP_RETURN_CODE 77)
-  rs_test(asan_build TIMEOUT 3600 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan --build)
-  rs_test(tsan_build TIMEOUT 3600 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized tsan --build)
-  rs_test(header_check TIMEOUT 3600 LABEL style BUILD
+  rs_test(clang_tidy TIMEOUT 3600 LABEL style BUILD COMMAND ${CMAKE_SOURCE_DIR}/tools/lint c++)
+  rs_test(asan_short TIMEOUT 2700 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan --short)
+  rs_test(header_check TIMEOUT 3600 LABEL style LONG ALONE
           COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target header_check)
-  rs_test(clang_tidy TIMEOUT 3600 LABEL style BUILD COMMAND ${CMAKE_SOURCE_DIR}/dev tidy --full)
-  rs_test(asan TIMEOUT 2700 LABEL sanitizer ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan)
-  rs_test(tsan TIMEOUT 2700 LABEL sanitizer ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized tsan)
-  rs_test(fuzz TIMEOUT 1200 LABEL fuzz ALONE COMMAND ${CMAKE_SOURCE_DIR}/dev fuzz 5)
-  set_tests_properties(asan fuzz PROPERTIES DEPENDS asan_build)
-  set_tests_properties(tsan PROPERTIES DEPENDS tsan_build)
+  rs_test(asan TIMEOUT 5400 LABEL sanitizer LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan)
+  rs_test(tsan TIMEOUT 5400 LABEL sanitizer LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized tsan)
+  rs_test(fuzz TIMEOUT 5400 LABEL fuzz LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/dev fuzz 5)
 endif()
