@@ -23,7 +23,7 @@ class FileView : public io::File {
   std::unique_ptr<io::File> file_;
 
  private:
-  static Status read_only() { return absl::UnimplementedError("a view of a file can only be read"); }
+  static Status read_only() { return absl::UnimplementedError("a file view is read-only"); }
 };
 
 // A stream whose first bytes, `head`, were read already and come once more. `ended` says that they were all it had.

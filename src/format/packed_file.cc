@@ -55,7 +55,7 @@ class PackedFile final : public FileView {
       RS_RETURN_IF_ERROR(refill());
       if (waits_) return Ok();
       ended_ = input_.empty();
-      if (ended_) return border_ ? Ok() : damaged("the file ends in the middle of it");
+      if (ended_) return border_ ? Ok() : damaged("unexpected end of file");
     }
     const size_t held = text_.size();
     text_.resize(held + kPieceBytes);
@@ -64,7 +64,7 @@ class PackedFile final : public FileView {
     text_.resize(held + (step.ok() ? step->made : 0));
     if (absl::IsOutOfRange(step.status()))
       return make_error(ErrorId::kInputKind, absl::StrCat(path_, ": ", step.status().message()),
-                        {{"next", "unpack it before: zstd --long=31 -dc FILE | rainstorm run '...'"}});
+                        {{"next", "decompress it first: zstd --long=31 -dc FILE | rainstorm run '...'"}});
     if (!step.ok()) return damaged(std::string(step.status().message()));
     RS_CHECK(step->eaten > 0 || step->made > 0 || has_more_, "each step of an unpacker moves on");
     taken_ += step->eaten;
@@ -85,14 +85,15 @@ class PackedFile final : public FileView {
 
   Status damaged(const std::string& why) const {
     if (packing_ == Packing::kUtf16)
-      return make_error(ErrorId::kInputDamaged, path_ + " is in UTF-16, and ends in the middle of a character",
-                        {{"next", "take what can be read: iconv -c -f UTF-16 -t UTF-8 FILE | rainstorm run '...'"}});
+      return make_error(
+          ErrorId::kInputDamaged, path_ + " is UTF-16 and ends in the middle of a character",
+          {{"next", "recover the readable part: iconv -c -f UTF-16 -t UTF-8 FILE | rainstorm run '...'"}});
     const uint64_t at = read_ - (input_.size() - taken_);
     const char* tool = packing_ == Packing::kGzip ? "gzip" : "zstd";
     return make_error(ErrorId::kInputDamaged, absl::StrCat(path_, " is damaged: ", why),
                       {{"where", absl::StrCat("near byte ", at, " of the compressed file, byte ", begin_ + text_.size(),
                                               " of its text")},
-                       {"next", absl::StrCat("bring the file again; or take what can be read: ", tool,
+                       {"next", absl::StrCat("get a new copy of the file, or recover the readable part: ", tool,
                                              " -dc FILE | "
                                              "rainstorm run '...'")}});
   }
@@ -142,7 +143,7 @@ class TextFile final : public FileView {
     if (is_text_) return Ok();
     if (++layers_ > kMostLayers)
       return make_error(ErrorId::kInputKind, absl::StrCat(name_, " is compressed more than ", kMostLayers, " times"),
-                        {{"next", "unpack it before"}});
+                        {{"next", "decompress it first"}});
     file_ = std::make_unique<PackedFile>(std::move(file_), packing, name_);
     return Ok();
   }

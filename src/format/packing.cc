@@ -86,7 +86,7 @@ Status not_text(std::string_view beginning, const std::string& name, const std::
   RS_CHECK(format != nullptr, "only a known format is refused");
   const std::string quoted = argument.starts_with('\'') ? argument : "'" + argument + "'";
   const std::string command = absl::StrReplaceAll(format->command, {{"'FILE'", quoted}, {"FILE", argument}});
-  return make_error(ErrorId::kInputKind, absl::StrCat(name, " is ", format->name, ", and can't be read as text"),
-                    {{"next", absl::StrCat("unpack it before: ", command, " | rainstorm run '...'")}});
+  return make_error(ErrorId::kInputKind, absl::StrCat(name, " is ", format->name, " and cannot be read as text"),
+                    {{"next", absl::StrCat("convert it first: ", command, " | rainstorm run '...'")}});
 }
 }  // namespace rs

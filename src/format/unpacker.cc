@@ -36,8 +36,8 @@ class GzipUnpacker final : public Unpacker {
     state_.next_out = reinterpret_cast<uint8_t*>(text.data());
     state_.avail_out = static_cast<uint32_t>(text.size());
     const int result = isal_inflate(&state_);
-    if (result == ISAL_INCORRECT_CHECKSUM) return absl::DataLossError("the checksum is wrong");
-    if (result < 0) return absl::DataLossError("this is no compressed data");
+    if (result == ISAL_INCORRECT_CHECKSUM) return absl::DataLossError("checksum mismatch");
+    if (result < 0) return absl::DataLossError("invalid compressed data");
     inside_ = state_.block_state != ISAL_BLOCK_FINISH;
     return Unpacked{packed.size() - state_.avail_in, text.size() - state_.avail_out, !inside_};
   }
@@ -52,7 +52,7 @@ class GzipUnpacker final : public Unpacker {
     if (before == 0 && zeros > 0) return Unpacked{zeros, 0, true};
     header_ += packed.substr(0, kStepBytes);
     if (!kSignature.starts_with(header_.substr(0, kSignature.size())) || header_.size() > kMostHeaderBytes)
-      return absl::DataLossError("what follows is no gzip member");
+      return absl::DataLossError("trailing data is not a gzip member");
     const std::optional<size_t> length = gzip_header_bytes(header_);
     if (!length) return Unpacked{header_.size() - before};
     RS_CHECK(*length > before, "the header was not complete before this piece");
@@ -81,7 +81,7 @@ class ZstdUnpacker final : public Unpacker {
     ZSTD_outBuffer out{text.data(), text.size(), 0};
     const size_t left = ZSTD_decompressStream(context_, &out, &in);
     if (ZSTD_getErrorCode(left) == ZSTD_error_frameParameter_windowTooLarge)
-      return absl::OutOfRangeError("to unpack it takes more than 128 MiB of memory");
+      return absl::OutOfRangeError("decompression requires more than 128 MiB of memory");
     if (ZSTD_isError(left)) return absl::DataLossError(ZSTD_getErrorName(left));
     return Unpacked{in.pos, out.pos, left == 0};
   }

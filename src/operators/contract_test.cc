@@ -197,13 +197,13 @@ TEST(StoredForm, ANewVerbIsStoredAndRefusedByName) {
   EXPECT_EQ(step_bytes(novel), "\\xff\\x05novel\\x02\\x01\\x07");
   const Status status = read_back(write_fields(task_with(novel))).status();
   EXPECT_EQ(error_id(status), ErrorId::kJournalFormat);
-  EXPECT_EQ(report_of(status).message, "the job needs the verb `novel` of a newer version");
+  EXPECT_EQ(report_of(status).message, "the job needs the verb `novel` from a newer version");
 
   const Argv argv = {"novel", "7"};
   SparkWriter spark;
   spark.stage = {.text = "novel 7", .argv = argv};
   novel->to_spark(spark);
-  EXPECT_EQ(report_of(spark.refusal()).message, "`novel 7` can't run on Spark: the verb novel has no translation");
+  EXPECT_EQ(report_of(spark.refusal()).message, "`novel 7` cannot run on Spark: the verb novel has no translation");
 }
 
 TEST(StoredForm, AStatefulVerbInAChainIsDamage) {

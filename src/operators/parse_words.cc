@@ -10,11 +10,11 @@
 namespace rs {
 Status wrong_use(const std::string& verb, std::string_view what, std::string_view form) {
   return make_error(ErrorId::kVerbUse, "`" + verb + "`: " + std::string(what),
-                    {{"next", "write it like " + std::string(form)}});
+                    {{"next", "write it like this: " + std::string(form)}});
 }
 
 Status wrong_end(const std::string& verb) {
-  return wrong_use(verb, "records that end with a NUL are no lines", "tr '\\0' '\\n' | " + verb + " ...");
+  return wrong_use(verb, "NUL-terminated records are not supported", "tr '\\0' '\\n' | " + verb + " ...");
 }
 
 bool parse_column(std::string_view text, uint32_t* column) {
@@ -29,13 +29,13 @@ StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) 
   if (text.starts_with("json:")) {
     std::optional<JsonPath> path = parse_json_path(text.substr(5));
     if (!path)
-      return wrong_use(verb, "`" + std::string(text) + "` is no path",
+      return wrong_use(verb, "`" + std::string(text) + "` is not a valid path",
                        verb + " json:.user, " + verb + " json:.items[0].id, '" + verb + " json:.\"a name\"'");
     return FieldSpec{.kind = FieldSpec::Kind::kJson, .path = *std::move(path)};
   }
   if (!parse_column(text.substr(field.kind == FieldSpec::Kind::kAwk ? 0 : 4), &field.column))
-    return wrong_use(verb, "`" + std::string(text) + "` is no field",
-                     verb + " 3 (as awk counts), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
+    return wrong_use(verb, "`" + std::string(text) + "` is not a valid field",
+                     verb + " 3 (numbered as in awk), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
                          " json:.user; the sources csv: and json: name their columns");
   return field;
 }
@@ -43,7 +43,7 @@ StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) 
 Status check_pattern(const std::string& verb, std::string_view pattern, Dialect dialect, const char* literally) {
   const std::string fault = pattern_fault(pattern, dialect);
   if (fault.empty()) return Ok();
-  return make_error(ErrorId::kVerbUse, "`" + verb + "`: the pattern `" + std::string(pattern) + "` is broken: " + fault,
-                    {{"next", std::string("mend the pattern; ") + literally + " takes it as plain text"}});
+  return make_error(ErrorId::kVerbUse, "`" + verb + "`: invalid pattern `" + std::string(pattern) + "`: " + fault,
+                    {{"next", std::string("fix the pattern, or match it as plain text with ") + literally}});
 }
 }  // namespace rs

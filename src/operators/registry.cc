@@ -47,8 +47,8 @@ StatusOr<ParsedVerb> parse_verb(VerbWords argv, bool former_text_rules) {
   RS_CHECK(!argv.empty(), "a stage has a name");
   if (const VerbDescriptor* verb = find_verb(argv.front()))
     return verb->parse({.argv = argv, .former_text_rules = former_text_rules});
-  return make_error(ErrorId::kReservedWord, "`" + argv.front() + "` is no verb of this version",
-                    {{"next", "exec " + argv.front() + " runs a program of that name"}});
+  return make_error(ErrorId::kReservedWord, "unknown verb `" + argv.front() + "`",
+                    {{"next", "use exec " + argv.front() + " to run a program with that name"}});
 }
 
 std::string verbs_help() {

@@ -74,11 +74,11 @@ TEST(ParseVerb, RefusesWrongUseWithTheRightForm) {
 
 TEST(ParseVerb, RefusesABrokenPatternWithWhatItsProgramSays) {
   const std::pair<Argv, const char*> rows[] = {
-      {{"grep", "-E", "("}, "`grep`: the pattern `(` is broken: Unmatched ( or \\("},
-      {{"grep", "a["}, "`grep`: the pattern `a[` is broken: "},
-      {{"grep", "-e", "\\(a\\)\\1", "-e", "x\n[b-a]"}, "`grep`: the pattern `[b-a]` is broken: Invalid range end"},
+      {{"grep", "-E", "("}, "`grep`: invalid pattern `(`: Unmatched ( or \\("},
+      {{"grep", "a["}, "`grep`: invalid pattern `a[`: "},
+      {{"grep", "-e", "\\(a\\)\\1", "-e", "x\n[b-a]"}, "`grep`: invalid pattern `[b-a]`: Invalid range end"},
       {{"grep", "-i", "\\1"}, "Invalid back reference"},
-      {{"replace", "-E", "*", "x"}, "`replace`: the pattern `*` is broken: Invalid preceding regular expression"},
+      {{"replace", "-E", "*", "x"}, "`replace`: invalid pattern `*`: Invalid preceding regular expression"},
       {{"replace", "-E", "a{2,1}", "x"}, "Invalid content of \\{\\}"},
   };
   for (const auto& [argv, message] : rows) {

@@ -85,7 +85,7 @@ std::string SparkWriter::field(const FieldSpec& spec) {
 std::string SparkWriter::search(const std::string& expression, const std::string& text) {
   const StatusOr<std::string> regex = python_regex(expression);
   if (!regex.ok())
-    refuse(absl::StrCat("Python's patterns have nothing that equals ", regex.status().message()),
+    refuse(absl::StrCat("Python's regular expressions have no equivalent of ", regex.status().message()),
            "write the pattern without it");
   return absl::Substitute("re.search($0, $1)", regex.value_or(""), text);
 }
@@ -116,6 +116,6 @@ std::string dialect_variable(CsvDialect dialect) {
 }
 
 Status not_in_spark(const std::string& what, const std::string& why, const std::string& next) {
-  return make_error(ErrorId::kNotInSpark, what + " can't run on Spark: " + why, {{"next", next}});
+  return make_error(ErrorId::kNotInSpark, what + " cannot run on Spark: " + why, {{"next", next}});
 }
 }  // namespace rs

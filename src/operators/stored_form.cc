@@ -23,7 +23,7 @@ class UnreadOperator final : public OperatorSpec {
   const Status why_;
 };
 
-Status damaged_operator() { return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read"); }
+Status damaged_operator() { return make_error(ErrorId::kStateDamaged, "could not read the submitted job"); }
 
 const Verb& stored_verb(const OperatorSpec& spec) {
   const auto* verb = dynamic_cast<const Verb*>(&spec);
@@ -70,8 +70,8 @@ OperatorSpecPtr read_named(StructReader& in) {
       find_decoder([&](const StoredForm& form) { return form.name == name && form.version == version; });
   if (decoder == nullptr)
     return std::make_shared<UnreadOperator>(make_error(ErrorId::kJournalFormat,
-                                                       "the job needs the verb `" + name + "` of a newer version",
-                                                       {{"next", "run all nodes of the cluster with one version"}}));
+                                                       "the job needs the verb `" + name + "` from a newer version",
+                                                       {{"next", "run the same version on all nodes of the cluster"}}));
   ByteReader bytes(options);
   StructReader inner(&bytes);
   VerbPtr verb = decoder->read(inner);

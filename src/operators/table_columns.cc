@@ -28,9 +28,10 @@ std::string TableColumns::similar_name(const std::string& name) const {
 
 Status TableColumns::no_column(const std::string& name) const {
   const std::string near = similar_name(name);
-  std::string next = near.empty() ? "--plan shows how the table is read" : "did you mean " + names_text({near}) + "?";
-  if (is_json) next += "   (json:." + name + " is taken as it is)";
-  return make_error(ErrorId::kNoColumn, "there is no column `" + name + "`",
+  std::string next =
+      near.empty() ? "use --plan to see how the table is read" : "did you mean " + names_text({near}) + "?";
+  if (is_json) next += "   (json:." + name + " is used without checking)";
+  return make_error(ErrorId::kNoColumn, "unknown column `" + name + "`",
                     {{"columns", names_text(names)}, {"next", next}});
 }
 
@@ -60,8 +61,8 @@ StatusOr<NamedColumn> TableColumns::find(const std::string& name) {
     if (exact ? names[i] == name : absl::EqualsIgnoreCase(names[i], name)) found.push_back(i + 1);
   if (found.size() > 1)
     return make_error(ErrorId::kNoColumn,
-                      absl::StrCat("columns ", found[0], " and ", found[1], " are both called `", name, "`"),
-                      {{"next", absl::StrCat("say which by its number: csv:", found[0])}});
+                      absl::StrCat("columns ", found[0], " and ", found[1], " are both named `", name, "`"),
+                      {{"next", absl::StrCat("refer to one by its number: csv:", found[0])}});
   uint32_t number = found.empty() ? 0 : found[0];
   const size_t prefix = name.starts_with("csv:") || name.starts_with("tsv:") ? 4 : 0;
   if (found.empty() && !absl::SimpleAtoi(name.substr(prefix), &number)) return no_column(name);
@@ -79,7 +80,7 @@ StatusOr<std::vector<NamedColumn>> TableColumns::find_all(VerbWords argv) {
       columns.push_back(*std::move(column));
     }
   }
-  if (columns.empty()) return wrong_use(argv[0], "it takes the name of a column", argv[0] + " amount");
+  if (columns.empty()) return wrong_use(argv[0], "expected a column name", argv[0] + " amount");
   return columns;
 }
 

@@ -233,12 +233,12 @@ StatusOr<JobIdentity> parse_identity(std::string_view text) {
     const bool good = end != std::string_view::npos &&
                       (number == 1 ? line == kHead : decode(line, &fields) && read_line(fields, &job));
     if (!good)
-      return make_error(ErrorId::kIdentityDamaged, "the job record of this state can't be read",
+      return make_error(ErrorId::kIdentityDamaged, "could not read the job record of this state",
                         {{"where", "line " + std::to_string(number)}});
     text.remove_prefix(end + 1);
   }
   if (job.sink.empty() || job.sources.empty())
-    return make_error(ErrorId::kIdentityDamaged, "the job record of this state is not complete");
+    return make_error(ErrorId::kIdentityDamaged, "the job record of this state is incomplete");
   return job;
 }
 
@@ -258,9 +258,10 @@ Status check_same_job(const JobIdentity& recorded, const JobIdentity& now) {
   if (lines.empty()) return Ok();
   std::string changed;
   for (const std::string& line : lines) changed += (changed.empty() ? "" : "\n") + line;
-  return make_error(
-      ErrorId::kJobChanged, "this state belongs to another job",
-      {{"changed", changed},
-       {"next", "run the old job to go on, choose another --state, or discard state and output: --fresh"}});
+  return make_error(ErrorId::kJobChanged, "this state belongs to another job",
+                    {{"changed", changed},
+                     {"next",
+                      "run the original job to resume it, choose another --state and output, or discard the state and "
+                      "its output with --fresh"}});
 }
 }  // namespace rs

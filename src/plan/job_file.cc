@@ -36,7 +36,7 @@ Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
 }
 
 std::string fields_text(std::span<const std::string_view> fields) {
-  std::string text = "fields are";
+  std::string text = "valid fields are";
   for (const std::string_view& field : fields) text.append(&field == fields.data() ? " " : ", ").append(field);
   return text;
 }
@@ -48,9 +48,9 @@ class JobFileReader {
   JobFile read() && {
     const auto loaded = load_yaml(text_);
     if (const auto* wrong = std::get_if<YamlFault>(&loaded)) {
-      fault(wrong->mark, wrong->what, "YAML: maps, lists and texts, set in by spaces");
+      fault(wrong->mark, wrong->what, "use YAML maps, lists and strings, indented with spaces");
     } else if (const YAML::Node& document = std::get<YAML::Node>(loaded); !document.IsMap()) {
-      fault(document.Mark(), "a job is a map of apiVersion, source, stages and sink", "rainstorm help job-file");
+      fault(document.Mark(), "a job must be a map of apiVersion, source, stages and sink", "rainstorm help job-file");
     } else {
       read_job(document);
     }
@@ -78,9 +78,9 @@ class JobFileReader {
       const bool twice = std::ranges::count(seen, name) > 0;
       seen.push_back(name);
       if (twice) {
-        fault(key.Mark(), "`" + name + "` stands here twice", "leave one out");
+        fault(key.Mark(), "`" + name + "` appears twice", "remove one of them");
       } else if (std::ranges::count(later, name) > 0) {
-        fault(key.Mark(), "`" + name + "` is not in this version", "leave it out");
+        fault(key.Mark(), "`" + name + "` is not supported in this version", "remove it");
       } else if (std::ranges::count(fields, name) == 0) {
         const std::string near(nearest(name, fields));
         fault(key.Mark(), absl::StrCat("unknown field `", name, "` in ", std::string(what)),
@@ -94,12 +94,12 @@ class JobFileReader {
     known(map, "the job", kFields, kLaterFields);
     const YAML::Node version = map["apiVersion"];
     if (!version || !version.IsScalar() || version.Scalar() != kVersion)
-      fault(version ? version.Mark() : map.Mark(), "the job does not say its version",
+      fault(version ? version.Mark() : map.Mark(), "apiVersion is missing or not supported",
             absl::StrCat("apiVersion: ", std::string(kVersion)));
     read_name(map["name"], &file_.name);
     read_source(map["source"]);
     if (const YAML::Node stages = map["stages"]; stages && !stages.IsNull()) {
-      if (!stages.IsSequence()) fault(stages.Mark(), "stages are a list", "- run: [grep, -i, science]");
+      if (!stages.IsSequence()) fault(stages.Mark(), "stages must be a list", "- run: [grep, -i, science]");
       for (size_t i = 0; stages.IsSequence() && i < stages.size(); ++i) read_stage(stages[i]);
     }
     read_sink(map["sink"]);
@@ -140,7 +140,8 @@ class JobFileReader {
       if (entry.second.IsScalar())
         words->push_back(token(entry.second, entry.first.Scalar() + "="));
       else
-        fault(entry.second.Mark(), "an option has one value", "{ csv: sales.csv, separator: \";\", columns: \"a,b\" }");
+        fault(entry.second.Mark(), "an option must have a single value",
+              "{ csv: sales.csv, separator: \";\", columns: \"a,b\" }");
     }
   }
 
@@ -156,7 +157,7 @@ class JobFileReader {
       return known(map, absl::StrCat("the ", std::string(what)), fields, {});
     }
     if (!map.IsMap() || map.size() != 1)
-      return fault(map.Mark(), absl::StrCat("the ", std::string(what), " is a map of one entry"), form), false;
+      return fault(map.Mark(), absl::StrCat("the ", std::string(what), " must be a map with one entry"), form), false;
     if (!known(map, absl::StrCat("the ", std::string(what)), schemes, {})) return false;
     *scheme = map.begin()->first.Scalar();
     return true;
@@ -165,7 +166,7 @@ class JobFileReader {
   void read_name(const YAML::Node& node, std::string* name) {
     if (!node) return;
     if (!node.IsScalar() || node.Scalar().empty())
-      return fault(node.Mark(), "a name is a text", "name: errors-by-path");
+      return fault(node.Mark(), "a name must be a string", "name: errors-by-path");
     *name = node.Scalar();
   }
 
@@ -185,7 +186,7 @@ class JobFileReader {
       words.push_back(path_token(value, scheme, !literal));
     } else {
       for (size_t i = 0; value.IsSequence() && i < value.size(); ++i) {
-        if (!value[i].IsScalar()) return fault(value[i].Mark(), "a path is a text", "file: [a.log, b.log]");
+        if (!value[i].IsScalar()) return fault(value[i].Mark(), "a path must be a string", "file: [a.log, b.log]");
         words.push_back(path_token(value[i], scheme, patterns));
       }
     }
@@ -199,7 +200,7 @@ class JobFileReader {
     if (!sink || sink.IsNull()) return;  // standard output
     if (!one_of(sink, "sink", schemes_of(sink_connectors(), true), &scheme) || scheme == "stdout") return;
     const YAML::Node path = sink[scheme];
-    if (!path.IsScalar()) return fault(path.Mark(), "the path of the sink is a text", "sink: { file: out.tsv }");
+    if (!path.IsScalar()) return fault(path.Mark(), "the path of the sink must be a string", "sink: { file: out.tsv }");
     std::vector<Token> words = {token(path, scheme + ":")};
     add_options(sink, scheme, &words);
     add(parser_.sink(words, words[0].begin));
@@ -208,9 +209,9 @@ class JobFileReader {
   // A list of words; of `by` and `aggregate` one word may stand alone, `before` is their verb.
   bool read_words(const YAML::Node& node, const std::string& form, std::vector<Token>* words) {
     const bool list = node.IsSequence() && node.size() > 0;
-    if (!list) return fault(node.Mark(), "words are a list", form), false;
+    if (!list) return fault(node.Mark(), "arguments must be a list", form), false;
     for (size_t i = 0; i < node.size(); ++i) {
-      if (!node[i].IsScalar()) return fault(node[i].Mark(), "a word is a text", form), false;
+      if (!node[i].IsScalar()) return fault(node[i].Mark(), "an argument must be a string", form), false;
       words->push_back(token(node[i]));
     }
     return true;
@@ -223,21 +224,21 @@ class JobFileReader {
 
   void read_stage(const YAML::Node& map) {
     constexpr const char* kForm = "run: [grep, -i, science], or by: csv:7 with aggregate: count";
-    if (!map.IsMap()) return fault(map.Mark(), "a stage is a map", kForm);
+    if (!map.IsMap()) return fault(map.Mark(), "a stage must be a map", kForm);
     if (!known(map, "a stage", kStageFields, kLaterStageFields)) return;
     StageSpec stage;
     read_name(map["name"], &stage.name);
     if (const YAML::Node parallel = map["parallel"]; parallel && !read_parallel(parallel, &stage.parallel)) return;
     const YAML::Node run = map["run"], exec = map["exec"], by = map["by"], aggregate = map["aggregate"];
     if ((run ? 1 : 0) + (exec ? 1 : 0) + (by || aggregate ? 1 : 0) != 1)
-      return fault(map.Mark(), "a stage does one thing", kForm);
+      return fault(map.Mark(), "a stage must have exactly one of run, exec, or by with aggregate", kForm);
     std::vector<Token> words;
     if (run || exec) {
       if (read_words(run ? run : exec, "run: [grep, -i, science]", &words)) add_stage(words, !run, std::move(stage));
       return;
     }
     if (by) {
-      if (!by.IsScalar()) return fault(by.Mark(), "a key is one field", "by: csv:7");
+      if (!by.IsScalar()) return fault(by.Mark(), "a key must be a single field", "by: csv:7");
       Token verb = token(by);
       verb.text = "by";
       add_stage({verb, token(by)}, false, {.parallel = aggregate ? 0 : stage.parallel});
@@ -249,7 +250,7 @@ class JobFileReader {
       return;
     if (!is_verb(words[0].text)) {
       const std::string near = near_verb(words[0].text);
-      return fault(aggregate.Mark(), "`" + words[0].text + "` is no aggregate",
+      return fault(aggregate.Mark(), "`" + words[0].text + "` is not an aggregate",
                    near.empty() ? "aggregate: count, or aggregate: [sum, csv:5]" : "did you mean `" + near + "`?");
     }
     add_stage(words, false, std::move(stage));
@@ -259,15 +260,16 @@ class JobFileReader {
     const std::string text = node.IsScalar() ? node.Scalar() : "";
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *tasks);
     if (error == std::errc() && end == text.data() + text.size() && *tasks > 0 && *tasks <= kMaxParallel) return true;
-    fault(node.Mark(), absl::StrCat("a stage runs as 1 to ", kMaxParallel, " tasks"), "parallel: 4");
+    fault(node.Mark(), absl::StrCat("a stage must have 1 to ", kMaxParallel, " tasks"), "parallel: 4");
     return false;
   }
 
   void read_options(const YAML::Node& map) {
-    if (!map.IsMap()) return fault(map.Mark(), "options are a map", "options: { state: wc, rate: 100k/s }");
+    if (!map.IsMap()) return fault(map.Mark(), "options must be a map", "options: { state: wc, rate: 100k/s }");
     for (const auto& entry : map) {
       if (!entry.first.IsScalar() || !entry.second.IsScalar())
-        fault(entry.first.Mark(), "an option has a name and one value", "options: { state: wc, rate: 100k/s }");
+        fault(entry.first.Mark(), "an option must have a name and a single value",
+              "options: { state: wc, rate: 100k/s }");
       else
         file_.options.push_back({entry.first.Scalar(), entry.second.Scalar(), yaml_place(path_, entry.first.Mark())});
     }

@@ -84,8 +84,8 @@ Status check_utf8(const JobSpec& job) {
   for (const auto& [name, value] : job.source.options) words.push_back(value);
   for (const std::string& word : words)
     if (!is_utf8(word))
-      return make_error(ErrorId::kSaveJob, "a word of the job is no UTF-8, and a job file holds nothing else",
-                        {{"where", quote_word(word)}, {"next", "keep the job as a line of a shell script"}});
+      return make_error(ErrorId::kSaveJob, "an argument of the job is not valid UTF-8, which a job file requires",
+                        {{"where", quote_word(word)}, {"next", "keep the job in a shell script instead"}});
   return Ok();
 }
 }  // namespace

@@ -90,7 +90,7 @@ StatusOr<JobSpec> JobParser::parse() {
   if (!tokens.ok()) return tokens.status();
   if (tokens->empty())
     return fail(ErrorId::kJobSyntax, 0, "the job is empty",
-                "SOURCE | STAGE | ... > SINK, say 'file:a.txt | words | count'");
+                "write SOURCE | STAGE | ... > SINK, for example 'file:a.txt | words | count'");
   const auto into =
       std::find_if(tokens->begin(), tokens->end(), [](const Token& t) { return t.kind == Token::Kind::kInto; });
   const size_t before = static_cast<size_t>(into - tokens->begin());
@@ -109,14 +109,13 @@ Status JobParser::elements(TokenSpan words) {
     if (element.empty()) {
       const size_t at = begin < words.size() ? words[begin].begin : words.back().begin;
       const bool starts = is_first && begin < words.size();
-      return fail(
-          ErrorId::kJobSyntax, at, starts ? "nothing stands before this `|`" : "a stage is missing at this `|`",
-          starts ? "leave out the `|` to read standard input" : "put a verb or a program there, or leave out the `|`");
+      return fail(ErrorId::kJobSyntax, at, starts ? "nothing precedes this `|`" : "a stage is missing at this `|`",
+                  starts ? "omit the `|` to read standard input" : "add a verb or a program, or remove the `|`");
     }
     for (const Token& word : element.subspan(1))
       if (word.new_line)
-        return fail(ErrorId::kJobSyntax, word, "a new line begins inside a stage",
-                    "put a `|` before it, or a backslash at the end of the line above");
+        return fail(ErrorId::kJobSyntax, word, "unexpected line break inside a stage",
+                    "put a `|` before it, or a backslash at the end of the previous line");
     RS_RETURN_IF_ERROR(is_first ? first(element) : stage(element));
     is_first = false;
     begin = end + 1;
@@ -131,7 +130,7 @@ Status JobParser::first(TokenSpan element) {
   if (!scheme.empty()) return source(element, scheme);
   if (!looks_like_data(word)) return stage(element);
   const bool folder = word.text == "." || word.text == ".." || word.text.ends_with('/');
-  return fail(ErrorId::kNoScheme, word, "`" + word.text + "` looks like a path, and a source has a scheme",
+  return fail(ErrorId::kNoScheme, word, "`" + word.text + "` looks like a path, but a source requires a scheme",
               std::string(folder ? "dir:" : "file:") + (word.glob ? word.text : quote_word(word.text)) +
                   "   (exec NAME, if it is a program)");
 }
@@ -139,15 +138,16 @@ Status JobParser::first(TokenSpan element) {
 Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, bool source) const {
   const std::string name = "`" + std::string(scheme) + ":`";
   if (scheme == "tsv" || scheme == "jsonl" || scheme == "json")
-    return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"),
-                source ? "csv: reads tabs too, and json: reads JSON Lines"
-                       : "> csv:PATH separator=tab writes tabs; > file:PATH writes records as they are");
+    return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
+                source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
+                       : "use > csv:PATH separator=tab for a table with tabs, or > file:PATH to write lines unchanged");
   std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json:")
                             : list_schemes("sinks are", sink_connectors(), " csv:");
-  if (holds(kLaterSchemes, scheme)) return fail(ErrorId::kBadScheme, word, name + " is not in this version", next);
+  if (holds(kLaterSchemes, scheme))
+    return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
   if (!near.empty()) next = "did you mean " + std::string(near) + ":   (" + next + ")";
-  return fail(ErrorId::kBadScheme, word, name + (source ? " is no source" : " is no sink"), next);
+  return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"), next);
 }
 
 Status JobParser::table_option(const Token& word, bool of_sink) {
@@ -156,7 +156,7 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
   RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink).status()));
   if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
-  return fail(ErrorId::kBadValue, word, "this option stands here twice", "leave one out");
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
 
 Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
@@ -165,15 +165,15 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   std::vector<Token> places;
   for (const Token& word : element) {
     if (word.text.starts_with(head + "stream:") || word.text.starts_with(head + "tail:hydfs:"))
-      return fail(ErrorId::kBadSource, word, head + " reads files and standard input, and no live data",
-                  "read its lines, and name fields as in `by json:.user` or `by csv:3`");
+      return fail(ErrorId::kBadSource, word, head + " reads files and standard input, not live data",
+                  "read it as lines, and refer to fields as in `by json:.user` or `by csv:3`");
     if (word.text.starts_with(head) && word.text != head)
       places.push_back(place_of_table(word, "stdin:"));
     else if (scheme == "csv" && is_assignment(word))
       RS_RETURN_IF_ERROR(table_option(word, false));
     else
       return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
-                  head + "PATH, or " + head + "- for standard input; a stage begins with `|`");
+                  head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
   }
   RS_CHECK(!places.empty(), "the first word names a file");
   return source(places, scheme_of(places.front().text));
@@ -181,12 +181,12 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
   if (words.front().text.starts_with("csv:stream:"))
-    return fail(ErrorId::kBadSink, words.front(), "csv: writes a file with a header, and no stream", "> stream:NAME");
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes a file with a header, not a stream", "> stream:NAME");
   std::vector<Token> rest = {place_of_table(words.front(), "stdout:")};
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
   RS_RETURN_IF_ERROR(sink(rest, into));
   if (job_.sink.path.ends_with('/'))
-    return fail(ErrorId::kBadSink, words.front(), "csv: writes one file", "name a file");
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes a single file", "specify a file");
   job_.sink.csv = true;
   for (const Token& word : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(word, true));
   return Ok();
@@ -205,7 +205,7 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
     }
     RS_RETURN_IF_ERROR(add_path(word, *connector));
     if (++names > 1 && connector->names != SourceConnector::Names::kSeveral)
-      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": stands alone as the source",
+      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": must be the only source",
                   "only file:, tail: and hydfs: may be given several times");
   }
   return Ok();
@@ -218,36 +218,37 @@ Status JobParser::setting(const Token& word, std::span<const Setting> known, Set
   if (found == known.end()) {
     std::string next = "options are";
     for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
-    return fail(ErrorId::kBadValue, word, "no option is called " + name, next);
+    return fail(ErrorId::kBadValue, word, "unknown option " + name, next);
   }
   if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
   if (settings->emplace(name, value).second) return Ok();
-  return fail(ErrorId::kBadValue, word, "this option stands here twice", "leave one out");
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
 
 Status JobParser::add_path(const Token& word, const SourceConnector& connector) {
   const std::string head = std::string(connector.scheme) + ":";
   if (word.text.starts_with(head) && source_of(word.text) != &connector)
-    return fail(ErrorId::kBadSource, word, "a job reads one kind of source, and this one begins with `" + head + "`",
-                "a job of its own for each");
-  if (!word.text.starts_with(head)) {
     return fail(ErrorId::kBadSource, word,
-                "`" + word.text + "` follows the source, and has no `" + head + "` before it",
-                is_verb(word.text) ? "put a `|` before it"
-                                   : "a path with a space is quoted as a whole; a stage begins with `|`");
+                "a job reads only one kind of source, and this job's source starts with `" + head + "`",
+                "run a separate job for each kind");
+  if (!word.text.starts_with(head)) {
+    return fail(
+        ErrorId::kBadSource, word, "`" + word.text + "` follows the source but does not start with `" + head + "`",
+        is_verb(word.text) ? "put a `|` before it" : "quote a path that contains a space; start a stage with `|`");
   }
   PathPattern path{word.glob ? word.pattern.substr(head.size()) : word.text.substr(head.size()), word.glob};
   if (connector.names == SourceConnector::Names::kNone) {
     if (path.text.empty()) return Ok();
-    return fail(ErrorId::kBadSource, word, head + " takes no path", "a file is read by file:" + path.text);
+    return fail(ErrorId::kBadSource, word, head + " does not accept a path", "to read a file, use file:" + path.text);
   }
   if (path.text.empty())
-    return fail(ErrorId::kBadSource, word, head + " has no path", "write it behind the colon, without a space");
+    return fail(ErrorId::kBadSource, word, head + " has no path",
+                "write the path directly after the colon, without a space");
   if (path.glob && !connector.patterns)
-    return fail(ErrorId::kBadSource, word, "patterns work in file: and tail: only",
+    return fail(ErrorId::kBadSource, word, "only file: and tail: accept patterns",
                 connector.location == Location::kCluster && connector.names == SourceConnector::Names::kSeveral
-                    ? head + "PREFIX/ stands for all files below that name; quote it, if it is the name itself"
-                    : "quote it, if it is the name itself");
+                    ? head + "PREFIX/ reads all files under that prefix; quote the name if it is meant literally"
+                    : "quote the name if it is meant literally");
   if (connector.check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
   job_.source.paths.push_back(std::move(path));
   return Ok();
@@ -257,7 +258,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   if (words.empty()) return fail(ErrorId::kJobSyntax, into, "no sink follows this `>`", "> file:PATH, or > stdout:");
   const Token& word = words.front();
   if (word.kind != Token::Kind::kWord)
-    return fail(ErrorId::kJobSyntax, word, "a sink stands here", "> file:PATH, or > stdout:");
+    return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
   if (word.text.starts_with("csv:")) return table_sink(words, into);
   const std::string_view scheme = scheme_of(word.text);
   const SinkConnector* connector = find_sink(scheme);
@@ -267,27 +268,27 @@ Status JobParser::sink(TokenSpan words, size_t into) {
       continue;
     }
     const bool second = more.kind == Token::Kind::kInto;
-    return fail(ErrorId::kBadSink, more, second ? "a job has one sink" : "nothing may follow the sink",
-                second ? "leave one out" : "the sink is the last word; a path with a space is quoted as a whole");
+    return fail(ErrorId::kBadSink, more, second ? "a job can have only one sink" : "nothing may follow the sink",
+                second ? "remove one of them" : "put the sink last; quote a path that contains a space");
   }
   if (word.text == "-") return Ok();
   if (scheme.empty())
-    return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, and a sink has one",
+    return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, but a sink requires one",
                 "> file:" + quote_word(word.text) + "   (on a cluster > hydfs:" + quote_word(word.text) + ")");
   if (connector == nullptr) return unknown_scheme(word, scheme, false);
   std::string path = word.text.substr(scheme.size() + 1);
   if (connector->location == Location::kStandardStream) {
     if (path.empty()) return Ok();
-    return fail(ErrorId::kBadSink, word, "stdout: takes no path", "a file is written by > file:" + path);
+    return fail(ErrorId::kBadSink, word, "stdout: does not accept a path", "to write a file, use > file:" + path);
   }
   if (word.glob)
-    return fail(ErrorId::kBadSink, word, "a pattern can't be a sink", "quote it, if it is the name itself");
+    return fail(ErrorId::kBadSink, word, "a pattern cannot be a sink", "quote the name if it is meant literally");
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
-                "write it behind the colon, without a space");
+                "write the path directly after the colon, without a space");
   if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(path)));
   if (path.ends_with('/') && !connector->folders)
-    return fail(ErrorId::kBadSink, word, "a folder can't be a sink", "name a file in it");
+    return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
   job_.sink.scheme = scheme;
   job_.sink.path = std::move(path);
   return at_word(word, check_no_feedback(job_.source, job_.sink));
@@ -310,10 +311,11 @@ Status JobParser::parallel(const Token& word, StageSpec* stage) const {
   const bool fits = read(text.substr(0, first), &stage->parallel) &&
                     (!is_range || read(text.substr(first + 1, text.size() - first - 2), &stage->parallel_most));
   if (!fits)
-    return fail(ErrorId::kBadParallel, word, "a stage runs as 1 to " + std::to_string(kMaxParallel) + " tasks",
-                "4x is four");
+    return fail(ErrorId::kBadParallel, word, "a stage must have 1 to " + std::to_string(kMaxParallel) + " tasks",
+                "write 4x for four tasks");
   if (is_range && stage->parallel_most < stage->parallel)
-    return fail(ErrorId::kBadParallel, word, "a range begins with the smaller number", "2-16x: two to sixteen");
+    return fail(ErrorId::kBadParallel, word, "a range must start with the smaller number",
+                "write 2-16x for two to sixteen tasks");
   return Ok();
 }
 
@@ -343,15 +345,15 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
 Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
   const Token& name = rest.front();
   if (name.text.empty())
-    return fail(ErrorId::kBadStage, name, "the name of a program is empty", "name it, or leave it out");
+    return fail(ErrorId::kBadStage, name, "the program name is empty", "specify a program, or remove the stage");
   for (const Token& word : rest) stage->argv.push_back(word.text);
   if (forced) return Ok();
   const std::string_view scheme = scheme_of(name.text);
   if (std::ranges::count(known_schemes(), scheme) > 0 || holds(kLaterSchemes, scheme))
-    return fail(ErrorId::kJobSyntax, name, "`" + name.text + "` stands where a stage is",
-                "a source is the first of the line, a sink the last, behind `>`");
+    return fail(ErrorId::kJobSyntax, name, "`" + name.text + "` appears where a stage is expected",
+                "put the source first, and the sink last, after `>`");
   if (is_assignment(name) && !name.quoted)
-    return fail(ErrorId::kBadStage, name, "`" + name.text + "` sets a variable, which is the shell's",
+    return fail(ErrorId::kBadStage, name, "`" + name.text + "` sets a variable, which is shell syntax",
                 "env " + name.text + " PROGRAM");
   return is_verb(name.text) ? verb(name, stage) : Ok();
 }

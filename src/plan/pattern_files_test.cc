@@ -57,9 +57,9 @@ TEST_F(PatternFiles, AreLeftToGrepWhereOnlyItReadsThem) {
 }
 
 TEST_F(PatternFiles, ThatAreMissingOrBrokenAreErrors) {
-  EXPECT_EQ(argv_of("grep -f nowhere"), Argv{"there is no nowhere"});
+  EXPECT_EQ(argv_of("grep -f nowhere"), Argv{"nowhere does not exist"});
   world_.disk.put("bad", "a[\n");
-  EXPECT_NE(argv_of("grep -f bad")[0].find("the pattern `a[` is broken"), std::string::npos);
+  EXPECT_NE(argv_of("grep -f bad")[0].find("invalid pattern `a[`"), std::string::npos);
 }
 }  // namespace
 }  // namespace rs

@@ -256,12 +256,10 @@ class Planner {
     if (own_key) spec = spec->with_key(key_);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
-      return make_error(ErrorId::kOptionClash,
-                        name + " gives its answer at the end of the input, so it can't go with changes",
-                        {{"next", !job_.source.unbounded() ? "leave out --emit changes, or " + name
-                                  : job_.source.scheme == "stream"
-                                      ? "a stream has no end: until=end reads what is there now, or leave out " + name
-                                      : "a tail has no end: file: reads what is there now, or leave out " + name}});
+      return make_error(
+          ErrorId::kOptionClash, name + " produces its result only at the end of the input, so it cannot emit changes",
+          {{"next", absl::StrCat("remove ", name, ", or ",
+                                 job_.source.unbounded() ? bounded_input_advice() : "omit --emit changes")}});
     }
     uint32_t count = spec->traits().one_task != nullptr ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
     connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, name);
@@ -279,6 +277,22 @@ class Planner {
 
   bool emits_changes() const { return options_.emit_changes || job_.source.unbounded(); }
 
+  // How to turn the job's unbounded source into one that ends.
+  const char* bounded_input_advice() const {
+    RS_CHECK(job_.source.unbounded(), "only an unbounded source needs this advice");
+    if (job_.source.scheme == "stream") return "read the stream's current contents with until=end";
+    return job_.source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
+                                    : "read the current contents with file: instead of tail:";
+  }
+
+  // How to run a program that needs all of its input in one process.
+  std::string whole_input_advice(const std::string& program) const {
+    const std::string how = cluster_ ? "pipe the result into the program: rainstorm submit '...' | " + program
+                                     : std::string("omit --state and Nx, so that one process reads the whole input");
+    if (!job_.source.unbounded()) return "use an equivalent verb (count, distinct, top), or " + how;
+    return absl::StrCat("use an equivalent verb (count, distinct), or ", bounded_input_advice(), " and ", how);
+  }
+
   Status program(const StageSpec& stage, const std::vector<std::string>& argv, const StandIn* stand_in) {
     ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
     if (stand_in != nullptr) spec.env.push_back("LC_ALL=" + stand_in->locale);
@@ -295,12 +309,8 @@ class Planner {
     }
     if (looks_beyond_a_line(argv)) {
       return make_error(ErrorId::kBeyondLine,
-                        absl::StrCat("`", stage.text, "` looks beyond one line, so it can't run batch by batch"),
-                        {{"next", cluster_ ? absl::StrCat("the verb that does the same (count, distinct, top), or give "
-                                                          "it the result: rainstorm submit '...' | ",
-                                                          argv[0])
-                                           : "the verb that does the same (count, top), or leave out --state and Nx: "
-                                             "then it is one process for the whole stream"}});
+                        absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
+                        {{"next", whole_input_advice(argv[0])}});
     }
     planned().kind = "program, one process for each epoch";
     uint32_t count = stage.parallel != 0 ? stage.parallel : options_.cores;
@@ -323,7 +333,7 @@ class Planner {
   std::string meant_instead(const std::vector<std::string>& argv) const {
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
     const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
-    return reads_stdin ? "file:" + argv[0] + " as the source, if it is a file to be read" : "";
+    return reads_stdin ? "file:" + argv[0] + " as the source, if it is a file to read" : "";
   }
 
   // All tasks send there what they refuse. Behind a program that is one process it is another part of the job, with a
@@ -474,17 +484,17 @@ std::vector<std::string> JobPlan::quarantines() const {
 
 Status check_runs_here(const JobSpec& job) {
   const auto needs_cluster = [](const char* what) {
-    return make_error(ErrorId::kBadScheme, what, {{"next", "rainstorm submit '...' runs the same line there"}});
+    return make_error(ErrorId::kBadScheme, what, {{"next", "run the same job with rainstorm submit '...'"}});
   };
   if ((job.source.on_cluster() && job.source.format != TableFormat::kNone) || (job.sink.on_cluster() && job.sink.csv))
-    return needs_cluster("a table in hydfs: is read and written on a cluster");
+    return needs_cluster("a table in hydfs: can be read or written only by a job on a cluster");
   if (job.sink.on_cluster() && job.sink.path.ends_with('/'))
-    return needs_cluster("a folder as the output has a file for each task of a job on a cluster");
+    return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
   for (const StageSpec& stage : job.stages)
     if (stage.parallel_most > 0)
-      return make_error(
-          ErrorId::kBadParallel, absl::StrCat("`", stage.text, "`: the number of its tasks changes on a cluster alone"),
-          {{"next", absl::StrCat("say how many: ", stage.parallel_most, "x; or rainstorm submit '...'")}});
+      return make_error(ErrorId::kBadParallel, absl::StrCat("`", stage.text, "`: a range of tasks requires a cluster"),
+                        {{"next", absl::StrCat("specify a fixed number, such as ", stage.parallel_most,
+                                               "x, or use rainstorm submit '...'")}});
   return Ok();
 }
 

@@ -228,10 +228,14 @@ TEST(Plan, ErrorsSayWhatToWriteInstead) {
     const char *message, *next;
   };
   const Row rows[] = {
-      {"file:a | sort > file:o", kState, ErrorId::kBeyondLine, "`sort` looks beyond one line",
-       "one process for the whole"},
-      {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` looks beyond", "leave out --state and Nx"},
-      {"tail:a | count | top 1", {}, ErrorId::kOptionClash, "top gives its answer at the end", "a tail has no end"},
+      {"file:a | sort > file:o", kState, ErrorId::kBeyondLine, "`sort` depends on more than one line",
+       "one process reads the whole"},
+      {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and Nx"},
+      {"tail:a | count | top 1",
+       {},
+       ErrorId::kOptionClash,
+       "top produces its result only at the end",
+       "file: instead of tail:"},
   };
   for (const Row& row : rows) {
     const auto planned = plan(row.line, row.options);
@@ -313,7 +317,7 @@ TEST(Plan, TopHasNoChanges) {
 
 TEST(Plan, WhatWasPerhapsMeant) {
   EXPECT_EQ(plan("file:a | greb x")->programs[0].meant, "did you mean the verb grep?");
-  EXPECT_EQ(plan("wiki | count")->programs[0].meant, "file:wiki as the source, if it is a file to be read");
+  EXPECT_EQ(plan("wiki | count")->programs[0].meant, "file:wiki as the source, if it is a file to read");
   EXPECT_EQ(plan("file:a | tokenize")->programs[0].meant, "");
 }
 // A state that a newer version goes on with must make the same chunks again (docs/formats/state.md): other numbers here

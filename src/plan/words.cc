@@ -20,14 +20,13 @@ struct Refused {
   char character;
   const char* next;
 };
-constexpr const char* kNoSubshell = "quote it to mean the character; a command of its own stands between two |";
+constexpr const char* kNoSubshell = "quote it to use it literally; to run a command, make it a stage between two |";
 constexpr std::array<Refused, 7> kRefused = {{
-    {'$',
-     "quote it to mean the character; variables are the shell's: put the job in \" \" there, and it fills them in"},
-    {'~', "write the folder in full, or quote it to mean the character"},
-    {';', "quote it to mean the character; two jobs are two commands"},
-    {'&', "quote it to mean the character; stages run at the same time anyway"},
-    {'<', "the source stands first: file:PATH | ..."},
+    {'$', "quote it to use it literally; to have the shell expand variables, put the job in \" \""},
+    {'~', "write the directory in full, or quote it to use it literally"},
+    {';', "quote it to use it literally; run two jobs as two commands"},
+    {'&', "quote it to use it literally; stages already run concurrently"},
+    {'<', "put the source first: file:PATH | ..."},
     {'`', kNoSubshell},
     {'(', kNoSubshell},
 }};
@@ -63,7 +62,7 @@ class Splitter {
 
 StatusOr<std::vector<Token>> Splitter::split() {
   if (const size_t zero = line_.find('\0'); zero != std::string_view::npos)
-    return error_at(ErrorId::kJobSyntax, line_, zero, "a job holds no NUL byte", "take it out");
+    return error_at(ErrorId::kJobSyntax, line_, zero, "a job cannot contain a NUL byte", "remove it");
   while (true) {
     while (blank()) continue;
     if (at_end()) return std::move(tokens_);
@@ -99,13 +98,14 @@ void Splitter::operation(Token::Kind kind) {
 
 Status Splitter::into() {
   if (next_is('>'))
-    return error_at(ErrorId::kShellSyntax, line_, at_, "`>>` outside quotes: an output is never appended to",
-                    "> file:PATH writes it whole, and it appears when the job is complete");
+    return error_at(ErrorId::kShellSyntax, line_, at_, "`>>` outside quotes: appending to an output is not supported",
+                    "use > file:PATH; the file appears when the job is complete");
   const bool touches = !tokens_.empty() && tokens_.back().kind == Token::Kind::kWord && tokens_.back().end == at_;
   if (touches && !tokens_.back().quoted &&
       std::all_of(tokens_.back().text.begin(), tokens_.back().text.end(), [](char c) { return c >= '0' && c <= '9'; }))
-    return error_at(ErrorId::kShellSyntax, line_, tokens_.back().begin, "a numbered stream can't be led elsewhere",
-                    "what a program writes to stderr is shown and logged; a number as its last argument needs a space");
+    return error_at(
+        ErrorId::kShellSyntax, line_, tokens_.back().begin, "a numbered file descriptor cannot be redirected",
+        "remove it: a program's stderr is shown and logged; if the number is an argument, put a space after it");
   operation(Token::Kind::kInto);
   return Ok();
 }
@@ -166,8 +166,8 @@ Status Splitter::single_quoted() {
   token_.quoted = true;
   for (; !at_end() && line_[at_] != '\''; ++at_) literal(line_[at_]);
   if (at_end())
-    return error_at(ErrorId::kJobQuotes, line_, open, "this ' has no partner",
-                    "close it; a ' itself is written \\' outside of single quotes, or \"'\"");
+    return error_at(ErrorId::kJobQuotes, line_, open, "unterminated ' quote",
+                    "close it; for a literal ', write \\' outside single quotes, or \"'\"");
   ++at_;
   return Ok();
 }
@@ -181,14 +181,15 @@ Status Splitter::double_quoted() {
     if (escapes && line_[++at_] == '\n') continue;
     literal(line_[at_]);
   }
-  if (at_end()) return error_at(ErrorId::kJobQuotes, line_, open, "this \" has no partner", "close it, or write \\\"");
+  if (at_end()) return error_at(ErrorId::kJobQuotes, line_, open, "unterminated \" quote", "close it, or write \\\"");
   ++at_;
   return Ok();
 }
 
 Status Splitter::backslash() {
   if (at_ + 1 == line_.size())
-    return error_at(ErrorId::kJobQuotes, line_, at_, "nothing follows this backslash", "a backslash itself is '\\'");
+    return error_at(ErrorId::kJobQuotes, line_, at_, "nothing follows this backslash",
+                    "for a literal backslash, write '\\'");
   if (!next_is('\n')) literal(line_[at_ + 1]);
   at_ += 2;
   return Ok();

@@ -37,7 +37,7 @@ class RecordView final : public FileView {
     StatusOr<io::ReadResult> got = file_->read(scanner_.offset(), to);
     if (got.ok()) scanner_.rewrite(to.first(got->size));
     if (got.ok() && got->kind == io::ReadResult::Kind::kEof && scanner_.in_array())
-      return make_error(ErrorId::kBrokenJson, "the input begins an array, and does not end it");
+      return make_error(ErrorId::kBrokenJson, "the input ends inside a JSON array");
     return got;
   }
 

@@ -166,12 +166,12 @@ std::string shown_line(std::string_view line) {
 }
 
 Status broken_csv(std::string_view line) {
-  return make_error(ErrorId::kBrokenCsv, "a quoted field is open at the end of the line",
-                    {{"tuple", shown_line(line)}, {"next", "the source csv:FILE reads records that span lines"}});
+  return make_error(ErrorId::kBrokenCsv, "unterminated quoted field at the end of the line",
+                    {{"tuple", shown_line(line)}, {"next", "use the source csv:FILE for records that span lines"}});
 }
 
 Status broken_json(const JsonField& field, std::string_view line) {
-  return make_error(ErrorId::kBrokenJson, "no value to read in a line of JSON: " + field.fault(),
+  return make_error(ErrorId::kBrokenJson, "could not read a value from a line of JSON: " + field.fault(),
                     {{"tuple", shown_line(line)}});
 }
 

@@ -211,11 +211,11 @@ std::optional<std::string_view> JsonField::read(std::string_view line) {
   if (error)
     fault_ = error.message();
   else if (read < line.size())
-    fault_ = "something follows the value";
+    fault_ = "unexpected text after the value";
   else if (parser_->handler().is_container)
-    fault_ = "the path ends at an object or an array";
+    fault_ = "the path refers to an object or an array";
   else if (parser_->handler().is_records && use_ != Use::kFormerField)
-    fault_ = "it is an array of records, which the source json:FILE reads";
+    fault_ = "it is an array of records; use the source json:FILE";
   if (!fault_.empty()) return std::nullopt;
   std::string& value = parser_->handler().value;
   if (use_ == Use::kCell) std::replace(value.begin(), value.end(), '\n', kCellBreak);

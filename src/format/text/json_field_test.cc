@@ -31,7 +31,7 @@ TEST(JsonField, IsWhatThePathLeadsTo) {
   EXPECT_EQ(get(".\"\"", line), "empty");
   for (const char* none : {".n", ".c", ".a.c", ".a.b[2]", ".a[0]", ".a.b.c", ".b.c", ".[0]"})
     EXPECT_EQ(get(none, line), "") << none;
-  EXPECT_EQ(get(".[1]", "[1,[2],3]"), "FAULT: the path ends at an object or an array");
+  EXPECT_EQ(get(".[1]", "[1,[2],3]"), "FAULT: the path refers to an object or an array");
   EXPECT_EQ(get(".[1][0]", "[1,[2],3]"), "2");
   EXPECT_EQ(get(".a", "{\"a\":{\"b\":1},\"a\":\"last\"}"), "last") << "of equal names the last one counts, as for jq";
   EXPECT_EQ(get(".a", " \r"), "") << "an empty line has no fields";

@@ -123,7 +123,7 @@ class RegexTranslator {
       out_ += kSigns.at(text);
     } else if (text == ")") {
       any_case_.pop_back();
-      if (any_case_.empty()) return absl::UnimplementedError("a ) without its (");
+      if (any_case_.empty()) return absl::UnimplementedError("an unmatched )");
       out_ += ')';
     } else if (text.size() == 1 && text != "." && !(any_case_.back() && absl::ascii_isalpha(text[0]))) {
       out_ += regex_character(static_cast<uint8_t>(text[0]));

@@ -54,9 +54,9 @@ VerbPtr with_text_rules(AggregateSpec spec, const VerbCall& call) {
 StatusOr<ParsedVerb> parse_fold(AggregateSpec::Fold fold, const VerbCall& call) {
   const std::string& verb = call.argv[0];
   if (call.argv.size() > 2 && folds_numbers(fold))
-    return wrong_use(verb, "it takes at most one field", verb + ", " + verb + " 3, " + verb + " csv:4");
+    return wrong_use(verb, "expected at most one field", verb + ", " + verb + " 3, " + verb + " csv:4");
   if (call.argv.size() > 2)
-    return wrong_use(verb, "it takes at most one field, the key", verb + " csv:3, by 3 | " + verb);
+    return wrong_use(verb, "expected at most one field, the key", verb + " csv:3, by 3 | " + verb);
   AggregateSpec spec{fold};
   if (call.argv.size() == 2) {
     RS_ASSIGN_OR_RETURN(field, parse_field(verb, call.argv[1]));
@@ -73,11 +73,11 @@ StatusOr<VerbPtr> parse_fold_columns(AggregateSpec::Fold fold, const VerbCall& c
   StatusOr<std::vector<NamedColumn>> columns = std::vector<NamedColumn>();
   if (has_number || call.argv.size() > 1) columns = table->find_all(call.argv);
   if (!columns.ok()) return columns.status();
-  if (has_number && columns->size() > 1) return wrong_use(verb, "it takes one column", verb + " amount");
+  if (has_number && columns->size() > 1) return wrong_use(verb, "expected one column", verb + " amount");
   if (!has_number && !columns->empty() && !table->keys.empty())
-    return wrong_use(verb, "its column would be the key, and `by` has named one", "by city,product | " + verb);
+    return wrong_use(verb, "its column would be the key, but `by` has already set one", "by city,product | " + verb);
   if (!table->keys.empty() && !table->key_lost_at.empty())
-    return wrong_use(verb, "the key of `by` does not pass `" + table->key_lost_at + "`",
+    return wrong_use(verb, "the key set by `by` is lost at `" + table->key_lost_at + "`",
                      table->key_lost_at + " | by COLUMN | " + verb);
   if (has_number) spec.field = table->field_of(columns->front());
   std::vector<NamedColumn> result = std::exchange(table->keys, {});
@@ -107,13 +107,14 @@ VerbDescriptor describe_fold(const char* name) {
 StatusOr<ParsedVerb> parse_top(const VerbCall& call) {
   uint32_t limit = 0;
   if (call.argv.size() != 2 || !parse_column(call.argv[1], &limit))
-    return wrong_use("top", "it takes how many lines to keep", "top 20");
+    return wrong_use("top", "expected the number of lines to keep", "top 20");
   return with_text_rules({.fold = AggregateSpec::Fold::kTop, .limit = limit}, call);
 }
 
 StatusOr<VerbPtr> parse_top_columns(const VerbCall& call, TableColumns* table) {
   if (!table->ranked)
-    return wrong_use("top", "it ranks the results of keys, by their last column", "by city | sum amount | top 10");
+    return wrong_use("top", "expected per-key results, which it ranks by their last column",
+                     "by city | sum amount | top 10");
   table->key_lost_at = call.text;
   RS_ASSIGN_OR_RETURN(top, parse_top(call));
   return std::get<VerbPtr>(top);
@@ -124,26 +125,24 @@ VerbPtr aggregate_verb(AggregateSpec spec) { return make_verb<AggregateVerb>(std
 
 OperatorDescriptor describe_aggregate() {
   using enum AggregateSpec::Fold;
-  return {.verbs = {describe_fold<kCount>("count"),
-                    describe_fold<kDistinct>("distinct"),
-                    describe_fold<kSum>("sum"),
-                    describe_fold<kAverage>("avg"),
-                    describe_fold<kMin>("min"),
-                    describe_fold<kMax>("max"),
-                    {.name = "top",
-                     .example = {"top", "3"},
-                     .traits = AggregateSpec::kTraits,
-                     .parse = parse_top,
-                     .columns = ColumnRule::kKeeps,
-                     .parse_columns = parse_top_columns}},
-          .help = {{"count", "lines for each key"},
-                   {"distinct", "each key once"},
-                   {"sum|avg|min|max [F]",
-                    "of the number in field F (as for `by`), or of the whole\n"
-                    "line; exact, avg to six more decimals than the numbers"},
-                   {"top N",
-                    "the N lines with the greatest number after their last\n"
-                    "tab, greatest first"}},
-          .decoders = {decoder_of<AggregateVerb>()}};
+  return {
+      .verbs = {describe_fold<kCount>("count"),
+                describe_fold<kDistinct>("distinct"),
+                describe_fold<kSum>("sum"),
+                describe_fold<kAverage>("avg"),
+                describe_fold<kMin>("min"),
+                describe_fold<kMax>("max"),
+                {.name = "top",
+                 .example = {"top", "3"},
+                 .traits = AggregateSpec::kTraits,
+                 .parse = parse_top,
+                 .columns = ColumnRule::kKeeps,
+                 .parse_columns = parse_top_columns}},
+      .help = {{"count", "the number of lines for each key"},
+               {"distinct", "each key once"},
+               {"sum|avg|min|max [F]",
+                "of the number in field F (as for `by`) or in the whole\nline; exact, and avg adds six decimal places"},
+               {"top N", "the N lines with the largest number after their last\ntab, largest first"}},
+      .decoders = {decoder_of<AggregateVerb>()}};
 }
 }  // namespace rs

@@ -21,12 +21,12 @@ Status not_a_number(std::string_view text, NumberFault fault, std::string_view l
   RS_CHECK(fault != NumberFault::kNone, "only a fault is reported");
   std::string message = "\"" + shown(text) + "\" ";
   message.append(fault_text(fault)).append(", in the line \"").append(shown(line)).append("\"");
-  const char* next = "filter such lines out before, with grep -v; the source csv:FILE skips a header by itself";
+  const char* next = "filter out such lines first with grep -v; the source csv:FILE skips a header automatically";
   if (of_table)
-    next = "leave such rows out (where COLUMN!=TEXT), mend them (replace), or say decimal=point or decimal=comma";
+    next = "filter out such rows (where COLUMN!=TEXT), fix them (replace), or set decimal=point or decimal=comma";
   if (text.substr(0, text.size() - 1).find('\r') != text.npos)
-    next = "its lines seem to end with CR alone: tr '\\r' '\\n' < FILE | rainstorm run '...'";
-  if (fault == NumberFault::kAmbiguous) next = "say it: csv:FILE decimal=point, or decimal=comma";
+    next = "the input seems to use CR line endings; convert it: tr '\\r' '\\n' < FILE | rainstorm run '...'";
+  if (fault == NumberFault::kAmbiguous) next = "specify it: csv:FILE decimal=point, or decimal=comma";
   return make_error(ErrorId::kNotANumber, message, {{"tuple", shown(line)}, {"next", next}});
 }
 

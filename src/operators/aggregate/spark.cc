@@ -47,7 +47,8 @@ void aggregate_to_spark(const AggregateSpec& spec, SparkWriter& spark) {
   }
   const bool names_key = spec.key.kind != FieldSpec::Kind::kLine;
   if (names_key && spark.stage.follows_key)
-    return spark.refuse("both it and the stage before it name a key", "name the last one in a stage: by FIELD | count");
+    return spark.refuse("both it and the previous stage set a key",
+                        "set the last key in its own stage: by FIELD | count");
   if (names_key) spark.key_by(spec.key);
   put_values(spec, spark);
   const auto [merge, text] = merge_and_text(spec.fold, spark);

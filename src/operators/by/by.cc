@@ -72,7 +72,7 @@ class ByVerb final : public VerbOf<By> {
 };
 
 StatusOr<ParsedVerb> parse_by(const VerbCall& call) {
-  if (call.argv.size() != 2) return wrong_use("by", "it takes one field", "by 3, by csv:4, by json:.user");
+  if (call.argv.size() != 2) return wrong_use("by", "expected one field", "by 3, by csv:4, by json:.user");
   RS_ASSIGN_OR_RETURN(key, parse_field("by", call.argv[1]));
   key.former_rules = call.former_text_rules;
   return by_verb(key);
@@ -97,7 +97,7 @@ OperatorDescriptor describe_by() {
                      .parse = parse_by,
                      .columns = ColumnRule::kNames,
                      .parse_columns = parse_by_columns}},
-          .help = {{"by F", "the key: 3 is awk's field 3; csv:4, tsv:2, json:.user.id"}},
+          .help = {{"by F", "sets the key: 3 is awk's $3; csv:4, tsv:2, json:.user.id"}},
           .decoders = {decoder_of<ByVerb>()}};
 }
 }  // namespace rs

@@ -91,15 +91,16 @@ StatusOr<ParsedVerb> parse_cut(const VerbCall& call) {
   std::erase(options.operands, "-");
   if (!options.unknown.empty()) return run_cut("cut " + options.unknown + " is not built in");
   if (options.without_value)
-    return wrong_use("cut", std::string("-") + options.without_value + " needs a value", kForm);
+    return wrong_use("cut", std::string("-") + options.without_value + " requires a value", kForm);
   if (!options.operands.empty())
-    return wrong_use("cut", "it reads the stage before it, not the file `" + options.operands.front() + "`", kForm);
+    return wrong_use("cut", "it reads from the previous stage, not from the file `" + options.operands.front() + "`",
+                     kForm);
   Cut cut;
   int lists = 0;
   bool delimited = false;
   for (const auto& [option, value] : options.set) {
     if (option == 'd') {
-      if (value.size() != 1 || value == "\n") return run_cut("cut -d takes one byte here");
+      if (value.size() != 1 || value == "\n") return run_cut("the built-in cut -d accepts only one byte");
       cut.delimiter = value[0];
       delimited = true;
     } else if (option == 's') {
@@ -110,16 +111,16 @@ StatusOr<ParsedVerb> parse_cut(const VerbCall& call) {
       ++lists;
     }
   }
-  if (lists != 1) return wrong_use("cut", "it takes one list of bytes, characters or fields", kForm);
-  if (cut.ranges.empty()) return run_cut("the list needs cut itself");
-  if (!cut.fields && (delimited || cut.only_delimited)) return wrong_use("cut", "-d and -s go with -f only", kForm);
+  if (lists != 1) return wrong_use("cut", "expected one list of bytes, characters or fields", kForm);
+  if (cut.ranges.empty()) return run_cut("the list requires the system's cut");
+  if (!cut.fields && (delimited || cut.only_delimited)) return wrong_use("cut", "-d and -s require -f", kForm);
   return make_verb<CutVerb>(std::move(cut));
 }
 }  // namespace
 
 OperatorDescriptor describe_cut() {
   return {.verbs = {{.name = "cut", .example = {"cut", "-d,", "-f2"}, .traits = Cut::kTraits, .parse = parse_cut}},
-          .help = {{"cut OPTIONS", "as LC_ALL=C cut"}},
+          .help = {{"cut OPTIONS", "like LC_ALL=C cut"}},
           .decoders = {decoder_of<CutVerb>()}};
 }
 }  // namespace rs

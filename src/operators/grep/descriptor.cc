@@ -101,9 +101,9 @@ StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
   Options options = read_options(argv.subspan(1), "aivFEGwxe:");
   if (options.unknown == "-z" || options.unknown.starts_with("--null-")) return wrong_end("grep");
   if (options.unknown == "-r" || options.unknown == "-R" || options.unknown.ends_with("recursive"))
-    return wrong_use("grep", "it reads the stage before it, and no folder", "grep -i science");
+    return wrong_use("grep", "it reads from the previous stage, not from a directory", "grep -i science");
   if (!options.unknown.empty()) return run_grep("grep " + options.unknown + " is not built in");
-  if (options.without_value) return wrong_use("grep", "-e needs a pattern", "grep -i science");
+  if (options.without_value) return wrong_use("grep", "-e requires a pattern", "grep -i science");
   std::vector<std::string> texts;
   for (const auto& [option, value] : options.set) {
     if (option == 'e') texts.push_back(value);
@@ -113,11 +113,12 @@ StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
     options.operands.erase(options.operands.begin());
   }
   std::erase(options.operands, "-");  // standard input: that is the stage before it
-  if (texts.empty()) return wrong_use("grep", "it needs a pattern", "grep -i science");
+  if (texts.empty()) return wrong_use("grep", "expected a pattern", "grep -i science");
   if (!options.operands.empty())
-    return wrong_use("grep", "it reads the stage before it, not the file `" + options.operands.front() + "`",
+    return wrong_use("grep", "it reads from the previous stage, not from the file `" + options.operands.front() + "`",
                      "file:PATH | grep -i science");
-  if (options.has('E') + options.has('F') + options.has('G') > 1) return run_grep("grep chooses between -E, -F and -G");
+  if (options.has('E') + options.has('F') + options.has('G') > 1)
+    return run_grep("more than one of -E, -F and -G is given");
 
   Grep grep{.invert = options.has('v'), .word = options.has('w'), .line = options.has('x')};
   bool built_in = true;
@@ -126,8 +127,8 @@ StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
     if (!added.ok()) return added.status();
     built_in &= *added;
   }
-  if (!built_in) return run_grep("the pattern needs grep itself");
-  if (!can_make(grep)) return run_grep("the pattern is too big");
+  if (!built_in) return run_grep("the pattern requires the system's grep");
+  if (!can_make(grep)) return run_grep("the pattern is too large");
   return make_verb<GrepVerb>(std::move(grep));
 }
 }  // namespace
@@ -140,7 +141,7 @@ OperatorDescriptor describe_grep() {
                      .columns = ColumnRule::kKeeps,
                      .inline_files = inline_pattern_files}},
           .help = {{"grep [OPTIONS] RE",
-                    "as LC_ALL=C grep -a: -i -v -F -E -w -x -e -f\n(-i also ignores the case of UTF-8 letters)"}},
+                    "like LC_ALL=C grep -a: -i -v -F -E -w -x -e -f\n(-i also ignores the case of UTF-8 letters)"}},
           .decoders = {decoder_of<GrepVerb>()}};
 }
 }  // namespace rs

@@ -16,9 +16,10 @@ StatusOr<std::string> read_patterns(const std::string& path, io::Directory* file
   StatusOr<std::string> text = io::read_whole(path, kMostBytes, files);
   if (text.ok()) return text;
   const bool missing = absl::IsNotFound(text.status());
-  return make_error(missing ? ErrorId::kNoInput : ErrorId::kInputUnread,
-                    missing ? "there is no " + path : path + " can't be read: " + std::string(text.status().message()),
-                    {{"where", "grep -f " + path}, {"next", "name a file with one pattern a line"}});
+  return make_error(
+      missing ? ErrorId::kNoInput : ErrorId::kInputUnread,
+      missing ? path + " does not exist" : "could not read " + path + ": " + std::string(text.status().message()),
+      {{"where", "grep -f " + path}, {"next", "specify a file with one pattern per line"}});
 }
 }  // namespace
 

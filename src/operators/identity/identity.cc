@@ -24,7 +24,7 @@ class IdentityVerb final : public VerbOf<Identity> {
 };
 
 StatusOr<ParsedVerb> parse_identity_verb(const VerbCall& call) {
-  if (call.argv.size() > 1) return wrong_use(call.argv[0], "it takes no words", "identity");
+  if (call.argv.size() > 1) return wrong_use(call.argv[0], "expected no arguments", "identity");
   return identity_verb();
 }
 }  // namespace
@@ -37,7 +37,7 @@ OperatorDescriptor describe_identity() {
                      .traits = Identity::kTraits,
                      .parse = parse_identity_verb,
                      .columns = ColumnRule::kKeeps}},
-          .help = {{"identity", "what comes in goes out"}},
+          .help = {{"identity", "passes every line through unchanged"}},
           .decoders = {decoder_of<IdentityVerb>()}};
 }
 }  // namespace rs

@@ -34,7 +34,7 @@ class ReplacePatternVerb final : public VerbOf<ReplacePattern> {
     constexpr std::string_view kDelimiters = "/,#%~@\x01\x02";
     const size_t unused = kDelimiters.find_first_not_of(argv[2] + argv[3]);
     if (unused == kDelimiters.npos)
-      return spark.refuse("it holds every delimiter that sed could use", "make two stages");
+      return spark.refuse("it contains every delimiter that sed could use", "split it into two stages");
     spark.pipe_pattern({"sed", "-E", absl::Substitute("s$0$1$0$2$0g", kDelimiters[unused], argv[2], argv[3])});
   }
 };
@@ -58,17 +58,17 @@ StatusOr<ParsedVerb> run_sed(const std::string& pattern, const std::string& repl
     if ((pattern + replacement).find(delimiter) != std::string::npos) continue;
     const std::string d(1, delimiter);
     return StandIn{.argv = {"sed", "-E", "s" + d + pattern + d + replacement + d + "g"},
-                   .why = "the pattern or its replacement needs sed itself",
+                   .why = "the pattern or its replacement requires the system's sed",
                    .by_line = true};
   }
-  return wrong_use("replace", "the pattern holds every character that could end it", "replace -E '(a|b)+' '<&>'");
+  return wrong_use("replace", "the pattern contains every possible delimiter", "replace -E '(a|b)+' '<&>'");
 }
 
 StatusOr<ParsedVerb> parse_replace_pattern(const std::string& text, const std::string& replacement) {
   constexpr std::string_view kForm = "replace -E '[0-9]+' '<&>'";
   if (text.empty()) return wrong_use("replace", "the pattern is empty", kForm);
   if ((text + replacement).find('\n') != std::string::npos)
-    return wrong_use("replace", "a line end is never found nor made", kForm);
+    return wrong_use("replace", "the pattern and the replacement cannot contain a newline", kForm);
   const std::optional<Pattern> pattern = parse_pattern(text, Syntax::kExtended, false);
   if (!pattern) RS_RETURN_IF_ERROR(check_pattern("replace", text, Dialect::kSedExtended, "replace without -E"));
   ReplacePattern replace;
@@ -91,11 +91,11 @@ StatusOr<ParsedVerb> parse_replace(const VerbCall& call) {
   constexpr std::string_view kForm = "replace the THE, or replace -E '[0-9]+' '<&>'";
   const bool by_pattern = argv.size() > 1 && argv[1] == "-E";
   const VerbWords words = argv.subspan(by_pattern ? 2 : 1);
-  if (words.size() != 2) return wrong_use("replace", "it takes what to find and what to put there", kForm);
+  if (words.size() != 2) return wrong_use("replace", "expected a search string and a replacement", kForm);
   if (by_pattern) return parse_replace_pattern(words[0], words[1]);
-  if (words[0].empty()) return wrong_use("replace", "what to find is empty", kForm);
+  if (words[0].empty()) return wrong_use("replace", "the search string is empty", kForm);
   if ((words[0] + words[1]).find('\n') != std::string::npos)
-    return wrong_use("replace", "a line end is never found nor made", kForm);
+    return wrong_use("replace", "the pattern and the replacement cannot contain a newline", kForm);
   return replace_verb({words[0], words[1]});
 }
 }  // namespace
@@ -108,7 +108,8 @@ OperatorDescriptor describe_replace() {
                      .traits = Replace::kTraits,
                      .parse = parse_replace,
                      .columns = ColumnRule::kEdits}},
-          .help = {{"replace A B", "each A by B, literally"}, {"replace -E RE B", "as LC_ALL=C sed -E s///g"}},
+          .help = {{"replace A B", "replaces every A with B, literally"},
+                   {"replace -E RE B", "like LC_ALL=C sed -E s///g"}},
           .decoders = {decoder_of<ReplaceVerb>(), decoder_of<ReplacePatternVerb>()}};
 }
 }  // namespace rs

@@ -79,8 +79,8 @@ class ReadRowsOperator final : public Operator {
     if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
     if (is_blank_line(line)) return false;
     if (line[line.find_first_not_of(" \t")] == '{' && line[line.find_last_not_of(" \t")] == '}') return true;
-    return make_error(ErrorId::kBrokenJson, "a record is no whole object of JSON",
-                      {{"tuple", shown_line(line)}, {"next", "--on-error quarantine keeps such lines aside"}});
+    return make_error(ErrorId::kBrokenJson, "a record is not a complete JSON object",
+                      {{"tuple", shown_line(line)}, {"next", "set such lines aside with --on-error quarantine:FILE"}});
   }
 
   StatusOr<bool> examine(std::string_view row) {
@@ -94,20 +94,22 @@ class ReadRowsOperator final : public Operator {
     }
     cells += reader.skip(SIZE_MAX, &scratch_);
     if (reader.broken())
-      return make_error(ErrorId::kBrokenCsv, "a cell begins with a quote, and does not end with one",
+      return make_error(ErrorId::kBrokenCsv, "a cell starts with a quote but does not end with one",
                         {{"tuple", shown_line(row)},
                          {"next",
-                          "a quote within quotes is written twice; if quotes are just text: csv:FILE quote=none; "
-                          "for a table in HyDFS: rainstorm explain RS1030"}});
+                          "double each quote inside a quoted cell; if quotes are ordinary text, use csv:FILE "
+                          "quote=none; for a table in HyDFS, see rainstorm explain RS1030"}});
     if (blank || (header && cells > 1 && cells == names_.size())) return false;
     if (cells == names_.size() || ragged_) return true;
     return make_error(
         ErrorId::kRowWidth,
-        absl::StrCat(only_checks_ ? "behind replace or sed " : "", "a row has ", cells, cells == 1 ? " cell" : " cells",
-                     ", and the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
+        absl::StrCat(only_checks_ ? "after replace or sed, " : "", "a row has ", cells, cells == 1 ? " cell" : " cells",
+                     ", but the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
         {{"tuple", shown_line(row)},
-         {"next", absl::StrCat(cells > names_.size() ? "a cell that holds the separator needs quotes; " : "",
-                               "csv:FILE ragged=true takes such rows, --on-error quarantine keeps them aside")}});
+         {"next",
+          absl::StrCat(
+              cells > names_.size() ? "quote cells that contain the separator; " : "",
+              "accept such rows with csv:FILE ragged=true, or set them aside with --on-error quarantine:FILE")}});
   }
 
   const std::vector<std::string> names_;

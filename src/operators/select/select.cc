@@ -47,8 +47,8 @@ class SelectVerb final : public VerbOf<Select> {
 };
 
 StatusOr<ParsedVerb> parse_select(const VerbCall&) {
-  return wrong_use("select", "it keeps columns of a table, and these are lines",
-                   "csv:FILE | select city,amount; lines have cut and transform");
+  return wrong_use("select", "it selects columns of a table, but its input is plain lines",
+                   "csv:FILE | select city,amount; for lines, use cut or transform");
 }
 
 StatusOr<VerbPtr> parse_select_columns(const VerbCall& call, TableColumns* table) {
@@ -67,7 +67,7 @@ OperatorDescriptor describe_select() {
                      .parse = parse_select,
                      .columns = ColumnRule::kNames,
                      .parse_columns = parse_select_columns}},
-          .help = {{"select A,B", "these columns of a table (rainstorm help tables)"}},
+          .help = {{"select A,B", "keeps these columns of a table (rainstorm help tables)"}},
           .decoders = {decoder_of<SelectVerb>()}};
 }
 }  // namespace rs

@@ -24,10 +24,10 @@ StatusOr<ParsedVerb> parse_sort(const VerbCall& call) {
   if (options.has('o'))
     return wrong_use("sort", "its output goes to the next stage, not to a file", "sort > file:PATH");
   if (options.unknown.empty() && !options.operands.empty())
-    return wrong_use("sort", "it reads the stage before it, not the file `" + options.operands.front() + "`",
+    return wrong_use("sort", "it reads from the previous stage, not from the file `" + options.operands.front() + "`",
                      "file:PATH | sort");
   StandIn sort{.argv = {argv.begin(), argv.end()},
-               .why = "the program sort, within --memory",
+               .why = "the system's sort, within --memory",
                .spill_options = sort_spill_options};
   if (argv.size() == 1) sort.spark = "lines = sort_lines(lines)";
   if (argv.size() == 2 && argv[1] == "-r") sort.spark = "lines = sort_lines(lines, ascending=False)";
@@ -41,6 +41,6 @@ OperatorDescriptor describe_sort() {
                      .traits = {.keys = KeyEffect::kDrops},
                      .parse = parse_sort,
                      .columns = ColumnRule::kKeeps}},
-          .help = {{"sort [OPTIONS]", "as LC_ALL=C sort; not with --state"}}};
+          .help = {{"sort [OPTIONS]", "like LC_ALL=C sort; not with --state"}}};
 }
 }  // namespace rs

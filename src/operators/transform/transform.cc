@@ -90,13 +90,14 @@ StatusOr<ParsedVerb> parse_transform(const VerbCall& call) {
   const VerbWords argv = call.argv;
   constexpr std::string_view kForm = "transform csv:1,2,3";
   if (argv.size() != 2 || !argv[1].starts_with("csv:"))
-    return wrong_use(argv[0], "it takes a list of CSV columns", kForm);
+    return wrong_use(argv[0], "expected a list of CSV columns", kForm);
   Transform transform;
   for (std::string_view rest = std::string_view(argv[1]).substr(4); !rest.empty() || transform.columns.empty();) {
     const size_t comma = std::min(rest.find(','), rest.size());
     uint32_t column = 0;
     if (!parse_column(rest.substr(0, comma), &column) || column > kMaxColumn || comma + 1 == rest.size())
-      return wrong_use(argv[0], "`" + argv[1] + "` is no list of columns, 1 to " + std::to_string(kMaxColumn), kForm);
+      return wrong_use(argv[0], "`" + argv[1] + "` is not a list of columns from 1 to " + std::to_string(kMaxColumn),
+                       kForm);
     transform.columns.push_back(column);
     rest.remove_prefix(std::min(comma + 1, rest.size()));
   }
@@ -109,7 +110,7 @@ OperatorDescriptor describe_transform() {
                      .example = {"transform", "csv:2,1"},
                      .traits = Transform::kTraits,
                      .parse = parse_transform}},
-          .help = {{"transform csv:1,3", "these columns of CSV, quoted where needed; a missing one\nis empty"}},
+          .help = {{"transform csv:1,3", "keeps these CSV columns, quoted where needed; a missing\ncolumn is empty"}},
           .decoders = {decoder_of<TransformVerb>()}};
 }
 }  // namespace rs

@@ -80,7 +80,7 @@ OperatorDescriptor describe_where() {
                      .parse_columns = parse_where_columns,
                      .column_names = compared_column,
                      .compares = true}},
-          .help = {{"where F=VALUE", "lines whose field F compares so: = != < <= > >= ~"}},
+          .help = {{"where F=VALUE", "keeps lines whose field F matches: = != < <= > >= ~"}},
           .decoders = {decoder_of<WhereVerb>()}};
 }
 }  // namespace rs

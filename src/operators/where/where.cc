@@ -47,20 +47,21 @@ Status read_value(std::string_view value, Where* where) {
   where->value = value;
   if (where->comparison == Comparison::kMatches) {
     if (Regex(value, Regex::Prefer::kFirst, Regex::Unit::kCharacters).ok()) return Ok();
-    return wrong_use("where", "`" + where->value + "` is no regular expression", "where \"path ~ ^/api/(v1|v2)\"");
+    return wrong_use("where", "`" + where->value + "` is not a valid regular expression",
+                     "where \"path ~ ^/api/(v1|v2)\"");
   }
   if (quoted) return Ok();
   if (Regex("(?i)^[=<>]| or | \\w+[=<>~]|( and |&&|\\|\\|).*[=<>~]", Regex::Prefer::kFirst).matches(value))
-    return wrong_use("where", "it takes one comparison",
-                     "where a=1 | where b=2; for \"or\": where \"a ~ ^(1|2)$\"; "
-                     "for a text with such words: where \"a = 'x or y'\"");
+    return wrong_use("where", "expected a single comparison",
+                     "where a=1 | where b=2; for \"or\": where \"a ~ ^(1|2)$\"; for text that contains such words: "
+                     "where \"a = 'x or y'\"");
   aggregate::Decimal number;
   const bool is_code = value.size() > 1 && value[0] == '0' && value[1] != '.' && !orders(where->comparison);
   const bool is_number = aggregate::parse_decimal(value, &number) == aggregate::NumberFault::kNone;
   where->numeric = is_number && !is_code;
   if ((orders(where->comparison) || value.find(',') != value.npos) && !is_number &&
       (spells_number(value) || value.empty()))
-    return wrong_use("where", "it takes a number with a decimal point and no thousands separator, or a text in ' '",
+    return wrong_use("where", "expected a number with a decimal point and no thousands separator, or text in ' '",
                      "where \"amount > 1234.5\"");
   return Ok();
 }
@@ -112,9 +113,9 @@ class WhereOperator final : public Operator {
     if (!other_date && (!spells_number(cell) || spells_number(where_.value))) return fits(cell.compare(where_.value));
     return make_error(
         ErrorId::kNotANumber,
-        "`where` can't order " + shown_line(cell) + " and " + where_.value +
-            (other_date ? ": only one is a date of the form YYYY-MM-DD" : ": one is a number, the other a text"),
-        {{"tuple", shown_line(line)}, {"next", "compare with a value of the column's kind, or search with ~"}});
+        "`where` cannot compare " + shown_line(cell) + " and " + where_.value +
+            (other_date ? ": only one is a date of the form YYYY-MM-DD" : ": one is a number and the other is text"),
+        {{"tuple", shown_line(line)}, {"next", "compare with a value of the column's type, or match with ~"}});
   }
 
   bool fits(int order) const {
@@ -144,8 +145,8 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
   const auto* sign =
       std::ranges::find_if(kSigns, [&](const auto& row) { return text.substr(at).starts_with(row.first); });
   if (at == 0 || sign == std::end(kSigns))
-    return wrong_use("where", "it takes a column, one of = != < <= > >= ~, and a value",
-                     "where status=500; a > needs quotes, or the sink begins there: where \"amount > 100\"");
+    return wrong_use("where", "expected a column, one of = != < <= > >= ~, and a value",
+                     "where status=500; quote a >, or it starts the sink: where \"amount > 100\"");
   Where where{.comparison = sign->second};
   RS_RETURN_IF_ERROR(read_value(without_spaces(text.substr(at + sign->first.size())), &where));
   std::string_view name = without_spaces(text.substr(0, at));

@@ -64,7 +64,7 @@ class WordsVerb final : public VerbOf<Words> {
 };
 
 StatusOr<ParsedVerb> parse_words(const VerbCall& call) {
-  if (call.argv.size() > 1) return wrong_use(call.argv[0], "it takes no words", "words");
+  if (call.argv.size() > 1) return wrong_use(call.argv[0], "expected no arguments", "words");
   return words_verb();
 }
 }  // namespace
@@ -73,7 +73,7 @@ VerbPtr words_verb() { return make_verb<WordsVerb>({}); }
 
 OperatorDescriptor describe_words() {
   return {.verbs = {{.name = "words", .example = {"words"}, .traits = Words::kTraits, .parse = parse_words}},
-          .help = {{"words", "each word becomes a line, and its key"}},
+          .help = {{"words", "emits each word as a line, with the word as its key"}},
           .decoders = {decoder_of<WordsVerb>()}};
 }
 }  // namespace rs

@@ -59,8 +59,9 @@ class ColumnResolver {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? find_verb(name) : nullptr;
     if (!has_columns_) {
       if (lost_at_.empty() || verb == nullptr || !verb->takes_columns() || parse_verb(stage.argv).ok()) return Ok();
-      return make_error(ErrorId::kNoColumn, "`" + stage.text + "`: behind `" + lost_at_ + "` the columns have no names",
-                        {{"next", "put it before that stage, or name a field of the line: csv:2, tsv:2, json:.user"}});
+      return make_error(
+          ErrorId::kNoColumn, "`" + stage.text + "`: after `" + lost_at_ + "` the columns have no names",
+          {{"next", "move it before that stage, or refer to a field of the line: csv:2, tsv:2, json:.user"}});
     }
     if (verb != nullptr && verb->parse_columns != nullptr) {
       RS_ASSIGN_OR_RETURN(resolved, verb->parse_columns({stage.argv, stage.text, former_text_rules_}, &rows_));
@@ -71,7 +72,7 @@ class ColumnResolver {
     if (verb == nullptr) rows_.key_lost_at = stage.text;
     if (rule == ColumnRule::kEdits && !rows_.is_json) check_behind(stage);
     if (stage.text == "sed 1d" || stage.text == "tail -n +2")
-      rows_.notes.push_back("the header is gone already, so `" + stage.text + "` drops a row of data");
+      rows_.notes.push_back("the header has already been removed, so `" + stage.text + "` drops a row of data");
     if (rule == ColumnRule::kLoses) {
       has_columns_ = false;
       lost_at_ = stage.text;
@@ -89,14 +90,15 @@ class ColumnResolver {
 
   Status finish() {
     if (has_columns_ && rows_.is_json)
-      return make_error(ErrorId::kBadSink, "csv: writes columns, and records of JSON have no fixed ones",
-                        {{"columns", names_text(rows_.names)}, {"next", "say which: ... | select A,B > csv:FILE"}});
+      return make_error(
+          ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",
+          {{"columns", names_text(rows_.names)}, {"next", "select the columns: ... | select A,B > csv:FILE"}});
     if (!has_columns_)
       return make_error(
           ErrorId::kBadSink,
-          "csv: writes a header, and " + (lost_at_.empty() ? "only csv: and json: sources name columns"
-                                                           : "behind `" + lost_at_ + "` the columns have no names"),
-          {{"next", "> file:PATH writes the lines as they are"}});
+          "csv: writes a header, but " + (lost_at_.empty() ? "only csv: and json: sources name columns"
+                                                           : "after `" + lost_at_ + "` the columns have no names"),
+          {{"next", "use > file:PATH to write the lines unchanged"}});
     const StatusOr<TableOptions> options = parse_table_options(job_.sink.options, true);
     if (!options.ok()) return options.status();
     // Rows keep their separator, as their cells keep their decimal marks. Computed numbers have a point.

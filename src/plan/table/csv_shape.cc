@@ -64,12 +64,13 @@ class ShapeFinder {
     const bool sure = reading->named > 0 || has_text_above_numbers(*reading);
     const SampleRow* const above = reading->first > 0 ? &first - 1 : nullptr;
     if (quotes_may_be_text(*reading))
-      return unclear("quotes hold line breaks, and the rows fit without quotes too", "quote=double, or quote=none");
+      return unclear("quoted cells contain line breaks, but the rows are also valid if quotes are ordinary text",
+                     "quote=double, or quote=none");
     if (above != nullptr && (!*header || (!sure && above->cells.size() > 1 && above->end == first.begin)))
       return unclear(
           absl::StrCat("line ", reading->rows[0].line, " has ", reading->rows[0].used, " cells and most rows have ",
                        reading->width, ", so it may be a title, the header or data"),
-          "header=N, or header=none; a number with a comma needs quotes between commas");
+          "header=N, or header=none; in a comma-separated file, quote numbers that contain a comma");
     CsvShape shape{reading->layout, *header ? first.line : 0, reading->first > 0, names(*reading, *header)};
     shape.header_is_sure = sure;
     shape.layout.offset = *header ? first.end : first.begin;
@@ -89,7 +90,8 @@ class ShapeFinder {
 
  private:
   Status unclear(const std::string& what, const std::string& options) const {
-    return make_error(ErrorId::kTableUnclear, sample_.name + ": " + what, {{"next", "say it: csv:FILE " + options}});
+    return make_error(ErrorId::kTableUnclear, sample_.name + ": " + what,
+                      {{"next", "specify it: csv:FILE " + options}});
   }
 
   // Steps over the byte-order mark, Excel's line `sep=;`, and the lines above a header whose place is given.
@@ -204,7 +206,7 @@ class ShapeFinder {
       if (reading.width > 0 && !reading.rows[reading.first].cells.empty()) readings.push_back(std::move(reading));
     }
     if (readings.empty())
-      return unclear(absl::StrCat("no header with sound quotes stands in its first ", kSampleBytes >> 10, " KiB"),
+      return unclear(absl::StrCat("no header with valid quoting was found in its first ", kSampleBytes >> 10, " KiB"),
                      "header=N, or quote=none");
     // Of equal readings the one that takes less for a title is better.
     const auto rank = [](const Reading& each) { return std::pair(each.rank(), ~each.rows[each.first].begin); };
@@ -255,7 +257,7 @@ class ShapeFinder {
     const bool counts = numbers.size() > 1 &&
                         std::ranges::adjacent_find(numbers, [](int a, int b) { return b != a + 1; }) == numbers.end();
     if (!has_text_above_numbers(reading) && !years && !counts) return false;
-    return unclear(absl::StrCat("line ", first.line, " has numbers, and may be the header or data"),
+    return unclear(absl::StrCat("line ", first.line, " contains numbers and may be either the header or data"),
                    absl::StrCat("header=", first.line, ", or header=none"));
   }
 

@@ -51,7 +51,7 @@ StatusOr<SourceTable> recognize_json(size_t files, const Samples& samples) {
     scanner.rewrite(text);
     const size_t last = sample->end.find_last_not_of(" \t\r\n");
     if (scanner.in_array() && (sample->whole || (last != text.npos && sample->end[last] != ']')))
-      return make_error(ErrorId::kBrokenJson, sample->name + " begins an array, and does not end it");
+      return make_error(ErrorId::kBrokenJson, sample->name + " ends inside a JSON array");
     table.has_all_names &= sample->whole;
     for_each_line(text, [&](std::string_view line) {
       std::string record;
@@ -89,16 +89,16 @@ void describe(const TableSample& sample, const CsvShape& shape, const TableOptio
       " quotes, ", shape.header_line > 0 ? absl::StrCat("header in line ", shape.header_line) : "no header",
       "; columns: ", names_text(table->names));
   if (encoding == "Windows-1252" && options.encoding == Encoding::kAuto)
-    table->notes.push_back(sample.name + " is no UTF-8, and is read as Windows-1252");
+    table->notes.push_back(sample.name + " is not valid UTF-8; reading it as Windows-1252");
   if (options.header) return;
   if (shape.has_title)
     table->notes.push_back(
-        absl::StrCat(sample.name, " has its header in line ", shape.header_line, "; what stands above is left out"));
+        absl::StrCat(sample.name, " has its header in line ", shape.header_line, "; the lines above it are skipped"));
   if (shape.header_line > 0 && !shape.header_is_sure)
     table->notes.push_back(absl::StrCat("line ", shape.header_line, " of ", sample.name, " is taken as the header (",
-                                        names_text(shape.names), "); if it is none, say header=N or header=none"));
+                                        names_text(shape.names), "); if that is wrong, set header=N or header=none"));
   if (shape.header_line == 0 && options.columns.empty())
-    table->notes.push_back(sample.name + " has no header; its columns are called 1, 2 and so on");
+    table->notes.push_back(sample.name + " has no header; its columns are named 1, 2 and so on");
 }
 
 // Only a person knows whether such a row is data, so it stays, with a note.
@@ -115,18 +115,19 @@ Status other_table(const std::string& name, const CsvShape& shape, const SourceT
   const auto text = [](const std::vector<std::string>& names, CsvDialect dialect) {
     return names_text(names) + " (separator " + separator_name(dialect.separator) + ")";
   };
-  return make_error(ErrorId::kTableUnclear, name + " has other columns, quotes or separators than the files before it",
+  return make_error(ErrorId::kTableUnclear,
+                    name + " has different columns, quotes or separators from the files before it",
                     {{"this", text(shape.names, shape.layout.dialect)},
                      {"before", text(table.names, table.dialect)},
-                     {"next", "give them one form first: 'csv:FILE | select A,B > csv:NEW separator=comma'"}});
+                     {"next", "convert them to one format first: 'csv:FILE | select A,B > csv:NEW separator=comma'"}});
 }
 
 StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samples& samples) {
   const StatusOr<TableOptions> options = parse_table_options(job.source.options);
   if (!options.ok()) return options.status();
   if (!options->offsets.empty())
-    return make_error(ErrorId::kBadValue, "offset= is for jobs that are sent straight to a node's API",
-                      {{"next", "header=N says in which line the table begins"}});
+    return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
+                      {{"next", "use header=N to specify the line on which the table starts"}});
   const std::vector<std::string> wanted = names_in_job(job);
   SourceTable table{.encoding = options->encoding, .ragged = options->ragged};
   std::vector<MarksSeen> seen;
@@ -141,7 +142,7 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
     table.files.back() = shape->layout;
     if (ends_with_totals(*sample))
       table.notes.push_back(sample->name +
-                            " seems to end with a row of totals, which counts as data unless a `where` leaves it out");
+                            " seems to end with a row of totals, which counts as data unless a `where` excludes it");
     if (table.names.empty()) {
       table.names = shape->names;
       table.has_header = shape->header_line > 0;
@@ -155,7 +156,7 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
     for (size_t i = 0; i < seen.size(); ++i)
       seen[i] = {seen[i].point || shape->marks[i].point, seen[i].comma || shape->marks[i].comma};
   }
-  if (table.names.empty()) return make_error(ErrorId::kTableUnclear, "the table is empty: it has not even a header");
+  if (table.names.empty()) return make_error(ErrorId::kTableUnclear, "the table is empty and has no header");
   table.decimals = options->decimals.empty() ? decimal_marks(seen, table.dialect.separator) : options->decimals;
   table.decimals.resize(seen.size(), options->decimals.size() == 1 ? options->decimals[0] : DecimalMark::kAuto);
   std::vector<std::string> with_comma;
@@ -188,7 +189,7 @@ StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Di
   StatusOr<std::unique_ptr<io::File>> file = directory.open(path, io::OpenMode::kRead);
   const StatusOr<Packing> packing = file.ok() ? packing_of(**file) : file.status();
   if (!packing.ok())
-    return make_error(ErrorId::kInputUnread, absl::StrCat(path, " can't be read: ", packing.status().message()));
+    return make_error(ErrorId::kInputUnread, absl::StrCat("could not read ", path, ": ", packing.status().message()));
   const bool plain = *packing == Packing::kNone;
   const std::unique_ptr<io::File> text = unpacked(*std::move(file), *packing, path);
   StatusOr<TableSample> sample = take_sample(*text, path, plain ? size : UINT64_MAX);

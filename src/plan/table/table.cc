@@ -56,25 +56,25 @@ std::string read_option(const std::string& name, const std::string& value, Table
     return unless(choose(kSeparatorNames, value, &to->separator.emplace()), "comma, semicolon, tab, pipe or colon");
   if (name == "quote") return unless(choose(kQuoteNames, value, &to->quote.emplace()), "double, single or none");
   if (name == "encoding")
-    return unless(choose(kEncodingNames, value, &to->encoding),
-                  "utf-8, windows-1252 or latin-1; UTF-16 is known by its mark, and iconv converts others");
+    return unless(
+        choose(kEncodingNames, value, &to->encoding),
+        "utf-8, windows-1252 or latin-1; UTF-16 is detected by its byte-order mark, and iconv converts others");
   if (name == "ragged") return unless(choose(kTruthNames, value, &to->ragged), "true or false");
   if (name == "formulas") return unless(choose(kFormulaNames, value, &to->guards_formulas), "escape or keep");
   if (name == "header") {
     to->header = 0;
     return unless(value == "none" || (absl::SimpleAtoi(value, &*to->header) && to->header > 0u),
-                  "the number of its line, from 1, or none");
+                  "a line number, starting at 1, or none");
   }
   if (name == "columns") {
     to->columns = split_cells(value, {});
-    return unless(!value.empty() && !to->columns.empty(), "names with commas between them");
+    return unless(!value.empty() && !to->columns.empty(), "comma-separated names");
   }
   RS_CHECK(name == "decimal" || name == "offset", "the options that remain are lists");
   const std::vector<std::string> list = absl::StrSplit(value == "," ? "comma" : value, ',');
   for (const std::string& item : list) {
     if (name == "decimal" && !choose(kMarkNames, item, &to->decimals.emplace_back())) return "point or comma";
-    if (name == "offset" && !absl::SimpleAtoi(item, &to->offsets.emplace_back()))
-      return "a number of bytes for each file";
+    if (name == "offset" && !absl::SimpleAtoi(item, &to->offsets.emplace_back())) return "a byte offset for each file";
   }
   return "";
 }
@@ -99,8 +99,8 @@ StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink
                         {{"next", near.empty() ? "its options are " + all : "did you mean " + near + "?"}});
     }
     if (const std::string takes = read_option(name, value, &options); !takes.empty())
-      return make_error(ErrorId::kBadValue, "`" + value + "` is no value of " + name + "=",
-                        {{"next", "it takes " + takes}});
+      return make_error(ErrorId::kBadValue, "`" + value + "` is not a valid value for " + name + "=",
+                        {{"next", "use " + takes}});
   }
   return options;
 }
@@ -126,8 +126,8 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
   if (!options.ok()) return options.status();
   if (!options->separator || options->columns.empty() || options->offsets.empty())
     return make_error(ErrorId::kBadSource,
-                      "a node does not look into a table: it needs separator=, columns= and offset=",
-                      {{"next", "rainstorm submit finds them out"}});
+                      "a node does not inspect a table, so separator=, columns= and offset= are required",
+                      {{"next", "use rainstorm submit, which detects them"}});
   SourceTable table{.dialect = {*options->separator, options->quote.value_or('"')},
                     .encoding = options->encoding,
                     .ragged = options->ragged,
