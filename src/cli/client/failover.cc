@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/fields.h"
 
 namespace rs {
 namespace {
@@ -11,10 +12,12 @@ constexpr int64_t kFailoverMs = 15'000, kFailoverNapMs = 100;
 constexpr int64_t kAfterSilenceMs = 2'000;  // A call that timed out has used up most of the command's patience.
 constexpr int64_t kMostQuietMs = 3'200;
 
+// The HTTP server refuses a connection over its limit with 503. Unlike the errors of the API, that has no error code.
 bool is_turned_away(const StatusOr<io::HttpAnswer>& answer) {
   constexpr int kServiceUnavailable = 503;
-  return answer.ok() && answer->status == kServiceUnavailable &&
-         answer->body.find(R"("detail":"too many connections)") != std::string::npos;
+  if (!answer.ok() || answer->status != kServiceUnavailable) return false;
+  const Json problem = read_json(answer->body);
+  return has(problem, "detail") && !has(problem, "code");
 }
 }  // namespace
 
@@ -85,7 +88,7 @@ Status Failover::watched(const std::function<Status()>& call) {
   if (!silent) return ended;
   reached_ = true;
   quiet_ms_ = std::min(2 * quiet_ms_, kMostQuietMs);  // If all nodes are slow, changing them only adds load.
-  return make_error(ErrorId::kUnreachable, client_.node() + " does not answer");
+  return make_error(ErrorId::kUnreachable, client_.node() + " is not responding");
 }
 
 bool Failover::stands_still() {
