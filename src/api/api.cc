@@ -24,7 +24,7 @@ void finish_head(io::HttpAnswer* answer) {
 Status check_parameters(const Route& route, const ApiTarget& target) {
   for (const auto& [name, value] : target.parameters) {
     if (std::find(route.parameters.begin(), route.parameters.end(), name) == route.parameters.end())
-      return make_error(ErrorId::kApiRequest, "no parameter is called " + name.substr(0, 100));
+      return make_error(ErrorId::kApiRequest, "unknown parameter " + name.substr(0, 100));
   }
   return Ok();
 }
@@ -135,8 +135,9 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
   if (!match.ok()) return match.status();
   const Route& found = *match->route;
   if (found.access == Access::kUser && !caller)
-    return make_error(ErrorId::kApiToken, "the token is missing, wrong or revoked",
-                      {{"next", "Authorization: Bearer TOKEN, from rainstorm token create or the file `token`"}});
+    return make_error(
+        ErrorId::kApiToken, "the token is missing, wrong or revoked",
+        {{"next", "send Authorization: Bearer TOKEN; get a token from rainstorm token create or the file `token`"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
   ApiRequest asked{*request, *target, uploads_, {}, caller && caller->read_only};
   for (const std::string_view word : match->words) {
@@ -147,7 +148,7 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
   RS_CHECK(asked.words.size() <= 2, "no route has more words of its own");
   *route = &found;
   if (caller && caller->read_only && !only_reads(found))
-    return make_error(ErrorId::kReadOnlyToken, caller->name + " is for reading only",
+    return make_error(ErrorId::kReadOnlyToken, caller->name + " is read-only",
                       {{"next", "use a token that was created without --read-only"}});
   return found.handle(asked, node_);
 }
@@ -190,18 +191,19 @@ bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {
 
 void Api::measure(MetricSheet* sheet) const {
   for (const auto& [status, count] : answers_)
-    sheet->counter("http_answers", "Answers of the API.", static_cast<double>(count),
+    sheet->counter("http_answers", "API responses, by HTTP status.", static_cast<double>(count),
                    {{"status", std::to_string(status)}});
   const io::HttpMetrics& http = server_.metrics();
   const auto put = [&](const char* name, const char* help, uint64_t value) {
     sheet->counter(name, help, static_cast<double>(value));
   };
   put("http_connections", "Connections to the API.", http.accepted);
-  put("http_connections_turned_away", "Connections beyond the bound, or of another user.", http.turned_away);
-  put("http_rejected", "Requests that were refused before the API saw them.", http.rejected);
-  put("http_timeouts", "Connections that were over a time limit.", http.timeouts);
-  put("http_received_bytes", "Bytes of requests.", http.received_bytes);
-  put("http_sent_bytes", "Bytes of answers.", http.sent_bytes);
-  sheet->gauge("http_streams", "Answers that are under way.", static_cast<double>(streams_.size()));
+  put("http_connections_turned_away",
+      "Connections refused because of the connection limit or because they came from another user.", http.turned_away);
+  put("http_rejected", "Requests rejected by the HTTP server before routing.", http.rejected);
+  put("http_timeouts", "Connections that timed out.", http.timeouts);
+  put("http_received_bytes", "Bytes received in requests.", http.received_bytes);
+  put("http_sent_bytes", "Bytes sent in responses.", http.sent_bytes);
+  sheet->gauge("http_streams", "Streaming responses in progress.", static_cast<double>(streams_.size()));
 }
 }  // namespace rs

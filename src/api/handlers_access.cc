@@ -32,9 +32,10 @@ class SpreadReply final : public LateReply {
     RS_CHECK(!confirmed.empty(), "the node that was asked has the change");
     if (waits && waited_ms < kSpreadMs) return std::nullopt;
     if (unfinished)
-      return make_error(ErrorId::kKeyNotReplaced, "the replacement is not finished, and the old key still works",
-                        {{"nodes", absl::StrJoin(missing, ", ")},
-                         {"next", "rainstorm status says why; then run rainstorm key replace again"}});
+      return make_error(
+          ErrorId::kKeyNotReplaced, "the key replacement is incomplete; the old key still works",
+          {{"nodes", absl::StrJoin(missing, ", ")},
+           {"next", "fix the cause that rainstorm status reports, then run rainstorm key replace again"}});
     if (of_key_) answer_["key"] = access_.key().fingerprint;
     answer_["confirmed"] = confirmed;
     answer_["missing"] = missing;
@@ -65,7 +66,7 @@ StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
 StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node) {
   RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only"}));
   body.emplace("read_only", false);
-  if (!body["name"].is_string()) return bad_field("name", "a text");
+  if (!body["name"].is_string()) return bad_field("name", "a string");
   if (!body["read_only"].is_boolean()) return bad_field("read_only", "true or false");
   RS_ASSIGN_OR_RETURN(token,
                       access_of(node).create_token(body["name"].get<std::string>(), body["read_only"].get<bool>()));

@@ -102,7 +102,7 @@ class ContentReply final : public LateReply {
     const DownloadPiece head = download_->next(0);
     RS_CHECK(head.kind != DownloadPiece::Kind::kBytes, "a head comes before the bytes");
     if (head.kind == DownloadPiece::Kind::kEnd)
-      return head.status.ok() ? absl::InternalError("an end without a head") : head.status;
+      return head.status.ok() ? absl::InternalError("the download ended before its header") : head.status;
     const bool begins = head.kind == DownloadPiece::Kind::kHead;
     if (!begins && (!frames_ || waited_ms < kErrorMs)) return std::nullopt;
     if (!frames_) return raw(head);
@@ -141,7 +141,7 @@ StatusOr<ApiReply> get_content(const ApiRequest& request, const NodeService& nod
   const auto from = number("from"), last = number("last"), length = number("length");
   for (const auto* given : {&from, &last, &length})
     if (!given->ok()) return given->status();
-  if (*from && *last) return bad_field("last", "a place from the start or from the end, not both");
+  if (*from && *last) return bad_field("last", "either from or last, not both");
   order.from = from->value_or(0);
   order.last = *last;
   order.length = *length;
@@ -150,7 +150,7 @@ StatusOr<ApiReply> get_content(const ApiRequest& request, const NodeService& nod
   order.follow = *follow;
   if (const std::string* replica = request.parameter("replica")) order.replica = *replica;
   if (order.follow && (order.length || !order.replica.empty()))
-    return bad_field("follow", "a file is followed without an end, and not on one replica");
+    return bad_field("follow", "neither length nor replica together with it");
   const bool frames = io::find_header(request.http.headers, "accept") == kFramesType;
   ApiReply reply;
   reply.late = std::make_unique<ContentReply>((*files)->download(order), frames);

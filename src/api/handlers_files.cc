@@ -164,7 +164,7 @@ StatusOr<ApiReply> one_file(const ApiRequest& request, const NodeService& node, 
 StatusOr<ApiReply> get_files(const ApiRequest& request, const NodeService& node) {
   const auto store = read_flag("store", request.parameter("store"));
   if (!store.ok()) return store.status();
-  if (*store && request.parameter("prefix")) return bad_field("store", "a store has no prefix: one of both");
+  if (*store && request.parameter("prefix")) return bad_field("store", "either store or prefix, not both");
   return rows(request, node, *store ? FileOrder::Kind::kStore : FileOrder::Kind::kList);
 }
 

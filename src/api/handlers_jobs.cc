@@ -81,7 +81,8 @@ class JobReply final : public LateReply {
 
 StatusOr<ApiReply> begin(const NodeService& node, const JobOrder& order, const JobReply::Shape& shape) {
   if (node.jobs == nullptr)
-    return make_error(ErrorId::kNotYet, "this node runs no jobs", {{"next", "ask a node that does: --node"}});
+    return make_error(ErrorId::kNotYet, "this node does not run jobs",
+                      {{"next", "choose another node with --node NAME"}});
   ApiReply reply;
   reply.late = std::make_unique<JobReply>(node.jobs->begin(order), shape);
   return reply;
@@ -89,7 +90,7 @@ StatusOr<ApiReply> begin(const NodeService& node, const JobOrder& order, const J
 
 StatusOr<ApiReply> one_job(const JobAnswer& answer) {
   if (answer.jobs.empty())  // who was asked has not heard of it yet, or not any more
-    return make_error(ErrorId::kNoJob, "there is no such job", {{"next", "rainstorm jobs"}});
+    return make_error(ErrorId::kNoJob, "unknown job", {{"next", "rainstorm jobs"}});
   return json_reply(json_of(answer.jobs[0]));
 }
 
@@ -97,7 +98,7 @@ Json with_meta_warning(Json answer, const MetaWhere& meta) {
   if (meta.store == "embedded")
     answer["warning"] =
         "the meta store is embedded in one node" + (meta.at.empty() ? "" : " (" + meta.at[0] + ")") +
-        ", a single point of failure: while it is down no task is replaced. An etcd avoids that: --meta-etcd";
+        ", a single point of failure: while it is down, no task is replaced. To avoid this, use etcd (--meta-etcd)";
   return answer;
 }
 
@@ -112,7 +113,7 @@ StatusOr<ApiReply> new_job(const JobAnswer& answer, const MetaWhere& meta) {
 StatusOr<std::string> read_text(const Json& object, std::string_view name) {
   const auto found = object.find(name);
   if (found == object.end() || !found->is_string() || found->get_ref<const std::string&>().empty())
-    return bad_field(name, "a text");
+    return bad_field(name, "a string");
   return found->get<std::string>();
 }
 
@@ -163,12 +164,12 @@ StatusOr<JobRequest> read_job(const Json& body) {
         std::pair("program_memory_bytes", &job.program_memory_bytes),
         std::pair("program_processes", &job.program_processes)}) {
     if (body.contains(name) && !body[name].is_number_unsigned())
-      return bad_field(name, "a whole number; 0: the default");
+      return bad_field(name, "a non-negative integer (0 for the default)");
     *value = body.value(name, uint64_t{0});
   }
   if (const auto rate = body.find("rate"); rate != body.end()) {
     if (!rate->is_number() || !(rate->get<double>() >= 0) || !std::isfinite(rate->get<double>()))
-      return bad_field("rate", "tuples a second; 0: as fast as possible");
+      return bad_field("rate", "tuples per second (0 for no limit)");
     job.rate = rate->get<double>();
   }
   if (const auto marks = body.find("marks"); marks != body.end()) {
@@ -176,7 +177,7 @@ StatusOr<JobRequest> read_job(const Json& body) {
         marks->is_array() && marks->size() == 2 && (*marks)[0].is_number_unsigned() && (*marks)[1].is_number_unsigned();
     if (two) job.marks.emplace((*marks)[0].get<uint64_t>(), (*marks)[1].get<uint64_t>());
     if (!two || job.marks->second == 0 || job.marks->first > job.marks->second)
-      return bad_field("marks", "two rising numbers of tuples a second");
+      return bad_field("marks", "[LOW, HIGH] in tuples per second, with LOW <= HIGH and HIGH > 0");
   }
   auto programs = read_programs(body);
   if (!programs.ok()) return programs.status();
@@ -229,7 +230,7 @@ StatusOr<ApiReply> post_rescale(const ApiRequest& request, const NodeService& no
     const Json stage = size.is_object() ? size.value("stage", Json()) : Json();
     const Json tasks = size.is_object() ? size.value("tasks", Json()) : Json();
     if (!is_number(stage) || !is_number(tasks))
-      return bad_field("sizes", "a list of {stage, tasks}, which are numbers");
+      return bad_field("sizes", "a list of objects with the integers stage and tasks");
     order.sizes.emplace_back(stage.get<uint32_t>(), tasks.get<uint32_t>());
   }
   return begin(node, order, one_job);
@@ -262,7 +263,7 @@ StatusOr<ApiReply> post_kill(const ApiRequest& request, const NodeService& node)
   if (!name.ok()) return name.status();
   const Json pid = body->value("pid", Json());
   if (!pid.is_number_unsigned() || pid.get<uint64_t>() < 2 || pid.get<uint64_t>() > INT32_MAX)
-    return bad_field("pid", "the number of a process");
+    return bad_field("pid", "a process ID");
   return begin(node, {.kind = JobOrder::Kind::kKill, .node = *name, .pid = pid.get<int64_t>()},
                [](const JobAnswer& answer) -> StatusOr<ApiReply> { return json_reply(tasks_json(answer)); });
 }

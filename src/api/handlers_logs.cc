@@ -111,11 +111,11 @@ Status read_strings(const Json& body, const char* name, std::vector<std::string>
   if (found == body.end()) return Ok();
   const bool good = found->is_array() && found->size() <= kMaxArguments &&
                     std::all_of(found->begin(), found->end(), [](const Json& word) { return word.is_string(); });
-  if (!good) return bad_field(name, "a list of at most 100 words");
+  if (!good) return bad_field(name, "a list of at most 100 strings");
   for (const Json& word : *found) {
     to->push_back(word.get<std::string>());
     // An argument of a program ends at NUL: the rest would be lost without a word.
-    if (to->back().find('\0') != std::string::npos) return bad_field(name, "words without NUL");
+    if (to->back().find('\0') != std::string::npos) return bad_field(name, "strings without NUL");
   }
   return Ok();
 }
@@ -128,10 +128,10 @@ StatusOr<ApiReply> post_grep(const ApiRequest& request, const NodeService& node)
   RS_RETURN_IF_ERROR(read_strings(*body, "arguments", &grep.arguments));
   RS_RETURN_IF_ERROR(read_strings(*body, "nodes", &grep.nodes));
   const Json files = body->value("files", Json(""));
-  if (!files.is_string()) return bad_field("files", "a pattern of file names");
+  if (!files.is_string()) return bad_field("files", "a file name pattern");
   grep.files = files.get<std::string>();
   if (grep.files.find('\0') != std::string::npos) return bad_field("files", "a pattern without NUL");
-  if (grep.arguments.empty()) return bad_field("arguments", "a pattern, and options of grep before it");
+  if (grep.arguments.empty()) return bad_field("arguments", "a pattern, optionally preceded by grep options");
   auto stream = node.logs.grep(grep);
   if (!stream.ok()) return stream.status();
   const bool frames = wants_frames(request);

@@ -59,7 +59,7 @@ class StatusReply final : public LateReply {
       if (job.expiring_bytes > 0)
         status_["warnings"].push_back(job.id + " is " + std::to_string(job.lag_bytes) +
                                       " bytes behind its stream, and retention will soon delete " +
-                                      std::to_string(job.expiring_bytes) + " of them; then the job stops");
+                                      std::to_string(job.expiring_bytes) + " of them, which will stop the job");
   }
 
   Json status_;

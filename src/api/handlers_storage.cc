@@ -36,7 +36,7 @@ StatusOr<ApiReply> post_storage(const ApiRequest& request, const NodeService& no
   StatusOr<storage::Request> decoded = storage::decode_request(request.http.body);
   if (!decoded.ok()) return encoded_reply(decoded.status());
   if (request.read_only && !changes_nothing(*decoded))
-    return make_error(ErrorId::kReadOnlyToken, "this token is for reading only",
+    return make_error(ErrorId::kReadOnlyToken, "this token is read-only",
                       {{"next", "use a token that was created without --read-only"}});
   ApiReply reply;
   reply.late = std::make_unique<StorageReply>(service, *std::move(decoded));

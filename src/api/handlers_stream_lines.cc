@@ -126,9 +126,9 @@ class LinesReply final : public LateReply {
     const uint64_t offset = order_.offset.value_or(order_.start.offset_in(info));
     if (offset > info.range.end) return bad_field("offset", absl::StrCat("at most the stream's end, ", info.range.end));
     if (offset < info.range.first)
-      return stream_problem(
-          make_error(ErrorId::kStreamExpired, absl::StrCat("retention has deleted bytes ", offset, " to ",
-                                                           info.range.first, " of the stream ", order_.name)));
+      return stream_problem(make_error(
+          ErrorId::kStreamExpired,
+          absl::StrCat("retention has deleted bytes ", offset, " to ", info.range.first, " of stream ", order_.name)));
     ApiReply reply{200, "text/plain; charset=utf-8"};
     reply.stream = std::make_unique<LineSource>(service_, storage::Target{.name = order_.name, .id = info.id}, offset,
                                                 info.range.end, order_.follow);

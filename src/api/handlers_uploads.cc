@@ -133,7 +133,7 @@ StatusOr<ApiReply> post_upload(const ApiRequest& request, const NodeService& nod
   const auto body = read_object(request.http, {"name", "kind", "ticket", "from"});
   if (!body.ok()) return body.status();
   const Json name = body->value("name", Json()), kind = body->value("kind", Json());
-  if (!name.is_string()) return bad_field("name", "the name of a file");
+  if (!name.is_string()) return bad_field("name", "a file name");
   if (kind != "create" && kind != "append") return bad_field("kind", "create or append");
   const Json ticket = body->value("ticket", Json("")), from = body->value("from", Json(0U));
   if (!ticket.is_string()) return bad_field("ticket", "the ticket of the upload to resume");
@@ -178,7 +178,7 @@ StatusOr<ApiReply> delete_upload(const ApiRequest& request, const NodeService&) 
 StatusOr<ApiReply> put_piece(const ApiRequest& request, const NodeService&) {
   const auto piece = read_number("piece", request.words.at(1));
   if (!piece.ok()) return piece.status();
-  if (*piece == 0) return bad_field("piece", "a number from 1");
+  if (*piece == 0) return bad_field("piece", "a positive number");
   return late_reply(std::make_unique<PieceReply>(request, *piece));
 }
 
@@ -187,8 +187,8 @@ StatusOr<ApiReply> post_commit(const ApiRequest& request, const NodeService&) {
   if (!body.ok()) return body.status();
   const Json pieces = body->value("pieces", Json()), bytes = body->value("bytes", Json()),
              crc = body->value("crc32c", Json());
-  if (!pieces.is_number_unsigned()) return bad_field("pieces", "their number");
-  if (!bytes.is_number_unsigned()) return bad_field("bytes", "their number");
+  if (!pieces.is_number_unsigned()) return bad_field("pieces", "the number of pieces sent");
+  if (!bytes.is_number_unsigned()) return bad_field("bytes", "the number of bytes sent");
   unsigned crc_value = 0;
   if (!crc.is_string() || std::sscanf(crc.get<std::string>().c_str(), "%8x", &crc_value) != 1)
     return bad_field("crc32c", "the CRC-32C of all bytes, as hexadecimal digits");

@@ -71,12 +71,12 @@ Json problem_json(const Status& status) { return Json::parse(problem_answer(stat
 
 StatusOr<FileService*> files_of(const NodeService& node) {
   if (node.files != nullptr) return node.files;
-  return make_error(ErrorId::kNotYet, "this node has no file system", {{"next", "ask a node that stores files"}});
+  return make_error(ErrorId::kNotYet, "this node has no file system", {{"next", "use a node that stores files"}});
 }
 
 StatusOr<storage::Service*> storage_of(const NodeService& node) {
   if (node.storage != nullptr) return node.storage;
-  return make_error(ErrorId::kNotYet, "this node has no streams", {{"next", "ask a node that stores files"}});
+  return make_error(ErrorId::kNotYet, "this node has no streams", {{"next", "use a node that stores files"}});
 }
 
 StatusOr<StreamService*> streams_of(const NodeService& node) {
@@ -102,20 +102,20 @@ StatusOr<bool> read_flag(std::string_view name, const std::string* text) {
 StatusOr<Json> read_object(const io::HttpRequest& request, const std::vector<std::string_view>& fields) {
   if (request.body.empty()) return Json::object();
   if (!io::find_header(request.headers, "content-type").starts_with(kJsonType))
-    return bad_request("the body is not declared as JSON", {{"next", "Content-Type: application/json"}});
+    return bad_request("the body is not declared as JSON", {{"next", "send Content-Type: application/json"}});
   const Json body =
       is_shallow(request.body) ? Json::parse(request.body, nullptr, false) : Json(Json::value_t::discarded);
-  if (!body.is_object()) return bad_request("the body is no JSON object");
+  if (!body.is_object()) return bad_request("the body is not a JSON object");
   for (const auto& [name, value] : body.items()) {
     if (std::find(fields.begin(), fields.end(), name) != fields.end()) continue;
     const std::string near(nearest(name, fields));
-    return bad_request("no field is called " + name,
+    return bad_request("unknown field " + name,
                        near.empty() ? ErrorDetails{} : ErrorDetails{{"next", "did you mean " + near + "?"}});
   }
   return body;
 }
 
 Status bad_field(std::string_view name, std::string_view wanted) {
-  return bad_request(std::string(name) + ": wanted is " + std::string(wanted));
+  return bad_request("invalid " + std::string(name) + ": expected " + std::string(wanted));
 }
 }  // namespace rs

@@ -23,5 +23,5 @@ StatusOr<storage::Service*> storage_of(const NodeService& node);  // kNotYet: it
 StatusOr<StreamService*> streams_of(const NodeService& node);     // the same
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text);
 StatusOr<bool> read_flag(std::string_view name, const std::string* text);  // nullptr: not given, false. Empty: true
-Status bad_field(std::string_view name, std::string_view wanted);          // "fraction: a number from 0 to 1 is wanted"
+Status bad_field(std::string_view name, std::string_view wanted);          // "invalid pid: expected a process ID"
 }  // namespace rs

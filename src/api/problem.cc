@@ -83,7 +83,8 @@ Status problem_status(const io::HttpAnswer& answer) {
                        : answer.status == kForbidden   ? ErrorId::kClusterDenied
                        : answer.status == kUnavailable ? ErrorId::kUnreachable
                                                        : ErrorId::kApiAnswer;
-    return make_error(id, said.empty() ? "it answers with HTTP " + std::to_string(answer.status) : said);
+    return make_error(id,
+                      said.empty() ? "unexpected response from the node: HTTP " + std::to_string(answer.status) : said);
   }
   ErrorDetails details;
   const auto given = problem.find("details");

@@ -140,12 +140,12 @@ StatusOr<RouteMatch> find_route(std::string_view method, std::string_view path, 
   const std::string given(path.substr(0, 100));
   if (!methods.empty()) {
     *http_status = kWrongMethod;
-    return make_error(ErrorId::kApiPath, given + " is not for " + std::string(method.substr(0, 20)),
+    return make_error(ErrorId::kApiPath, given + " does not accept " + std::string(method.substr(0, 20)),
                       {{"next", "use " + std::string(methods[0])}});
   }
   *http_status = kNotFound;
   const std::string near(nearest(given, paths));
-  return make_error(ErrorId::kApiPath, "there is no " + given,
+  return make_error(ErrorId::kApiPath, "unknown path " + given,
                     near.empty() ? ErrorDetails{} : ErrorDetails{{"next", "did you mean " + near + "?"}});
 }
 }  // namespace rs

@@ -27,7 +27,9 @@ bool decode(std::string_view text, char plus, std::string* to) {
   }
   return true;
 }
-Status bad_escape() { return make_error(ErrorId::kApiRequest, "a % in the target has no two digits behind it"); }
+Status bad_escape() {
+  return make_error(ErrorId::kApiRequest, "invalid URL: % must be followed by two hexadecimal digits");
+}
 }  // namespace
 
 StatusOr<ApiTarget> parse_target(std::string_view target) {

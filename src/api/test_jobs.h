@@ -71,7 +71,7 @@ class FakeJobs final : public JobService {
     if (order.kind == Kind::kDrain) return JobAnswer{{}, tasks};
     JobInfo* const job = find(order.job);
     if (!order.job.empty() && job == nullptr)
-      return make_error(ErrorId::kNoJob, "there is no job " + order.job, {{"next", "rainstorm jobs"}});
+      return make_error(ErrorId::kNoJob, "unknown job " + order.job, {{"next", "rainstorm jobs"}});
     if (order.kind == Kind::kStop) return stop(job, order.drain);
     if (order.kind == Kind::kRescale) return JobAnswer{{*job}, {}};
     JobAnswer all;

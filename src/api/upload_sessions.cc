@@ -12,8 +12,8 @@ namespace {
 using Phase = UploadState::Phase;
 
 Status wrong_piece(uint64_t piece, uint64_t next) {
-  return make_error(ErrorId::kApiRequest, absl::StrCat("piece ", piece, " came, and ", next, " is the next one"),
-                    {{"next", "send the pieces in their order, from 1"}});
+  return make_error(ErrorId::kApiRequest, absl::StrCat("received piece ", piece, ", expected piece ", next),
+                    {{"next", "send the pieces in order, starting at 1"}});
 }
 }  // namespace
 
@@ -22,10 +22,10 @@ StatusOr<bool> UploadSession::put(uint64_t piece, const SharedBytes& bytes) {
   if (state().phase == Phase::kFailed) return state().failure;
   if (piece == pieces_ && piece > 0) {
     if (bytes->size() == last_size_ && bytes.crc() == last_crc_) return true;
-    return make_error(ErrorId::kFsFenced, absl::StrCat("piece ", piece, " came again, with other bytes"));
+    return make_error(ErrorId::kFsFenced, absl::StrCat("piece ", piece, " was sent again with different content"));
   }
   if (piece != pieces_ + 1) return wrong_piece(piece, pieces_ + 1);
-  if (commit_asked_) return make_error(ErrorId::kApiRequest, "the upload was committed; no piece comes behind that");
+  if (commit_asked_) return make_error(ErrorId::kApiRequest, "cannot add a piece to a committed upload");
   if (holds()) return false;
   RS_CHECK(!committed_, "what is committed has all its pieces");
   ++pieces_;
@@ -41,8 +41,8 @@ StatusOr<bool> UploadSession::put(uint64_t piece, const SharedBytes& bytes) {
 
 Status UploadSession::commit(uint64_t pieces, uint64_t bytes, uint32_t crc) {
   if (pieces != pieces_ || bytes != bytes_ || crc != crc_)
-    return make_error(ErrorId::kApiRequest,
-                      absl::StrCat("what is committed is not what came: ", pieces_, " pieces, ", bytes_, " bytes"));
+    return make_error(ErrorId::kApiRequest, absl::StrCat("the commit does not match the data received: ", pieces_,
+                                                         " pieces, ", bytes_, " bytes"));
   commit_asked_ = true;
   step();
   return Ok();
@@ -71,7 +71,8 @@ StatusOr<UploadSession*> UploadSessions::open(FileService& files, const UploadOr
     answered_.pop_front();
   }
   if (sessions_.size() >= kMostSessions)
-    return make_error(ErrorId::kUploadsBusy, absl::StrCat(sessions_.size(), " uploads are under way on this node"));
+    return make_error(ErrorId::kUploadsBusy,
+                      absl::StrCat(sessions_.size(), " uploads are already in progress on this node"));
   const std::string id = absl::StrCat(absl::Hex(clock_.wall_ns()), "-", ++last_);  // no earlier process had it
   const auto made =
       sessions_.emplace(id, Entry{std::make_unique<UploadSession>(id, files.upload(order)), clock_.now_ns()});
@@ -86,7 +87,8 @@ Status UploadSessions::admit(const UploadSession& session, size_t more_bytes) co
   for (const auto& [id, entry] : sessions_)
     long_ones += entry.session->bytes() > kShortBytes && !entry.session->ended();
   if (long_ones < kMostLong) return Ok();
-  return make_error(ErrorId::kUploadsBusy, absl::StrCat(long_ones, " long uploads are under way on this node"));
+  return make_error(ErrorId::kUploadsBusy,
+                    absl::StrCat(long_ones, " large uploads are already in progress on this node"));
 }
 
 void UploadSessions::answered(const std::string& id) {
@@ -97,7 +99,8 @@ void UploadSessions::answered(const std::string& id) {
 StatusOr<UploadSession*> UploadSessions::find(const std::string& id) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end())
-    return make_error(ErrorId::kUploadGone, "no upload is called " + id.substr(0, 100), {{"next", "begin it again"}});
+    return make_error(ErrorId::kUploadGone, "unknown upload " + id.substr(0, 100),
+                      {{"next", "start the upload again"}});
   found->second.heard_ns = clock_.now_ns();
   found->second.session->upload().keep_alive();
   RS_CHECK(found->second.session->id() == id, "a session knows its number");

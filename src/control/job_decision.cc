@@ -131,7 +131,7 @@ std::vector<ReplacedProcess> surplus_processes(const JobFacts& facts) {
     if (counts[most] < counts[least] + 2) return surplus;
     auto& there = movable[most];
     RS_CHECK(!there.empty(), "a node that got a process gives none away");
-    surplus.push_back({ProcessId(there.begin()->second), "a node has returned and takes its share"});
+    surplus.push_back({ProcessId(there.begin()->second), "rebalancing onto a node that has returned"});
     there.erase(there.begin());
     --counts[most];
     ++counts[least];
@@ -206,7 +206,7 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
         const size_t line = std::min(report->failure.find('\n'), report->failure.size());
         end_job(&decision.next, JobState::kFailed,
                 absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, ", which failed ", kMostFailures,
-                             " times without getting on", report->failure.substr(line)),
+                             " times without progress", report->failure.substr(line)),
                 facts.wall_ns);
         return decision;
       }

@@ -132,7 +132,7 @@ TEST_F(JobDecisionTest, FourFailuresOfItsOwnWithoutANewEpochFailAJob) {
   EXPECT_TRUE(fail(0));
   EXPECT_FALSE(fail(0));
   EXPECT_EQ(record_.state, JobState::kFailed);
-  EXPECT_EQ(record_.reason, "no such column\ntask: process 0, which failed 4 times without getting on\nwhere: epoch 2");
+  EXPECT_EQ(record_.reason, "no such column\ntask: process 0, which failed 4 times without progress\nwhere: epoch 2");
 }
 
 TEST_F(JobDecisionTest, ANewEpochBetweenFailuresBeginsTheCountAnew) {

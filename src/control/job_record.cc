@@ -114,6 +114,6 @@ StatusOr<JobRecord> decode_record(std::string_view bytes) {
   const bool whole = known && reader.ok() && in.done() && !record.id.empty() && incarnations_fit(record);
   const bool has_sizes = (!record.next || record.next->processes > 0) && (!record.scaling || is_sound(*record.scaling));
   if (whole && has_sizes) return record;
-  return make_error(ErrorId::kStateDamaged, "the record of a job is damaged, or of another version");
+  return make_error(ErrorId::kStateDamaged, "a job record is damaged or was written by another version");
 }
 }  // namespace rs

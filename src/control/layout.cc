@@ -49,16 +49,16 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   const auto refused = [](std::string_view why) {
     return make_error(ErrorId::kBadParallel, std::string(why),
                       {{"next",
-                        "rainstorm tasks JOB lists the stages; a stage that runs inside another one gets tasks of its "
-                        "own if it is submitted with a range: 1-16x grep"}});
+                        "list the stages with rainstorm tasks JOB; to give a chained stage its own tasks, submit it "
+                        "with a range: 1-16x grep"}});
   };
-  if (tasks == 0 || tasks > kMostTasks) return refused(absl::StrCat("a stage has 1 to ", kMostTasks, " tasks"));
+  if (tasks == 0 || tasks > kMostTasks) return refused(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"));
   if (!group) return refused("the job has no such stage");
   const TaskSpec& task = job.graph.tasks[shape.groups[*group].first];
-  if (task.kind == TaskKind::kSource) return refused("the number of tasks that read the input stays");
-  if (task.kind == TaskKind::kSink) return refused("one task brings the output in order");
+  if (task.kind == TaskKind::kSource) return refused("source tasks cannot be rescaled");
+  if (task.kind == TaskKind::kSink) return refused("the task that orders the output cannot be rescaled");
   const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
-  if (alone != nullptr) return refused(absl::StrCat(alone, " is one task"));
+  if (alone != nullptr) return refused(absl::StrCat(alone, " always runs as one task"));
   return Ok();
 }
 
@@ -160,7 +160,7 @@ Status check_layout_size(const SubmittedJob& next, const SubmittedJob& before, s
     return make_error(ErrorId::kBadParallel,
                       absl::StrCat("the job would have ", wanted, " ", what, "; on ", nodes,
                                    nodes == 1 ? " node" : " nodes", " it can grow to ", most),
-                      {{"next", "ask for fewer tasks"}});
+                      {{"next", "request fewer tasks"}});
   };
   RS_RETURN_IF_ERROR(check("tasks", next.processes.size(), before.processes.size(),
                            std::min(kMostProcesses, nodes * kMostProcessesPerNode)));

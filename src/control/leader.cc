@@ -186,7 +186,7 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
   }
   job.deciding_ns = std::min(job.deciding_ns, facts.now_ns);
   job.purpose = has_ended(decision->next.state) ? "end the job"
-                : decision->replaced.empty()    ? "change the numbers of tasks"
+                : decision->replaced.empty()    ? "rescale the job"
                                                 : "replace a task";
   job.events.clear();
   for (const auto& [process, why] : decision->replaced) {

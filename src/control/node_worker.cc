@@ -21,7 +21,7 @@ bool tells_news(const ProcessReport& before, const ProcessReport& now) {  // tha
 ProcessEnd end_of(const io::ChildExit& exit, std::string last_words) {
   RS_CHECK(exit.exited, "a process that runs has no exit code, and 0 would say that it ended well");
   if (exit.signal == kSigkill) return {"it was killed", false};
-  if (exit.signal == 0 && exit.code == 0) return {"it ended without an error", false};
+  if (exit.signal == 0 && exit.code == 0) return {"it exited without an error", false};
   const std::string how =
       exit.signal != 0 ? absl::StrCat("signal ", exit.signal) : absl::StrCat("exit code ", exit.code);
   absl::StripAsciiWhitespace(&last_words);
@@ -65,7 +65,7 @@ void NodeWorker::begin(const JobRecord& record, WorkerOrders* orders) {
     if (seen_all_ || broken(Variant::kAssignedNotRunning)) {
       orders->start.push_back(order);
     } else {
-      exited(order, {"its node started anew", false});
+      exited(order, {"its node restarted", false});
     }
   }
 }
@@ -98,11 +98,11 @@ WorkerOrders NodeWorker::step(int64_t now_ns, const KnownJobs& jobs) {
     ++at;
     const bool advanced = std::exchange(process.advanced, false);
     changed_ |= advanced && wanted && is_changing(jobs.find(report.job)->record);
-    if (!ended && !wanted) kill(&process, "the job's record does not name it", &orders);
+    if (!ended && !wanted) kill(&process, "it is no longer assigned to this node", &orders);
     if (ended || process.heard_ns == kNever) continue;
     process.heard_ns = std::min(now_ns, process.heard_ns + paused_ns);
     const int64_t limit_ns = process.heard_ns + kProcessSilenceNs;
-    if (now_ns >= limit_ns) kill(&process, "it made no sign of life for 10 s", &orders);
+    if (now_ns >= limit_ns) kill(&process, "it was unresponsive for 10 s", &orders);
     if (process.killed_for.empty()) next_ns_ = std::min(next_ns_, limit_ns);
   }
   if (changed_ || now_ns >= report_ns_) {

@@ -58,7 +58,7 @@ TEST_F(NodeWorkerTest, ABootedNodeStartsNothingItMayHaveStartedBefore) {
   const NodeReport report = worker_.report(jobs_);
   ASSERT_EQ(report.processes.size(), 2u);
   EXPECT_EQ(report.processes[0].state, State::kExited);
-  EXPECT_EQ(report.processes[0].failure, "its node started anew");
+  EXPECT_EQ(report.processes[0].failure, "its node restarted");
   EXPECT_FALSE(report.processes[0].own_failure);
   replace(0, kHere);
   show_change();
@@ -135,7 +135,7 @@ TEST_F(NodeWorkerTest, KillsAProcessWithoutASignOfLifeForTenSeconds) {
   EXPECT_EQ(step(now_ns).kill, std::vector<ProcessOrder>{order(0)}) << "the other one is still being started";
   worker_.exited(order(0), end_of({.exited = true, .signal = 9}, ""));
   const ProcessReport report = worker_.report(jobs_).processes[0];
-  EXPECT_EQ(report.failure, "it made no sign of life for 10 s");
+  EXPECT_EQ(report.failure, "it was unresponsive for 10 s");
   EXPECT_FALSE(report.own_failure);
 }
 

@@ -43,7 +43,7 @@ struct ProcessReport {
   // one.
   std::optional<Epoch> stopped_behind;
   int64_t at_ns = 0;  // when the tasks counted, by the clock of the process; 0: the job does not scale by itself
-  // kExited: why, as people read it: "killed", "its node started anew", or the error with the last words of the task
+  // kExited: why, as people read it: "killed", "its node restarted", or the error with the last words of the task
   // and its program.
   std::string failure;
   bool own_failure = false;  // it is to blame itself: counts towards the four after which a job fails

@@ -35,11 +35,12 @@ std::optional<StageSize> by_marks(const Scaling& scaling, const Scaling::Range& 
 std::optional<StageSize> by_busy(const Scaling::Range& range, const StageLoad& load) {
   const bool too_busy = load.busy > kTooBusy;
   const uint32_t tasks = within(range, load.tasks * load.busy * (too_busy ? load.wanted : 1) / kGoodBusy);
-  const std::string busy = absl::StrFormat("its tasks work %.0f %% of the time", load.busy * 100);
+  const std::string busy = absl::StrFormat("its tasks are busy %.0f %% of the time", load.busy * 100);
   if (too_busy && tasks > load.tasks)
-    return StageSize{tasks,
-                     load.wanted > 1.05 ? absl::StrFormat("%s, and %.1f times as much comes", busy, load.wanted) : busy,
-                     kShortPatienceNs};
+    return StageSize{
+        tasks,
+        load.wanted > 1.05 ? absl::StrFormat("%s, and input arrives %.1f times as fast", busy, load.wanted) : busy,
+        kShortPatienceNs};
   if (tasks < load.tasks) return StageSize{tasks, busy, kLongPatienceNs};
   return std::nullopt;
 }
@@ -55,8 +56,8 @@ bool is_sound(const Scaling& scaling) {
 std::optional<StageSize> choose_size(const Scaling& scaling, const Scaling::Range& range, const StageLoad& load) {
   RS_CHECK(load.tasks > 0 && range.least > 0 && range.least <= range.most, "a stage has a task");
   RS_CHECK(is_sound(scaling), "who wrote the record has checked it");
-  if (load.tasks < range.least) return StageSize{range.least, absl::StrCat("it has at least ", range.least)};
-  if (load.tasks > range.most) return StageSize{range.most, absl::StrCat("it has at most ", range.most)};
+  if (load.tasks < range.least) return StageSize{range.least, absl::StrCat("its minimum is ", range.least)};
+  if (load.tasks > range.most) return StageSize{range.most, absl::StrCat("its maximum is ", range.most)};
   if (scaling.policy == Scaling::Policy::kBusy) return by_busy(range, load);
   return by_marks(scaling, range, load);
 }

@@ -34,7 +34,7 @@ char format_for(const SubmittedJob& job) {
 
 Status of_newer_version() {
   return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
-                    {{"next", "run all nodes of the cluster with one version"}});
+                    {{"next", "run the same version on all nodes of the cluster"}});
 }
 
 // Is each task in one process, and none without tasks?
@@ -122,7 +122,7 @@ StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
   fields_in_format(format, job, reader);
   if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
   if (!reader.ok() || !in.done() || format != format_for(job) || !is_whole(job))
-    return make_error(ErrorId::kStateDamaged, "what was submitted of a job can't be read");
+    return make_error(ErrorId::kStateDamaged, "could not decode the job specification");
   if (!has_cluster_connectors(job.graph)) return of_newer_version();
   for (size_t i = 0; i < job.inputs.size(); ++i) job.graph.files[i].id = job.inputs[i];
   return job;

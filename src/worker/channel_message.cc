@@ -161,7 +161,7 @@ io::Frame encode_opening(const ChannelOpening& opening) {
 StatusOr<ChannelOpening> decode_opening(io::Frame frame) {
   ChannelOpening opening;
   if (frame.type == kOpeningFrame && read_message(std::move(frame.body), &opening)) return opening;
-  return absl::DataLossError("a connection between tasks begins with no opening");
+  return absl::DataLossError("a connection between tasks did not start with a handshake");
 }
 
 io::Frame encode_body(const Body& body) {

@@ -126,7 +126,7 @@ void Channels::receive(Lines::iterator line, io::Frame frame) {
                                                       : (dialled ? Speaker::kSender : Speaker::kReceiver);
   if (body.ok() && speaker_of(*body) == expected)
     return deliver_(known.local, {dial.channel, dial.number, known.remote, known.peer, *std::move(body)});
-  log_event(LogLevel::kWarn, "connection ended: the peer breaks the protocol",
+  log_event(LogLevel::kWarn, "connection closed: the peer violated the protocol",
             {{"task", graph_.tasks[known.remote.value].name}});
   end(line);
 }
@@ -147,12 +147,13 @@ void Channels::accept(io::ConnectionId connection, io::Frame frame) {
 }
 
 Status Channels::check(const ChannelOpening& opening) const {
-  if (opening.job != options_.job.id) return absl::PermissionDeniedError("a task of another job");
+  if (opening.job != options_.job.id) return absl::PermissionDeniedError("the peer belongs to another job");
   if (opening.layout != options_.layout) {
     return absl::FailedPreconditionError(
-        absl::StrCat("a task of layout ", opening.layout, " meets layout ", options_.layout));
+        absl::StrCat("the peer has layout ", opening.layout, ", expected layout ", options_.layout));
   }
-  if (opening.wanted > options_.incarnation) return absl::FailedPreconditionError("a newer incarnation is wanted");
+  if (opening.wanted > options_.incarnation)
+    return absl::FailedPreconditionError("the peer expects a newer incarnation");
   const auto is_source = [&](TaskId task) {
     return std::find(graph_.sources.begin(), graph_.sources.end(), task) != graph_.sources.end();
   };
@@ -162,7 +163,7 @@ Status Channels::check(const ChannelOpening& opening) const {
                          : channel < graph_.channels.size() && graph_.channels[channel].from == opening.to &&
                                graph_.channels[channel].to == opening.from;
   if (links && is_local(opening.to) && !is_local(opening.from)) return Ok();
-  return absl::InvalidArgumentError("a channel that this job does not have");
+  return absl::InvalidArgumentError("the job has no such channel");
 }
 
 void Channels::end(Lines::iterator at) {

@@ -41,7 +41,7 @@ bool NodeLink::handle(io::NetEvent* event, int64_t now_ns, std::vector<NodeMessa
       writable != nullptr ? link_.up() && writable->connection == link_.connection() : link_.handle(*event, now_ns);
   if (!ours) return false;
   if (was_up_ && !link_.up())
-    gone_.Update(absl::UnavailableError(absl::StrCat("the node has gone: ", link_.trouble().message())));
+    gone_.Update(absl::UnavailableError(absl::StrCat("lost the connection to the node: ", link_.trouble().message())));
   was_up_ = link_.up();
   pump();
   return true;
@@ -51,7 +51,7 @@ int64_t NodeLink::step(int64_t now_ns) {
   if (!gone_.ok() || was_up_) return kNever;
   if (give_up_ns_ == 0) give_up_ns_ = now_ns + kNodePatienceNs;
   if (now_ns >= give_up_ns_)
-    gone_ = absl::UnavailableError(absl::StrCat("the node can't be reached: ", link_.trouble().message()));
+    gone_ = absl::UnavailableError(absl::StrCat("could not connect to the node: ", link_.trouble().message()));
   return std::min(link_.tick(now_ns), give_up_ns_);
 }
 }  // namespace rs

@@ -41,14 +41,14 @@ class NodeStores::Store {
     const bool known = code != absl::StatusCode::kOk && code != absl::StatusCode::kUnavailable;  // it is final
     condition_ = Status(known ? code : absl::StatusCode::kInternal, why);
   }
-  void refuse() { fail(absl::StatusCode::kDataLoss, "what the node says of a task's log or output does not fit"); }
+  void refuse() { fail(absl::StatusCode::kDataLoss, "unexpected message from the node about a task's log or output"); }
   const TaskId task_;
   const std::function<void()> woken_;
 
  private:
   NodeStores& stores_;
   const Kind kind_;
-  Status condition_ = absl::UnavailableError("the node opens it");
+  Status condition_ = absl::UnavailableError("the node is still opening it");
 };
 
 class NodeStores::NodeLog final : public Store, public Log {

@@ -14,7 +14,7 @@ constexpr size_t kLineBytes = 200;
 
 void ProcessLog::started(TaskId task, Epoch recovered) {
   tasks_[task].recovered = recovered;
-  log_event(LogLevel::kInfo, recovered.value == 0 ? "task begins" : "task goes on",
+  log_event(LogLevel::kInfo, recovered.value == 0 ? "task begins" : "task resumes",
             {{"task", name(task)}, {"behind_epoch", recovered.value}});
 }
 

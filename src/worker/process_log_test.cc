@@ -56,7 +56,7 @@ TEST_F(ProcessLogTest, ALifeThatGoesOn) {
   counters.tuples_out.set(3);
   log_.ended(TaskId(0), counters, true);
   EXPECT_EQ(lines(),
-            "info task goes on task=grep.0 behind_epoch=7\n"
+            "info task resumes task=grep.0 behind_epoch=7\n"
             "info output task=grep.0 epoch=8 line=\"a line\"\n"
             "info output task=grep.0 epoch=8 line=\"another one\"\n"
             "info replayed task=grep.0 epochs=2 tuples=1\n"

@@ -63,7 +63,7 @@ class TaskCommand final : public io::Loop {
     network_ = io::real_network(std::move(options), random_.get(), {.tls = io::keys_in_file(start->key_file)});
     const StatusOr<io::Endpoint> listens = io::listen_in_range(network_.get(), start->listen, start->last_port);
     if (absl::IsAlreadyExists(listens.status()) && io::is_remote(start->listen))
-      return make_error(ErrorId::kNodeListen, "all ports of the setting task-ports are taken on " + start->name);
+      return make_error(ErrorId::kNodeListen, "all ports in task-ports are in use on " + start->name);
     if (!listens.ok()) return listens.status();
     start->listen = *listens;
     StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(

@@ -241,7 +241,7 @@ io::Wake TaskProcess::Parts::step() {
   io::Wake wake = ended_ ? io::Wake{} : step_tasks();
   const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
   if (!node_.status().ok() && !ended_) {
-    log_event(LogLevel::kWarn, "the process has no node any more", {{"reason", std::string(node_.status().message())}});
+    log_event(LogLevel::kWarn, "the process has lost its node", {{"reason", std::string(node_.status().message())}});
     end(Ok(), now_ns);
   }
   if (ended_) return leave(now_ns);
@@ -400,7 +400,7 @@ StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const 
   const bool knows_former = record->begins_behind.value == 0 || !job->former.empty();
   if (!knows_former || process >= job->processes.size() || record->processes.size() != job->processes.size() ||
       record->processes[process].incarnation < start.incarnation) {
-    return make_error(ErrorId::kStateDamaged, "a task was started that its job does not have");
+    return make_error(ErrorId::kStateDamaged, "the task to start is not part of its job");
   }
   start.job.clear();  // it may be large
   return std::unique_ptr<TaskProcess>(

@@ -45,7 +45,7 @@ StatusOr<TaskStart> decode_start(std::string_view bytes) {
   const bool whole = reads_with("") || reads_with(limits) || reads_with(std::string(2, '\0') + limits);
   const StatusOr<io::Endpoint> node = io::parse_endpoint(read.node), listen = io::parse_endpoint(read.listen);
   if (!whole || !node.ok() || !listen.ok())
-    return make_error(ErrorId::kStateDamaged, "what a task is to start with can't be read");
+    return make_error(ErrorId::kStateDamaged, "could not decode the start message of a task");
   read.start.node = *node;
   read.start.listen = *listen;
   return std::move(read.start);

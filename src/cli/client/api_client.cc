@@ -38,11 +38,12 @@ Status ApiClient::choose(Whose whose) {
   const std::vector<std::string>& names = *found;
   if (const std::string node = named_node(); !node.empty()) return choose_named(node, names);
   if (names.empty())
-    return make_error(ErrorId::kUnreachable, "there is no node in " + cluster_.path,
-                      {{"next", "rainstorm dev cluster 3, or name the folder with --cluster"}});
+    return make_error(
+        ErrorId::kUnreachable, "no nodes found in " + cluster_.path,
+        {{"next", "start a cluster with rainstorm dev cluster 3, or specify its directory with --cluster"}});
   if (names.size() > 1 && whose == Whose::kOne)
-    return make_error(ErrorId::kUsage, "there are several nodes, and it is not said which one is meant",
-                      {{"nodes", listed(names)}, {"next", "--node " + names[0]}});
+    return make_error(ErrorId::kUsage, "this command needs --node, because the cluster has several nodes",
+                      {{"nodes", listed(names)}, {"next", "choose one, such as --node " + names[0]}});
   return names.size() == 1 ? use(names[0]) : choose_first(names);
 }
 
@@ -95,9 +96,10 @@ Status ApiClient::choose_named(const std::string& node, std::vector<std::string>
   const std::vector<std::string_view> views(names.begin(), names.end());
   const std::string near(nearest(node, views));
   return make_error(names.empty() ? ErrorId::kUnreachable : ErrorId::kNoNode,
-                    "there is no node " + node + " in " + cluster_.path,
+                    "unknown node " + node + " in " + cluster_.path,
                     {{"nodes", names.empty() ? "none" : listed(names)},
-                     {"next", near.empty() ? "--cluster names another folder" : "did you mean " + near + "?"}});
+                     {"next", near.empty() ? "check the name, or specify another cluster directory with --cluster"
+                                           : "did you mean " + near + "?"}});
 }
 
 // Asks the node of this machine, or the one in RAINSTORM_NODE, for the API of a node on another machine, and replaces
@@ -162,8 +164,11 @@ Status ApiClient::choose_first(const std::vector<std::string>& names) {
     const auto health = backend_.call(endpoint_, {.target = "/healthz", .answer_ms = kProbeMs}, nullptr, cancelled_);
     if (health.ok() && health->status == kHealthy) return Ok();
   }
-  return make_error(ErrorId::kUnreachable, "no node of " + cluster_.path + " answers",
-                    {{"nodes", listed(names)}, {"next", "start them, or name another folder with --cluster"}});
+  return make_error(
+      ErrorId::kUnreachable, "no node in " + cluster_.path + " is responding",
+      {{"nodes", listed(names)},
+       {"next",
+        "start them (rainstorm node start, or rainstorm dev cluster N), or specify another directory with --cluster"}});
 }
 
 Status ApiClient::use(const std::string& name) {
@@ -179,8 +184,8 @@ StatusOr<std::string> ApiClient::ask(const std::string& method, const std::strin
   io::HttpCall asked{.method = method, .target = target, .body = body};
   auto answer = call(&asked, nullptr, cancelled_);
   if (error_id(answer.status()) == ErrorId::kTimedOut && method != "GET")
-    return make_error(ErrorId::kTimedOut, name_ + " did not answer in time; it may yet do what was asked",
-                      {{"next", "rainstorm node ls shows what became of it"}});
+    return make_error(ErrorId::kTimedOut, name_ + " did not respond in time; the request may still take effect",
+                      {{"next", "check the outcome with rainstorm node ls"}});
   if (!answer.ok()) return answer.status();
   return std::move(answer->body);
 }
@@ -219,19 +224,19 @@ Status ApiClient::told(const Status& status) const {
   const std::string reason(status.message());
   if (absl::IsCancelled(status)) return status;
   if (absl::IsDeadlineExceeded(status))
-    return make_error(ErrorId::kTimedOut, name_ + " did not answer in time",
-                      {{"where", reason}, {"next", "--node picks another one"}});
+    return make_error(ErrorId::kTimedOut, name_ + " did not respond in time",
+                      {{"where", reason}, {"next", "choose another node with --node NAME"}});
   if (absl::IsUnauthenticated(status))
     return make_error(ErrorId::kApiToken, name_ + " does not accept the token: it is wrong or revoked",
                       {{"next",
-                        "check RAINSTORM_TOKEN, and that the port is the API's (7080 by default). A node that has just "
-                        "started accepts tokens once it has reached another one"}});
+                        "check RAINSTORM_TOKEN and the API port (7080 by default); a node that has just started "
+                        "accepts tokens once it has reached another node"}});
   if (absl::IsDataLoss(status))
-    return make_error(ErrorId::kApiAnswer, reason,
-                      {{"next", "nodes meet at another port than the API's: --node takes a node's name too"}});
+    return make_error(
+        ErrorId::kApiAnswer, reason,
+        {{"next", "give --node the node's name or its API port, not the port that nodes use among themselves"}});
   if (absl::IsPermissionDenied(status)) return cluster_denied(cluster_, status);
-  return make_error(
-      ErrorId::kUnreachable, name_ + " cannot be reached",
-      {{"where", reason}, {"next", "is it running? rainstorm node ls --node tells what another one knows"}});
+  return make_error(ErrorId::kUnreachable, name_ + " cannot be reached",
+                    {{"where", reason}, {"next", "check its state from another node: rainstorm node ls --node NAME"}});
 }
 }  // namespace rs

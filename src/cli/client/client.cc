@@ -165,7 +165,7 @@ class Client {
     const nlohmann::json body = {{"without", command_.words}};
     const std::string text = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
     return print_change(api_.ask("POST", "/api/v1/meta/recover", text), [](std::string_view) -> StatusOr<std::string> {
-      return std::string("the recovery has begun; until it is done, `rainstorm status` says what it waits for\n");
+      return std::string("recovery started; `rainstorm status` shows what it is waiting for\n");
     });
   }
 
@@ -195,10 +195,10 @@ class Client {
       if (*presence == wanted) return print_change(self, self_text);
       backend_.nap(kPollMs);
     }
-    return make_error(ErrorId::kTimedOut,
-                      api_.node() + " is not " + wanted + (wanted == "in" ? " the cluster" : " of the cluster") +
-                          " yet; it goes on trying",
-                      {{"next", "rainstorm status --node " + api_.node() + " says what it lacks"}});
+    return make_error(
+        ErrorId::kTimedOut,
+        api_.node() + (wanted == "in" ? " has not joined" : " has not left") + " the cluster yet; it keeps trying",
+        {{"next", "find the cause with rainstorm status --node " + api_.node()}});
   }
 
   // Events are one node's view. If the user named that node, its silence is an answer, and ends the command.

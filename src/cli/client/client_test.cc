@@ -86,20 +86,20 @@ TEST_F(ClientTest, WhetherAChangeWasMadeMayStayUnknown) {
     return absl::DeadlineExceededError("paused");
   };
   EXPECT_EQ((*this)({"node", "leave"}), static_cast<int>(Exit::kTimedOut));
-  EXPECT_NE(err.find("it may yet do what was asked"), std::string::npos) << err;
+  EXPECT_NE(err.find("the request may still take effect"), std::string::npos) << err;
   EXPECT_EQ((*this)({"node", "self"}), static_cast<int>(Exit::kTimedOut));
-  EXPECT_EQ(err.find("may yet"), std::string::npos) << err;
+  EXPECT_EQ(err.find("may still"), std::string::npos) << err;
 }
 
 TEST_F(ClientTest, StatusConfigurationAndLogs) {
   EXPECT_EQ((*this)({"status"}), 0);
   EXPECT_NE(out.find("nodes       1 alive, 1 suspect, 1 failed, 0 left\n"), std::string::npos) << out;
   for (const char* line :
-       {"files       3 replicas of each; 2 placement groups in use, 1 not whole\n",
+       {"files       3 replicas of each; 2 placement groups in use, 1 not fully replicated\n",
         "copying     1.00 MB left, 300 kB/s, about 4.00 s\n", "disk        n1: 400 B of 1.00 kB free, 50 % scrubbed\n",
         "3 bad records found; FULL: no new files and appends\n",
-        "warning: placement group 7 has 2 of 3 replicas, that of n2 is in doubt: it is copied to n3\n",
-        "warning: n3 does not say how its files are\n"})
+        "warning: placement group 7 has 2 of 3 replicas, the replica on n2 is in doubt: it is copied to n3\n",
+        "warning: n3 has not reported the state of its files\n"})
     EXPECT_NE(out.find(line), std::string::npos) << line << out;
   EXPECT_TRUE(out.ends_with("warning: the disk is slow\n"));
   EXPECT_EQ((*this)({"config", "show", "--origin"}), 0);
@@ -157,7 +157,7 @@ TEST_F(ClientTest, GrepPassesItsOptionsOnAndTellsWhatIsMissing) {
   EXPECT_EQ((*this)({"grep", "\xff"}), 2);
   EXPECT_EQ((*this)({"grep", "--files", "x"}), 2) << "no pattern";
   EXPECT_EQ((*this)({"grep", std::string(70'000, 'x')}), 2);
-  EXPECT_NE(err.find("at most 64 KiB, this one has 68"), std::string::npos) << err;
+  EXPECT_NE(err.find("68 KiB, at most 64 KiB"), std::string::npos) << err;
 }
 
 TEST_F(ClientTest, AQueryThatWasNotAnsweredHasNotFoundNothing) {

@@ -40,7 +40,7 @@ class Download {
     if (client_.out_fault()) return head_;  // what that means is said for all commands alike
     RS_RETURN_IF_ERROR(stream);
     if (!begun_ || !ended_ || !frames_.between())
-      return make_error(ErrorId::kUnreachable, "the answer ended before " + call_.name + " was whole",
+      return make_error(ErrorId::kUnreachable, "the response ended before all of " + call_.name + " was received",
                         {{"next", "try again"}});
     return head_;
   }
@@ -73,8 +73,7 @@ class Download {
   }
 
   void garbled() {
-    status_ = make_error(ErrorId::kApiAnswer, "what came of " + call_.name + " is not what was sent",
-                         {{"next", "try again"}});
+    status_ = make_error(ErrorId::kApiAnswer, call_.name + " was corrupted in transit", {{"next", "try again"}});
   }
 
   const ContentCall& call_;
@@ -98,14 +97,15 @@ std::string rest_parameters(const std::string& parameters, const ContentHead& he
 }
 
 Status replaced_meanwhile(const std::string& name) {
-  return make_error(ErrorId::kFileMissing, name + " was removed while it was read; another file has its name now");
+  return make_error(ErrorId::kFileMissing, name + " was replaced by another file while it was being read");
 }
 
 // Files only grow, so bytes of the same id at the same offset are the same at every node.
 Status check_continues(const std::string& name, const ContentHead& first, uint64_t got, const ContentHead& next) {
   if (text_in(read_json(next.file), "id") != text_in(read_json(first.file), "id")) return replaced_meanwhile(name);
   if (next.from != first.from + got || (first.length && next.length != *first.length - got))
-    return make_error(ErrorId::kApiAnswer, "the rest of " + name + " does not fit its beginning",
+    return make_error(ErrorId::kApiAnswer,
+                      "the resumed download of " + name + " does not match the part already received",
                       {{"next", "try again"}});
   return Ok();
 }

@@ -23,19 +23,20 @@ Status read_failure_options(const FailureOptions& given, FailurePolicy* policy) 
   if (given.on_error.starts_with(kWithFile)) policy->quarantine_file = given.on_error.substr(kWithFile.size());
   policy->quarantines = given.on_error == "quarantine" || !policy->quarantine_file.empty();
   if (!policy->quarantines && !given.on_error.empty() && given.on_error != "fail")
-    return bad("--on-error " + given.on_error + ": no such choice",
-               "--on-error=fail or quarantine; run also takes quarantine:FILE");
+    return bad("--on-error " + given.on_error + ": invalid value",
+               "use --on-error=fail or --on-error=quarantine; run also accepts quarantine:FILE");
   RS_RETURN_IF_ERROR(read_size_option(given.max_line, "--max-line", &policy->max_line_bytes));
   if (policy->max_line_bytes > kLargestLineLimitBytes)
-    return bad("--max-line " + given.max_line + ": a line has at most 16 MiB", "--max-line 16MiB");
+    return bad("--max-line " + given.max_line + ": the maximum is 16 MiB", "--max-line 16MiB");
   ProgramLimits& limits = policy->limits;
   RS_RETURN_IF_ERROR(read_size_option(given.program_memory, "--program-memory", &limits.memory_bytes));
   const std::string& processes = given.program_processes;
   if (!processes.empty() && (!absl::SimpleAtoi(processes, &limits.processes) || limits.processes == 0))
-    return bad("--program-processes " + processes + ": a number above 0 is needed", "--program-processes 64");
+    return bad("--program-processes " + processes + ": expected a positive number", "--program-processes 64");
   if (given.batch_timeout.empty()) return Ok();
   limits.timeout_ms = static_cast<uint64_t>(parse_duration_ms(given.batch_timeout).value_or(0));
   if (limits.timeout_ms > 0) return Ok();
-  return bad("--batch-timeout " + given.batch_timeout + ": a time with its unit is needed", "500ms, 30s, 2m, 24h");
+  return bad("--batch-timeout " + given.batch_timeout + ": expected a duration with a unit",
+             "use a value such as 500ms, 30s, 2m or 24h");
 }
 }  // namespace rs

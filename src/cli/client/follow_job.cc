@@ -102,7 +102,7 @@ class JobFollower {
     if (waits.empty() || told_ || !what_.shows_notes || now_ms - waits_since_ms_ < kWaitingMs) return;
     told_ = true;
     progress_.clear();
-    console_.err("note: " + text_in(job_, "job") + " waits: " + waits + "\n");
+    console_.err("note: " + text_in(job_, "job") + " is waiting for " + waits + "\n");
   }
 
   const FollowJob& what_;

@@ -30,7 +30,7 @@ Status check_no_stream_is_changed(const ClientCommand& command) {
                          (command.kind == Kind::kAppend && i == 0);
     if (changed && belongs_to_stream(command.words[i]))
       return make_error(ErrorId::kFileName, "the name " + command.words[i] + " is reserved for streams",
-                        {{"next", "rainstorm stream append, set and rm change a stream"}});
+                        {{"next", "change a stream with rainstorm stream append, set or rm"}});
   }
   return Ok();
 }
@@ -79,7 +79,8 @@ class Files {
     if (command_.store) return list("/api/v1/files?store", store_table);
     if (command_.words.empty()) return list_own();
     const std::string& name = command_.words[0];
-    const Status found = name.ends_with('/') ? make_error(ErrorId::kFileMissing, "a folder is no file") : stat(name);
+    const Status found =
+        name.ends_with('/') ? make_error(ErrorId::kFileMissing, "the name is a prefix, not a file") : stat(name);
     if (found.ok()) return static_cast<int>(Exit::kOk);
     if (error_id(found) != ErrorId::kFileMissing) return found;
     const auto code = list("/api/v1/files" + prefix(), files_table);
@@ -184,7 +185,8 @@ class Files {
     const auto take = [&](const std::string& line) {
       const Json json = read_json(line);
       if (!json.is_object()) {
-        status = make_error(ErrorId::kApiAnswer, "the answer is no row", {{"next", "is that a node of this version?"}});
+        status = make_error(ErrorId::kApiAnswer, "unexpected response from the node: invalid row",
+                            {{"next", "check that the node runs the same version"}});
       } else if (has(json, "end")) {
         ended = true;
         if (has(json, "error")) status = problem_status({kAnyError, {}, dumped(json["error"])});
@@ -211,7 +213,7 @@ class Files {
     RS_RETURN_IF_ERROR(status);
     if (console_.out_fault()) return Ok();
     RS_RETURN_IF_ERROR(stream);
-    return ended ? Ok() : make_error(ErrorId::kUnreachable, "the answer ended before it was whole");
+    return ended ? Ok() : make_error(ErrorId::kUnreachable, "the response from the node was truncated");
   }
 
   const ClientCommand& command_;

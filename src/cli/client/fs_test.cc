@@ -198,9 +198,10 @@ TEST_F(FsTest, ARefusalBehindALostCommitIsSettled) {
 TEST_F(FsTest, LocalFilesThatCannotBeUsed) {
   files().put("a", "x");
   EXPECT_EQ((*this)({"fs", "put", "nothing", "b"}), static_cast<int>(Exit::kNotFound));
-  EXPECT_NE(err.find("error[RS1100]: nothing can't be read"), std::string::npos) << err;
+  EXPECT_NE(err.find("error[RS1100]: could not read nothing"), std::string::npos) << err;
   EXPECT_EQ((*this)({"fs", "put", ".", "b"}), 2);
   EXPECT_EQ((*this)({"fs", "append", "a", "nothing"}), static_cast<int>(Exit::kNotFound));
+  EXPECT_NE(err.find("nothing from this input was written"), std::string::npos) << "earlier inputs may have been";
   EXPECT_EQ((*this)({"fs", "get", "a", "no/folder/here"}), static_cast<int>(Exit::kNotFound));
   EXPECT_EQ((*this)({"fs", "get", "a", "/dev/null"}), static_cast<int>(Exit::kNotFound)) << "it would be renamed over";
   std::filesystem::create_directory(local_ / "folder");
@@ -309,7 +310,9 @@ TEST_F(FsTest, ALostCommitIsNoSuccessAndNoFailure) {
     return io::http_call(to, call, reader, cancelled);
   };
   EXPECT_EQ((*this)({"fs", "put", "l", "a"}), static_cast<int>(Exit::kTimedOut));
-  EXPECT_NE(err.find("error[RS1306]: it is not known whether a got all bytes or none"), std::string::npos) << err;
+  EXPECT_NE(err.find("error[RS1306]: it is not known whether a received all of the data or none of it"),
+            std::string::npos)
+      << err;
 }
 
 TEST_F(FsTest, APieceWhoseAnswerIsLostIsSentAgain) {

@@ -20,11 +20,10 @@ StatusOr<std::string> request_of(const ClientCommand& command) {
   if (text.size() > kMostRequestBytes)
     return make_error(
         ErrorId::kBadValue,
-        "a pattern with its options has at most 64 KiB, this one has " + std::to_string(text.size() >> 10),
-        {{"next", "ask for less at a time"}});
+        "the pattern and its options are too long: " + std::to_string(text.size() >> 10) + " KiB, at most 64 KiB",
+        {{"next", "split the query into several smaller ones"}});
   if (nlohmann::json::parse(text) == body) return text;
-  return make_error(ErrorId::kBadValue, "a pattern that is no UTF-8 cannot be sent",
-                    {{"next", "write the bytes as -P '\\xNN'"}});
+  return make_error(ErrorId::kBadValue, "the pattern is not valid UTF-8", {{"next", "write the bytes as -P '\\xNN'"}});
 }
 
 // With grep's own option for it there is no word but the exit code.
@@ -55,7 +54,7 @@ class Grep {
     RS_RETURN_IF_ERROR(status_);
     if (console_.out_fault()) return static_cast<int>(Exit::kOk);  // what that means is said for all commands alike
     RS_RETURN_IF_ERROR(stream);
-    if (!ended_) return make_error(ErrorId::kUnreachable, "the answer ended before all nodes were through");
+    if (!ended_) return make_error(ErrorId::kUnreachable, "the response ended before all nodes had finished");
     return code_;
   }
 

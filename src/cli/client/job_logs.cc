@@ -83,7 +83,7 @@ class JobLogs {
     if (given.empty()) return Ok();
     const auto read = std::from_chars(given.data(), given.data() + given.size(), most_);
     if (read.ec == std::errc() && read.ptr == given.data() + given.size() && most_ <= kMostLogLines) return Ok();
-    return make_error(ErrorId::kBadValue, "--lines " + given + ": a number up to 1,000,000 is wanted");
+    return make_error(ErrorId::kBadValue, "--lines " + given + ": expected a number up to 1,000,000");
   }
 
   Status read_logs() {
@@ -112,7 +112,7 @@ class JobLogs {
     });
     RS_RETURN_IF_ERROR(bad);
     RS_RETURN_IF_ERROR(stream);
-    if (!ended) return make_error(ErrorId::kUnreachable, "the answer ended before all nodes were through");
+    if (!ended) return make_error(ErrorId::kUnreachable, "the response ended before all nodes had finished");
     return Ok();
   }
 
@@ -157,8 +157,7 @@ class JobLogs {
     for (JobLine& line : read_) lines.push_back(std::move(line.text));
     const std::string picture = job_plot(lines);
     if (picture.empty())
-      return make_error(ErrorId::kNoInput, id_ + " has done nothing yet that could be drawn",
-                        {{"next", "rainstorm events " + id_}});
+      return make_error(ErrorId::kNoInput, id_ + " has no data to plot yet", {{"next", "rainstorm events " + id_}});
     auto file = LocalOutput::open(command_.plot, id_ + ".svg", console_, backend_);
     if (!file.ok()) return file.status();
     RS_RETURN_IF_ERROR(file->write(picture));
@@ -166,7 +165,7 @@ class JobLogs {
     if (command_.json) {
       console_.out(dumped({{"job", id_}, {"plot", file->target()}}) + "\n");
     } else if (!command_.quiet) {
-      console_.out("drew " + id_ + " into " + file->target() + "\n");
+      console_.out("plotted " + id_ + " in " + file->target() + "\n");
     }
     return static_cast<int>(partial_ ? Exit::kPartial : Exit::kOk);
   }

@@ -253,7 +253,7 @@ std::string JobHistory::picture() const {
       std::any_of(stages_.begin(), stages_.end(), [](const auto& stage) { return stage.second.marks.has_value(); });
   int at = 20;
   for (const auto& [name, colour, shown] :
-       {std::tuple("tuples/s of the average task", kRateColour, true), std::tuple("marks", kMarkColour, has_marks),
+       {std::tuple("tuples/s of the average task", kRateColour, true), std::tuple("thresholds", kMarkColour, has_marks),
         std::tuple("number of tasks", kSizeColour, true), std::tuple("a task was replaced", "#b00020", true)}) {
     if (!shown) continue;
     absl::StrAppend(&svg, "<rect x=\"", at, "\" y=\"32\" width=\"10\" height=\"10\" fill=\"", colour, "\"/>\n");

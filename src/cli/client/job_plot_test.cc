@@ -51,7 +51,7 @@ TEST_F(JobPlotCommandTest, ThePictureGoesIntoItsFile) {
   log(lines);
   const std::string file = folder_ / "plot.svg";
   EXPECT_EQ((*this)({"events", "j1", "--plot", file}), 0) << err;
-  EXPECT_EQ(out, "drew j1 into " + file + "\n");
+  EXPECT_EQ(out, "plotted j1 in " + file + "\n");
   EXPECT_EQ(io::ScratchFolder::read(file), job_plot(kJobLines));
   log("");
   EXPECT_EQ((*this)({"events", "j1", "--plot", file}), static_cast<int>(Exit::kNotFound));

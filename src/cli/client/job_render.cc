@@ -21,10 +21,12 @@ std::string count_in(const Json& object, const char* name) { return grouped(numb
 
 std::string expiring_text(const Json& job) {
   return "retention will soon delete " + bytes_text(static_cast<double>(number_in(job, "expiring_bytes"))) + " that " +
-         text_in(job, "job") + " has not read; then the job stops";
+         text_in(job, "job") + " has not read, which will stop the job";
 }
 
-std::string waiting_line(const Json& job) { return text_in(job, "job") + " waits: " + text_in(job, "reason") + "\n"; }
+std::string waiting_line(const Json& job) {
+  return text_in(job, "job") + " is waiting for " + text_in(job, "reason") + "\n";
+}
 }  // namespace
 
 std::string output_text(const Json& job) {
@@ -65,7 +67,7 @@ std::string jobs_table(const Json& answer) {
     if (text_in(job, "state") == "WAITING") waiting += waiting_line(job);
     if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
   }
-  return table.size() == 1 ? "no job runs, and none ended within a week\n" : aligned(table) + waiting;
+  return table.size() == 1 ? "no jobs are running, and none ended in the last week\n" : aligned(table) + waiting;
 }
 
 std::string job_text(const Json& job) {
@@ -95,7 +97,7 @@ std::string job_text(const Json& job) {
   if (job.contains("lag_bytes")) rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes")))});
   if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
   rows.insert(rows.end(),
-              {{"tasks", count_in(job, "tasks") + ", started again " + count_in(job, "retries")},
+              {{"tasks", count_in(job, "tasks") + ", restarts " + count_in(job, "retries")},
                {"duplicates", count_of(number_in(job, "duplicates_rejected"), "epoch", "epochs") + " rejected"}});
   return aligned(rows);
 }
@@ -117,7 +119,8 @@ std::string job_end_line(const Json& job) {
   std::string state = text_in(job, "state");
   for (char& c : state) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
   if (state == "canceled")  // its tasks may have written more than they had reported
-    return text_in(job, "job") + " canceled after " + time_of(job) + "; what it wrote is in " + output_text(job) + "\n";
+    return text_in(job, "job") + " canceled after " + time_of(job) + "; its output so far is in " + output_text(job) +
+           "\n";
   const double seconds = std::max(0.0, real_in(job, "seconds"));
   const uint64_t in = number_in(job, "tuples_in");
   std::string text = text_in(job, "job") + " " + state + ": " + count_of(in, "tuple", "tuples") + " in, " +

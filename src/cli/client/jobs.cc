@@ -58,7 +58,7 @@ class JobCommands {
     if (!job.ok()) return job.status();
     console_.out(command_.json ? dumped(*job) + "\n" : job_text(*job));
     if (const std::string id = text_in(*job, "job"); !command_.json && has_quarantined(id, client_))
-      console_.out("it has quarantined lines: rainstorm dlq ls " + id + " --all\n");
+      console_.out("the job has quarantined lines: rainstorm dlq ls " + id + " --all\n");
     return Ok();
   }
 
@@ -66,7 +66,7 @@ class JobCommands {
     uint32_t value = 0;
     const auto read = std::from_chars(word.data(), word.data() + word.size(), value);
     if (read.ec == std::errc() && read.ptr == word.data() + word.size()) return value;
-    return make_error(ErrorId::kBadValue, "`" + word + "` is no number",
+    return make_error(ErrorId::kBadValue, "`" + word + "` is not a number",
                       {{"next", "rainstorm rescale JOB STAGE TASKS; rainstorm tasks JOB shows the stages"}});
   }
 
@@ -81,7 +81,7 @@ class JobCommands {
       if (!stage.ok()) return stage.status();
       if (!tasks.ok()) return tasks.status();
       sizes.push_back({{"stage", *stage}, {"tasks", *tasks}});
-      said += (said.empty() ? "stage " : ", stage ") + command_.words[word] + " of " + id + " gets " +
+      said += (said.empty() ? "stage " : ", stage ") + command_.words[word] + " of " + id + " will have " +
               command_.words[word + 1] + (*tasks == 1 ? " task" : " tasks");
     }
     const auto job = ask_json({.method = "POST",
@@ -90,7 +90,7 @@ class JobCommands {
                               client_);
     if (!job.ok()) return job.status();
     if (command_.json) console_.out(dumped(*job) + "\n");
-    if (!command_.json && !command_.quiet) console_.out(said + " when what was taken in is written\n");
+    if (!command_.json && !command_.quiet) console_.out(said + " once the input in flight has been written\n");
     return Ok();
   }
 
@@ -127,10 +127,10 @@ class JobCommands {
       }
       const bool late = backend_.now_ms() >= until_ms;
       if (empty && (all_run || late)) return Ok();
-      if (cancelled_ && cancelled_()) return absl::CancelledError("the drain goes on");
+      if (cancelled_ && cancelled_()) return absl::CancelledError("the drain continues");
       if (late)
-        return make_error(ErrorId::kTimedOut, node + " still has tasks; the drain goes on",
-                          {{"next", "rainstorm jobs says what they wait for"}});
+        return make_error(ErrorId::kTimedOut, node + " still has tasks; the drain continues",
+                          {{"next", "see what they are waiting for with rainstorm jobs"}});
     }
   }
 
@@ -148,11 +148,11 @@ class JobCommands {
     if (command_.json) console_.out(dumped(*answer) + "\n");
     if (command_.json || command_.quiet) return Ok();
     if (command_.undo) {
-      console_.out(node + " takes tasks again\n");
+      console_.out(node + " accepts tasks again\n");
       return Ok();
     }
-    console_.out(node + " has no tasks, and gets none until it is restarted\n");
-    console_.err("note: its files stay; stop it only while rainstorm status calls them all whole\n");
+    console_.out(node + " has no tasks and accepts none until it is restarted\n");
+    console_.err("note: it still stores files; stop it only when rainstorm status reports them all fully replicated\n");
     if (answer->contains("warning")) console_.err("warning: " + text_in(*answer, "warning") + "\n");
     return Ok();
   }
@@ -166,7 +166,7 @@ class JobCommands {
                          .body = dumped({{"drain", command_.drain}})},
                         client_);
     while (job.ok() && !has_ended(*job)) {
-      if (cancelled_ && cancelled_()) return absl::CancelledError("the job goes on to its end");
+      if (cancelled_ && cancelled_()) return absl::CancelledError("the job continues to drain");
       backend_.nap(kDrainPollMs);
       job = ask_job(id, client_);
     }
@@ -207,7 +207,8 @@ StatusOr<Json> ask_json(io::HttpCall call, ApiClient* client) {
   if (!answer.ok()) return answer.status();
   Json json = read_json(*answer);
   if (json.is_object()) return json;
-  return make_error(ErrorId::kApiAnswer, "the answer is no JSON object", {{"next", "is that a node of this version?"}});
+  return make_error(ErrorId::kApiAnswer, "unexpected response from the node: not a JSON object",
+                    {{"next", "check that the node runs the same version"}});
 }
 
 StatusOr<Json> ask_job(const std::string& id, ApiClient* client) {

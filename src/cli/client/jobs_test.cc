@@ -29,7 +29,7 @@ class JobsCommandTest : public ClientTest {
 
 TEST_F(JobsCommandTest, TheListSaysWhatAJobWaitsFor) {
   EXPECT_EQ((*this)({"jobs"}), 0) << err;
-  EXPECT_EQ(out, "no job runs, and none ended within a week\n");
+  EXPECT_EQ(out, "no jobs are running, and none ended in the last week\n");
   add("hydfs:a |\n count");
   JobInfo& second = add("hydfs:b");
   second.state = "WAITING";
@@ -40,19 +40,19 @@ TEST_F(JobsCommandTest, TheListSaysWhatAJobWaitsFor) {
             "JOB  STATE    DELIVERY       TIME    IN      OUT  TUPLES/S  TEXT\n"
             "j1   RUNNING  exactly-once   2.00 s  12,345  6    6.17 k    hydfs:a |  count\n"
             "j2   WAITING  at-least-once  2.00 s  12,345  6    6.17 k    hydfs:b\n"
-            "j2 waits: a node with a sound disk\n");
+            "j2 is waiting for a node with a sound disk\n");
   EXPECT_EQ((*this)({"jobs", "--json"}), 0);
   EXPECT_EQ(std::count(out.begin(), out.end(), '\n'), 2);
   EXPECT_EQ((*this)({"jobs", "j2"}), 0);
   EXPECT_NE(out.find("waits for   a node with a sound disk\ndelivery    at-least-once\n"), std::string::npos) << out;
   EXPECT_EQ((*this)({"jobs", "j3"}), static_cast<int>(Exit::kNotFound));
-  EXPECT_NE(err.find("error[RS1400]: there is no job j3"), std::string::npos) << err;
+  EXPECT_NE(err.find("error[RS1400]: unknown job j3"), std::string::npos) << err;
 }
 
 TEST_F(JobsCommandTest, DrainReturnsWhenTheNodeHasNoTask) {
   add("hydfs:a");
   EXPECT_EQ((*this)({"node", "drain", "n1", "--undo"}), 0) << err;
-  EXPECT_EQ(out, "n1 takes tasks again\n");
+  EXPECT_EQ(out, "n1 accepts tasks again\n");
   int asked = 0;
   jobs().on_tasks = [&] {
     if (++asked == 3) jobs().tasks.clear();
@@ -66,7 +66,7 @@ TEST_F(JobsCommandTest, DrainReturnsWhenTheNodeHasNoTask) {
 TEST_F(JobsCommandTest, StopReturnsWhenTheJobHasEnded) {
   add("hydfs:a");
   EXPECT_EQ((*this)({"stop", "j1"}), 0) << err;
-  EXPECT_EQ(out, "j1 canceled after 2.00 s; what it wrote is in hydfs:.jobs/j1/output\n");
+  EXPECT_EQ(out, "j1 canceled after 2.00 s; its output so far is in hydfs:.jobs/j1/output\n");
   EXPECT_EQ((*this)({"stop", "j1"}), static_cast<int>(Exit::kConflict));
   EXPECT_NE(err.find("error[RS1401]"), std::string::npos) << err;
   add("hydfs:b");
@@ -108,13 +108,15 @@ TEST_F(JobsCommandTest, StopReturnsWhenTheJobHasEnded) {
 TEST_F(JobsCommandTest, RescaleNamesAStageAndANumber) {
   add("hydfs:a");
   EXPECT_EQ((*this)({"rescale", "j1", "1", "4"}), 0) << err;
-  EXPECT_EQ(out, "stage 1 of j1 gets 4 tasks when what was taken in is written\n");
+  EXPECT_EQ(out, "stage 1 of j1 will have 4 tasks once the input in flight has been written\n");
   EXPECT_EQ((*this)({"rescale", "j1", "1", "16", "2", "1"}), 0) << err;
-  EXPECT_EQ(out, "stage 1 of j1 gets 16 tasks, stage 2 of j1 gets 1 task when what was taken in is written\n");
+  EXPECT_EQ(
+      out,
+      "stage 1 of j1 will have 16 tasks, stage 2 of j1 will have 1 task once the input in flight has been written\n");
   EXPECT_EQ(jobs().orders.back().sizes, (std::vector<std::pair<uint32_t, uint32_t>>{{1, 16}, {2, 1}}));
   EXPECT_EQ((*this)({"rescale", "j1", "1", "16", "2"}), static_cast<int>(Exit::kUsage));
   EXPECT_EQ((*this)({"rescale", "j1", "count", "4"}), static_cast<int>(Exit::kUsage));
-  EXPECT_NE(err.find("`count` is no number"), std::string::npos) << err;
+  EXPECT_NE(err.find("`count` is not a number"), std::string::npos) << err;
 }
 
 TEST_F(JobsCommandTest, TasksAreListedAndKilledByBothNames) {

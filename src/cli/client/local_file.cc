@@ -20,8 +20,8 @@ Status input_failed(const std::string& name, const Status& why) {
   const ErrorId id = absl::IsNotFound(why)           ? ErrorId::kNoInput
                      : absl::IsPermissionDenied(why) ? ErrorId::kInputDenied
                                                      : ErrorId::kInputUnread;
-  return make_error(id, name + " can't be read: " + std::string(why.message()),
-                    {{"next", "nothing was written into the file system"}});
+  return make_error(id, "could not read " + name + ": " + std::string(why.message()),
+                    {{"next", "check the path and its permissions; nothing from this input was written"}});
 }
 
 Status output_failed(const std::string& path, const Status& why) {
@@ -29,8 +29,8 @@ Status output_failed(const std::string& path, const Status& why) {
                      : absl::IsResourceExhausted(why) ? ErrorId::kNoSpace
                      : absl::IsNotFound(why)          ? ErrorId::kOutputPath
                                                       : ErrorId::kIo;
-  return make_error(id, path + " can't be written: " + std::string(why.message()),
-                    {{"next", "what was there is as it was; choose another place, or - for standard output"}});
+  return make_error(id, "could not write " + path + ": " + std::string(why.message()),
+                    {{"next", "choose another path, or - for standard output; any existing file is unchanged"}});
 }
 }  // namespace
 
@@ -40,7 +40,7 @@ StatusOr<LocalInput> LocalInput::open(const std::string& path, const Console& co
   const auto stat = backend.directory->stat(whole);
   if (!stat.ok()) return input_failed(path, stat.status());
   if (stat->type == io::FileStat::Type::kDirectory)
-    return make_error(ErrorId::kInputKind, path + " is a folder", {{"next", "name the files in it"}});
+    return make_error(ErrorId::kInputKind, path + " is a directory", {{"next", "specify the files in it"}});
   auto file = backend.directory->open(whole, io::OpenMode::kRead);
   if (!file.ok()) return input_failed(path, file.status());
   return LocalInput(path, *std::move(file), stat->size);
@@ -102,7 +102,7 @@ StatusOr<LocalOutput> LocalOutput::open(const std::string& target, const std::st
     stat = backend.directory->stat(output.target_);
   }
   if (stat.ok() && stat->type != Type::kRegular)
-    return output_failed(target, absl::NotFoundError("it is no regular file"));
+    return output_failed(target, absl::NotFoundError("not a regular file"));
   const size_t slash = output.target_.rfind('/') + 1;
   for (int i = 1; i <= kTries; ++i) {  // another transfer, or one that was killed, may have one
     const std::string temporary =

@@ -24,7 +24,7 @@ class MachineCommand {
   StatusOr<int> run() {
     if (command_.kind < Kind::kCreateToken) {
       if (!command_.node.empty())
-        return make_error(ErrorId::kUsage, "this command acts on the machine that it runs on, and takes no --node");
+        return make_error(ErrorId::kUsage, "this command acts on the local machine and does not accept --node");
       RS_ASSIGN_OR_RETURN(cluster, find_cluster(command_.cluster, console_.environment, console_.working_directory));
       return command_.kind == Kind::kInitNode || command_.kind == Kind::kJoin ? set_up(cluster)
                                                                               : start_or_stop(cluster);
@@ -91,18 +91,18 @@ class MachineCommand {
     RS_CHECK(joins == !report.members.empty(), "a seed names at least itself");
 
     std::string text = joins ? "checked ports, key, version and clock with " + report.members[0] + "\n" : "";
-    absl::StrAppend(&text, report.new_key ? "made" : "saved", " the cluster's key ", report.key, " in ", cluster.key(),
+    absl::StrAppend(&text, report.new_key ? "created" : "saved", " the cluster key ", report.key, " in ", cluster.key(),
                     "\n");
     absl::StrAppend(&text, "wrote ", cluster.machine_config(), "\nstarted node ", report.name, ", process ", report.pid,
                     "\n");
     absl::StrAppend(&text, "  nodes   ", report.address, ", TCP and UDP\n  tasks   TCP ports ", report.task_ports,
                     "\n");
-    if (!report.api.empty()) absl::StrAppend(&text, "  people  ", report.api, ", with a token\n");
+    if (!report.api.empty()) absl::StrAppend(&text, "  API     ", report.api, ", with a token\n");
     absl::StrAppend(&text, "  log     ", report.log, "\n");
     if (joins) {
       absl::StrAppend(&text, "joined ", absl::StrJoin(report.members, ", "), "\n");
     } else {
-      if (report.embedded_meta) text += "This node keeps the meta store: while it is down, no task can be replaced.\n";
+      if (report.embedded_meta) text += "This node hosts the meta store: while it is down, no task can be replaced.\n";
       absl::StrAppend(&text, "\nCopy the key file to each other machine, and run there:\n  rainstorm node join ",
                       report.address, " --key FILE",
                       given("--cluster-name") ? " --cluster-name " + setup.settings["cluster-name"] : "", "\n");
@@ -122,7 +122,7 @@ class MachineCommand {
     const bool start = command_.kind == Kind::kStartNode;
     RS_ASSIGN_OR_RETURN(report, start ? start_machine(cluster) : stop_machine(cluster));
     if (!report.changed)
-      return say(machine_json(report), "node " + report.name + (start ? " runs already\n" : " does not run\n"));
+      return say(machine_json(report), "node " + report.name + (start ? " is already running\n" : " is not running\n"));
     say(machine_json(report),
         absl::StrCat(start ? "started" : "stopped", " node ", report.name, ", process ", report.pid, "\n"));
     for (const std::string& warning : report.warnings) warn(warning);
@@ -149,7 +149,7 @@ class MachineCommand {
   StatusOr<Json> change(const std::string& method, const std::string& target, const std::string& body = "") {
     RS_ASSIGN_OR_RETURN(text, client_.send({.method = method, .target = target, .body = body, .answer_ms = kChangeMs}));
     Json answer = read_json(text);
-    if (!has(answer, "confirmed")) return make_error(ErrorId::kApiAnswer, "the node's answer cannot be read");
+    if (!has(answer, "confirmed")) return make_error(ErrorId::kApiAnswer, "unexpected response from the node");
     return answer;
   }
 
@@ -168,7 +168,7 @@ class MachineCommand {
   StatusOr<int> revoke_token() {
     RS_ASSIGN_OR_RETURN(answer, change("DELETE", "/api/v1/tokens/" + encode_component(command_.words[0])));
     say(answer, "revoked " + command_.words[0] + " on " + names_in(answer, "confirmed") + "\n");
-    return warn_of_missing(answer, "a node that runs but is cut off still accepts the token");
+    return warn_of_missing(answer, "a node that is running but unreachable still accepts the token");
   }
 
   StatusOr<int> list_tokens() {
@@ -192,7 +192,7 @@ class MachineCommand {
     RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/key", dumped({{"force", given("--force")}})));
     say(answer,
         "replaced the key on " + names_in(answer, "confirmed") + "; the new one is " + text_in(answer, "key") + "\n");
-    return warn_of_missing(answer, "to let a node in again, copy the key file to it");
+    return warn_of_missing(answer, "to let a node rejoin, copy the key file to it");
   }
 
   const ClientCommand& command_;

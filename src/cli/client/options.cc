@@ -81,7 +81,7 @@ const std::vector<Form>& forms() {
        Kind::kGrep,
        1,
        kAny,
-       "grep [OPTIONS OF GREP] PATTERN [--files GLOB] [--nodes a,b]",
+       "grep [GREP OPTIONS] PATTERN [--files GLOB] [--nodes a,b]",
        {"--files", "--nodes"}},
       {"fs", "ls", Kind::kFiles, 0, 1, "fs ls [NAME|PREFIX] | fs ls --node n3", {"--store", "--all"}},
       {"fs", "put", Kind::kPut, 2, 2, "fs put LOCAL NAME", {}},
@@ -212,18 +212,18 @@ class Parser {
         continue;
       }
       const bool wants = takes_value(name);
-      if (!wants && equals != std::string::npos) return usage(name + " takes no value", next());
+      if (!wants && equals != std::string::npos) return usage(name + " does not accept a value", next());
       if (wants && equals == std::string::npos && i + 1 == words.size()) return usage(name + " needs a value", next());
       set(name, !wants ? "" : equals == std::string::npos ? words[++i] : words[i].substr(equals + 1));
     }
     if (to_->words.size() < form_.least) return usage(name() + " needs " + lacks(), next());
     if (to_->words.size() > form_.most && to_->kind == Kind::kSubmit)
-      return usage("submit takes one job, and `" + to_->words[1] + "` is a second word",
+      return usage("unexpected argument `" + to_->words[1] + "`: submit accepts one job",
                    "put the whole job in single quotes: rainstorm submit 'SOURCE | STAGE > SINK'");
-    if (to_->words.size() > form_.most) return usage("`" + to_->words[form_.most] + "` is one word too many", next());
+    if (to_->words.size() > form_.most) return usage("unexpected argument `" + to_->words[form_.most] + "`", next());
     if (!to_->plot.empty() && (to_->follow || !to_->lines.empty()))
-      return usage("--plot draws all that has happened so far, once", next());
-    if (to_->no_clobber && to_->overwrite) return usage("--no-clobber and --overwrite exclude each other", next());
+      return usage("--plot cannot be combined with --follow or --lines", next());
+    if (to_->no_clobber && to_->overwrite) return usage("--no-clobber and --overwrite are mutually exclusive", next());
     if (to_->kind == Kind::kFiles && node_given_ && to_->words.empty() && !to_->all) to_->store = true;
     return Ok();
   }
@@ -243,7 +243,7 @@ class Parser {
       case Kind::kStop:
         return "a job";
       default:
-        return form_.command == "stream" ? "a name" : "more words";
+        return form_.command == "stream" ? "a name" : "more arguments";
     }
   }
 
@@ -266,7 +266,7 @@ class Parser {
     std::vector<std::string_view> names = {"--json", "--cluster", "--node", "--quiet"};
     names.insert(names.end(), form_.options.begin(), form_.options.end());
     const std::string near(nearest(name, names));
-    return usage("no option is called " + name, near.empty() ? next() : "did you mean " + near + "?");
+    return usage("unknown option " + name, near.empty() ? next() : "did you mean " + near + "?");
   }
 
   void set(std::string_view name, const std::string& value) {
@@ -323,7 +323,7 @@ StatusOr<const Form*> find_form(std::string_view command, std::string_view actio
   RS_CHECK(!actions.empty(), "the command is one of ours");
   if (action.empty()) return usage(std::string(command) + " needs an action", all);
   const std::string near(nearest(action, actions));
-  return usage("no action is called `" + std::string(action) + "`", near.empty() ? all : "did you mean " + near + "?");
+  return usage("unknown action `" + std::string(action) + "`", near.empty() ? all : "did you mean " + near + "?");
 }
 // The first word from `at` on that is no option, and no option's value, if the command has actions. One that also goes
 // without (`tasks j12`) has it only if it is one.

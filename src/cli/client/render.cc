@@ -16,7 +16,8 @@ constexpr auto kReplace = Json::error_handler_t::replace;
 StatusOr<Json> read(std::string_view text) {
   Json json = Json::parse(text, nullptr, false);
   if (json.is_object()) return json;
-  return make_error(ErrorId::kApiAnswer, "the answer is no JSON object", {{"next", "is that a node of this version?"}});
+  return make_error(ErrorId::kApiAnswer, "unexpected response from the node: not a JSON object",
+                    {{"next", "check that the node runs the same version"}});
 }
 
 // A field that is missing, or of another type, shows as nothing: fields are only added, so a newer node has them all.
@@ -93,7 +94,7 @@ std::string disk_text(const Json& disk) {
 void add_files(const Json& files, Table* rows) {
   if (files.empty()) return;
   const size_t unwell = part(files, "unwell").size();
-  const std::string whole = unwell == 0 ? "all whole" : std::to_string(unwell) + " not whole";
+  const std::string whole = unwell == 0 ? "all fully replicated" : std::to_string(unwell) + " not fully replicated";
   rows->push_back({"files", count_of(number(files, "copies"), "replica", "replicas") + " of each; " +
                                 count_of(number(files, "groups"), "placement group", "placement groups") + " in use, " +
                                 whole});
@@ -105,7 +106,7 @@ std::string group_warning(const Json& group, const std::string& copies) {
   std::string shown =
       "placement group " + text(group, "group") + " has " + text(group, "replicas") + " of " + copies + " replicas";
   for (const Json& node : part(group, "in_doubt"))
-    if (node.is_string()) shown += ", that of " + node.get<std::string>() + " is in doubt";
+    if (node.is_string()) shown += ", the replica on " + node.get<std::string>() + " is in doubt";
   const std::string why = text(group, "waits_for");
   return shown + (why.empty() ? "" : ": " + why);
 }
@@ -119,7 +120,7 @@ std::string file_warnings(const Json& files) {
   if (told < unwell.size())
     shown += "warning: and " + std::to_string(unwell.size() - told) + " more groups; --json shows all\n";
   for (const Json& node : part(files, "silent"))
-    if (node.is_string()) shown += "warning: " + node.get<std::string>() + " does not say how its files are\n";
+    if (node.is_string()) shown += "warning: " + node.get<std::string>() + " has not reported the state of its files\n";
   return shown;
 }
 }  // namespace
@@ -180,7 +181,7 @@ StatusOr<std::string> status_text(std::string_view json) {
                 {"drop", percent_text(*answer, "drop")},
                 {"process", text(*answer, "pid") + ", since " + text(*answer, "started")},
                 {"version", text(*answer, "version")},
-                {"folder", text(*answer, "folder")},
+                {"directory", text(*answer, "folder")},
                 {"meta store", meta_text(part(*answer, "meta"))}};
   add_files(part(*answer, "files"), &rows);
   std::string shown = aligned(rows) + file_warnings(part(*answer, "files"));

@@ -26,8 +26,8 @@ StatusOr<std::vector<std::string>> words_of(const std::string& line) {
   std::vector<std::string> words;
   for (const Token& token : *tokens) {
     if (token.kind != Token::Kind::kWord)
-      return error_at(ErrorId::kShellSyntax, line, token.begin, "this shell runs one command a line",
-                      "quote it, if it is meant literally");
+      return error_at(ErrorId::kShellSyntax, line, token.begin, "this shell runs one command per line",
+                      "quote it to use it literally");
     words.push_back(token.text);
   }
   return words;
@@ -36,8 +36,8 @@ StatusOr<std::vector<std::string>> words_of(const std::string& line) {
 Status unknown(const std::string& word) {
   const std::vector<std::string_view> names = shell_commands();
   const std::string near(nearest(word, names));
-  return make_error(ErrorId::kUsage, "no command is called `" + word + "`",
-                    {{"next", near.empty() ? "help lists the commands" : "did you mean " + near + "?"}});
+  return make_error(ErrorId::kUsage, "unknown command `" + word + "`",
+                    {{"next", near.empty() ? "type help to list the commands" : "did you mean " + near + "?"}});
 }
 
 class ShellLoop {

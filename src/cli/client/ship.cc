@@ -50,17 +50,18 @@ class Shipping {
       if (stage.kind == StageSpec::Kind::kProgram) RS_RETURN_IF_ERROR(program(stage.argv[0]));
     if (job.source.on_cluster() && !job.source.table) return Ok();
     if (job.source.unbounded())
-      return make_error(
-          ErrorId::kNotYet, "a job on the cluster can't follow a file of this machine",
-          {{"next",
-            "ship it with rainstorm run --state NAME 'tail:PATH > stream:NAME', and submit 'stream:NAME | ...'"}});
+      return make_error(ErrorId::kNotYet, "a cluster job cannot follow a local file",
+                        {{"next",
+                          "feed it into a stream with rainstorm run --state NAME 'tail:PATH > stream:NAME', then "
+                          "submit 'stream:NAME | ...'"}});
     if (job.sink.csv && job.sink.on_cluster()) {  // The job appends behind its header.
       RS_CHECK(!table->outline.header.empty(), "the columns of the sink are known");
       LocalInput header = LocalInput::of(table->outline.header);
       const Status made = send(job.sink.path, &header);
       if (error_id(made) == ErrorId::kFileExists)
-        return make_error(ErrorId::kFileExists, "hydfs:" + job.sink.path + " exists, and csv: makes a new file",
-                          {{"next", "name another, or remove it with rainstorm fs rm"}});
+        return make_error(ErrorId::kFileExists,
+                          "hydfs:" + job.sink.path + " already exists; a csv: sink needs a new file",
+                          {{"next", "choose another name, or remove the file with rainstorm fs rm"}});
       RS_RETURN_IF_ERROR(made);
       shipped_.uploads.push_back(job.sink.path);
     }
@@ -124,9 +125,9 @@ class Shipping {
     const std::string local = argv0.starts_with('/') ? argv0 : console_.working_directory + "/" + argv0;
     auto content = io::read_whole(local, kMostProgramBytes, backend_.directory);
     if (!content.ok())
-      return make_error(ErrorId::kNoInput,
-                        "the program " + argv0 + " can't be read: " + std::string(content.status().message()),
-                        {{"next", "a name without a slash is looked up in PATH, on the nodes"}});
+      return make_error(
+          ErrorId::kNoInput, "could not read program " + argv0 + ": " + std::string(content.status().message()),
+          {{"next", "check the path; to run a program from the PATH of the nodes, give its name without a slash"}});
     const uint64_t hash = hash64(*content);
     const std::string file = ".jobs/programs/" + hex_text(hash);
     LocalInput input = LocalInput::of(*std::move(content));

@@ -29,8 +29,9 @@ constexpr int64_t kSubmitAnswerMs = 20'000;  // a node itself gives up after 15 
 Status with_output_note(const Status& why, const Json& job) {
   if (text_in(job, "output").starts_with(".jobs/")) return why;
   ErrorReport report = report_of(why);
-  report.details.emplace_back("note", "what it wrote stays in " + output_text(job) +
-                                          ", and a new job appends to that: name another output to avoid repeats");
+  report.details.emplace_back("note",
+                              "its output so far remains in " + output_text(job) +
+                                  ", and a new job appends to it: choose another output to avoid duplicate lines");
   return make_error(report.row->id, report.message, report.details);
 }
 
@@ -76,7 +77,7 @@ class Submission {
 
   Status read() {
     if (!command_.emit.empty() && command_.emit != "changes")
-      return make_error(ErrorId::kBadValue, "--emit " + command_.emit + ": no such choice",
+      return make_error(ErrorId::kBadValue, "--emit " + command_.emit + ": invalid value",
                         {{"next", "--emit=changes"}});
     if (!command_.rate.empty()) {
       const auto rate = parse_rate(command_.rate);
@@ -87,15 +88,16 @@ class Submission {
     RS_RETURN_IF_ERROR(read_policy());
     const std::string& line = command_.words[0];
     if (line.ends_with(".yaml") || line.ends_with(".yml"))
-      return make_error(ErrorId::kNotYet, "submit takes a job as a line, and no file of one",
+      return make_error(ErrorId::kNotYet, "submit does not accept a job file; pass the job as an argument",
                         {{"next", "rainstorm submit 'SOURCE | STAGE | ... > SINK'"}});
     auto job = parse_job(line);
     if (!job.ok()) return job.status();
     job_ = *std::move(job);
     if (job_.sink.is_local_file() && !job_.sink.csv)
       return make_error(
-          ErrorId::kBadSink, "a job on the cluster writes no file of this machine",
-          {{"next", "> hydfs:NAME or > stream:NAME; or no sink, and the shell's: rainstorm submit '...' > FILE"}});
+          ErrorId::kBadSink, "a cluster job cannot write a local file",
+          {{"next",
+            "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});
     return job_.source.format == TableFormat::kNone ? check() : Ok();
   }
 
@@ -103,8 +105,8 @@ class Submission {
 
   Status read_table() {
     if (command_.detach && job_.sink.csv && !job_.sink.on_cluster())
-      return make_error(ErrorId::kOptionClash, "--detach leaves before this csv: can be written here",
-                        {{"next", "> csv:hydfs:NAME"}});
+      return make_error(ErrorId::kOptionClash, "--detach cannot be used with a local csv: sink",
+                        {{"next", "use > csv:hydfs:NAME, or omit --detach"}});
     auto table = prepare_table(&job_, backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
@@ -141,8 +143,8 @@ class Submission {
     RS_RETURN_IF_ERROR(read_failure_options(command_.failure, &policy_));
     if (policy_.quarantine_file.empty()) return Ok();
     return make_error(ErrorId::kBadValue,
-                      "--on-error " + command_.failure.on_error + ": the cluster keeps the quarantine itself",
-                      {{"next", "--on-error quarantine; rainstorm dlq ls JOB lists it"}});
+                      "--on-error " + command_.failure.on_error + ": a cluster job does not accept a quarantine file",
+                      {{"next", "use --on-error quarantine, and list the lines with rainstorm dlq ls JOB"}});
   }
 
   Status read_marks() {
@@ -154,8 +156,9 @@ class Submission {
     const bool dash = low.ec == std::errc() && low.ptr != end && *low.ptr == '-';
     const auto high = std::from_chars(dash ? low.ptr + 1 : end, end, marks.second);
     if (!dash || high.ec != std::errc() || high.ptr != end || marks.second == 0 || marks.first > marks.second)
-      return make_error(ErrorId::kBadValue, "--autoscale " + text + ": two rising numbers are wanted",
-                        {{"next", "--autoscale 35-50: each task gets 35 to 50 tuples a second"}});
+      return make_error(ErrorId::kBadValue,
+                        "--autoscale " + text + ": expected LOW-HIGH, with LOW <= HIGH and HIGH > 0",
+                        {{"next", "use --autoscale 35-50 to keep each task between 35 and 50 tuples per second"}});
     marks_ = marks;
     return Ok();
   }
@@ -189,12 +192,14 @@ class Submission {
     client_->set_cancelled(cancelled_);
     const auto id = error_id(answer.status());
     if (id == ErrorId::kTimedOut || id == ErrorId::kUnreachable)
-      return make_error(id.value(), "it is not known whether the job runs: " + std::string(answer.status().message()),
-                        {{"next", "rainstorm jobs lists it if it does"}});
+      return make_error(id.value(),
+                        "it is not known whether the job started: " + std::string(answer.status().message()),
+                        {{"next", "check rainstorm jobs before you submit it again"}});
     if (!answer.ok()) return remove_uploads(shipped, client_), answer.status();
     Json job = read_json(*answer);
     if (!text_in(job, "job").empty()) return job;
-    return make_error(ErrorId::kApiAnswer, "the answer is none about a job", {{"next", "rainstorm jobs"}});
+    return make_error(ErrorId::kApiAnswer, "unexpected response from the node",
+                      {{"next", "check rainstorm jobs before you submit the job again"}});
   }
 
   // The id is the answer: JOB=$(rainstorm submit --detach '...').
@@ -215,8 +220,8 @@ class Submission {
                  "\n");
     if (job_.source.unbounded() && output_text(job).starts_with("hydfs:"))
       console_.err(
-          "note: a file only grows, and every append to it takes some memory on its nodes for good; a job that runs "
-          "for days should write to stream:NAME\n");
+          "note: a file only grows, and each append permanently uses some memory on its nodes; a job that runs for "
+          "days should write to stream:NAME\n");
   }
 
   StatusOr<int> follow(const Json& job) {
@@ -231,8 +236,8 @@ class Submission {
     auto end = follow_job(what, console_, backend_, client_, cancelled_);
     if (!end.ok() || !has_ended(*end)) {
       if (notes)
-        console_.err(id + " goes on: rainstorm jobs " + id + " tells how far it is, rainstorm " + viewer(job) + output +
-                     " its output; rainstorm stop " + id + " ends it\n");
+        console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + viewer(job) +
+                     output + " its output; rainstorm stop " + id + " stops it\n");
       if (!end.ok()) return end.status();
       return static_cast<int>(Exit::kOk);  // its reader left, and what that means is said for all commands alike
     }

@@ -22,8 +22,8 @@ StatusOr<SourceTable> recognize_in_hydfs(const JobSpec& job, ApiClient* client) 
   std::vector<TableSample> samples;
   for (const PathPattern& path : job.source.paths) {
     if (path.text.ends_with('/'))
-      return make_error(ErrorId::kBadSource, "a table in HyDFS is named file by file",
-                        {{"next", "csv:hydfs:A csv:hydfs:B"}});
+      return make_error(ErrorId::kBadSource, "a table cannot be read from a HyDFS directory",
+                        {{"next", "list its files: csv:hydfs:A csv:hydfs:B"}});
     TableSample sample{path.text};
     const auto add = [&sample](std::string_view bytes) {
       sample.text += bytes;
@@ -42,7 +42,7 @@ StatusOr<SourceTable> recognize_in_hydfs(const JobSpec& job, ApiClient* client) 
     std::string records = samples[file].text;
     RecordScanner(table->files[file]).rewrite(records);
     if (records != samples[file].text)
-      return needs_upload(samples[file].name, " has records that are not one line each", job.source.format);
+      return needs_upload(samples[file].name, " does not have exactly one record per line", job.source.format);
   }
   return table;
 }

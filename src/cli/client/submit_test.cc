@@ -168,7 +168,7 @@ TEST_F(SubmitTest, ProgramsOfThisMachineAreSentOnce) {
   EXPECT_EQ((*this)({"submit", "-q", "hydfs:a | ./tok.py"}), 0) << err;
   EXPECT_EQ(files().files.at(file).id, id);
   EXPECT_EQ((*this)({"submit", "hydfs:a | ./nothing"}), static_cast<int>(Exit::kNotFound));
-  EXPECT_NE(err.find("the program ./nothing can't be read"), std::string::npos) << err;
+  EXPECT_NE(err.find("could not read program ./nothing"), std::string::npos) << err;
 }
 
 TEST_F(SubmitTest, AFailureIsTheExitCodeAndHasItsReason) {
@@ -192,7 +192,7 @@ TEST_F(SubmitTest, AnInterruptLeavesTheJobRunning) {
   on_nap = [this] { ++interrupts; };
   EXPECT_EQ((*this)({"submit", "hydfs:a | count"}), static_cast<int>(Exit::kInterrupted));
   EXPECT_EQ(jobs().jobs[0].state, "RUNNING");
-  EXPECT_NE(err.find("j1 goes on: rainstorm jobs j1 tells how far it is, rainstorm fs tail -f .jobs/j1/output"),
+  EXPECT_NE(err.find("j1 keeps running: rainstorm jobs j1 shows its progress, rainstorm fs tail -f .jobs/j1/output"),
             std::string::npos)
       << err;
 }
@@ -227,14 +227,14 @@ TEST_F(SubmitTest, WhatAJobWaitsForIsTold) {
   };
   steps = {wait, wait, wait, wait, wait, wait, wait, wait, finish};
   EXPECT_EQ((*this)({"submit", "hydfs:a | count"}), 0) << err;
-  EXPECT_NE(err.find("output\nnote: j1 waits: the meta store\nj1 finished"), std::string::npos) << err;
+  EXPECT_NE(err.find("output\nnote: j1 is waiting for the meta store\nj1 finished"), std::string::npos) << err;
 }
 
 TEST_F(SubmitTest, WhatCannotRunOnACluster) {
   const std::pair<const char*, const char*> rows[] = {
       {"hydfs:a | count > file:b", "> hydfs:NAME"},
-      {"tail:a | count", "ship it with rainstorm run"},
-      {"job.yaml", "submit takes a job as a line"},
+      {"tail:a | count", "feed it into a stream with rainstorm run"},
+      {"job.yaml", "submit does not accept a job file"},
       {"hydfs:a | | count", "next"},
       {"file:/there/is/no/such/file | sort", "give it the result: rainstorm submit '...' | sort"},  // before it is sent
   };

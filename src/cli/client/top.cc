@@ -70,7 +70,7 @@ class TopScreen {
     auto jobs = ask_top_jobs(&client_);
     if (jobs.ok()) return view_.see(*std::move(jobs));
     if (over_) return;
-    view_.tell("no news: " + std::string(report_of(jobs.status()).message));
+    view_.tell("could not refresh: " + std::string(report_of(jobs.status()).message));
     client_.choose(ApiClient::Whose::kAny).IgnoreError();
   }
 

@@ -115,10 +115,10 @@ std::string bottleneck_text(const TopJob& job) {
       std::find_if(job.stages.begin(), job.stages.end(), [](const TopStage& each) { return each.bottleneck; });
   if (stage == job.stages.end()) return "";
   const std::string name = job.id + ": stage " + std::to_string(stage->number);
-  if (most(*stage, &TopLoad::blocked) >= kHeldUp) return name + " waits for the output to be written";
+  if (most(*stage, &TopLoad::blocked) >= kHeldUp) return name + " is waiting for the output to be written";
   const double busy = most(*stage, &TopLoad::busy);
   const std::string who = stage->tasks.size() > 1 ? "its busiest task" : "it";
-  return name + " limits the job; " + who + " works " + std::to_string(std::lround(busy * 100)) + " % of the time";
+  return name + " limits the job; " + who + " is busy " + std::to_string(std::lround(busy * 100)) + " % of the time";
 }
 
 Json top_json(const TopJob& job) {

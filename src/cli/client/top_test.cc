@@ -67,7 +67,7 @@ TEST(TopView, FillsAScreenOfEightyColumns) {
                                        "   + 0 hydfs:a             0      0   0%      0% 100%             0 B",
                                        "*  + 1 2x count        189 k      0 100%      0%   0%         35.1 MB",
                                        "",
-                                       "* j1: stage 1 limits the job; its busiest task works 100 % of the time",
+                                       "* j1: stage 1 limits the job; its busiest task is busy 100 % of the time",
                                        "arrows: move, open, close   s: sort   a: ended jobs   q: quit",
                                    }));
 }
@@ -128,9 +128,9 @@ TEST(TopView, SaysWhatAJobWaitsForAndShowsEndedOnesIfAsked) {
   view.see({{.id = "j1", .text = "a", .state = "FINISHED", .ended = true},
             {.id = "j2", .text = "b\x1b[2J\nc", .state = "WAITING", .reason = "node n3 to start a task"}});
   EXPECT_EQ(names(&view), "[j2 WAITING b [2J c]");
-  EXPECT_EQ(texts(&view, {24, 80})[22], "j2 waits for node n3 to start a task");
-  view.tell("no news: n1 cannot be reached");
-  EXPECT_EQ(texts(&view, {24, 80})[22], "no news: n1 cannot be reached");
+  EXPECT_EQ(texts(&view, {24, 80})[22], "j2 is waiting for node n3 to start a task");
+  view.tell("could not refresh: n1 cannot be reached");
+  EXPECT_EQ(texts(&view, {24, 80})[22], "could not refresh: n1 cannot be reached");
   view.press(TopKey::kEnded);
   EXPECT_EQ(names(&view), "[j1 FINISHED a], j2 WAITING b [2J c");
 }
@@ -146,11 +146,11 @@ std::string limit(const std::vector<std::pair<double, double>>& busy_and_blocked
 
 TEST(TopFacts, TheBottleneckIsWhatOthersWaitFor) {
   EXPECT_EQ(limit({{0.1, 0}, {0.7, 0}, {0.1, 0}}), "") << "the job does all that comes";
-  EXPECT_EQ(limit({{0.1, 0}, {0.9, 0}, {0.1, 0}}), "j1: stage 1 limits the job; it works 90 % of the time");
+  EXPECT_EQ(limit({{0.1, 0}, {0.9, 0}, {0.1, 0}}), "j1: stage 1 limits the job; it is busy 90 % of the time");
   EXPECT_EQ(limit({{0.1, 0.9}, {0.1, 0.8}, {0.5, 0}, {0.9, 0}}),
-            "j1: stage 2 limits the job; it works 50 % of the time")
+            "j1: stage 2 limits the job; it is busy 50 % of the time")
       << "a program of its own works for it";
-  EXPECT_EQ(limit({{0.1, 0.9}, {0.1, 0.8}}), "j1: stage 1 waits for the output to be written");
+  EXPECT_EQ(limit({{0.1, 0.9}, {0.1, 0.8}}), "j1: stage 1 is waiting for the output to be written");
   EXPECT_EQ(limit({}), "");
 }
 

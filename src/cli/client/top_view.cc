@@ -186,9 +186,9 @@ std::string TopView::head() const {
 // Of the chosen job: what it waits for, or what limits it.
 ScreenLine TopView::message(const std::vector<TopRow>& rows) const {
   if (!trouble_.empty()) return {trouble_, ScreenLine::Style::kWarning};
-  if (rows.empty()) return {"no job runs; rainstorm submit starts one", ScreenLine::Style::kPlain};
+  if (rows.empty()) return {"no jobs are running; start one with rainstorm submit", ScreenLine::Style::kPlain};
   const TopJob& job = *rows[chosen(rows)].job;
-  if (!job.reason.empty() && !job.ended) return {job.id + " waits for " + job.reason, ScreenLine::Style::kWarning};
+  if (!job.reason.empty() && !job.ended) return {job.id + " is waiting for " + job.reason, ScreenLine::Style::kWarning};
   const std::string limit = bottleneck_text(job);
   return {limit.empty() ? "" : "* " + limit, ScreenLine::Style::kPlain};
 }
@@ -253,9 +253,9 @@ std::string top_table(const std::vector<TopJob>& jobs) {
       add({&job, &stage});
       for (const TopTask& task : stage.tasks) add({&job, &stage, &task});
     }
-    if (!job.reason.empty()) absl::StrAppend(&notes, job.id, " waits for ", job.reason, "\n");
+    if (!job.reason.empty()) absl::StrAppend(&notes, job.id, " is waiting for ", job.reason, "\n");
     if (const std::string limit = bottleneck_text(job); !limit.empty()) absl::StrAppend(&notes, "* ", limit, "\n");
   }
-  return table.size() == 1 ? "no job runs\n" : aligned(table) + notes;
+  return table.size() == 1 ? "no jobs are running\n" : aligned(table) + notes;
 }
 }  // namespace rs

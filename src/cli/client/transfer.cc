@@ -183,8 +183,8 @@ class Transfer {
       const StatusOr<bool> agreed = confirm("replace the local file " + target + "?");
       if (!agreed.ok() || *agreed) return agreed.status();
     }
-    return make_error(ErrorId::kOutputExists, target + " exists, and was not replaced",
-                      {{"next", "name another local file, or use --overwrite"}});
+    return make_error(ErrorId::kOutputExists, target + " already exists and was not replaced",
+                      {{"next", "choose another local file, or use --overwrite"}});
   }
 
   Status get() {
@@ -241,7 +241,7 @@ class Transfer {
     const auto read = std::from_chars(given.data(), given.data() + given.size(), lines);
     const bool number = read.ec == std::errc() && read.ptr == given.data() + given.size();
     if (!given.empty() && (!number || lines > kMostLines))
-      return make_error(ErrorId::kBadValue, "--lines " + given + ": a number up to 1,000,000 is wanted");
+      return make_error(ErrorId::kBadValue, "--lines " + given + ": expected a number up to 1,000,000");
     const auto from = start_of_last(command_.words[0], lines);
     if (!from.ok()) return from.status();
     return print(command_.words[0], "from=" + std::to_string(*from) + (command_.follow ? "&follow=true" : ""));

@@ -20,7 +20,7 @@ constexpr size_t kMostPiece = size_t{1} << 20;
 constexpr int64_t kKeepaliveMs = 15'000;  // while the input is silent
 constexpr int64_t kLeastBusyNapMs = 100, kMostBusyNapMs = 3'000, kMostBusyMs = 600'000;
 
-Status no_upload_answer() { return make_error(ErrorId::kApiAnswer, "the answer is not about an upload"); }
+Status no_upload_answer() { return make_error(ErrorId::kApiAnswer, "unexpected response from the node to an upload"); }
 
 std::string settle_command(const std::string& name, const std::string& ticket) {
   const std::string quoted = "'" + absl::StrReplaceAll(name, {{"'", R"('\'')"}}) + "'";
@@ -34,7 +34,7 @@ class Upload {
 
   StatusOr<Uploaded> run() {
     if (text_in(read_json(dumped({{"name", call_.name}})), "name") != call_.name)  // JSON can't carry it.
-      return make_error(ErrorId::kFileName, "the name is no UTF-8");
+      return make_error(ErrorId::kFileName, "the file name is not valid UTF-8");
     const int64_t begun_ms = backend_.now_ms();
     client_.set_cancelled(call_.cancelled);
     if (const Status sent = try_nodes(); !sent.ok()) RS_RETURN_IF_ERROR(conclude(sent));
@@ -204,7 +204,7 @@ class Upload {
   Status not_written(const Status& why) const {
     if (error_id(why) != ErrorId::kFsUnknownOutcome || ticket_.empty()) return why;
     return make_error(ErrorId::kUploadGone, "the upload to " + call_.name + " was aborted; nothing was written",
-                      {{"next", "run the command again"}});
+                      {{"next", "repeat the command, leaving out any inputs that it reported as appended"}});
   }
 
   Status unknown(const Status& why) const {
@@ -212,8 +212,8 @@ class Upload {
     if (!ticket_.empty()) details.emplace_back("ticket", ticket_);
     details.emplace_back("next",
                          ticket_.empty() ? "rainstorm fs stat " + call_.name : settle_command(call_.name, ticket_));
-    return make_error(ErrorId::kFsUnknownOutcome, "it is not known whether " + call_.name + " got all bytes or none",
-                      details);
+    return make_error(ErrorId::kFsUnknownOutcome,
+                      "it is not known whether " + call_.name + " received all of the data or none of it", details);
   }
 
   // If this fails, the primary frees the staged bytes a little later.

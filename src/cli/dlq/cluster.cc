@@ -66,8 +66,8 @@ class ClusterDlq final : public DlqStore {
     DlqContents contents{.ledger = *std::move(ledger)};
     status = fetch(quarantine_name(id_), &contents.rows);
     if (error_id(status) == ErrorId::kFileMissing)
-      return make_error(ErrorId::kNoQuarantine, "the cluster has no quarantine of " + id_,
-                        {{"next", "a job gets one with rainstorm submit --on-error quarantine"}});
+      return make_error(ErrorId::kNoQuarantine, "the cluster has no quarantine for " + id_,
+                        {{"next", "check the job ID; only a job submitted with --on-error quarantine has one"}});
     RS_RETURN_IF_ERROR(status);
     for (const DlqRecord& record : contents.ledger) track_ticket(record);
     job_ = job_in(contents.ledger);
@@ -111,7 +111,7 @@ class ClusterDlq final : public DlqStore {
     RS_RETURN_IF_ERROR(status);
     if (read >= count_newlines(lines)) return result;
     return make_error(ErrorId::kReplayRefused,
-                      "the job of this replay was drained before it had read all lines; none was replayed",
+                      "the replay job was drained before it had read all lines; nothing was replayed",
                       {{"next", "repeat the command"}});
   }
 
@@ -144,7 +144,7 @@ class ClusterDlq final : public DlqStore {
     }
     const StatusOr<bool> written = ticket_.empty() ? false : settle_upload(call.name, ticket_, client_);
     if (error_id(written.status()) == ErrorId::kFsUnknownOutcome)
-      return cannot_append("the cluster can't tell whether an interrupted replay has reached it");
+      return cannot_append("the cluster cannot determine whether an interrupted replay was written to it");
     if (!written.ok() || *written) return written.status();
     call.before_commit = [this](const std::string& ticket) {
       if (ticket.empty()) return cannot_append("this node runs an earlier version");

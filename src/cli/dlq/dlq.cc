@@ -136,7 +136,7 @@ class DlqCommand {
 
   void list(const DlqEntries& entries) const {
     constexpr size_t kCellBytes = 60;
-    if (entries.empty()) return tell("no line waits in " + name_);
+    if (entries.empty()) return tell("no lines are waiting in " + name_);
     Table table = {{"ID", "STATUS", "PLACE", "WHY", "LINE"}};
     for (const DlqEntry* entry : entries) {
       const QuarantineRow& row = entry->row;
@@ -174,7 +174,7 @@ class DlqCommand {
 
   Status drop(DlqEntries entries) {
     if ((command_.words.size() > 1) == command_.all)
-      return make_error(ErrorId::kUsage, "dlq drop takes either the ids of lines or --all",
+      return make_error(ErrorId::kUsage, "dlq drop needs either line IDs or --all",
                         {{"next", "rainstorm dlq ls " + name_}});
     std::erase_if(entries, std::not_fn(&DlqEntry::waits));
     if (!entries.empty()) RS_RETURN_IF_ERROR(store_.record(decide(entries, false)));
@@ -218,8 +218,8 @@ class DlqCommand {
   }
 
   Status needs_stages(const DlqEntry& entry) const {
-    const char* why = entry.row.stage == 0 ? " would be refused again by the job's own stages"
-                                           : " is of a job that is no longer known";
+    const char* why = entry.row.stage == 0 ? " would be rejected again by the job's own stages"
+                                           : " belongs to a job that is no longer known";
     return make_error(ErrorId::kReplayRefused, absl::StrCat("line ", entry.number, why),
                       {{"next", absl::StrCat("rainstorm dlq replay ", name_, " ", entry.number,
                                              " --through 'STAGE | ...'; or drop it")}});
@@ -232,7 +232,7 @@ class DlqCommand {
       if (!given.ok() || (given->source.is_stdin() && given->source.format == TableFormat::kNone &&
                           given->sink.is_stdout() && !given->sink.csv))
         return given;
-      return make_error(ErrorId::kUsage, "--through takes stages, without a source or a sink",
+      return make_error(ErrorId::kUsage, "--through accepts only stages, not a source or a sink",
                         {{"next", "--through 'STAGE | ...' > FILE"}});
     }
     RS_CHECK(stage <= job_.stages.size(), "the job has this stage");
@@ -250,7 +250,7 @@ class DlqCommand {
     if (!plan.ok()) return plan.status();
     const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
-      return cannot_append("a later stage works on all lines together");
+      return cannot_append("a later stage needs all lines at once");
     return job_.sink.csv ? cannot_append("the output is a table") : store_.claim_output().status();
   }
 
@@ -265,15 +265,15 @@ class DlqCommand {
     if (made.ok()) *result += *made;
     if (!error_id(made.status())) return made.status();
     ErrorReport report = report_of(made.status());
-    report.details.emplace_back("note",
-                                "nothing was replayed; rainstorm dlq replay " + name_ + " ID ... takes single lines");
+    report.details.emplace_back(
+        "note", "nothing was replayed; rainstorm dlq replay " + name_ + " ID ... replays individual lines");
     return make_error(report.row->id, report.message, report.details);
   }
 
   Status print(const std::string& result) {
     console_.out(result);
     if (!console_.out_fault()) return Ok();
-    return make_error(ErrorId::kUnsaid, "standard output can't be written: " + console_.out_fault().message());
+    return make_error(ErrorId::kUnsaid, "could not write to standard output: " + console_.out_fault().message());
   }
 
   // E15: a result for the output is recorded before it is appended, so the next replay can finish the work.
@@ -323,14 +323,14 @@ StatusOr<std::string> find_quarantine(const std::string& word, const Console& co
     const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
     if (job && !job->quarantine.empty()) return job->quarantine;
   }
-  return make_error(ErrorId::kNoQuarantine, "there is no quarantine " + quote_word(word),
-                    {{"next", "name its file, the state of its job, or a job of the cluster such as j12"}});
+  return make_error(ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
+                    {{"next", "specify a quarantine file, the name of a job's state, or a cluster job such as j12"}});
 }
 }  // namespace
 
 Status cannot_append(const std::string& why) {
-  return make_error(ErrorId::kReplayRefused, "a replay can't be appended to the output: " + why,
-                    {{"next", "--print writes the result of these lines to standard output"}});
+  return make_error(ErrorId::kReplayRefused, "cannot append the replay to the output: " + why,
+                    {{"next", "use --print to write the result of these lines to standard output"}});
 }
 
 bool is_dlq(ClientCommand::Kind kind) {

@@ -43,7 +43,7 @@ class LocalDlq final : public DlqStore {
   StatusOr<std::string> run(JobSpec stages, const std::string& lines) override {
     RS_CHECK(ledger_lock_ != nullptr, "the lock covers the scratch files too");
     if (command_.through.empty() && job_.folder != console_.working_directory)
-      return make_error(ErrorId::kReplayRefused, "the job ran in another folder, where its programs are looked up",
+      return make_error(ErrorId::kReplayRefused, "the job ran in another directory, where its programs are looked up",
                         {{"next", "cd " + quote_word(job_.folder)}});
     const std::string in = ledger_path(path_) + ".in", out = ledger_path(path_) + ".out";
     stages.source = {{.scheme = "file", .paths = {{in}}}};

@@ -44,11 +44,16 @@ class StreamAppender {
 
  private:
   Status unreadable(const Status& why) const {
+    RS_CHECK(!why.ok(), "only a failed open or read is reported");
+    if (error_id(why) == ErrorId::kInputKind)  // Its advice is meant for `run`.
+      return make_error(
+          ErrorId::kInputKind, report_of(why).message,
+          {{"next", "convert it to plain text, and pipe that into rainstorm stream append " + target_.name}});
     if (error_id(why)) return why;
     const ErrorId id = absl::IsNotFound(why)           ? ErrorId::kNoInput
                        : absl::IsPermissionDenied(why) ? ErrorId::kInputDenied
                                                        : ErrorId::kInputUnread;
-    return make_error(id, input_name_ + " can't be read: " + std::string(why.message()));
+    return make_error(id, "could not read " + input_name_ + ": " + std::string(why.message()));
   }
 
   Status open_input() {

@@ -19,7 +19,7 @@ class StreamSession {
   StatusOr<Reply> call(storage::Request request) {
     RS_ASSIGN_OR_RETURN(reply, send(std::move(request)));
     if (auto* expected = std::get_if<Reply>(&reply)) return std::move(*expected);
-    return make_error(ErrorId::kApiAnswer, "the node's reply does not fit the request");
+    return make_error(ErrorId::kApiAnswer, "unexpected response from the node");
   }
   // From now on, requests are repeated for a minute while the cluster cannot serve them.
   void be_patient() { patience_ms_ = 60'000; }

@@ -53,7 +53,7 @@ std::string file_obstacles(const Obstacles& obstacles) {
   std::vector<std::string> all;
   for (const auto& [node, disk] : obstacles.disks) {
     if (disk.room != hydfs::Room::kEnough)
-      all.push_back(absl::StrCat("room on the disk of ", node, " (", disk.percent, " % full)"));
+      all.push_back(absl::StrCat("space on the disk of ", node, " (", disk.percent, " % full)"));
     else if (disk.sync >= kSlowSync)
       all.push_back(absl::StrCat("the slow disk of ", node));
   }
@@ -68,18 +68,18 @@ std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
     return absl::StrCat("the meta store, to ", decision, meta_remark(facts.obstacles));
   for (const Assignment& process : record.processes)
     if (const std::string node = name_of(facts, process.node); facts.leader.is_silent(process.node))
-      return absl::StrCat("a report from ", node, ", which does not reach the leader; mend its link, or stop ", node);
+      return absl::StrCat("a report from ", node, ", which cannot reach the leader; repair its connection, or stop ",
+                          node);
   const std::string files = file_obstacles(facts.obstacles);
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = facts.leader.report(record, ProcessId(i));
     const std::string node = name_of(facts, record.processes[i].node);
     if (report == nullptr) return absl::StrCat("node ", node, " to start a task");
-    if (report->state == State::kExited) return absl::StrCat("a task that ended on ", node, " to be replaced");
+    if (report->state == State::kExited) return absl::StrCat("a task that exited on ", node, " to be replaced");
     const bool starts = report->state == State::kStarting;
     if ((starts || report->waits_for_files) && !files.empty()) return files;
     if (starts) return absl::StrCat("the log or the output of a task on ", node, " to open");
-    if (report->waits_for_files)
-      return absl::StrCat("HyDFS to answer a task on ", node, "; rainstorm status shows the files");
+    if (report->waits_for_files) return absl::StrCat("HyDFS to respond to a task on ", node, "; see rainstorm status");
   }
   return "";
 }
@@ -202,9 +202,9 @@ JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
     if (has_ended(record->state)) continue;
     info.state = "WAITING";
     info.reason =
-        absl::StrCat("a node to lead the jobs", meta_remark(facts.obstacles), "; what runs goes on meanwhile");
+        absl::StrCat("a node to lead the jobs", meta_remark(facts.obstacles), "; running tasks continue meanwhile");
     if (2 * lost.size() > facts.nodes.size())
-      info.reason = absl::StrCat("more nodes; down or out of reach: ", absl::StrJoin(lost, ", "),
+      info.reason = absl::StrCat("more nodes; down or unreachable: ", absl::StrJoin(lost, ", "),
                                  ". Its counts are unknown until then");
   }
   return answer;

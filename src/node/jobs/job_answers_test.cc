@@ -34,11 +34,11 @@ TEST_F(JobAnswersTest, WhatAJobWaitsForHasItsName) {
   EXPECT_EQ(told(report), "RUNNING: ");
   EXPECT_EQ(told(std::nullopt), "WAITING: node n1 to start a task");
   report.waits_for_files = true;
-  EXPECT_EQ(told(report), "WAITING: HyDFS to answer a task on n1; rainstorm status shows the files");
+  EXPECT_EQ(told(report), "WAITING: HyDFS to respond to a task on n1; see rainstorm status");
   report.state = State::kStarting;
   EXPECT_EQ(told(report), "WAITING: the log or the output of a task on n1 to open");
   report.state = State::kExited;
-  EXPECT_EQ(told(report), "WAITING: a task that ended on n1 to be replaced");
+  EXPECT_EQ(told(report), "WAITING: a task that exited on n1 to be replaced");
 }
 
 // `jobs`, `tasks` and `top` show the same numbers.

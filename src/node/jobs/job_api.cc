@@ -17,7 +17,7 @@ using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
 Status no_job(const std::string& id) {
-  return make_error(ErrorId::kNoJob, absl::StrCat("there is no job ", id), {{"next", "rainstorm jobs lists them"}});
+  return make_error(ErrorId::kNoJob, absl::StrCat("unknown job ", id), {{"next", "list the jobs with rainstorm jobs"}});
 }
 
 class Operation final : public JobOperation {
@@ -65,7 +65,8 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
   }
   JobRecord next = known->record;
   if (!stop_job(&next, order.drain, host->deps().clock.wall_ns())) {
-    answer->emplace(make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has ended, or ends already")));
+    answer->emplace(
+        make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has already ended or is stopping")));
     return;
   }
   if (!order.drain) next.totals = so_far;
@@ -81,13 +82,16 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
 
 Status check_drain(const JobHost& host, const ClusterNode& node) {
   if (node.state == ClusterNode::State::kLost)
-    return make_error(ErrorId::kCannotDrain, absl::StrCat(node.name, " is not alive, so its tasks move anyway"),
+    return make_error(ErrorId::kCannotDrain,
+                      absl::StrCat(node.name, " is down, so its tasks are moved without a drain"),
                       {{"next", "rainstorm node ls"}});
   for (const ClusterNode& other : host.nodes())
     if (other.node != node.node && other.state != ClusterNode::State::kLost && !other.drained && !other.full)
       return Ok();
-  return make_error(ErrorId::kCannotDrain, absl::StrCat("no other node could take the tasks of ", node.name),
-                    {{"next", "rainstorm status shows which are drained or full; rainstorm node drain --undo NODE"}});
+  return make_error(ErrorId::kCannotDrain, absl::StrCat("no other node can take over the tasks of ", node.name),
+                    {{"next",
+                      "see which nodes are drained or full with rainstorm status; undo a drain with rainstorm node "
+                      "drain --undo NODE"}});
 }
 
 // By the records, so that the answer needs no leader.
@@ -109,7 +113,8 @@ void drain_node(JobHost* host, const JobOrder& order, const JobHost::Answered& d
   host->commit(set_drained(node->node, order.drain), [host, drained = *node, done](const Status& status) {
     if (!status.ok()) return done(status);
     if (!host->jobs().complete())
-      return done(make_error(ErrorId::kTimedOut, "this node does not know the jobs yet", {{"next", "try again"}}));
+      return done(
+          make_error(ErrorId::kTimedOut, "this node has not loaded the list of jobs yet", {{"next", "try again"}}));
     done(tasks_assigned_to(drained, host->jobs()));
   });
 }

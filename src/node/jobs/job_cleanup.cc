@@ -74,7 +74,8 @@ class JobCleanup::Removal {
 
   void give_up(const Status& why) {
     phase_ = Phase::kGaveUp;
-    log_event(LogLevel::kError, "files of a job stay", {{"job", record_.id}, {"reason", report_of(why).message}});
+    log_event(LogLevel::kError, "could not remove the files of a job",
+              {{"job", record_.id}, {"reason", report_of(why).message}});
   }
 
   void begin(const StatusOr<std::string>& bytes) {

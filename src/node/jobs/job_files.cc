@@ -77,7 +77,7 @@ void JobFiles::fetch_program(const std::string& id, Entry* entry) {
 Status JobFiles::keep_program(const ShippedProgram& program, const std::string& content) {
   if (hash64(content) != program.hash)
     return make_error(ErrorId::kStateDamaged,
-                      absl::StrCat("the program ", program.argv0, " is not as it was submitted"));
+                      absl::StrCat("program ", program.argv0, " differs from the one that was submitted"));
   RS_RETURN_IF_ERROR(make_durably(deps_.programs, &deps_.directory));
   const std::string path = program_path(deps_.programs, program), temporary = path + ".new";
   RS_CHECK(!deps_.own_path.empty(), "a copy gets the mode of a program");

@@ -22,13 +22,15 @@ constexpr int64_t kQuestionPatienceNs = 5 * kSecond;
 
 // The outcome of a transaction as people read it. Its code stays.
 Status explained_outcome(const Status& outcome) {
-  const ErrorDetails details = {{"why", std::string(outcome.message())}, {"next", "rainstorm status says where it is"}};
+  const ErrorDetails details = {{"why", std::string(outcome.message())},
+                                {"next", "check the meta store with rainstorm status"}};
   if (absl::IsAborted(outcome))
-    return make_error(ErrorId::kNotDecided, "nothing was changed: the meta store did not take the change", details);
+    return make_error(ErrorId::kNotDecided, "nothing was changed: the meta store did not accept the change", details);
   if (absl::IsResourceExhausted(outcome))
     return make_error(ErrorId::kNoRoomToDecide, "nothing was changed: the meta store is out of space", details);
   if (absl::IsUnavailable(outcome))
-    return make_error(ErrorId::kPerhapsDecided, "the meta store did not say whether it took the change", details);
+    return make_error(ErrorId::kPerhapsDecided,
+                      "the meta store did not confirm the change, which may still take effect", details);
   return outcome;
 }
 
@@ -191,7 +193,7 @@ std::vector<std::string> JobHost::warnings() const {
   std::vector<std::string> warnings;
   for (const ClusterNode& node : nodes_)
     if (node.drained && node.state != ClusterNode::State::kLost)
-      warnings.push_back(absl::StrCat(node.name, " is drained: it gets no tasks until it is restarted"));
+      warnings.push_back(absl::StrCat(node.name, " is drained: it accepts no tasks until it is restarted"));
   return warnings;
 }
 
@@ -312,7 +314,7 @@ void JobHost::run_processes(int64_t now_ns) {
 bool JobHost::start(const ProcessOrder& order) {
   const KnownJob* known = known_.find(order.job);
   if (known == nullptr || known_.find(order.job, order.process, order.incarnation) == nullptr) {
-    worker_.exited(order, {"the job's record does not name it any more", false});
+    worker_.exited(order, {"it is no longer assigned to this node", false});
     return true;
   }
   if ((is_full(options_.node) || now_ns() < start_ns_) && !broken(Variant::kFullDiskCounts)) return false;
@@ -327,7 +329,7 @@ bool JobHost::start(const ProcessOrder& order) {
     // A disk can fill between two measurements, or run out of inodes.
     const bool counts = !absl::IsResourceExhausted(trouble) || broken(Variant::kFullDiskCounts);
     if (!counts) start_ns_ = now_ns() + kSecond;
-    worker_.exited(order, {absl::StrCat("it can't be started: ", report_of(trouble).message), counts});
+    worker_.exited(order, {absl::StrCat("could not start the task: ", report_of(trouble).message), counts});
   }
   return true;
 }
@@ -335,7 +337,7 @@ bool JobHost::start(const ProcessOrder& order) {
 Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const SubmittedJob>& job,
                       const KnownJob& known) {
   if (job->id != order.job || job->processes.size() != known.record.processes.size())
-    return make_error(ErrorId::kStateDamaged, "what was submitted does not fit the record of the job");
+    return make_error(ErrorId::kStateDamaged, "the job specification does not match the job record");
   RS_CHECK(order.process.value < job->processes.size(), "the record names the process that is started");
   RS_RETURN_IF_ERROR(deps_.directory.make(options_.folder));
   const io::Endpoint node = socket(order.job);
@@ -514,7 +516,7 @@ void JobHost::give_up_questions(int64_t now_ns) {
     const Waiting waiting = std::move(question->second);
     question = questions_.erase(question);
     if (waiting.kind == NodeQuestion::Kind::kKill)
-      waiting.done(make_error(ErrorId::kTimedOut, "the node of the task does not answer"));
+      waiting.done(make_error(ErrorId::kTimedOut, "the node of the task is not responding"));
     else
       waiting.done(answer_without_leader(waiting.job));
   }

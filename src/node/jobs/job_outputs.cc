@@ -16,7 +16,7 @@ Status check_output_names(const SubmittedJob& job) {
     RS_RETURN_IF_ERROR(hydfs::check_name(output.name));
     for (const InputFile& input : job.graph.files)
       if (input.path == output.name)
-        return make_error(ErrorId::kOutputIsInput, absl::StrCat(input.path, " would be read while it is written"),
+        return make_error(ErrorId::kOutputIsInput, absl::StrCat(input.path, " is both an input and the output"),
                           {{"next", "write to another file"}});
   }
   return Ok();

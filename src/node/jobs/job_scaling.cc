@@ -7,7 +7,7 @@ void JobScaling::step(const Leader& leader, std::vector<LeaderOrders::Event>* lo
   std::erase_if(changes_, [log](const auto& entry) {
     const std::optional<Status>& outcome = entry.second.outcome;
     if (outcome && !outcome->ok())  // it is looked at again
-      log->push_back({"stage keeps its tasks", {{"job", entry.first}, {"reason", report_of(*outcome).message}}});
+      log->push_back({"could not rescale", {{"job", entry.first}, {"reason", report_of(*outcome).message}}});
     return outcome.has_value();
   });
   for (const ScaleOrder& order : autoscaler_.step(host_.jobs(), leader, host_.deps().clock.now_ns())) {

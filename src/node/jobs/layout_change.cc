@@ -31,7 +31,7 @@ void LayoutChange::finish(StatusOr<JobAnswer> answer) {
 void LayoutChange::begin() {
   const KnownJob* known = host_.jobs().find(job_);
   if (known == nullptr || known->record.state != JobState::kRunning)
-    return finish(make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " has ended, or ends already")));
+    return finish(make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " has already ended or is stopping")));
   seen_ = known->record;
   const bool goes_on = seen_.next.has_value();
   const Uuid spec = goes_on ? seen_.next->spec : seen_.spec;
@@ -67,8 +67,8 @@ void LayoutChange::write() {
     if (!writer_ || writer_->status().ok()) return;
     const ErrorReport why = report_of(writer_->status());
     finish(make_error(error_id(writer_->status()).value_or(ErrorId::kFsTimedOut),
-                      job_ + " keeps its tasks: the new layout could not be stored",
-                      {{"why", why.message}, {"next", "repeat the command; nothing has to be settled"}}));
+                      job_ + " was not rescaled: the new layout could not be stored",
+                      {{"why", why.message}, {"next", "repeat the command; there is no upload to settle"}}));
   });
   writer_->append({std::make_shared<const std::string>(encode_job(planned_))}, "",
                   [this](const StatusOr<hydfs::Written>& written) {
@@ -96,8 +96,9 @@ void LayoutChange::give_up() {
   const std::string name = spec_name(seen_.id, seen_.layout + 1, next_.spec);
   calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(next_.spec), nullptr}},
               [this](const auto&) {
-                finish(make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " ended or changed meanwhile"),
-                                  {{"next", absl::StrCat("rainstorm jobs ", job_, " tells; then try again")}}));
+                finish(make_error(
+                    ErrorId::kJobEnded, absl::StrCat("job ", job_, " ended or was changed during the rescale"),
+                    {{"next", absl::StrCat("check rainstorm jobs ", job_, ", and try again if it is still running")}}));
               });
 }
 }  // namespace rs

@@ -22,9 +22,7 @@ constexpr int64_t kPatienceMs = 15'000;
 constexpr uint32_t kMostTasksByDefault = 4;  // of a stage
 constexpr uint32_t kMostClassicTasks = 64;   // of a stage whose size the classic command leaves to the job
 
-Status no_member() {
-  return make_error(ErrorId::kNoQuorum, "this node sees no member of the cluster, not even itself");
-}
+Status no_member() { return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster"); }
 }  // namespace
 
 Submission::Submission(JobHost* host, JobRequest request, Done done)
@@ -50,11 +48,11 @@ void Submission::begin() {
   if (!parsed.ok()) return finish(parsed.status());
   parsed_ = *std::move(parsed);
   if (request_.max_line_bytes > kLargestLineLimitBytes)
-    return finish(make_error(ErrorId::kBadValue, "max_line_bytes: a line has at most 16 MiB"));
+    return finish(make_error(ErrorId::kBadValue, "max_line_bytes: the maximum is 16 MiB"));
   if (!parsed_.source.on_cluster() || parsed_.sink.is_local_file())
     return finish(
-        make_error(ErrorId::kBadScheme, "a job on the cluster reads and writes files and streams of the cluster",
-                   {{"next", "hydfs:NAME | ... > hydfs:NAME; rainstorm submit uploads a local file itself"}}));
+        make_error(ErrorId::kBadScheme, "a cluster job can only read and write the cluster's files and streams",
+                   {{"next", "use hydfs:NAME | ... > hydfs:NAME, or rainstorm submit, which uploads local files"}}));
   if (parsed_.source.format != TableFormat::kNone) {
     StatusOr<SourceTable> table = table_of(parsed_.source.format, parsed_.source.options);
     if (!table.ok()) return finish(table.status());
@@ -93,9 +91,9 @@ void Submission::step() {
   const bool waits = !finished_ && job_.id.empty();
   if (waits && host_.deps().clock.now_ns() - begun_ns_ >= kPatienceMs * kMillisecond) {
     const Status health = host_.deps().meta.health();
-    return finish(make_error(ErrorId::kFsTimedOut, "the meta store gave the job no number; the job was not started",
-                             {{"why", health.ok() ? "it does not answer" : std::string(health.message())},
-                              {"next", "rainstorm status says more about the store"}}));
+    return finish(make_error(ErrorId::kFsTimedOut, "the meta store did not assign a job ID; the job was not started",
+                             {{"why", health.ok() ? "it is not responding" : std::string(health.message())},
+                              {"next", "check the meta store with rainstorm status"}}));
   }
   if (source_resolver_ && !finished_) resolve_source();
   if (sink_resolver_ && !finished_) resolve_sink();
@@ -162,7 +160,7 @@ void Submission::plan() {
     return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
   if (record_.output == quarantine_name(job_.id))
     return finish(
-        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "name another file"}}));
+        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "choose another file"}}));
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   const ClusterOptions options{
@@ -220,8 +218,8 @@ bool Submission::scale(const std::vector<PlannedStage>& stages) {
   }
   if (!scaling.ranges.empty()) record_.scaling = std::move(scaling);
   if (record_.scaling || (!request_.marks && !request_.dry_run)) return true;
-  finish(make_error(ErrorId::kBadParallel, "no stage of this job may have another number of tasks",
-                    {{"next", "give one a range: 1-8x count"}}));
+  finish(make_error(ErrorId::kBadParallel, "no stage of this job can be rescaled",
+                    {{"next", "give a stage a range of tasks, such as 1-8x count"}}));
   return false;
 }
 
@@ -284,8 +282,9 @@ void Submission::write_record() {
   assign_processes(&record_, job_.processes.size(), living, std::move(running));
   committing_ = host_.commit(swap_record(record_, {}), [this](const Status& status) {
     if (absl::IsUnavailable(status))  // who took it for a refusal would remove the inputs, or submit the job again
-      return finish(make_error(ErrorId::kTimedOut, absl::StrCat("the meta store did not say whether it has ", job_.id),
-                               {{"next", "rainstorm jobs lists it if it runs"}}));
+      return finish(make_error(ErrorId::kTimedOut,
+                               absl::StrCat("the meta store did not confirm the submission of ", job_.id),
+                               {{"next", "check rainstorm jobs before you submit it again"}}));
     if (!status.ok()) return finish(status);
     finish(JobAnswer{.jobs = {job_info(record_, host_.deps().clock.wall_ns())}});
   });

@@ -83,7 +83,8 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
     return reports->push_back(std::move(report->report));
   }
   if (message.ok() && report == nullptr && line.stores && line.stores->handle(*std::move(message))) return;
-  log_event(LogLevel::kWarn, "connection ended: a task was replaced, or breaks the protocol", {{"job", job->job->id}});
+  log_event(LogLevel::kWarn, "connection closed: a task was replaced or violated the protocol",
+            {{"job", job->job->id}});
   job->network->close(connection);
   job->lines.erase(found);
 }
