@@ -47,7 +47,7 @@ void RangeCache::collect() {
     if (!reply->ok()) {
       status_.Update(reply->status());
     } else if ((*reply)->text.empty() || (*reply)->text.size() > piece.end - begin) {
-      status_.Update(make_error(ErrorId::kInputChanged, target_.name + " became shorter while it was read"));
+      status_.Update(make_error(ErrorId::kInputChanged, target_.name + " was truncated while it was being read"));
     } else {
       piece.bytes = std::move((*reply)->text);
       piece.end = begin + piece.bytes.size();

@@ -53,6 +53,6 @@ bool SinkAddress::on_cluster() const { return connector().location == Location::
 Status check_no_feedback(const SourceAddress& source, const SinkAddress& sink) {
   if (source.connector().reads == nullptr || !source.connector().reads(source, sink)) return Ok();
   return make_error(ErrorId::kOutputIsInput, "the job would read its own output " + sink.scheme + ":" + sink.path,
-                    {{"next", "name an output that the source does not read"}});
+                    {{"next", "choose an output that the source does not read"}});
 }
 }  // namespace rs

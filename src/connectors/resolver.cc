@@ -10,7 +10,7 @@ StatusOr<storage::Reply> Resolver::next_reply(storage::Request request) {
     std::optional<StatusOr<storage::Reply>> reply = pending_->take();
     if (!reply) {
       ++next_;
-      return absl::UnavailableError("the cluster has not answered yet");
+      return absl::UnavailableError("the cluster has not responded yet");
     }
     pending_.reset();
     replies_.push_back(*std::move(reply));

@@ -31,7 +31,7 @@ template <class Kind>
 StatusOr<Kind> reply_as(StatusOr<storage::Reply> reply) {
   if (!reply.ok()) return reply.status();
   if (auto* wanted = std::get_if<Kind>(&*reply)) return std::move(*wanted);
-  return make_error(ErrorId::kApiAnswer, "a storage request got a reply of another kind");
+  return make_error(ErrorId::kApiAnswer, "unexpected response to a storage request");
 }
 
 // Takes the reply of `pending` if there is a request and it has been answered, and then resets `pending`.

@@ -5,31 +5,33 @@
 
 namespace rs {
 namespace {
-Status needs_state(const char* why, const char* next = "rainstorm run --state NAME ...") {
+Status needs_state(const char* why, const char* next = "add --state NAME") {
   return make_error(ErrorId::kNeedsState, why, {{"next", next}});
 }
 
 Status check_without_state(const RunOptions& options) {
   if (options.job.source.unbounded() && options.job.sink.is_local_file())
-    return needs_state("an input without end into a file needs --state: its pieces are committed one by one");
-  if (options.fresh) return needs_state("--fresh discards a state, and none is named");
-  if (options.stdin_resend) return needs_state("--stdin=resend goes on where a state stands, and none is named");
+    return needs_state(
+        "writing an unbounded input to a file requires --state, because the output is committed incrementally");
+  if (options.fresh) return needs_state("--fresh requires --state", "omit --fresh, or add --state NAME");
+  if (options.stdin_resend) return needs_state("--stdin=resend requires --state", "omit --stdin, or add --state NAME");
   return Ok();
 }
 
 Status check_with_state(const RunOptions& options, bool stdin_is_file) {
   if (options.job.sink.is_stdout())
-    return make_error(ErrorId::kStateStdout, "--state promises exactly once, and standard output can't keep that",
-                      {{"next", "'... > file:PATH' inside the job, or leave out --state"}});
+    return make_error(ErrorId::kStateStdout,
+                      "--state guarantees exactly-once output, which is not possible on standard output",
+                      {{"next", "end the job with '... > file:PATH', or omit --state"}});
   const bool reads_stdin = options.job.source.is_stdin();
   if (options.stdin_resend && !reads_stdin)
-    return make_error(ErrorId::kOptionClash, "--stdin=resend, but the job does not read standard input",
-                      {{"next", "leave out --stdin, or the source"}});
+    return make_error(ErrorId::kOptionClash, "--stdin=resend was given, but the job does not read standard input",
+                      {{"next", "omit --stdin, or omit the source"}});
   if (reads_stdin && !stdin_is_file && !options.stdin_resend)
     return make_error(
         ErrorId::kStateStdin,
-        "--state with standard input that can't be read again from its begin: a pipe, or a file read in part",
-        {{"next", "file:PATH as the source; or --stdin=resend, if each run brings the same bytes"}});
+        "--state cannot reread standard input from the beginning: it is a pipe or a partly read file",
+        {{"next", "read a regular file with file:PATH, or add --stdin=resend if every run receives the same bytes"}});
   return Ok();
 }
 }  // namespace

@@ -27,7 +27,7 @@ auto ClusterEnds::wait_for(const Function& resolve, int64_t patience_ns) -> decl
   for (const int64_t begun_ns = clock_.now_ns();;) {
     if (auto result = resolver.run(resolve)) return *std::move(result);
     const int64_t waited_ns = clock_.now_ns() - begun_ns;
-    if (io::caught_signals() > 0 || waited_ns > patience_ns) return absl::CancelledError("the cluster did not answer");
+    if (io::caught_signals() > 0 || waited_ns > patience_ns) return absl::CancelledError("the cluster did not respond");
     if (patience_ns == kNever) queue->report_outage(watch_);
     io::nap_ns(waited_ns < kSecond ? kResolveNapNs : 20 * kMillisecond);
   }
@@ -48,7 +48,7 @@ Status ClusterEnds::resolve_sink(StateJob* record) {
   if (!sink.on_cluster()) return Ok();
   for (const InputFile& input : record->files)
     if (sink.scheme == options_.job.source.scheme && input.path == sink.path)
-      return make_error(ErrorId::kOutputIsInput, input.path + " would be read while it is written",
+      return make_error(ErrorId::kOutputIsInput, input.path + " is both an input and the output",
                         {{"next", "write to another file"}});
   const auto resolve = [&sink](Resolver* resolver) { return sink.connector().resolve(sink, resolver); };
   RS_ASSIGN_OR_RETURN(config, wait_for(resolve, kNever));

@@ -139,6 +139,6 @@ void ClusterQueue::report_outage(const RunWatch& watch) {
   }
   const bool waits = !trouble.empty();
   if (waits == std::exchange(reported_, waits) || !watch.note) return;
-  watch.note(waits ? "waiting for the cluster: " + trouble : "the cluster answers again");
+  watch.note(waits ? "waiting for the cluster: " + trouble : "the cluster is responding again");
 }
 }  // namespace rs

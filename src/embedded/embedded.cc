@@ -225,13 +225,13 @@ void EmbeddedJob::check_signals() {
 void EmbeddedJob::check_grace(int64_t now_ns) {
   if (now_ns >= tell_stopping_ns_ && watch_.note) {
     tell_stopping_ns_ = INT64_MAX;
-    watch_.note(
-        absl::StrCat("stopping: ", options_.state ? "finishing the open epoch" : "waiting for " + working_stage(),
-                     ", at most ", static_cast<double>(options_.grace_ms) / 1000, " s; Ctrl-C again leaves at once"));
+    watch_.note(absl::StrCat(
+        "stopping: ", options_.state ? "finishing the open epoch" : "waiting for " + working_stage(), ", at most ",
+        static_cast<double>(options_.grace_ms) / 1000, " s; press Ctrl-C again to exit immediately"));
   }
   if (now_ns < grace_until_ns_) return;
   if (!options_.state)
-    notes_.push_back(working_stage() + " did not finish within --grace; lines that it held are lost");
+    notes_.push_back(working_stage() + " did not finish within --grace; the lines that it held are lost");
   stop_all();
 }
 
@@ -252,12 +252,13 @@ void EmbeddedJob::check_memory() {
     }
   }
   if (bytes <= options_.memory_bytes) return;
-  fail(make_error(ErrorId::kMemory,
-                  absl::StrCat("this job holds ", bytes >> 20, " MiB of keys and results, and --memory allows ",
-                               options_.memory_bytes >> 20),
-                  {{"where", greatest},
-                   {"next", absl::StrCat("a larger --memory", options_.state ? ": the same command goes on" : "",
-                                         "; or less to hold: filter before, or name a smaller field")}}));
+  fail(make_error(
+      ErrorId::kMemory,
+      absl::StrCat("this job holds ", bytes >> 20, " MiB of keys and results, but --memory allows ",
+                   options_.memory_bytes >> 20),
+      {{"where", greatest},
+       {"next", absl::StrCat("raise --memory", options_.state ? " and run the job again to resume it" : "",
+                             "; or hold less data: filter earlier, or use a field with fewer values as the key")}}));
 }
 
 void EmbeddedJob::stop_all() {
@@ -367,7 +368,7 @@ StatusOr<RunReport> EmbeddedJob::report() const {
         if (!segment->ended) report.quarantined += refused;
         if (segment->ended && refused > 0)
           notes.push_back(
-              absl::StrCat(refused, " lines that were refused are not kept: what stands behind wanted no more"));
+              absl::StrCat(refused, " rejected lines were not quarantined: the next stage closed its input"));
       }
       if (task->counters().unread.get() > 0)
         notes.push_back(left_unread(*segment->graph().tasks[task->id().value].program));

@@ -71,7 +71,7 @@ class LayoutWriter {
     StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(before), reader(), &journal_);
     if (!history.ok()) return history.status();
     if (!history->synced || history->synced->inbox.last != last_)
-      return make_error(ErrorId::kStateDamaged, "the log of the output does not end where those of its stages do");
+      return make_error(ErrorId::kStateDamaged, "the output's log and the stages' logs end at different epochs");
     history->synced->inbox = {.last = last_};
     return write(now, [&](SectionWriter* writer) { writer->synced(*history->synced); });
   }
@@ -121,8 +121,8 @@ StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal) {
   for (const TaskId task : journal->tasks())
     next = std::max(next, layout_of(task));  // of a change that was cut off too
   if (++next >> kLayoutBits != 0)
-    return make_error(ErrorId::kJobChanged, "this state has got other numbers of tasks too often",
-                      {{"next", "run it with those that it has, or begin anew with --fresh"}});
+    return make_error(ErrorId::kJobChanged, "this state has been rescaled too many times",
+                      {{"next", "run it with its current numbers of tasks, or start over with --fresh"}});
   RS_CHECK(move.before.sources == move.now.sources, "the sources keep their logs");
   const StatusOr<TaskHistory> pacer = history_of(move.before.sources[0], move.writer, journal);
   if (!pacer.ok()) return pacer.status();

@@ -22,14 +22,14 @@ Status denied(const std::string& output, const Status& why) {
   const bool refused = why.code() == absl::StatusCode::kPermissionDenied || why.code() == absl::StatusCode::kNotFound ||
                        why.code() == absl::StatusCode::kFailedPrecondition;
   if (!refused) return why;
-  return make_error(ErrorId::kOutputDenied, absl::StrCat("the output ", output, " can't be made: ", why.message()),
-                    {{"next", "name an output in a folder that you may write to"}});
+  return make_error(ErrorId::kOutputDenied, absl::StrCat("could not create the output ", output, ": ", why.message()),
+                    {{"next", "choose an output in a writable directory"}});
 }
 
 Status busy(const std::string& output, int64_t holder) {
   const std::string who = holder > 0 ? absl::StrCat("process ", holder) : "another job";
   return make_error(ErrorId::kOutputBusy, absl::StrCat(output, " is being written by ", who),
-                    {{"next", "wait for it, or name another output"}});
+                    {{"next", "wait for it to finish, or choose another output"}});
 }
 }  // namespace
 

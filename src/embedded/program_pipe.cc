@@ -1,5 +1,6 @@
 #include "embedded/program_pipe.h"
 
+#include "absl/strings/cord.h"
 #include "embedded/line_buffering.h"
 #include "engine/batch_process.h"
 #include "engine/program_error.h"
@@ -15,10 +16,10 @@ constexpr int64_t kFullPipeNs = 500'000;
 // The half of io::File that a stream has.
 class ProgramPipe::Stream : public io::File {
  public:
-  Status append(std::string_view) override { return absl::UnimplementedError("not written to"); }
+  Status append(std::string_view) override { return absl::UnimplementedError("writing is not supported"); }
   Status pwrite(uint64_t, std::string_view) override { return absl::UnimplementedError("a stream has no offsets"); }
   StatusOr<io::ReadResult> read(uint64_t, std::span<char>) override {
-    return absl::UnimplementedError("not read from");
+    return absl::UnimplementedError("reading is not supported");
   }
   Status fdatasync() override { return Ok(); }
   Status preallocate(uint64_t) override { return Ok(); }
@@ -51,9 +52,11 @@ class ProgramPipe::Output : public Stream {
     if (!got.ok() || got->kind != io::ReadResult::Kind::kEof) return got;
     io::ChildExit exit = child_->exit();
     if (!exit.exited) return io::ReadResult{io::ReadResult::Kind::kWait};
-    if (!ended_well(*spec_, exit))
-      return program_failed(*spec_, how_it_ended(exit), last_words_of(*child_), kWholeStream);
-    return got;
+    if (ended_well(*spec_, exit)) return got;
+    Status failure =
+        program_failed(*spec_, how_it_ended(exit), last_words_of(*child_), "one process for the whole stream");
+    failure.SetPayload(kWholeStreamPayload, absl::Cord("1"));
+    return failure;
   }
 
  private:

@@ -9,7 +9,8 @@
 #include "io/file.h"
 
 namespace rs {
-constexpr char kWholeStream[] = "one process for the whole stream";  // The place in the error of such a program.
+// The key of a payload that marks the failure of a program that runs as one process for the whole stream.
+constexpr char kWholeStreamPayload[] = "rainstorm.whole_stream";
 
 class ProgramPipe {
  public:

@@ -108,7 +108,7 @@ class EmbeddedRun {
     if (state_ && plan_.keys_of_words && !record_.keys_of_words)
       return make_error(ErrorId::kJobChanged,
                         "an earlier version ignored `words` in this job, so its state holds wrong results",
-                        {{"next", "--fresh discards the state and the output it wrote"}});
+                        {{"next", "add --fresh to discard the state and its output"}});
     if (watch_.note) std::ranges::for_each(plan_.notes, watch_.note);
     note_line_ends();
     note_limits();
@@ -132,7 +132,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan_as_new());
     Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
     plan.delivery = options_.state     ? absl::StrCat("exactly once, state in ", *options_.state)
-                    : !replaces_file() ? "as in a pipe: what is written stays, though the job fails later"
+                    : !replaces_file() ? "as in a pipe: output already written remains if the job fails"
                                        : "all or nothing";
     if (table_) plan.table = table_->description;
     return plan;
@@ -141,13 +141,11 @@ class EmbeddedRun {
   // What the system reports, in the project's words.
   Status explain(const Status& status) const {
     if (absl::IsCancelled(status)) return status;
-    if (error_id(status)) return with_way_out(status);
-    const std::string next = options_.state     ? "the same command goes on where it was"
-                             : !replaces_file() ? "what was written stays; the same command begins anew"
-                                                : "the output is as it was; the same command begins anew";
+    if (error_id(status)) return with_append_warning(with_way_out(status));
+    const std::string next = rerun_advice();
     if (status.code() == absl::StatusCode::kResourceExhausted) {
       return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", status.message()),
-                        {{"next", absl::StrCat("make room; ", next)}});
+                        {{"next", absl::StrCat("free some disk space, then ", next)}});
     }
     if (status.code() == absl::StatusCode::kDataLoss)
       return make_error(ErrorId::kStateDamaged, absl::StrCat(status.message()));
@@ -178,34 +176,62 @@ class EmbeddedRun {
     return check_programs_exist(plan_);
   }
 
-  // A state belongs to one job, so what helps against a bad line is no use to one that has begun.
+  // How to run the job again after a failure without writing any line twice.
+  const char* rerun_advice() const {
+    if (options_.state) return "run the same command again to resume";
+    if (site_.job.sink.on_cluster())
+      return "run the job again with a new output; the same output would get its lines twice";
+    return replaces_file() ? "run the same command again to start over; the output is unchanged"
+                           : "run the same command again to start over; output already written remains";
+  }
+
+  static bool is_tuple_error(ErrorId id) {
+    return id == ErrorId::kNotANumber || id == ErrorId::kBrokenCsv || id == ErrorId::kBrokenJson ||
+           id == ErrorId::kLineTooLong || id == ErrorId::kRowWidth;
+  }
+
+  // The advice of these errors starts the job over, and a sink on the cluster keeps what it was sent before.
+  Status with_append_warning(const Status& status) const {
+    ErrorReport report = report_of(status);
+    const ErrorId id = report.row->id;
+    const bool starts_over = is_tuple_error(id) || id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
+                             (id == ErrorId::kMemory && !options_.state);
+    if (!starts_over || !site_.job.sink.on_cluster()) return status;
+    report.details.emplace_back(
+        "warning", "lines already written to the cluster remain, even with --fresh; to start over, use a new output");
+    return make_error(id, report.message, report.details);
+  }
+
+  // Completes the advice of an error with what depends on this run. The job of an existing state cannot be changed,
+  // so the usual remedies for a bad line require starting over.
   Status with_way_out(const Status& status) const {
-    constexpr ErrorId kOfTuples[] = {ErrorId::kNotANumber, ErrorId::kBrokenCsv, ErrorId::kBrokenJson,
-                                     ErrorId::kLineTooLong, ErrorId::kRowWidth};
     const ErrorReport report = report_of(status);
-    if (!options_.quarantine.empty() && !report.details.empty() && report.details[0].second == kWholeStream) {
+    if (report.row->id == ErrorId::kProgramFailed && !report.details.empty()) {
       ErrorDetails details = report.details;
-      details.back().second += "; with 1x before it, the lines on which it fails are quarantined";
+      absl::StrAppend(&details.back().second, ", then ", rerun_advice());
+      if (!options_.quarantine.empty() && status.GetPayload(kWholeStreamPayload).has_value())
+        details.back().second += "; or put 1x before the program to quarantine the lines on which it fails";
       return make_error(report.row->id, report.message, details);
     }
-    const bool of_tuple = std::count(std::begin(kOfTuples), std::end(kOfTuples), report.row->id) > 0;
+    const bool of_tuple = is_tuple_error(report.row->id);
     const bool of_stream =
         resumed_ && (report.row->id == ErrorId::kStreamMissing || report.row->id == ErrorId::kStreamExpired);
     if (!of_stream && (!options_.state || !of_tuple || !options_.quarantine.empty())) return status;
     ErrorDetails details = report.details;
     std::erase_if(details, [](const auto& detail) { return detail.first == "next"; });
     if (report.row->id == ErrorId::kStreamMissing)
-      details.emplace_back("note",
-                           "the state belongs to a stream that was removed; a new one of that name does not count");
+      details.emplace_back(
+          "note",
+          "the state belongs to a stream that was removed; a new stream with the same name does not replace it");
     if (of_stream) {
-      details.emplace_back("next", "--fresh discards the state, and reads the source again from its start");
+      details.emplace_back("next", "add --fresh to discard the state and read the source again from the beginning");
       return make_error(report.row->id, report.message, details);
     }
     if (report.row->id == ErrorId::kLineTooLong && options_.max_line_bytes < kLargestLineLimitBytes)
-      details.emplace_back("note", "with a higher limit, up to --max-line 16MiB, the same state continues");
+      details.emplace_back("note", "the same state can resume with a higher limit, up to --max-line 16MiB");
     details.emplace_back("next",
-                         "a state keeps to its job: begin it anew with --fresh --on-error quarantine:FILE, or with a "
-                         "filter before this stage");
+                         "a state's job cannot be changed: start over with --fresh, and add --on-error quarantine:FILE "
+                         "or a filter before this stage");
     return make_error(report.row->id, report.message, details);
   }
 
@@ -361,7 +387,7 @@ class EmbeddedRun {
     failpoint("layout.written");
     RS_RETURN_IF_ERROR(state_->save_job(record_));
     failpoint("layout.recorded");
-    if (watch_.note) watch_.note("the state has moved to the new numbers of tasks");
+    if (watch_.note) watch_.note("the state has been rescaled to the new numbers of tasks");
     return Ok();
   }
 
@@ -369,8 +395,8 @@ class EmbeddedRun {
     const auto differs = [](bool recorded, const std::string& option) {
       return make_error(ErrorId::kJobChanged,
                         absl::StrCat("this state was started ", recorded ? "with " : "without ", option),
-                        {{"next", absl::StrCat(recorded ? "add " : "leave out ", option,
-                                               ", or --fresh to discard the state and the output it wrote")}});
+                        {{"next", absl::StrCat(recorded ? "add " : "omit ", option,
+                                               ", or add --fresh to discard the state and its output")}});
     };
     if (record_.emit_changes != options_.emit_changes) return differs(record_.emit_changes, "--emit changes");
     if (record_.no_chain != options_.no_chain) return differs(record_.no_chain, "--no-chain");
@@ -382,11 +408,9 @@ class EmbeddedRun {
   // Which lines were refused depends on it.
   Status check_same_bound() const {
     if (site_.quarantine.empty() || record_.max_line_bytes == options_.max_line_bytes) return Ok();
-    return make_error(ErrorId::kJobChanged,
-                      absl::StrCat("this state refuses lines of more than ", record_.max_line_bytes, " bytes"),
-                      {{"next",
-                        "say the --max-line that it began with, or --fresh to discard the state and the output it "
-                        "wrote"}});
+    return make_error(
+        ErrorId::kJobChanged, absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
+        {{"next", "use the --max-line that it was started with, or add --fresh to discard the state and its output"}});
   }
 
   Status check_foreign_output() const {
@@ -394,8 +418,8 @@ class EmbeddedRun {
     const std::string foreign = !site_.quarantine_exists ? site_.job.sink.path
                                 : !site_.output_exists   ? site_.quarantine
                                                          : site_.job.sink.path + " and " + site_.quarantine;
-    return make_error(ErrorId::kOutputExists, foreign + " exists, and this state did not write it",
-                      {{"next", "name another output, or say --overwrite"}});
+    return make_error(ErrorId::kOutputExists, foreign + " already exists and was not written by this state",
+                      {{"next", "choose another output, or add --overwrite"}});
   }
 
   Status remove_foreign_output() {
@@ -414,9 +438,10 @@ class EmbeddedRun {
     if (!site_.job.source.is_stdin() || record_.files.empty()) return Ok();
     const io::FileStat& then = record_.files[0].at_start;
     if (!site_.files.empty() && site_.files[0].at_start.inode == then.inode) return Ok();
-    return make_error(ErrorId::kJobChanged, "standard input is not the file that this state began with",
-                      {{"where", record_.files[0].path},
-                       {"next", "send that file again, choose another --state, or --fresh to begin anew"}});
+    return make_error(
+        ErrorId::kJobChanged, "standard input is not the file that this state was started with",
+        {{"where", record_.files[0].path},
+         {"next", "redirect that file again, choose another --state and output, or start over with --fresh"}});
   }
 
   bool wrote_output(const StateJob& record) const { return rs::wrote_output(record, state_.get(), directory_.get()); }
@@ -432,7 +457,7 @@ class EmbeddedRun {
     if (known && (*record)->sink_path == site_.job.sink.path && wrote_output(**record)) site_.output_exists = false;
     RS_RETURN_IF_ERROR(check_foreign_output());
     if (known && !(*record)->sink_config.empty() && watch_.note)
-      watch_.note("what the discarded state wrote stays in the cluster, and this job appends after it");
+      watch_.note("the output of the discarded state remains on the cluster, and this job appends to it");
     return state_->give_up();
   }
 
@@ -469,7 +494,7 @@ class EmbeddedRun {
     char bytes[4096];
     const std::string_view head(bytes, file.ok() ? (*file)->read(0, bytes).value_or(io::ReadResult{}).size : 0);
     if (head.find('\n') == head.npos && std::ranges::count(head, '\r') > 1)
-      watch_.note(path + " seems to end its lines with CR alone, so they count as one; tr '\\r' '\\n' converts it");
+      watch_.note(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
   }
 
   void note_limits() const {
@@ -477,7 +502,7 @@ class EmbeddedRun {
     if (!watch_.note || all_programs(plan_).empty()) return;
     for (const ProgramSpec& program : plan_.programs) {
       if (limits.timeout_ms > 0 && !program.spills)
-        watch_.note("--batch-timeout does not apply to `" + program.stage + "`; with 1x before it, it runs in batches");
+        watch_.note("--batch-timeout does not apply to `" + program.stage + "`; put 1x before it to run it in batches");
     }
     const std::string note = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
     if (!note.empty()) watch_.note(note);
@@ -489,7 +514,7 @@ class EmbeddedRun {
     if (state_ || options_.overwrite || !site_.quarantine.ends_with("/rainstorm.quarantine")) return Ok();
     for (const std::string& path : quarantines_) {
       RS_ASSIGN_OR_RETURN(aside, set_waiting_lines_aside(path, directory_.get()));
-      if (!aside.empty() && watch_.note) watch_.note("lines that an earlier run quarantined now wait in " + aside);
+      if (!aside.empty() && watch_.note) watch_.note("lines quarantined by an earlier run were moved to " + aside);
     }
     return Ok();
   }
@@ -513,19 +538,19 @@ class EmbeddedRun {
   void note_growth() {
     if (site_.job.source.unbounded()) {
       if (watch_.note && error_id(site_.missing) == ErrorId::kNoInput)
-        watch_.note(report_of(site_.missing).message + "; what is left of it is read, and the next one awaited");
+        watch_.note(report_of(site_.missing).message + "; reading what remains of the log and waiting for a new file");
       return;
     }
     const bool listed = !site_.job.source.is_stdin();
     if (watch_.note && listed && site_.files.size() > record_.files.size()) {
-      watch_.note(absl::StrCat("there are ", site_.files.size(), " input files now; the ", record_.files.size(),
-                               " that were there when the job first started are read"));
+      watch_.note(absl::StrCat("there are ", site_.files.size(), " input files now; reading only the ",
+                               record_.files.size(), " that existed when the job first started"));
     }
     for (const InputFile& file : record_.files) {
       StatusOr<io::FileStat> now = directory_->stat(file.path);
       if (watch_.note && now.ok() && now->size > file.at_start.size) {
-        watch_.note(absl::StrCat(file.path, " has grown since the job first started; it is read to the ",
-                                 file.at_start.size, " bytes it had then"));
+        watch_.note(absl::StrCat(file.path, " has grown since the job first started; reading only its original ",
+                                 file.at_start.size, " bytes"));
       }
     }
   }
@@ -593,8 +618,8 @@ class EmbeddedRun {
     if (!site_.sink_is_stream || !site_.job.sink.is_local_file()) return nullptr;
     StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
     if (!absl::IsPermissionDenied(opened.status())) return opened;
-    return make_error(ErrorId::kOutputDenied, absl::StrCat("the output can't be written: ", opened.status().message()),
-                      {{"next", "name an output that you may write to"}});
+    return make_error(ErrorId::kOutputDenied, absl::StrCat("could not write the output: ", opened.status().message()),
+                      {{"next", "choose a writable output"}});
   }
 
   // Returns null if the job has no end in a cluster.

@@ -66,8 +66,8 @@ Status RunSite::check_temp_folder() const {
   if (stat.ok() && stat->type == io::FileStat::Type::kDirectory) return Ok();
   return make_error(
       ErrorId::kBadValue,
-      absl::StrCat("--temp-dir ", options_.temp_folder, stat.ok() ? " is no folder" : ": there is no such folder"),
-      {{"next", "make it first: mkdir -p"}});
+      absl::StrCat("--temp-dir ", options_.temp_folder, stat.ok() ? " is not a directory" : " does not exist"),
+      {{"next", "create the directory first with mkdir -p"}});
 }
 
 // A state reads the file itself, again after a crash; a compressed one is read so in any case.
@@ -85,10 +85,10 @@ Status RunSite::look_at_stdin() {
 Status RunSite::check_streams() const {
   if (job.source.is_stdin() && !io::stdin_is_open())
     return make_error(ErrorId::kStreamClosed, "the job reads standard input, which is closed",
-                      {{"next", "name a source: file:PATH, or send something in: < /dev/null"}});
+                      {{"next", "add a source (file:PATH), or redirect standard input (< /dev/null)"}});
   if (job.sink.is_stdout() && !io::stdout_is_open())
     return make_error(ErrorId::kStreamClosed, "the job writes to standard output, which is closed",
-                      {{"next", "name a sink: > file:PATH inside the job, or leave standard output open"}});
+                      {{"next", "end the job with > file:PATH, or leave standard output open"}});
   return Ok();
 }
 
@@ -100,19 +100,22 @@ Status RunSite::look_at_sink() {
     return look_at_folder(job.sink.path);
   if (absl::IsPermissionDenied(stat.status()))
     return make_error(ErrorId::kOutputDenied,
-                      absl::StrCat("the output ", job.sink.path, " can't be made: ", stat.status().message()),
-                      {{"next", "name an output in a folder that you may write to"}});
+                      absl::StrCat("could not create the output ", job.sink.path, ": ", stat.status().message()),
+                      {{"next", "choose an output in a writable directory"}});
   if (!stat.ok()) return stat.status();
   if (stat->type == io::FileStat::Type::kDirectory) {
-    return make_error(ErrorId::kBadSink, absl::StrCat(job.sink.path, " is a folder"), {{"next", "name a file in it"}});
+    return make_error(ErrorId::kBadSink, absl::StrCat(job.sink.path, " is a directory"),
+                      {{"next", "specify a file in it"}});
   }
   output_exists = true;
   sink_is_stream = stat->type == io::FileStat::Type::kOther;
   if (!sink_is_stream || !options_.state) return Ok();
   return make_error(ErrorId::kStateStdout,
-                    absl::StrCat("--state promises exactly once, and ", job.sink.path,
-                                 " is a device or a pipe, which can't keep that"),
-                    {{"next", "name a file for the output, or leave out --state"}});
+                    absl::StrCat("--state guarantees exactly-once output, which is not possible because ",
+                                 job.sink.path, " is a device or a pipe"),
+                    {{"next", job.source.unbounded()
+                                  ? "write to a regular file, or omit both --state and the sink to use standard output"
+                                  : "write to a regular file, or omit --state"}});
 }
 
 Status RunSite::look_at_quarantine() {
@@ -134,8 +137,8 @@ Status RunSite::check_quarantine(const std::string& path) const {
   if (!is_output && (!stat.ok() || stat->type == io::FileStat::Type::kRegular)) return look_at_folder(path);
   return make_error(
       ErrorId::kBadSink,
-      absl::StrCat(path, " can't hold refused lines: it is ", is_output ? "the output" : "no regular file"),
-      {{"next", "name a file of their own: --on-error quarantine:refused.tsv"}});
+      absl::StrCat(path, " cannot hold quarantined lines: it is ", is_output ? "the output" : "not a regular file"),
+      {{"next", "use a separate file: --on-error quarantine:refused.tsv"}});
 }
 
 // It is written when the job is done, over what is there.
@@ -143,15 +146,15 @@ Status RunSite::look_at_picture() const {
   const std::string path = absolute(options_.picture);
   RS_RETURN_IF_ERROR(check_output(path, job.source, inputs_, options_.working_directory, directory_));
   if (!job.sink.is_local_file() || absolute(job.sink.path) != path) return look_at_folder(path);
-  return make_error(ErrorId::kBadSink, absl::StrCat("the profile would replace the output ", path),
-                    {{"next", "name a file of its own: --profile=profile.svg"}});
+  return make_error(ErrorId::kBadSink, absl::StrCat("the profile would overwrite the output ", path),
+                    {{"next", "use a separate file: --profile=profile.svg"}});
 }
 
 Status RunSite::look_at_folder(const std::string& path) const {
   const std::string folder = io::folder_of(path);
   StatusOr<io::FileStat> stat = directory_.stat(folder);
   if (stat.ok() && stat->type == io::FileStat::Type::kDirectory) return Ok();
-  return make_error(ErrorId::kOutputPath, absl::StrCat("there is no folder ", folder, " for the output"),
-                    {{"next", "make the folder first: mkdir -p"}});
+  return make_error(ErrorId::kOutputPath, absl::StrCat("the output directory ", folder, " does not exist"),
+                    {{"next", "create the directory first with mkdir -p"}});
 }
 }  // namespace rs

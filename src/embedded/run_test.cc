@@ -338,7 +338,8 @@ TEST_F(RunTest, AStateMovesToOtherNumbersOfTasks) {
     next.rate = 2 * kLines;  // many epochs
     const StatusOr<RunReport> report = run(next);
     EXPECT_EQ(error_id(report.status()), start < stages.size() ? std::optional(ErrorId::kNotANumber) : std::nullopt);
-    EXPECT_EQ(std::count(notes_.begin(), notes_.end(), "the state has moved to the new numbers of tasks"), start > 1);
+    EXPECT_EQ(std::count(notes_.begin(), notes_.end(), "the state has been rescaled to the new numbers of tasks"),
+              start > 1);
     EXPECT_EQ(report.ok() ? report->tuples_in : kLines, uint64_t{kLines});
   }
   EXPECT_EQ(sorted(get("out")), expected);

@@ -14,7 +14,8 @@ StatusOr<StateInfo> look(const std::string& folder, const std::string& name, io:
   if (!job.ok()) return state_refused(folder, job.status());
   if (!*job && is_unused_state(folder, directory)) return StateInfo{.name = name, .folder = folder, .status = "empty"};
   if (!*job)
-    return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder), {{"next", "rainstorm state ls"}});
+    return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder),
+                      {{"next", "list the states with rainstorm state ls"}});
   StateInfo info{.name = name, .folder = folder, .line = (*job)->line, .identity = (*job)->identity};
   StatusOr<int64_t> holder = holder_of(folder, directory);
   if (!holder.ok()) return holder.status();
@@ -59,7 +60,8 @@ Status remove_state(const std::string& folder) {
   const Status found = directory->stat(folder + "/job").status();
   if (!found.ok() && !is_unused_state(folder, directory.get())) {
     if (found.code() == absl::StatusCode::kPermissionDenied) return state_refused(folder, found);
-    return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder), {{"next", "rainstorm state ls"}});
+    return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder),
+                      {{"next", "list the states with rainstorm state ls"}});
   }
   StatusOr<std::unique_ptr<StateFolder>> state = StateFolder::lock(folder, io::real_random()->next(), directory.get());
   if (!state.ok()) return state.status();

@@ -39,7 +39,7 @@ StatusOr<std::optional<Record>> load(const std::string& path, std::optional<Reco
   if (!bytes.ok()) return bytes.status();
   if (bytes->starts_with(kFormerMark)) {
     return make_error(ErrorId::kJournalFormat, "the state was written by another version of rainstorm",
-                      {{"where", path}, {"expected", "a record that begins with " + std::string(kRecordMark)}});
+                      {{"where", path}, {"expected", "a record that starts with " + std::string(kRecordMark)}});
   }
   std::optional<Record> record = decode(*bytes);
   if (!record) return damaged();
@@ -51,8 +51,8 @@ Status refuse_foreign(const std::string& folder, const char* name, io::Directory
   const StatusOr<io::FileStat> stat = directory->stat(folder + name);
   if (stat.status().code() == absl::StatusCode::kNotFound) return Ok();
   const auto refused = [&] {
-    return state_refused(folder,
-                         absl::FailedPreconditionError(absl::StrCat("its file ", name + 1, " is not a state's")));
+    return state_refused(
+        folder, absl::FailedPreconditionError(absl::StrCat("its file ", name + 1, " does not belong to a state")));
   };
   if (stat.ok() && stat->type != io::FileStat::Type::kRegular) return refused();
   StatusOr<std::unique_ptr<io::File>> file = directory->open(folder + name, io::OpenMode::kRead);
@@ -82,7 +82,7 @@ StatusOr<std::unique_ptr<StateFolder>> StateFolder::lock(const std::string& path
     io::nap_ns(kLockNapNs);
   }
   return make_error(ErrorId::kStateBusy, absl::StrCat("the state ", path, " is in use by process ", holder),
-                    {{"next", "wait for it, end it, or choose another --state"}});
+                    {{"next", "wait for that process to finish, stop it, or choose another --state"}});
 }
 
 Status state_refused(const std::string& folder, const Status& why) {
@@ -93,8 +93,8 @@ Status state_refused(const std::string& folder, const Status& why) {
     case absl::StatusCode::kAlreadyExists:
     case absl::StatusCode::kFailedPrecondition:  // a file is in the way
       return make_error(ErrorId::kStateFolder,
-                        absl::StrCat("the folder ", folder, " can't hold a state: ", why.message()),
-                        {{"next", "name another folder: --state ./NAME"}});
+                        absl::StrCat("the directory ", folder, " cannot hold a state: ", why.message()),
+                        {{"next", "choose another directory: --state ./NAME"}});
     default:
       return why;
   }

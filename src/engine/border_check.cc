@@ -69,7 +69,7 @@ std::set<size_t> telling_borders(std::string_view input, std::string_view output
 
 std::string excerpt_at(std::string_view output, size_t begin) {
   constexpr size_t kShownBytes = 100;
-  if (begin == output.size()) return "(the output has ended)";
+  if (begin == output.size()) return "(end of output)";
   const std::string line(output.substr(begin, line_end(output, begin) - 1 - begin));
   if (line.empty()) return "(an empty line)";
   return line.size() > kShownBytes ? line.substr(0, kShownBytes) + "..." : line;
@@ -167,13 +167,14 @@ Status BorderCheck::refusal() const {
   const size_t at = first_different_line(whole, cut);
   return make_error(
       ErrorId::kBeyondLine,
-      absl::StrCat("`", program_.stage, "` looks beyond one line, so it can't run batch by batch"),
-      {{"why", absl::StrCat("it got the same ", count_newlines(sample_), " lines whole and cut into ", pieces_.size(),
+      absl::StrCat("`", program_.stage, "` depends on more than one line, so it cannot run in batches"),
+      {{"why", absl::StrCat("it was given the same ", count_newlines(sample_), " lines at once and in ", pieces_.size(),
                             " batches, and line ", count_newlines(whole.substr(0, at)) + 1, " of its output differs")},
        {"whole", excerpt_at(whole, at)},
        {"cut", excerpt_at(cut, at)},
        {"next",
-        "make it treat each line by itself, or use rainstorm run without --state and Nx: then it is one process for "
-        "the whole stream. A program that works on batches on purpose exits with 1 when RAINSTORM_TRIAL is set"}});
+        "make it process each line independently, or use rainstorm run without --state and Nx, so that one process "
+        "reads the whole stream. A program that works on batches by design should exit with 1 when RAINSTORM_TRIAL is "
+        "set"}});
 }
 }  // namespace rs

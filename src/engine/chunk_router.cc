@@ -101,9 +101,9 @@ StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch) {
   const bool all = selection_.keep(batch, [&](std::string_view line) {
     if (line.size() <= max_made_bytes_) return true;
     const std::string what =
-        absl::StrCat("a stage made a line of ", line.size(), " bytes; a line has at most ", max_made_bytes_ - kKeyRoom);
+        absl::StrCat("a stage produced a line of ", line.size(), " bytes; the limit is ", max_made_bytes_ - kKeyRoom);
     const Status why = make_error(ErrorId::kLineTooLong, what,
-                                  {{"next", "let the stage write shorter lines, several for one if need be"}});
+                                  {{"next", "make the stage write shorter lines, splitting them if necessary"}});
     if (status.ok()) status = line.size() > kLongestMadeLineBytes ? why : refuse(line, why);
     return false;
   });

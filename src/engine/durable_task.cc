@@ -68,7 +68,7 @@ Status DurableTask::recover(LogContents&& contents) {
     RS_RETURN_IF_ERROR(restore_outputs(&logged));
     if (folded) continue;
     if (record.epoch != state.last.next() || record.finals.size() != inbox_.size()) {
-      return make_error(ErrorId::kStateDamaged, "an epoch is missing in the log of task " + spec().name);
+      return make_error(ErrorId::kStateDamaged, "an epoch is missing from the log of task " + spec().name);
     }
     state.add(record.epoch, record.finals, record.digests, graph_.window_epochs);
   }

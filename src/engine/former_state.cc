@@ -61,7 +61,7 @@ Status FormerState::read(LogContents contents) {
     known = logged.record.epoch;
     std::move(logged.states.begin(), logged.states.end(), std::back_inserter(payloads_));
   }
-  return known == stage_.last ? Ok() : damaged("a log of the layout before does not end where this layout begins");
+  return known == stage_.last ? Ok() : damaged("a log of the previous layout does not end where this layout starts");
 }
 
 StatusOr<std::string> FormerState::own_entries(std::string_view payload) const {
@@ -69,7 +69,7 @@ StatusOr<std::string> FormerState::own_entries(std::string_view payload) const {
   own.reserve(payload.size());
   while (!payload.empty()) {
     const size_t bytes = aggregate::entry_bytes(payload);
-    if (bytes == 0) return damaged("the state in a log of the layout before can't be read");
+    if (bytes == 0) return damaged("could not read the state in a log of the previous layout");
     const KeyGroup group = key_group(hash64(aggregate::entry_key(payload)));
     if (owner_of(group, stage_.tasks) == stage_.number) own.append(payload.substr(0, bytes));
     payload.remove_prefix(bytes);
@@ -97,6 +97,6 @@ Status FormerState::fold_into(AggregateState* state) {
   }
   if (payloads_.empty() && sources_.empty()) return Ok();
   woken_();
-  return absl::UnavailableError("the state of the layout before is being read");
+  return absl::UnavailableError("the state of the previous layout is being read");
 }
 }  // namespace rs

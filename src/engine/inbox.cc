@@ -188,9 +188,10 @@ void Inbox::compare(size_t in, const End& end) {
   bool lax = broken(Variant::kNoDigestCompare) || (!options_.remembers && broken(Variant::kTransparentDoesNotCompare));
   if (differs && !lax) {
     stopped_ = true;
-    return owner_->inbox_stop(make_error(
-        ErrorId::kNondeterminism,
-        absl::StrCat("epoch ", end.epoch.value, " came again with other content from task ", channel.spec.from.value)));
+    return owner_->inbox_stop(
+        make_error(ErrorId::kNondeterminism,
+                   absl::StrCat("epoch ", end.epoch.value, " was replayed with different content by task ",
+                                channel.spec.from.value)));
   }
   if (end.final) learn_end(in);
   owner_->inbox_send(in, channel.peer, channel.connection, Compared{end.epoch});

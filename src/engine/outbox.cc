@@ -167,7 +167,7 @@ void Outbox::welcome(size_t o) {
   Epoch newest(base_.value + kept_.size());
   if (out.want <= trimmed_) {
     return owner_->outbox_stop(
-        make_error(ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, " asks for epoch ", out.want.value,
+        make_error(ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, " requested epoch ", out.want.value,
                                                     ", which was trimmed after every receiver had acknowledged it")));
   }
   bool ended = final_.value != 0;  // its receivers go on without it (E18)

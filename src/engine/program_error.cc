@@ -17,9 +17,7 @@ std::string quoted(const std::string& stage) {
 }
 }  // namespace
 
-std::string left_unread(const ProgramSpec& program) {
-  return quoted(program.stage) + " left a part of its input unread";
-}
+std::string left_unread(const ProgramSpec& program) { return quoted(program.stage) + " left part of its input unread"; }
 
 bool ended_well(const ProgramSpec& program, const io::ChildExit& exit) {
   return !exit.exceeded && exit.signal == 0 &&
@@ -47,17 +45,17 @@ Status program_failed(const ProgramSpec& program, const std::string& how, const 
   ErrorDetails details = {{"where", where}, {"program", absl::StrCat(absl::StrJoin(program.argv, " "), "  ", how)}};
   if (!last_words.empty()) details.emplace_back("stderr", last_words);
   const bool full = program.spills && absl::StrContains(last_words, "No space left");
-  details.emplace_back("next", full ? "make room, or let --temp-dir name a folder on a larger disk"
-                                    : "mend the program and run the same command again");
-  return make_error(ErrorId::kProgramFailed, absl::StrCat(quoted(program.stage), " failed; the job stops"), details);
+  details.emplace_back(
+      "next", full ? "free some disk space or point --temp-dir at a directory on a larger disk" : "fix the program");
+  return make_error(ErrorId::kProgramFailed, absl::StrCat(quoted(program.stage), " failed; stopping the job"), details);
 }
 
 Status program_not_started(const ProgramSpec& program, const Status& why) {
-  return make_error(ErrorId::kProgramStart,
-                    absl::StrCat(quoted(program.stage), " could not be started: ", why.message()),
-                    {{"program", absl::StrJoin(program.argv, " ")},
-                     {"next", program.meant.empty()
-                                  ? "name a program in PATH, or its path with a slash (./prog), and make it executable"
-                                  : program.meant}});
+  return make_error(
+      ErrorId::kProgramStart, absl::StrCat(quoted(program.stage), " could not be started: ", why.message()),
+      {{"program", absl::StrJoin(program.argv, " ")},
+       {"next", program.meant.empty()
+                    ? "use a program in PATH or a path with a slash (./prog), and make sure that it is executable"
+                    : program.meant}});
 }
 }  // namespace rs

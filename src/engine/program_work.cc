@@ -131,9 +131,8 @@ class ProgramWork : public StatefulOperator {
 
   Status give_up(const std::string& how, const std::string& last_words) const {
     const Chunk& first = closing_.front();
-    return program_failed(
-        spec_, how, last_words,
-        absl::StrCat("epoch ", first.epoch.value, ", split ", first.origin.split, " and what follows it"));
+    return program_failed(spec_, how, last_words,
+                          absl::StrCat("epoch ", first.epoch.value, ", split ", first.origin.split, " onward"));
   }
 
   StatusOr<bool> retry(const std::string& failure, io::Wake* wake) {
@@ -174,7 +173,7 @@ class ProgramWork : public StatefulOperator {
     const std::string_view piece = bisection_->input();
     const Bisection::Finding finding = bisection_->failed();
     if (finding == Bisection::Finding::kBroken) {
-      const std::string when = piece.empty() ? "also without any input, so no line is to blame"
+      const std::string when = piece.empty() ? "even without any input, so no line is to blame"
                                              : absl::StrCat("on over ", kPoisonInARow, kFailsOnAllLines);
       return give_up(absl::StrCat(failure, ", ", when), last_words);
     }

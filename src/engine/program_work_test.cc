@@ -181,9 +181,9 @@ TEST_F(ProgramWorkTest, TheFourthFailureStopsTheJob) {
   ASSERT_EQ(error_id(status), ErrorId::kProgramFailed);
   EXPECT_EQ(out_.text, "");
   const ErrorReport report = report_of(status);
-  EXPECT_EQ(report.message, "stage \"the stage\" failed; the job stops");
+  EXPECT_EQ(report.message, "stage \"the stage\" failed; stopping the job");
   const ErrorDetails details = {
-      {"where", "epoch 7, split 12 and what follows it"}, {"program", "flaky  exit 3"}, {"stderr", "no luck"}};
+      {"where", "epoch 7, split 12 onward"}, {"program", "flaky  exit 3"}, {"stderr", "no luck"}};
   ASSERT_EQ(report.details.size(), 4u);
   EXPECT_TRUE(std::equal(details.begin(), details.end(), report.details.begin()));
 }
@@ -243,8 +243,9 @@ TEST_F(ProgramWorkTest, AProgramThatIsNotThere) {
   struct Row {
     std::string meant, next;
   };
-  for (const Row& row : {Row{"", "name a program in PATH, or its path with a slash (./prog), and make it executable"},
-                         Row{"did you mean the verb grep?", "did you mean the verb grep?"}}) {
+  for (const Row& row :
+       {Row{"", "use a program in PATH or a path with a slash (./prog), and make sure that it is executable"},
+        Row{"did you mean the verb grep?", "did you mean the verb grep?"}}) {
     program({"none", "-x"});
     spec_.program->meant = row.meant;
     give(1, 0, "a\n");

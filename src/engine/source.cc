@@ -7,10 +7,11 @@
 
 namespace rs {
 Status line_too_long(const std::string& place, size_t most) {
-  return make_error(ErrorId::kLineTooLong, absl::StrCat(place, ": a line of more than ", most, " bytes"),
-                    {{"next", most < kLargestLineLimitBytes
-                                  ? "--max-line 16MiB takes it, --on-error quarantine keeps it aside"
-                                  : "make shorter lines before: fold -b -w 1000000 FILE | rainstorm run '...'"}});
+  return make_error(
+      ErrorId::kLineTooLong, absl::StrCat(place, ": a line of more than ", most, " bytes"),
+      {{"next", most < kLargestLineLimitBytes
+                    ? "raise the limit with --max-line 16MiB, or set such lines aside with --on-error quarantine:FILE"
+                    : "split the lines first: fold -b -w 1000000 FILE | rainstorm run '...'"}});
 }
 
 std::string_view first_lines(std::string_view text, uint64_t lines) {

@@ -145,7 +145,8 @@ void SourceTask::pacer_message(const Message& message) {
       return;  // E10
     peer->incarnation = hello->source;
     if (hello->recorded >= pacer_->open() && hello->recorded != kForever) {  // E1: the pacer's record was durable first
-      return fail(make_error(ErrorId::kDataLoss, "a source has recorded an epoch that the log of the pacer lacks"));
+      return fail(
+          make_error(ErrorId::kDataLoss, "a source has recorded an epoch that is missing from the pacer's log"));
     }
     peer->connection = peer->newest = message.connection;
     peer->told = hello->recorded;

@@ -54,7 +54,7 @@ Status SourceTask::recover(LogContents&& contents) {
     Epoch epoch = logged.record.epoch;
     if (recorded_.empty()) base = Epoch(epoch.value - 1);
     if (!recorded_.empty() && epoch != last_recorded_.next()) {
-      return make_error(ErrorId::kStateDamaged, "an epoch is missing in the log of source " + spec().name);
+      return make_error(ErrorId::kStateDamaged, "an epoch is missing from the log of source " + spec().name);
     }
     if (pacer_) pacer_->restore(logged.record);
     last_recorded_ = epoch;

@@ -82,8 +82,8 @@ class ProgramWriter {
       RS_RETURN_IF_ERROR(check_output(job_.sink.path, job_.source, inputs_, options_.working_directory, files_));
     if (!is_table) return Ok();
     if (inputs_.empty())
-      return not_in_spark("a table on standard input", "the program is written for the columns of a file",
-                          "name the file: csv:FILE or json:FILE");
+      return not_in_spark("a table on standard input", "the program is generated for the columns of a specific file",
+                          "specify the file: csv:FILE or json:FILE");
     const auto sample = [this](size_t i) {
       StatusOr<TableSample> taken = sample_file(inputs_[i].path, inputs_[i].stat.size, files_);
       if (taken.ok() && from_stdin()) taken->name = "standard input";
@@ -115,7 +115,8 @@ class ProgramWriter {
     std::vector<std::string> items;
     for (const PathPattern& path : job_.source.paths) {
       const std::optional<std::string> text = path.glob ? python_glob(path.text) : path.text;
-      if (!text) return not_in_spark(path.text, "it has a quoted character within brackets", "use ? in their place");
+      if (!text)
+        return not_in_spark(path.text, "it has a quoted character within brackets", "use ? instead of the brackets");
       const char* const search = job_.source.unbounded() ? "*find_files($0, required=False)" : "*find_files($0)";
       items.push_back(absl::Substitute(path.glob ? search : "$0", python_str(*text)));
     }
@@ -129,7 +130,7 @@ class ProgramWriter {
       return put(
           absl::Substitute("lines = read_files(run, $0$1$2)", names, decode, layouts_.empty() ? "" : layouts_[0]));
     if (!launch_.monitored)
-      notes_.push_back("the files begin differently, so the program names each one that is there now");
+      notes_.push_back("the files start differently, so the program lists each file that exists now");
     put("lines = run.context.union([");
     for (size_t i = 0; i < inputs_.size(); ++i)
       put(absl::Substitute("read_files(run, [$0]$1$2),", python_str(inputs_[i].path), decode, layouts_[i]), 2);
@@ -177,23 +178,23 @@ Status check_for_spark(const RunOptions& options) {
   const std::string in_cluster = (job.source.on_cluster() ? job.source.scheme : job.sink.scheme) + ":";
   const struct {
     bool applies;
-    const char *what, *why, *next = "leave it out, or use the embedded engine";
+    const char *what, *why, *next = "omit it, or use the embedded engine";
   } refusals[] = {
       {job.source.on_cluster() || job.sink.on_cluster(), in_cluster.c_str(), "Spark has no client for it",
        "use file:, and copy with rainstorm fs get and fs put"},
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
-       "a descriptor as the sink", "the driver has descriptors of its own", "write to stdout: or to a file"},
+       "a file descriptor as the sink", "the driver has its own file descriptors", "write to stdout: or to a file"},
       {options.state && bounded, "--state without tail:", "Spark does not resume a job over files",
-       "leave it out; the output still appears whole or not at all"},
+       "omit it; the output is still written completely or not at all"},
       {options.state && (options.fresh || options.overwrite), options.fresh ? "--fresh" : "--overwrite",
-       "a checkpoint and its output are never discarded", "remove the output, and name another --state"},
+       "a checkpoint and its output are never discarded", "remove the output, and choose another --state"},
       {options.emit_changes && bounded, "--emit changes without tail:", "a job over files has only final values"},
-      {!options.quarantine.empty(), "--on-error quarantine", "there the first refused line ends the job"},
+      {!options.quarantine.empty(), "--on-error quarantine", "the first rejected line ends a Spark job"},
       {options.program_limits != ProgramLimits(), "--batch-timeout, --program-memory or --program-processes",
-       "there programs have only the limits of their executor"},
-      {options.rate > 0, "--rate", "its tasks are not paced"},
-      {options.max_line_bytes < RunOptions().max_line_bytes, "--max-line", "there lines have no limit"},
+       "programs have only the limits of their executor"},
+      {options.rate > 0, "--rate", "its tasks are not rate-limited"},
+      {options.max_line_bytes < RunOptions().max_line_bytes, "--max-line", "Spark does not limit the length of a line"},
   };
   for (const auto& refusal : refusals)
     if (refusal.applies) return not_in_spark(refusal.what, refusal.why, refusal.next);

@@ -75,13 +75,14 @@ class StageTranslator {
     const bool is_verb = stage.kind == StageSpec::Kind::kVerb;
     const bool whole = !batches_ && stage.parallel == 0 && !program.by_line;
     if (whole && job_.source.unbounded())
-      return spark_.refuse("behind tail: no process lives longer than one batch",
-                           looks_beyond_a_line(argv) ? "use a verb such as count or distinct"
-                                                     : "if it treats each line by itself, write: 1x " + stage.text);
+      return spark_.refuse("after tail:, no process lives longer than one batch",
+                           looks_beyond_a_line(argv)
+                               ? "use a verb such as count or distinct"
+                               : "if it processes each line independently, write: 1x " + stage.text);
     if (!program.spark.empty()) return spark_.put(program.spark);
     if (!whole && !is_verb)
       spark_.out.notes.push_back(
-          Substitute("`$0` must treat each line by itself; on Spark no trial checks that", stage.text));
+          Substitute("`$0` must process each line independently; this is not checked on Spark", stage.text));
     constexpr std::string_view kGreps[] = {"grep", "egrep", "fgrep", "zgrep", "rg"};
     const bool is_grep = std::ranges::count(kGreps, argv[0].substr(argv[0].rfind('/') + 1)) > 0;
     spark_.put(Substitute(

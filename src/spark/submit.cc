@@ -24,7 +24,7 @@ namespace rs {
 namespace {
 constexpr int64_t kPollNs = 10'000'000, kProgressNs = 200'000'000;
 constexpr size_t kQuotedLogBytes = 2000;
-constexpr char kWholeLog[] = "for Spark's whole log: rainstorm export spark 'JOB' > job.py; spark-submit job.py";
+constexpr char kWholeLog[] = "to see Spark's full log: rainstorm export spark 'JOB' > job.py; spark-submit job.py";
 
 constexpr std::pair<std::string_view, ErrorId> kErrorKinds[] = {
     {"number", ErrorId::kNotANumber},      {"overflow", ErrorId::kNumberOverflow},
@@ -128,7 +128,7 @@ class SparkRun {
   Status submit(io::Children& children) {
     const StatusOr<std::unique_ptr<io::Child>> started = children.start(command());
     if (!started.ok())
-      return make_error(ErrorId::kNoSpark, absl::StrCat("spark-submit can't be run: ", started.status().message()),
+      return make_error(ErrorId::kNoSpark, absl::StrCat("could not run spark-submit: ", started.status().message()),
                         {{"next", "pip install pyspark, or set SPARK_HOME"}});
     io::Child& child = **started;
     child.close_stdin();
@@ -148,7 +148,7 @@ class SparkRun {
     RS_CHECK(end.exited, "only a job that is stopped is left running");
     return make_error(
         ErrorId::kSparkFailed,
-        absl::StrCat("spark-submit ended before the job did, with ", end.signal ? "signal " : "exit ",
+        absl::StrCat("spark-submit exited before the job finished, with ", end.signal ? "signal " : "exit ",
                      end.signal ? end.signal : end.code),
         {{"stderr", std::string(absl::StripAsciiWhitespace(child.stderr_tail() + log_))}, {"next", kWholeLog}});
   }

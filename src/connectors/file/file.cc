@@ -13,7 +13,7 @@ std::unique_ptr<Source> open_files(const SourceContext& context, StorageClient*)
 const SourceConnector kFileSource = {
     .scheme = "file",
     .argument = "PATH",
-    .summary = "a file, or all that match a pattern (* ? [a-z] **); several are read in turn",
+    .summary = "a file, or all files that match a pattern (* ? [a-z] **), read one after another",
     .patterns = true,
     .list = list_files,
     .open = open_files,
@@ -22,7 +22,7 @@ const SourceConnector kFileSource = {
 const SourceConnector kDirSource = {
     .scheme = "dir",
     .argument = "PATH",
-    .summary = "the files of a folder in byte order, without dot files and subfolders",
+    .summary = "the files in a directory, sorted by name, except dot files and subdirectories",
     .names = SourceConnector::Names::kOne,
     .list = list_folder,
     .open = open_files,
@@ -31,6 +31,6 @@ const SourceConnector kDirSource = {
 const SinkConnector kFileSink = {
     .scheme = "file",
     .argument = "PATH",
-    .summary = "a file of this machine",
+    .summary = "a local file",
 };
 }  // namespace rs

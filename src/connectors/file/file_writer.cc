@@ -20,8 +20,9 @@ std::string result_path(const std::string& output, SinkMode mode, uint64_t job_i
 }
 
 Status finished_without_output(const std::string& path) {
-  return make_error(ErrorId::kDataLoss, absl::StrCat("the job is finished, but its output ", path, " is gone"),
-                    {{"next", "bring the file back, or --fresh to run the job anew"}});
+  return make_error(ErrorId::kDataLoss,
+                    absl::StrCat("the job has finished, but its output ", path, " no longer exists"),
+                    {{"next", "restore the file, or add --fresh to run the job again"}});
 }
 
 FileWriter::FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, io::File* stream)
@@ -111,8 +112,9 @@ StatusOr<FinalRecord> FileWriter::seal_temporary(uint64_t digest) {
 Status FileWriter::refuse_foreign_output(const FinalRecord& record) {
   const bool may_replace = spec_.mode == SinkMode::kTemporary || spec_.overwrite;
   if (may_replace || directory_->stat(spec_.path).status().code() == absl::StatusCode::kNotFound) return Ok();
-  return make_error(ErrorId::kOutputExists, absl::StrCat(spec_.path, " exists, and this state did not write it"),
-                    {{"where", absl::StrCat("the result is complete, and kept in ", record.temporary)},
+  return make_error(ErrorId::kOutputExists,
+                    absl::StrCat(spec_.path, " already exists and was not written by this state"),
+                    {{"where", absl::StrCat("the complete result is kept in ", record.temporary)},
                      {"next", "move the file away and run the same command again, or add --overwrite"}});
 }
 
@@ -130,8 +132,8 @@ Status FileWriter::publish(const FinalRecord& record) {
     failpoint("sink.after-rename");
     temporary_.clear();
   } else if (!is_ours(output)) {
-    return make_error(ErrorId::kDataLoss, absl::StrCat("the finished result ", record.temporary, " is gone, and ",
-                                                       spec_.path, " is another file"));
+    return make_error(ErrorId::kDataLoss, absl::StrCat("the finished result ", record.temporary,
+                                                       " no longer exists, and ", spec_.path, " is a different file"));
   }
   return directory_->sync(folder());
 }

@@ -13,11 +13,15 @@ namespace {
 using Type = io::FileStat::Type;
 
 Status unread(const Status& why, const std::string& path) {
-  const ErrorDetails where = {{"where", path}, {"system", std::string(why.message())}};
-  if (absl::IsNotFound(why)) return make_error(ErrorId::kNoInput, "there is no " + quote_word(path), where);
+  ErrorDetails where = {{"where", path}, {"system", std::string(why.message())}};
+  if (absl::IsNotFound(why)) {
+    if (path.starts_with("stream:"))
+      where.emplace_back("next", "to follow a stream, use " + path + " as the source, with no prefix");
+    return make_error(ErrorId::kNoInput, quote_word(path) + " does not exist", where);
+  }
   if (absl::IsPermissionDenied(why))
-    return make_error(ErrorId::kInputDenied, quote_word(path) + " may not be read", where);
-  return make_error(ErrorId::kInputUnread, quote_word(path) + " can't be looked at", where);
+    return make_error(ErrorId::kInputDenied, "permission denied for " + quote_word(path), where);
+  return make_error(ErrorId::kInputUnread, "could not access " + quote_word(path), where);
 }
 
 std::string joined(const std::string& folder, const std::string& name) {
@@ -71,9 +75,9 @@ class Expansion {
 Status Expansion::add(const std::string& path, const io::FileStat& stat) {
   const auto without_size = [&](const char* what) {
     return make_error(ErrorId::kInputKind, quote_word(path) + what,
-                      {{"next", "send it in: cat " + quote_word(path) + " | rainstorm run '...', without a source"}});
+                      {{"next", "omit the source and pipe it in: cat " + quote_word(path) + " | rainstorm run '...'"}});
   };
-  if (stat.type != Type::kRegular) return without_size(" is a pipe or a device, and no file");
+  if (stat.type != Type::kRegular) return without_size(" is a pipe or a device, not a regular file");
   auto file = files_.open(path, io::OpenMode::kRead);
   if (!file.ok()) return unread(file.status(), path);
   if (stat.size == 0) {
@@ -82,7 +86,8 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
     if (!read.ok()) return unread(read.status(), path);
     const auto now = files_.stat(path);
     if (!now.ok()) return unread(now.status(), path);
-    if (read->kind == io::ReadResult::Kind::kData && now->size == 0) return without_size(" has bytes, but no size");
+    if (read->kind == io::ReadResult::Kind::kData && now->size == 0)
+      return without_size(" has content but reports a size of 0");
   }
   const StatusOr<Packing> packing = packing_of(**file);
   if (!packing.ok()) return unread(packing.status(), path);
@@ -99,7 +104,8 @@ Status Expansion::file(const std::string& path) {
   const auto stat = files_.stat(path);
   if (!stat.ok()) return unread(stat.status(), path);
   if (stat->type == Type::kDirectory)
-    return make_error(ErrorId::kInputKind, quote_word(path) + " is a folder", {{"next", "dir:" + quote_word(path)}});
+    return make_error(ErrorId::kInputKind, quote_word(path) + " is a directory",
+                      {{"next", "use dir:" + quote_word(path)}});
   return add(path, *stat);
 }
 
@@ -107,7 +113,8 @@ Status Expansion::folder(const std::string& path) {
   const auto stat = files_.stat(path);
   if (!stat.ok()) return unread(stat.status(), path);
   if (stat->type != Type::kDirectory)
-    return make_error(ErrorId::kInputKind, quote_word(path) + " is no folder", {{"next", "file:" + quote_word(path)}});
+    return make_error(ErrorId::kInputKind, quote_word(path) + " is not a directory",
+                      {{"next", "use file:" + quote_word(path)}});
   const auto names = files_.list(path);
   if (!names.ok()) return unread(names.status(), path);
   RS_CHECK(std::is_sorted(names->begin(), names->end()), "a directory lists in byte order");
@@ -189,8 +196,8 @@ Status Expansion::logs(const PathPattern& path) {
   RS_ASSIGN_OR_RETURN(opened, files_.open(path.text, io::OpenMode::kRead));
   RS_ASSIGN_OR_RETURN(packing, packing_of(*opened));
   const char* const kind = packing == Packing::kUtf16 ? " is UTF-16" : " is compressed";
-  return make_error(ErrorId::kInputKind, quote_word(path.text) + kind + ", and tail: follows plain text",
-                    {{"next", "file:" + quote_word(path.text) + " reads all that is there now"}});
+  return make_error(ErrorId::kInputKind, quote_word(path.text) + kind + ", but tail: follows only plain text",
+                    {{"next", "file:" + quote_word(path.text) + " reads its current contents"}});
 }
 
 Status Expansion::pattern(const std::string& text) {
@@ -203,9 +210,8 @@ Status Expansion::pattern(const std::string& text) {
     if (stat->type != Type::kDirectory) RS_RETURN_IF_ERROR(add(path, *stat));
   }
   if (found_.size() > before) return Ok();
-  return make_error(
-      ErrorId::kNoInput, "no file matches " + text,
-      {{"next", "look at the pattern, and at the folder it starts from; a name that holds * ? or [ is quoted"}});
+  return make_error(ErrorId::kNoInput, "no file matches " + text,
+                    {{"next", "check the pattern and the working directory; quote a name that contains * ? or ["}});
 }
 }  // namespace
 

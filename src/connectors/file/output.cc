@@ -32,19 +32,19 @@ Status refused(const std::string& path, const std::string& why, const char* next
 Status check_output(const std::string& path, const SourceAddress& source, const std::vector<InputPath>& inputs,
                     const std::string& working_directory, io::Directory& files) {
   RS_CHECK(!path.empty(), "an output has a name");
-  constexpr const char* kOther = "write another file, and rename it afterwards";
+  constexpr const char* kOther = "write to another file, and rename it afterwards";
   if (const auto output = files.stat(path); output.ok())
     for (const InputPath& input : inputs)
-      if (same_file(*output, input.stat)) return refused(path, "is the input " + quote_word(input.path), kOther);
+      if (same_file(*output, input.stat)) return refused(path, "is also the input " + quote_word(input.path), kOther);
   if (source.connector().list == list_folder) {
     const auto read = files.stat(source.paths.front().text), written = files.stat(io::folder_of(path));
     if (read.ok() && written.ok() && same_file(*read, *written))
-      return refused(path, "lies in the folder that is read", "write it to another folder");
+      return refused(path, "is in the source directory", "write to another directory");
   }
   const std::string whole = io::absolute_path(path, working_directory);
   for (const PathPattern& pattern : source.paths)
     if (pattern.glob && pattern_takes(io::absolute_path(pattern.text, working_directory), whole))
-      return refused(path, "matches the pattern " + pattern.text + " of the source", "give it a name that does not");
+      return refused(path, "matches the source pattern " + pattern.text, "choose an output name that does not match");
   return Ok();
 }
 }  // namespace rs

@@ -87,8 +87,8 @@ Status SinkTask::recover_append(TaskHistory* history) {
   if (*size > explained && !broken(Variant::kBadTailDropped)) {
     return make_error(
         ErrorId::kDataLoss,
-        absl::StrCat(spec().sink->path, " has ", *size, " bytes, but the state explains only ", explained),
-        {{"next", "bring back the file that this state wrote, or begin anew with --fresh"}});
+        absl::StrCat(spec().sink->path, " has ", *size, " bytes, but the state accounts for only ", explained),
+        {{"next", "restore the file that this state wrote, or start over with --fresh"}});
   }
   return Ok();
 }
@@ -96,10 +96,10 @@ Status SinkTask::recover_append(TaskHistory* history) {
 // The output must be there up to end_.
 Status SinkTask::check_length(uint64_t size) const {
   if (size >= end_) return Ok();
-  const std::string what = size == 0 ? " is gone, or empty" : absl::StrCat(" was cut to ", size, " bytes");
+  const std::string what = size == 0 ? " is missing or empty" : absl::StrCat(" was truncated to ", size, " bytes");
   return make_error(ErrorId::kDataLoss,
-                    absl::StrCat("the output ", spec().sink->path, what, "; ", end_, " were written"),
-                    {{"next", "bring back the file that this state wrote, or begin anew with --fresh"}});
+                    absl::StrCat("the output ", spec().sink->path, what, "; ", end_, " bytes had been written"),
+                    {{"next", "restore the file that this state wrote, or start over with --fresh"}});
 }
 
 void SinkTask::inbox_chunk(size_t in, Chunk chunk) {
@@ -201,7 +201,7 @@ Status SinkTask::compare(Pending* pending) {
     return make_error(
         ErrorId::kNondeterminism,
         absl::StrCat("epoch ", now.epoch.value, " of ", spec().sink->path,
-                     " came again with other content: the input changed, or a stage is not deterministic"));
+                     " was replayed with different content: the input changed, or a stage is not deterministic"));
   }
   pending->first_position = pending->position = known.position;
   recorded_.erase(now.epoch);

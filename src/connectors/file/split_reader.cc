@@ -14,8 +14,8 @@
 namespace rs {
 namespace {
 Status changed(const InputFile& input, const char* how) {
-  return make_error(ErrorId::kInputChanged, absl::StrCat(input.path, " ", how, " since the job started"),
-                    {{"next", "nothing wrong was committed; start again with --fresh, or bring the file back"}});
+  return make_error(ErrorId::kInputChanged, absl::StrCat(input.path, " ", how, " after the job started"),
+                    {{"next", "restore the file, or start over with --fresh; no wrong results were committed"}});
 }
 }  // namespace
 
@@ -27,7 +27,7 @@ Status SplitReader::open(uint32_t file) {
   if (open_ && open_index_ == file) return Ok();
   RS_CHECK(file < files_->size(), "a split is of a known file");
   StatusOr<std::unique_ptr<io::File>> opened = directory_->open((*files_)[file].path, io::OpenMode::kRead);
-  if (absl::IsNotFound(opened.status())) return changed((*files_)[file], "is gone");
+  if (absl::IsNotFound(opened.status())) return changed((*files_)[file], "was removed");
   if (!opened.ok()) return opened.status();
   packing_ = Packing::kNone;
   if (kind_ == Kind::kPacked) {
@@ -47,7 +47,7 @@ StatusOr<uint64_t> SplitReader::size(uint32_t file) {
 }
 
 Status SplitReader::shorter(uint32_t file) const {
-  return make_error(ErrorId::kInputChanged, absl::StrCat(name(file), " became shorter while it was read"));
+  return make_error(ErrorId::kInputChanged, absl::StrCat(name(file), " was truncated while it was being read"));
 }
 
 // Reads up to `most` bytes at `offset` into the buffer behind its first `at` bytes.
@@ -134,13 +134,13 @@ Status SplitReader::unchanged(uint32_t file) {
   const char* why = nullptr;
   if (!now.ok()) {
     if (now.status().code() != absl::StatusCode::kNotFound) return now.status();  // not seen is not gone
-    why = "is gone";
+    why = "was removed";
   } else if (now->inode != input.at_start.inode) {
     why = "was replaced by another file";
   } else if (now->size < input.at_start.size) {
-    why = "became shorter";
+    why = "was truncated";
   } else if (now->size == input.at_start.size && now->mtime_ns != input.at_start.mtime_ns) {
-    why = "was written to";
+    why = "was modified";
   }
   if (!why) return Ok();
   const bool sampled = input.head_bytes > 0 && input.head_bytes < input.at_start.size;  // See input_digest.h.
@@ -148,9 +148,10 @@ Status SplitReader::unchanged(uint32_t file) {
   if (!sampled || !now.ok() || now->size != input.at_start.size || now->mtime_ns == time_ns) return changed(input, why);
   return make_error(
       ErrorId::kInputChanged,
-      absl::StrCat(input.path, " ", why, " since the job started, and the state has only samples of it"),
-      {{"next", absl::StrCat("if it is an identical copy, give it its time back: touch -d @", time_ns / kSecond, ".",
-                             absl::Dec(time_ns % kSecond, absl::kZeroPad9), " FILE; else start again with --fresh")}});
+      absl::StrCat(input.path, " ", why, " after the job started, and the state holds only samples of it"),
+      {{"next",
+        absl::StrCat("if it is an identical copy, restore its modification time: touch -d @", time_ns / kSecond, ".",
+                     absl::Dec(time_ns % kSecond, absl::kZeroPad9), " FILE; otherwise start over with --fresh")}});
 }
 
 std::string SplitReader::place(uint32_t file, uint64_t offset) {

@@ -86,7 +86,7 @@ std::unique_ptr<Sink> open_output(const SinkContext& context) {
 const SourceConnector kHydfsSource = {
     .scheme = "hydfs",
     .argument = "NAME",
-    .summary = "a file of the cluster, or with a slash at the end all files below that name",
+    .summary = "a HyDFS file or, with a trailing slash, all files under that prefix",
     .location = Location::kCluster,
     .resolve = resolve_files,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
@@ -98,7 +98,7 @@ const SourceConnector kHydfsSource = {
 const SinkConnector kHydfsSink = {
     .scheme = "hydfs",
     .argument = "NAME",
-    .summary = "appends to a file of the cluster, and creates it if it is missing",
+    .summary = "appends to a HyDFS file, creating it if necessary",
     .location = Location::kCluster,
     .folders = true,
     .resolve = resolve_output,

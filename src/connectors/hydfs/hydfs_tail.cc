@@ -55,7 +55,8 @@ HydfsTail::File& HydfsTail::file_of(const FollowedOffset& mark) {
 Status HydfsTail::restore(std::span<const LoggedSource> records) {
   for (const LoggedSource& logged : records) {
     const std::optional<HydfsTailPosition> position = decode_hydfs_tail_position(logged.record.position);
-    if (!position) return make_error(ErrorId::kStateDamaged, "the positions of the followed files can't be read");
+    if (!position)
+      return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the followed files");
     next_number_ = std::max(next_number_, position->next_number);
     for (const FollowedOffset& mark : position->files) {
       File& file = file_of(mark);
@@ -65,7 +66,8 @@ Status HydfsTail::restore(std::span<const LoggedSource> records) {
   for (const LoggedSource& logged : records) {
     for (const Split& split : logged.record.shares[0].splits) {
       const auto file = files_.find(split.file);
-      if (file == files_.end()) return make_error(ErrorId::kStateDamaged, "a recorded split names no followed file");
+      if (file == files_.end())
+        return make_error(ErrorId::kStateDamaged, "a recorded split refers to a file that is not being followed");
       file->second.acknowledged = std::min(file->second.acknowledged, split.begin);
       unacknowledged_.push_back(split);
     }
@@ -252,7 +254,7 @@ bool follows_output(const SourceAddress& source, const SinkAddress& sink) {
 const SourceConnector kHydfsTailSource = {
     .scheme = "tail:hydfs",
     .argument = "NAME",
-    .summary = "follows a file of the cluster, or with a slash at the end all files below that name; it never ends",
+    .summary = "follows a HyDFS file or, with a trailing slash, all files under that prefix; never ends",
     .location = Location::kCluster,
     .parallel = false,
     .repeatable = false,

@@ -10,8 +10,8 @@ StatusOr<std::vector<storage::FileChange>> look_up_files(const std::string& name
 }
 
 Status no_such_input(const std::string& name) {
-  const char* const missing = name.ends_with('/') ? "the cluster has no file below " : "the cluster has no file ";
+  const char* const missing = name.ends_with('/') ? "the cluster has no files under " : "the cluster has no file ";
   return make_error(ErrorId::kFileMissing, absl::StrCat(missing, name),
-                    {{"next", "rainstorm fs ls shows the files; rainstorm fs put FILE NAME makes one"}});
+                    {{"next", "list the files with rainstorm fs ls, or create one with rainstorm fs put FILE NAME"}});
 }
 }  // namespace rs

@@ -13,14 +13,15 @@ namespace rs {
 namespace {
 constexpr uint64_t kLineRoomBytes = 64u << 10;  // asked for beyond a range at first: most lines end there
 
-Status read_only() { return absl::PermissionDeniedError("a task on a cluster has no files but its inputs"); }
+Status read_only() { return absl::PermissionDeniedError("a task on a cluster can access only its input files"); }
 }  // namespace
 
 Status check_plain_text(const std::string& name, std::string_view head) {
   if (packing_of(head) == Packing::kNone) return Ok();
-  return make_error(ErrorId::kInputKind,
-                    absl::StrCat(name, " is compressed, binary or in UTF-16, and a job on the cluster reads text"),
-                    {{"next", "rainstorm submit unpacks a file of your machine: 'file:logs.gz | ...'"}});
+  return make_error(
+      ErrorId::kInputKind,
+      absl::StrCat(name, " is compressed, binary or UTF-16, but a job on the cluster reads only plain text"),
+      {{"next", "submit a local copy, which is decompressed on upload: rainstorm submit 'file:logs.gz | ...'"}});
 }
 
 class RemoteFiles::InputView final : public io::File {
@@ -31,7 +32,7 @@ class RemoteFiles::InputView final : public io::File {
     RS_RETURN_IF_ERROR(input_.not_text);
     if (offset >= input_.size || to.empty()) return io::ReadResult{};
     const std::string_view bytes = input_.cache.bytes_at(offset).substr(0, to.size());
-    if (bytes.empty()) return absl::InternalError(absl::StrCat("byte ", offset, " of an input was not asked for"));
+    if (bytes.empty()) return absl::InternalError(absl::StrCat("byte ", offset, " of an input was not requested"));
     std::memcpy(to.data(), bytes.data(), bytes.size());
     return io::ReadResult{io::ReadResult::Kind::kData, bytes.size()};
   }
@@ -104,13 +105,13 @@ StatusOr<std::unique_ptr<io::File>> RemoteFiles::open_like(const std::string& pa
                                                            const std::string&) {
   if (mode != io::OpenMode::kRead) return read_only();
   const auto input = inputs_.find(path);
-  if (input == inputs_.end()) return absl::NotFoundError(path + " is no input of this job");
+  if (input == inputs_.end()) return absl::NotFoundError(path + " is not an input of this job");
   return std::make_unique<InputView>(&input->second);
 }
 
 StatusOr<io::FileStat> RemoteFiles::stat(const std::string& path) {
   const auto file = std::ranges::find(graph_.files, path, &InputFile::path);
-  if (file == graph_.files.end()) return absl::NotFoundError(path + " is no input of this job");
+  if (file == graph_.files.end()) return absl::NotFoundError(path + " is not an input of this job");
   return file->at_start;
 }
 

@@ -51,8 +51,8 @@ StatusOr<Offer::Kind> PipeSource::skip_recorded() {
   }
   if (offset_ == recorded_end_ && (position() == recorded_position_ || broken(Variant::kStreamNotCompared)))
     return Offer::Kind::kSplit;
-  return make_error(ErrorId::kInputChanged, "standard input does not bring the bytes again that are committed already",
-                    {{"next", "send the same bytes from the start; or begin anew with --fresh"}});
+  return make_error(ErrorId::kInputChanged, "standard input differs from the bytes that are already committed",
+                    {{"next", "send the same bytes from the beginning, or start over with --fresh"}});
 }
 
 // Takes at most so many lines, and no byte at or after `up_to`.
@@ -86,8 +86,9 @@ StatusOr<std::string_view> PipeSource::fill() {
     held_ += got->size;
     const Packing packing = first ? packing_of({buffer_.data(), held_}) : Packing::kNone;
     if (packing != Packing::kNone && packing != Packing::kUtf16)
-      return make_error(ErrorId::kInputKind, graph_.stream + " is compressed or binary, and a job passes lines of text",
-                        {{"next", "let the shell run that program behind the job: rainstorm run '...' | gzip"}});
+      return make_error(ErrorId::kInputKind,
+                        graph_.stream + " is compressed or binary, but a job processes lines of text",
+                        {{"next", "run that program after the job, in the shell: rainstorm run '...' | gzip"}});
     if (got->kind == io::ReadResult::Kind::kEof) {
       if (held_ - whole_ > graph_.read_line_bytes) break;
       ended_ = true;

@@ -14,7 +14,7 @@ std::unique_ptr<Source> open_stdin(const SourceContext& context, StorageClient*)
 
 const SourceConnector kStdinSource = {
     .scheme = "stdin",
-    .summary = "standard input, which is the default",
+    .summary = "standard input (the default)",
     .location = Location::kStandardStream,
     .names = SourceConnector::Names::kNone,
     .parallel = false,
@@ -24,7 +24,7 @@ const SourceConnector kStdinSource = {
 
 const SinkConnector kStdoutSink = {
     .scheme = "stdout",
-    .summary = "standard output, which is the default",
+    .summary = "standard output (the default)",
     .location = Location::kStandardStream,
 };
 }  // namespace rs

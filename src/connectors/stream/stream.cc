@@ -9,13 +9,13 @@
 namespace rs {
 namespace {
 constexpr Setting kStreamSettings[] = {
-    {"from", "oldest|latest|TIME|10m", "where to start: by default at the oldest line",
+    {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest line)",
      [](std::string_view value) { return storage::parse_start(value).status(); }},
     {"until", "end", "stop where the stream ended when the job first started",
      [](std::string_view value) {
        if (value == "end") return Ok();
-       return make_error(ErrorId::kBadValue, "until=" + std::string(value) + ": no such choice",
-                         {{"next", "until=end, or leave it out for a job that never ends"}});
+       return make_error(ErrorId::kBadValue, "until=" + std::string(value) + ": invalid value",
+                         {{"next", "use until=end, or omit it for a job that never ends"}});
      }},
 };
 
@@ -49,7 +49,7 @@ storage::Target output_stream(const SinkSpecPhysical& sink) {
 const SourceConnector kStreamSource = {
     .scheme = "stream",
     .argument = "NAME",
-    .summary = "a stream of the cluster; it never ends, unless until=end is given",
+    .summary = "a stream on the cluster; never ends unless until=end is given",
     .location = Location::kCluster,
     .names = SourceConnector::Names::kOne,
     .repeatable = false,
@@ -70,7 +70,7 @@ const SourceConnector kStreamSource = {
 const SinkConnector kStreamSink = {
     .scheme = "stream",
     .argument = "NAME",
-    .summary = "appends to a stream of the cluster, and creates it if it is missing",
+    .summary = "appends to a stream on the cluster, creating it if necessary",
     .location = Location::kCluster,
     .epoch_bytes = storage::kMaxAppendBytes / 4,
     .keeps_logs = true,

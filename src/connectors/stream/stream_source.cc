@@ -21,10 +21,11 @@ std::optional<Value> decode_marked(std::string_view mark, std::string_view bytes
 }
 
 Status overtaken(const std::string& name, const std::string& missed) {
-  return make_error(ErrorId::kStreamExpired, absl::StrCat("retention has overtaken the job in stream:", name),
-                    {{"where", missed},
-                     {"next", absl::StrCat("keep lines longer (rainstorm stream set ", name,
-                                           " --keep ...) or give the job more tasks, and start it again")}});
+  return make_error(
+      ErrorId::kStreamExpired, absl::StrCat("retention deleted lines before the job read them from stream:", name),
+      {{"where", missed},
+       {"next", absl::StrCat("increase the retention (rainstorm stream set ", name,
+                             " --keep ...) or the number of tasks; a new job starts over, so give it a new output")}});
 }
 }  // namespace
 
@@ -61,7 +62,7 @@ Status StreamSource::restore(std::span<const LoggedSource> records) {
   const std::optional<StreamPosition> last =
       records.empty() ? next_ : decode_stream_position(records.back().record.position);
   if (extent_.id == Uuid() || !last)
-    return make_error(ErrorId::kStateDamaged, "the job's position in " + name_ + " can't be read");
+    return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + name_);
   next_ = *last;
   acknowledged_ = next_.offset;
   for (const LoggedSource& logged : records)

@@ -35,7 +35,8 @@ StatusOr<bool> resume_closed(FollowedFile& file, bool may_be_old, LogMark* log, 
     log->files.erase(closed);
     return true;
   }
-  if (alike) context->note(file.mark.path + " begins like an earlier file of its log; it is read from its start");
+  if (alike)
+    context->note(file.mark.path + " starts like an earlier file of the same log; reading it from the beginning");
   return false;
 }
 }  // namespace rs

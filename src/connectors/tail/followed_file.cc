@@ -171,7 +171,7 @@ StatusOr<std::string> FollowedFile::read_again(uint64_t begin, uint64_t end) {
 }
 
 StatusOr<uint64_t> FollowedFile::line_number(uint64_t offset) {
-  if (!text_) return absl::NotFoundError("the file is gone");
+  if (!text_) return absl::NotFoundError("the file no longer exists");
   uint64_t line = 1;
   for (uint64_t at = mark.start; at < offset; at += kReadBytes) {
     RS_ASSIGN_OR_RETURN(bytes, read_range(*text_, at, std::min<uint64_t>(kReadBytes, offset - at)));

@@ -93,7 +93,7 @@ StatusOr<std::optional<FoundFile>> FollowedLog::open_name() {
   if (absl::IsNotFound(file.status())) return files_moved();
   if (absl::IsPermissionDenied(file.status())) {  // logrotate creates a file first, and then sets its owner.
     if (opened_ns_ >= 0 && context_.now_ns - opened_ns_ > kQuietNs)
-      note_once(log_.name + " may not be read; it is followed as soon as that is allowed");
+      note_once(log_.name + " is not readable; it will be followed once permissions allow");
     return std::nullopt;
   }
   RS_RETURN_IF_ERROR(file.status());
@@ -286,10 +286,10 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
     if (!old) missed.push_back(std::move(file));
   }
   if (!foreign.empty())
-    note_once(absl::StrCat(foreign, " counts as another log, not as a rotated file of ", log_.name));
+    note_once(absl::StrCat(foreign, " is treated as a separate log, not as a rotated file of ", log_.name));
   if (!unreadable.empty())
     note_once(absl::StrCat("lines of ", log_.name, " are lost: they were rotated into ", unreadable,
-                           ", which can't be read"));
+                           ", which cannot be read"));
   if (copy && !newest->text()) RS_RETURN_IF_ERROR(attach(*newest, *std::move(copy)));
   return missed;
 }

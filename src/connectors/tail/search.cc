@@ -40,7 +40,7 @@ StatusOr<bool> is_marked_file(const FoundFile& file, const TailMark& mark) {
 }
 }  // namespace
 
-Status files_moved() { return absl::UnavailableError("files of a log were renamed while they were searched"); }
+Status files_moved() { return absl::UnavailableError("log files were renamed during the search"); }
 
 LogSearch::LogSearch(const LogMark& log, io::Directory* directory, const IsOpen& is_open)
     : directory_(*directory), is_open_(is_open) {

@@ -127,8 +127,7 @@ StatusOr<FileStage> FollowedLog::compare_with_next(FollowedFile& file, FollowedF
   if (!intact) return FileStage::kCurrent;
   if (position) {
     if (likeness != Likeness::kSame)
-      context_.note(
-          absl::StrCat(log_.name, " was edited; reading goes on behind the lines last read, at byte ", *position));
+      context_.note(absl::StrCat(log_.name, " was edited; resuming after the lines last read, at byte ", *position));
     next.mark.read = std::max(*position, next.mark.start);
     next.mark.size = std::max(next.mark.size, next.mark.read);
     next.mark.last_lines = file.mark.last_lines;
@@ -136,14 +135,16 @@ StatusOr<FileStage> FollowedLog::compare_with_next(FollowedFile& file, FollowedF
     return FileStage::kContinued;
   }
   if (ends_alike) {
-    context_.note(log_.name + " has the lines last read, but not those before them; it is read from its start");
+    context_.note(log_.name +
+                  " contains the lines last read, but not those before them; reading it from the beginning");
     return FileStage::kSucceeded;
   }
   if (shorter && next.mark.inode == file.mark.inode && !is_banner(next, file.mark))
-    return make_error(ErrorId::kInputChanged, log_.name + " became shorter than what was read of it",
-                      {{"next", "bring the file back; or, with a state, begin anew with --fresh"}});
+    return make_error(ErrorId::kInputChanged, log_.name + " is now shorter than the part already read",
+                      {{"next", "restore the file or, with a state, start over with --fresh"}});
   if (shorter || (gone && likeness == Likeness::kDiverged))
-    context_.note(log_.name + " begins as before, but the lines last read are not in it; it is read from its start");
+    context_.note(log_.name +
+                  " starts as before, but no longer contains the lines last read; reading it from the beginning");
   return FileStage::kSucceeded;
 }
 

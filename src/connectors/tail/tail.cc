@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/tail/content.h"
+#include "io/file.h"
 
 namespace rs {
 namespace {
@@ -69,9 +70,10 @@ void restore_former(const TailEpoch& epoch, LogMark* log) {
 }
 
 Status explain_file_limit(const Status& status) {
-  if (!std::string(status.message()).ends_with("Too many open files")) return status;
-  return make_error(ErrorId::kIo, absl::StrCat("more logs are followed than files may be open: ", status.message()),
-                    {{"next", "raise the hard limit (ulimit -Hn), or move finished logs away; then run it again"}});
+  if (!status.GetPayload(io::kOpenFileLimitPayload).has_value()) return status;
+  return make_error(ErrorId::kIo,
+                    absl::StrCat("following these logs exceeds the limit on open files: ", status.message()),
+                    {{"next", "raise the hard limit (ulimit -Hn) or move finished logs away, then run the job again"}});
 }
 
 // The file that holds the splits of `file`: itself, or if it is gone, the copy that replaced it.
@@ -278,8 +280,7 @@ std::string Tail::place(uint32_t number, uint64_t offset) {
 StatusOr<std::string> Tail::read_again(const Split& split, bool needed) {
   constexpr int kTries = 1000;
   const auto [log, file] = find(split.file);
-  if (!file)
-    return make_error(ErrorId::kStateDamaged, "an epoch that was acknowledged is needed again, and its log is closed");
+  if (!file) return make_error(ErrorId::kStateDamaged, "an acknowledged epoch is needed again, but its log is closed");
   StatusOr<std::string> lines = file->text() ? file->read_again(split.begin, split.end) : files_moved();
   for (int i = 0; i < kTries && absl::IsUnavailable(lines.status()); ++i) {
     const Status looked = look_at_logs();
@@ -287,12 +288,13 @@ StatusOr<std::string> Tail::read_again(const Split& split, bool needed) {
   }
   if (!lines.ok() || lines->size() >= split.end - split.begin || !needed) return lines;
   if (std::ranges::none_of(logs_, [](const auto& one) { return one.second.exists(); }))
-    return make_error(ErrorId::kInputChanged, absl::StrCat("a file that was ", log->name(), " is not there any more"),
-                      {{"next", "bring it back; or create the log anew to go on without its lines"}});
+    return make_error(ErrorId::kInputChanged,
+                      absl::StrCat("a file previously read as ", log->name(), " no longer exists"),
+                      {{"next", "restore it, or create a new log file to continue without its lines"}});
   if (missed_.insert(split.file).second)
-    context_.note(absl::StrCat(
-        "lines of ", log->name(),
-        " are lost: the job was killed before it had committed them, and the file that held them is gone"));
+    context_.note(
+        absl::StrCat("lines of ", log->name(),
+                     " are lost: the job was killed before it committed them, and their file no longer exists"));
   return lines;
 }
 }  // namespace rs

@@ -23,7 +23,8 @@ class TailSource final : public Source {
     std::vector<TailEpoch> epochs;
     for (const LoggedSource& logged : records) {
       std::optional<TailPosition> position = decode_tail_position(logged.record.position);
-      if (!position) return make_error(ErrorId::kStateDamaged, "the positions of the followed logs can't be read");
+      if (!position)
+        return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the followed logs");
       if (position->record) texts_.merge(position->record->texts);
       epochs.push_back({logged.record.shares[0].splits, *std::move(position)});
     }
@@ -87,7 +88,7 @@ class TailSource final : public Source {
 const SourceConnector kTailSource = {
     .scheme = "tail",
     .argument = "PATH",
-    .summary = "a log, or all that match a pattern, followed through rotation; it never ends",
+    .summary = "follows a log, or all logs that match a pattern, through rotation; never ends",
     .patterns = true,
     .parallel = false,
     .repeatable = false,

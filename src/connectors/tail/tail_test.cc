@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -197,7 +198,7 @@ TEST_P(TailChange, LogsOfOthersAreLeftAloneAndUnreadableFilesAreNamed) {
   rig.put(rig.log, "now\n");
   EXPECT_EQ(after(rig), first +
                             "2\nnow\nlines of /d/app.log are lost: they were rotated into /d/app.log.3.gz, "
-                            "/d/app.log.9.zst, which can't be read\n");
+                            "/d/app.log.9.zst, which cannot be read\n");
 }
 
 TEST_P(TailChange, CopiesAreFoundInFoldersNearby) {
@@ -340,7 +341,7 @@ TEST_P(TailChange, ALogThatLostItsEndStopsTheJob) {
   TailRig rig(numbered(0, 30));
   rig.take();
   rig.rewrite(numbered(0, 15) + "z");
-  EXPECT_EQ(after(rig), "/d/app.log became shorter than what was read of it");
+  EXPECT_EQ(after(rig), "/d/app.log is now shorter than the part already read");
 }
 
 TEST_P(TailChange, ARestoredLogGoesOnWhereItWas) {
@@ -373,9 +374,8 @@ TEST_P(TailChange, AnEditedLogGoesOnBehindTheLinesLastRead) {
       TailRig rig(numbered(0, 400));
       rig.take();
       in_place ? rig.rewrite(edited + "new\n") : rig.put(rig.log, edited + "new\n");
-      EXPECT_EQ(after(rig),
-                absl::StrCat("new\n/d/app.log was edited; reading goes on behind the lines last read, at byte ",
-                             edited.size(), "\n"));
+      EXPECT_EQ(after(rig), absl::StrCat("new\n/d/app.log was edited; resuming after the lines last read, at byte ",
+                                         edited.size(), "\n"));
     }
   }
 }
@@ -456,7 +456,7 @@ TEST(Tail, ASplitIsReadAgainWhereverItsFileIs) {
   EXPECT_TRUE(rig.replay(0) == text);
   rig.remove("/d/app-20261218.log.gz");
   rig.restart();
-  EXPECT_EQ(rig.replay(0), "a file that was /d/app.log is not there any more");
+  EXPECT_EQ(rig.replay(0), "a file previously read as /d/app.log no longer exists");
   rig.put(rig.log, "");
   EXPECT_TRUE(rig.replay(0).starts_with("lines of /d/app.log are lost"));
 }
@@ -492,7 +492,8 @@ TEST_P(TailChange, ANewLogWithTheSameClosingLinesIsNoEdit) {
       TailRig rig(numbered(0, 400) + footer);
       rig.take();
       rig.rewrite(second);
-      EXPECT_TRUE(after(rig).starts_with(second + "/d/app.log has the lines last read, but")) << closing << " " << size;
+      EXPECT_TRUE(after(rig).starts_with(second + "/d/app.log contains the lines last read, but"))
+          << closing << " " << size;
     }
   }
 }
@@ -514,7 +515,8 @@ TEST(Tail, AnEmptyLogIsFilledAndRotatedWhileTheJobIsStopped) {
   rig.put("/d/app.8081.log", "of a second server\n");
   rig.put(rig.log, "two\n");
   rig.restart();
-  EXPECT_EQ(rig.take(), "one\ntwo\n/d/app.8081.log counts as another log, not as a rotated file of /d/app.log\n");
+  EXPECT_EQ(rig.take(),
+            "one\ntwo\n/d/app.8081.log is treated as a separate log, not as a rotated file of /d/app.log\n");
 }
 
 TEST_P(TailChange, NumbersBeforeTheExtensionMayRiseOrFall) {
@@ -565,7 +567,7 @@ TEST_P(TailChange, AProgramStartsAgainWithItsUsualFirstLines) {
     TailRig rig(banner + numbered(5, 40));
     rig.take();
     rig.rewrite(banner);
-    EXPECT_TRUE(after(rig).starts_with(banner + "/d/app.log begins as before"));
+    EXPECT_TRUE(after(rig).starts_with(banner + "/d/app.log starts as before"));
     EXPECT_TRUE(rig.failure.ok());
   }
 }
@@ -587,7 +589,8 @@ TEST_P(TailChange, ACopyNamedOldIsARotatedFileOrABackup) {
 TEST(Tail, TheLimitOfOpenFilesIsNamed) {
   TailRig rig("one\n");
   rig.busy.open_error = absl::InternalError("open /d/app.log: Too many open files");
-  EXPECT_TRUE(rig.take().starts_with("more logs are followed than files may be open"));
+  rig.busy.open_error.SetPayload(io::kOpenFileLimitPayload, absl::Cord("1"));
+  EXPECT_TRUE(rig.take().starts_with("following these logs exceeds the limit on open files"));
 }
 
 TEST(Tail, TheRecordOfAnEarlierVersionIsResumed) {

@@ -34,10 +34,10 @@ class RecordReader {
     if (!filled.ok()) return filled.status();
     if (crc32c(bytes) == slot.crc) return bytes;
     const std::string path = journal::segment_path(folder_, segment_);
-    return make_error(ErrorId::kJournalDamaged, "a record of the journal was damaged while the job ran",
+    return make_error(ErrorId::kJournalDamaged, "a journal record was damaged while the job was running",
                       {{"where", absl::StrCat(path, ", offset ", slot.offset)},
-                       {"expected", "the record that was durable there"},
-                       {"found", "a wrong checksum"}});
+                       {"expected", "the record that was written there"},
+                       {"found", "a checksum mismatch"}});
   }
 
  private:

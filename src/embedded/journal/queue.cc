@@ -117,7 +117,7 @@ Status CommitQueue::status_of(const Session& session) const {
   std::lock_guard lock(mutex_);
   if (!is_fenced(session) || broken(Variant::kNotFenced)) return status_;
   return absl::FailedPreconditionError(
-      absl::StrCat("task ", session.task.value, ": a newer incarnation writes its log"));
+      absl::StrCat("task ", session.task.value, ": a newer incarnation is writing its log"));
 }
 
 void CommitQueue::trim(const Session& session, uint64_t before) {

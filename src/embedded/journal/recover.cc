@@ -31,14 +31,15 @@ Status read_closed(SegmentReader* segment, uint64_t end, Gathered* gathered) {
     if (!group.ok()) return group.status();
     if (!group->has_value()) {
       return damaged("a group inside the journal is damaged or missing", at_offset(*segment, at),
-                     "a whole group: the next segment was begun when it was durable", "a wrong checksum or length");
+                     "a complete group: it was durable before the next segment was started",
+                     "a wrong checksum or length");
     }
     RS_RETURN_IF_ERROR(gathered->add(segment->path(), {header.state, header.number, at}, (*group)->payload));
     at = (*group)->end;
   }
   if (at == end) return Ok();
   return damaged("two segments contradict each other", at_offset(*segment, at), absl::StrCat("an end at ", end),
-                 "a group that goes beyond it");
+                 "a group that extends beyond it");
 }
 
 struct Unsynced {
@@ -91,15 +92,15 @@ class OpenSegment {
     auto blank = segment_.blank_from(end);
     if (!blank.ok()) return blank.status();
     if (end < durable_) {
-      return damaged("a group at the begin of a segment is damaged or missing", at_offset(segment_, end),
-                     absl::StrCat("whole groups up to ", durable_), "a wrong checksum or length");
+      return damaged("a group at the start of a segment is damaged or missing", at_offset(segment_, end),
+                     absl::StrCat("complete groups up to ", durable_), "a wrong checksum or length");
     }
     if (*blank) return Ok();
     auto later = segment_.later_than_durable(end);
     if (!later.ok()) return later.status();
     if (later->has_value()) {
       return damaged("a group inside the journal is damaged", at_offset(segment_, end),
-                     absl::StrCat("a whole group: the good one at ", **later, " was written when it was durable"),
+                     absl::StrCat("a complete group: the intact one at ", **later, " was written after it was durable"),
                      "a wrong checksum or length");
     }
     out_.tail_was_cut = true;
@@ -107,7 +108,7 @@ class OpenSegment {
   }
 
   Status damaged_mark() const {
-    return damaged("a mark points into a group", at_offset(segment_, durable_), "the begin of a group", "none there");
+    return damaged("a mark points into a group", at_offset(segment_, durable_), "the start of a group", "none there");
   }
 
   SegmentReader& segment_;
@@ -127,7 +128,7 @@ StatusOr<std::vector<uint64_t>> list_segments(io::Directory& directory, const st
   for (size_t i = 1; i < numbers.size(); ++i) {
     if (numbers[i] == numbers[i - 1] + 1) continue;
     return damaged("a segment of the journal is missing", segment_path(folder, numbers[i - 1] + 1), "a segment",
-                   "no such file, but later ones");
+                   "no such file, although later segments exist");
   }
   return numbers;
 }
@@ -143,7 +144,7 @@ Status Gathered::add(const std::string& path, const Place& place, std::string_vi
     if (entry.kind == Entry::Kind::kTask) add_row(entry.row);
   }
   if (entries.ok()) return Ok();
-  return damaged("a group of the journal holds what this version does not write",
+  return damaged("a journal group contains data that this version does not write",
                  absl::StrCat(path, ", offset ", place.offset), "records and task rows", "something else");
 }
 
@@ -179,7 +180,7 @@ Status Gathered::check(Task* task) {
     }
     Found& before = kept.back();
     if (!found.slot.carries(before.slot)) {
-      return damaged("a record stands twice in the journal, and was not carried", name,
+      return damaged("a record appears twice in the journal without having been carried forward", name,
                      absl::StrCat("one record at position ", found.position), "two");
     }
     before = found;
@@ -194,7 +195,7 @@ Status Gathered::check(Task* task) {
     }
     const Incarnation by = task->found[i].slot.writer;
     if (by < writer) {
-      return damaged("a record was written by a writer that was fenced", name,
+      return damaged("a record was written by a fenced writer", name,
                      absl::StrCat("writer ", writer.value, " or later at position ", position),
                      absl::StrCat("writer ", by.value));
     }

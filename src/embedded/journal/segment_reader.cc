@@ -39,7 +39,7 @@ StatusOr<SegmentReader> SegmentReader::open(io::Directory& directory, const std:
   auto header = decode_header(*head, reader.path_);
   if (!header.ok()) return header.status();
   if (header->number != number) {
-    return make_error(ErrorId::kJournalDamaged, "a segment bears the name of another one",
+    return make_error(ErrorId::kJournalDamaged, "a segment's file name does not match its header",
                       {{"where", reader.path_},
                        {"expected", absl::StrCat("segment ", number)},
                        {"found", absl::StrCat("segment ", header->number)}});

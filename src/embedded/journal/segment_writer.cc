@@ -86,7 +86,7 @@ Status SegmentWriter::sync() {
 Status SegmentWriter::remove(uint64_t number) {
   RS_CHECK(number < number_, "the newest segment stays");
   const Status removed = directory_.remove(segment_path(folder_, number));
-  if (!removed.ok()) return named(removed, "make room behind");
-  return named(directory_.sync(folder_), "make room behind");  // before the next one: no gap may be seen later
+  if (!removed.ok()) return named(removed, "free space after");
+  return named(directory_.sync(folder_), "free space after");  // before the next one: no gap may be seen later
 }
 }  // namespace rs::journal

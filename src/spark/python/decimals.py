@@ -113,7 +113,7 @@ def compare_text(text: bytes, holds: Callable, value: bytes) -> bool:
     if text in (b"", b"-"):
         return False
     if ISO_DATE.match(value) and not ISO_DATE.match(text) or is_number(text) and not is_number(value):
-        raise JobError("number", f"can't order {shown(text)} and {shown(value)}: they are of different kinds")
+        raise JobError("number", f"cannot compare {shown(text)} and {shown(value)}: they have different types")
     return holds(text, value)
 
 

@@ -35,7 +35,7 @@ def csv_fields(line: bytes) -> list[bytes]:
     while at <= len(line):
         match = CSV_FIELD.match(line, at)
         if not match:
-            raise JobError("csv", "a quoted field is open at the end of the line")
+            raise JobError("csv", "unterminated quoted field at the end of the line")
         values.append((match[1] or b"").replace(b'""', b'"') + match[2])
         at = match.end() + 1
     return values
@@ -64,11 +64,11 @@ def has_text(line: bytes) -> bool:
 def parse_json(line: bytes) -> Any:
     line = line.removeprefix(BOM)
     if b"\\u" in line and any(re.findall(rb"(?i)\\ud[89ab]..\\ud[c-f]|(\\ud[89a-f])|\\.", line)):
-        raise JobError("json", "a line of JSON has half a surrogate pair")
+        raise JobError("json", "a line of JSON has an unpaired surrogate")
     try:
         return json.loads(as_text(line), **JSON_OPTIONS) if has_text(line) else None
     except (ValueError, RecursionError) as error:
-        raise JobError("json", f"no value to read in a line of JSON: {error}") from None
+        raise JobError("json", f"could not read a value from a line of JSON: {error}") from None
 
 
 def json_value(record: Any, path: list) -> str:
@@ -94,7 +94,7 @@ def json_value(record: Any, path: list) -> str:
 
     visit(record, path, False)
     if isinstance(found, (list, tuple)):
-        raise JobError("json", "the path ends at an object or an array")
+        raise JobError("json", "the path refers to an object or an array")
     if isinstance(record, list) and isinstance(path[0], str) and any(isinstance(item, tuple) for item in record):
         raise JobError("json", "the line is an array of records")
     return json.dumps(found) if isinstance(found, bool) else found or ""

@@ -32,7 +32,7 @@ class Dialect:
         while at <= len(row) and len(cells) != most:
             match = self.cell_pattern.match(row, at)
             if not match:
-                raise JobError("csv", "a cell begins with a quote, and does not end with one")
+                raise JobError("csv", "a cell starts with a quote but does not end with one")
             cells.append(match[2].rstrip(b" ") if match[1] is None else match[1].replace(self.quote * 2, self.quote))
             at = match.end() + 1
         return cells
@@ -124,7 +124,7 @@ class JsonRecords:
             escaped_at -= len(block)
             yield bytes(out)
         if in_array:
-            raise JobError("json", "the input begins an array, and does not end it", {"stage": "source"})
+            raise JobError("json", "the input ends inside a JSON array", {"stage": "source"})
 
 
 def from_windows_1252(row: bytes) -> bytes:
@@ -138,7 +138,7 @@ def to_utf8(row: bytes) -> bytes:
 def is_json_record(line: bytes) -> bool:
     line = line.removeprefix(BOM).strip(b" \t")
     if has_text(line) and line[:1] + line[-1:] != b"{}":
-        raise JobError("json", "a record is no whole object of JSON")
+        raise JobError("json", "a record is not a complete JSON object")
     return has_text(line)
 
 
@@ -156,7 +156,7 @@ def check_row(row: bytes, dialect: Dialect, width: int, ragged: bool = False) ->
 
 def check_width(cells: list[bytes], width: int, ragged: bool) -> bool:
     if len(cells) != width and not ragged:
-        raise JobError("width", f"a row has {len(cells)} cells, and the table has {width} columns")
+        raise JobError("width", f"a row has {len(cells)} cells, but the table has {width} columns")
     return True
 
 

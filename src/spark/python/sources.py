@@ -26,7 +26,7 @@ SPLIT_BYTES = 16 << 20
 
 def input_arguments() -> list[str]:
     if len(sys.argv) < 2:
-        raise JobError("no input", "name the input: spark-submit PROGRAM FILE...")
+        raise JobError("no input", "specify the input: spark-submit PROGRAM FILE...")
     return sys.argv[1:]
 
 
@@ -67,7 +67,7 @@ def read_files(run: Run, names: list[str], decode: Any = None, header: bytes = b
         with open(os.path.realpath(as_bytes(name)), "rb") as file:
             packed = re.match(b"|".join([GZIP, ZSTD, UTF16]), file.read(4))
             if packed and not decode:
-                raise JobError("not text", name + " is compressed or in UTF-16, and this program reads plain text")
+                raise JobError("not text", name + " is compressed or UTF-16, but this program reads only plain text")
             size, borders = file.seek(0, os.SEEK_END), [0]
             while not packed and file.seek(max(borders[-1], len(header)) + SPLIT_BYTES) < size:
                 if file.readline(1 << 24).endswith(b"\n") and file.tell() < size:
@@ -88,9 +88,9 @@ def read_splits(run: Run, splits: list, decode: Any, header: bytes, lines_of: Ca
         if start == 0:
             first, blocks = first_bytes(decode(blocks) if decode else blocks, len(header) + 512)
             if NOT_TEXT.match(first):
-                raise JobError("not text", shown(path) + " can't be read as text; unpack or convert it first")
+                raise JobError("not text", shown(path) + " cannot be read as text; decompress or convert it first")
             if not first.startswith(header):
-                raise JobError("input", f"{shown(path)} does not begin with the header {header!r}")
+                raise JobError("input", f"{shown(path)} does not start with the header {header!r}")
             only_a_mark = first == BOM
             blocks = chain([b"\n" if only_a_mark else first.removeprefix(header or BOM)], blocks)
         for count, line in enumerate(lines_of(blocks), 1):
@@ -104,13 +104,13 @@ def read_splits(run: Run, splits: list, decode: Any, header: bytes, lines_of: Ca
 
 def read_range(path: bytes, start: int, end: int) -> Iterator[bytes]:
     if not os.path.exists(path):
-        raise JobError("no input", f"an executor has no {shown(path)}; all of them need it at this path")
+        raise JobError("no input", f"{shown(path)} is missing on an executor; every executor needs it at this path")
     with open(path, "rb") as file:
         file.seek(start)
         while file.tell() < end:
             block = file.read(min(end - file.tell(), 1 << 20))
             if not block:
-                raise JobError("input", shown(path) + " became shorter while it was read")
+                raise JobError("input", shown(path) + " was truncated while it was being read")
             yield block
 
 
@@ -143,4 +143,4 @@ def from_utf16(blocks: Iterator[bytes]) -> Iterator[bytes]:
     for block in blocks:
         yield decoder.decode(block).encode()
     if decoder.decode(b"", final=True):
-        raise JobError("damaged", "a file in UTF-16 ends in the middle of a character")
+        raise JobError("damaged", "a UTF-16 file ends in the middle of a character")

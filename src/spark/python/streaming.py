@@ -85,7 +85,7 @@ def next_end(path: bytes, start: int) -> int:
         file.seek(start)
         text = file.read(SPLIT_BYTES) + file.readline()
     if start == 0 and re.match(b"|".join([GZIP, ZSTD, UTF16, b"\0"]), text) or bytes(512) in text:
-        raise JobError("not text", f"{os.fsdecode(path)} can't be followed: it is no plain text, or has a hole of NULs")
+        raise JobError("not text", f"{os.fsdecode(path)} cannot be followed: it is not plain text, or has a run of NULs")
     return start + text.rfind(b"\n") + 1
 
 
@@ -103,7 +103,7 @@ def check_log(path: bytes, end: int, mark: int) -> None:
 
 
 def rotated(path: bytes) -> JobError:
-    return JobError("input", f"{os.fsdecode(path)} was rotated, cut or removed; on Spark a log may only grow")
+    return JobError("input", f"{os.fsdecode(path)} was rotated, truncated or removed; on Spark a log may only grow")
 
 
 class Store:
@@ -120,14 +120,14 @@ class Store:
         row = self.db.execute("SELECT * FROM last").fetchone()
         if not row:
             if os.path.exists(self.output):
-                raise JobError("output exists", output + " exists, and this checkpoint did not write it")
+                raise JobError("output exists", output + " already exists and was not written by this checkpoint")
             row = identity, -1, 0, b""
             self.db.execute("INSERT INTO last VALUES (?, ?, ?, ?)", row)
             self.db.commit()
             sync_folder(as_bytes(folder))
         owner, self.last_batch, self.position, data = row
         if owner != identity:
-            raise JobError("job changed", folder + " is the checkpoint of another job, or of another working folder")
+            raise JobError("job changed", folder + " is the checkpoint of another job, or of another working directory")
         if self.last_batch >= 0 and not os.path.exists(f"{folder}/offsets/offsets/{self.last_batch}"):
             raise JobError("data loss", folder + " has lost the offsets of its last batch")
         self.write(data)
@@ -157,7 +157,7 @@ class Store:
             return self.db.commit()
         with open(os.open(self.output, os.O_WRONLY | os.O_CREAT, 0o666), "wb") as file:
             if not self.position <= file.seek(0, os.SEEK_END) <= self.position + len(data):
-                raise JobError("data loss", f"the output {os.fsdecode(self.output)} was changed by somebody else")
+                raise JobError("data loss", f"the output {os.fsdecode(self.output)} was modified by another process")
             file.seek(self.position)
             self.position += file.write(data)
             file.flush()
