@@ -46,7 +46,7 @@ void Caller::leave_queue(CallId id, const Call& call) {
 // kResourceExhausted: it stands in the queue of the node.
 Status Caller::send(CallId id, const Call& call, const Uuid& node) {
   const auto queue = queues_.find(node);
-  Status sent = absl::ResourceExhaustedError("others are first");
+  Status sent = absl::ResourceExhaustedError("earlier requests are queued");
   if (queue == queues_.end() || id < *queue->second.begin()) sent = host_.links().send(node, encode(call.ask));
   if (absl::IsResourceExhausted(sent)) queues_[node].insert(id);
   return sent;
@@ -119,7 +119,7 @@ void Caller::attempt(CallId id, Call* call) {
   const int64_t since = host_.links().unreachable_since_ns(node);
   const bool gone = !sent.ok() && since != INT64_MAX && clock_.now_ns() - since >= kGoneNs;
   if (gone && call->options.node) {  // nobody else can answer
-    call->waits_for = "the node can't be reached";
+    call->waits_for = "the node is unreachable";
     return finish(id, gave_up(*call));
   }
   call->asked = sent.ok();
@@ -183,16 +183,16 @@ void Caller::hear(CallId id, Reply reply) {
 
 std::string Caller::waits_for(const Call& call) const {
   if (!call.waits_for.empty()) return call.waits_for;
-  if (!host_.authority().ready()) return "the meta store";
+  if (!host_.authority().ready()) return "waiting for the meta store";
   const ViewRecord& record = host_.authority().record(call.ask.group);
   const size_t n = host_.copies();
   if (record.view.value == 0 && !call.options.node)
-    return absl::StrCat("waits for nodes: ", host_.registered_nodes(), " of at least ", std::min<size_t>(n, 2),
-                        " are there");
+    return absl::StrCat("waiting for nodes: ", host_.registered_nodes(), " of at least ", std::min<size_t>(n, 2),
+                        " are registered");
   const size_t alive = record.members.size() - absent(record).size();
   if (call.options.node || alive == record.members.size())
-    return absl::StrCat(host_.name_of(call.options.node.value_or(record.primary)), " does not answer");
-  return absl::StrCat("waits for a copy: ", alive, " of ", n, " replicas alive");
+    return absl::StrCat(host_.name_of(call.options.node.value_or(record.primary)), " is not responding");
+  return absl::StrCat("waiting for a replica: ", alive, " of ", n, " replicas alive");
 }
 
 std::vector<std::string> Caller::absent(const ViewRecord& record) const {
@@ -224,8 +224,9 @@ Status Caller::gave_up(const Call& call) const {
   const ViewRecord& record = host_.authority().record(group);
   const std::string where = absl::StrCat("placement group ", group.value);
   if (call.no_room())
-    return make_error(ErrorId::kFsNoSpace, absl::StrCat("NO_SPACE: ", call.waits_for),
-                      {{"where", where}, {"next", "remove files (rainstorm fs rm), or free space on that node"}});
+    return make_error(
+        ErrorId::kFsNoSpace, absl::StrCat("NO_SPACE: ", call.waits_for),
+        {{"where", where}, {"next", "remove files with `rainstorm fs rm`, or free disk space on that node"}});
   if (is_lost(group))
     return make_error(ErrorId::kReplicasLost, absl::StrCat("all replicas of ", where, " are lost"), {{"where", where}});
   // Without the store no member can be replaced, so it is the first thing to mend.
@@ -233,22 +234,24 @@ Status Caller::gave_up(const Call& call) const {
   const bool lacks_nodes = std::holds_alternative<SubmitAsk>(call.ask.body) &&
                            host_.registered_nodes() < std::min<size_t>(host_.copies(), 2);
   if (meta.ok() && needs_meta(call) && !lacks_nodes)
-    meta = absl::UnavailableError("the meta store has not answered in time");
+    meta = absl::UnavailableError("the meta store did not respond in time");
   if (!meta.ok() && (needs_meta(call) || !call.options.node)) {
     if (error_id(meta) && call.sent == 0) return meta;
-    return make_error(
-        ErrorId::kMetaAway, std::string(meta.message()),
-        {{"where", where}, {"waits for", "the meta store"}, {"next", "rainstorm status says where it is"}});
+    return make_error(ErrorId::kMetaAway, std::string(meta.message()),
+                      {{"where", where},
+                       {"waits for", "the meta store"},
+                       {"next", "run `rainstorm status` to locate the meta store"}});
   }
-  const std::string waited = waits_for(call);
   const std::vector<std::string> missing = absent(record);
   const bool few = record.members.size() - missing.size() < std::min<size_t>(host_.copies(), 2);
   const ErrorId id = few ? ErrorId::kNoQuorum : ErrorId::kFsTimedOut;
-  constexpr std::string_view kWaits = "waits for ";
-  const std::string what = few && !missing.empty()      ? absl::StrJoin(missing, ", ")
-                           : waited.starts_with(kWaits) ? waited.substr(kWaits.size())
-                                                        : waited;
+  std::string what = "more nodes";
+  if (few && !missing.empty())
+    what = absl::StrJoin(missing, ", ");
+  else if (call.asked_node)
+    what = host_.name_of(*call.asked_node);
   return make_error(
-      id, waited, {{"where", where}, {"waits for", what}, {"next", "rainstorm status tells which nodes are missing"}});
+      id, waits_for(call),
+      {{"where", where}, {"waits for", what}, {"next", "run `rainstorm status` to see which nodes are down"}});
 }
 }  // namespace rs::hydfs

@@ -201,8 +201,8 @@ TEST(AccessHost, BothSidesNameAnotherVersion) {
   c.disks[2].version = "1.1";
   c.restart(2);
   c.pass(5 * kSecond);
-  EXPECT_EQ(c.warnings(0), "another version: m2 (10.0.0.3) runs 1.1, and this machine 1.0 (RS1253)");
-  EXPECT_TRUE(c.warnings(2).starts_with("another version: m0 (10.0.0.1) runs 1.0, and this machine 1.1"));
+  EXPECT_EQ(c.warnings(0), "version mismatch: m2 (10.0.0.3) runs 1.1, but this machine runs 1.0 (RS1253)");
+  EXPECT_TRUE(c.warnings(2).starts_with("version mismatch: m0 (10.0.0.1) runs 1.0, but this machine runs 1.1"));
 }
 }  // namespace
 }  // namespace rs

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
@@ -37,18 +36,18 @@ std::string with_code(const PeerProblem& problem) {
   return absl::StrCat(problem.text, " (RS", error_row(problem.error()).number, ")");
 }
 
-PeerProblem diagnose(const std::string& peer, const std::string& port, const Status& why) {
+// `requested`: the handshake succeeded and the request was sent. An older node rejects that frame with kDataLoss.
+PeerProblem diagnose(const std::string& peer, const std::string& port, const Status& why, bool requested) {
   RS_CHECK(!why.ok(), "a connection ends for a reason");
   const std::string reason(why.message());
   if (absl::IsUnauthenticated(why)) return {ProblemKind::kKey, "wrong key: " + peer + " has a different cluster key"};
   if (absl::IsPermissionDenied(why))
-    return {ProblemKind::kKey, "wrong key or cluster name: " + peer + " refuses this node: " + reason};
-  if (absl::IsFailedPrecondition(why) || absl::StrContains(reason, absl::StrCat("type ", kPeerRequestFrame)))
-    return {ProblemKind::kProtocol, "another version: " + peer + " speaks a different protocol: " + reason};
-  if (reason.starts_with("connect to"))
-    return {ProblemKind::kPort,
-            absl::StrCat(port, " of ", peer, " is closed, or the node is down", reason.substr(reason.rfind(':')))};
-  return {ProblemKind::kPort, absl::StrCat("no node answers at ", port, " of ", peer, ": ", reason)};
+    return {ProblemKind::kKey, "wrong key or cluster name: " + peer + " rejected this node: " + reason};
+  if (absl::IsFailedPrecondition(why) || (requested && absl::IsDataLoss(why)))
+    return {ProblemKind::kProtocol, "version mismatch: " + peer + " uses a different protocol: " + reason};
+  if (!requested && (absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why)))
+    return {ProblemKind::kPort, absl::StrCat(port, " of ", peer, " is closed, or the node is down: ", reason)};
+  return {ProblemKind::kPort, absl::StrCat("no node responds at ", port, " of ", peer, ": ", reason)};
 }
 }  // namespace
 
@@ -82,7 +81,7 @@ int64_t PeerChecks::step() {
   const int64_t now_ns = deps_.clock.now_ns();
   if (now_ns < next_ns_) return next_ns_;
   while (!checks_.empty() && checks_.begin()->second.until_ns <= now_ns)
-    failed(hang_up(checks_.begin()->first), absl::DeadlineExceededError("no answer in time"));
+    failed(hang_up(checks_.begin()->first), absl::DeadlineExceededError("timed out"));
   std::erase_if(peers_, [&](const auto& each) {
     const Peer& peer = each.second;
     const bool gone = !peer.wanted && peer.forget_ns <= now_ns;
@@ -185,7 +184,7 @@ void PeerChecks::serve(const io::Received& received) {
 void PeerChecks::answered(Check check, const io::Frame& frame) {
   const std::optional<PeerMessage> answer = decode_peer_message(frame.body);
   if (!answer || frame.type != kPeerAnswerFrame || check.task_address)
-    return failed(std::move(check), absl::FailedPreconditionError("its answer cannot be read"));
+    return failed(std::move(check), absl::FailedPreconditionError("malformed response"));
   peers_.at(check.address).result.answer = answer;
   const std::string peer = label(check.address);
   if (!answer->probe_arrived)
@@ -193,14 +192,14 @@ void PeerChecks::answered(Check check, const io::Frame& frame) {
                                                             " is closed: TCP works, but datagrams are lost")});
   if (answer->from.version != self_.version)
     check.found.push_back(
-        {ProblemKind::kVersion, absl::StrCat("another version: ", peer, " runs ", answer->from.version,
-                                             ", and this machine ", self_.version)});
+        {ProblemKind::kVersion, absl::StrCat("version mismatch: ", peer, " runs ", answer->from.version,
+                                             ", but this machine runs ", self_.version)});
   // The peer read its clock at some time during the round trip.
   const int64_t doubt_ns = (deps_.clock.now_ns() - check.asked_ns) / 2;
   const int64_t ahead_ns = std::max<int64_t>(answer->wall_ns, 0) - (deps_.clock.wall_ns() - doubt_ns);
   if (std::abs(ahead_ns) > kMostSkewNs + doubt_ns)
     check.found.push_back(
-        {ProblemKind::kClock, absl::StrCat("wrong clock: ", peer, " is ", (std::abs(ahead_ns) + kSecond / 2) / kSecond,
+        {ProblemKind::kClock, absl::StrCat("clock skew: ", peer, " is ", (std::abs(ahead_ns) + kSecond / 2) / kSecond,
                                            ahead_ns > 0 ? " s ahead of" : " s behind", " this machine")});
   const StatusOr<io::Endpoint> tasks = io::parse_endpoint(answer->from.task_address);
   if (!tasks.ok()) return finish(std::move(check));
@@ -211,7 +210,7 @@ void PeerChecks::answered(Check check, const io::Frame& frame) {
 void PeerChecks::failed(Check check, const Status& why) {
   const std::string port = check.task_address ? absl::StrCat("TCP port ", check.task_address->port, " (task-ports)")
                                               : absl::StrCat("TCP port ", check.address.port);
-  check.found.push_back(diagnose(label(check.address), port, why));
+  check.found.push_back(diagnose(label(check.address), port, why, check.asked_ns != 0 && !check.task_address));
   std::optional<PeerMessage>& answer = peers_.at(check.address).result.answer;
   if (answer && !check.task_address) answer->reverse.reset();
   finish(std::move(check));
@@ -224,8 +223,8 @@ void PeerChecks::finish(Check check) {
   const bool confirmed = check.found.empty() || same_kinds(check.found, peer.last_found);
   if (confirmed && !same_kinds(check.found, result.problems.value_or(std::vector<PeerProblem>{}))) {
     for (const PeerProblem& problem : check.found)
-      log_event(LogLevel::kWarn, "peer has a problem", {{"problem", with_code(problem)}});
-    if (check.found.empty()) log_event(LogLevel::kInfo, "peer is well again", {{"peer", label(check.address)}});
+      log_event(LogLevel::kWarn, "peer check failed", {{"problem", with_code(problem)}});
+    if (check.found.empty()) log_event(LogLevel::kInfo, "peer recovered", {{"peer", label(check.address)}});
   }
   if (confirmed) result.problems = check.found;
   peer.last_found = std::move(check.found);
