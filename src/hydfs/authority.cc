@@ -58,7 +58,7 @@ std::string encode_record(const ViewRecord& record) {
 }
 
 StatusOr<ViewRecord> decode_record(std::string_view bytes) {
-  const Status malformed = absl::DataLossError("the record of a placement group is malformed");
+  const Status malformed = absl::DataLossError("malformed placement group record");
   if (bytes.size() < sizeof(uint32_t)) return malformed;
   const std::string_view body = bytes.substr(0, bytes.size() - sizeof(uint32_t));
   if (ByteReader(bytes.substr(body.size())).fixed<uint32_t>() != crc32c(body)) return malformed;
@@ -119,7 +119,7 @@ void Authority::look_again(const std::string& key, std::set<GroupId>* changed) {
     if (record.ok()) {
       records_[*group] = *std::move(record);
     } else {
-      log_event(LogLevel::kError, "record of a group is not understood", {{"group", group->value}});
+      log_event(LogLevel::kError, "invalid placement group record", {{"group", group->value}});
     }
   } else if (absl::ConsumePrefix(&rest, kReplicaPrefix)) {
     if (const std::optional<GroupId> group = group_in(rest)) changed->insert(*group);

@@ -96,7 +96,7 @@ StatusOr<EntryHead> take_head(std::string_view* bytes) {
   ok = ok && in.ok() && head.length <= kMaxPayloadBytes && head.name.size() <= kMaxNameBytes;
   ok = ok && head.note <= (noted ? head.length : 0);
   if (head.kind == EntryKind::kRemnant) ok = ok && is_remnant(head);
-  if (!ok) return absl::DataLossError("the head of an entry is malformed");
+  if (!ok) return absl::DataLossError("malformed entry header");
   bytes->remove_prefix(bytes->size() - in.remaining());
   return head;
 }

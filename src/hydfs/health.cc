@@ -19,7 +19,7 @@ std::string encode(const NodeHealth& health) {
 }
 
 StatusOr<NodeHealth> decode_health(std::string_view bytes) {
-  const Status malformed = absl::DataLossError("what a node says of its health is malformed");
+  const Status malformed = absl::DataLossError("malformed node health report");
   ByteReader in(bytes);
   NodeHealth health;
   health.disk_bytes = in.varint();

@@ -39,8 +39,7 @@ Host::Host(const HostOptions& options, const HostDeps& deps, Recovered found)
   RS_CHECK(options.node != Uuid() && options.copies >= 1, "a node, and at least one copy");
   for (const auto& [group, disk] : recovered_) bad_records_ += disk.holes.size();
   if (bad_records_ > 0 || found.tail_was_cut)
-    log_event(LogLevel::kWarn, "the disk has bad or torn records; the other replicas replace them",
-              {{"bad", bad_records_}});
+    log_event(LogLevel::kWarn, "corrupt or torn records found; repairing from other replicas", {{"bad", bad_records_}});
   deps_.meta.watch(std::string(kMetaPrefix));
 }
 
@@ -128,7 +127,7 @@ std::string Host::lacks_room(GroupId group, const EntryHead& proposal) const {
     const DiskState disk = disk_of(member.node);
     if (has_room(disk.room, proposal)) continue;
     absl::StrAppend(&full, full.empty() ? "" : ", ", "the disk of ", name_of(member.node), " is ", disk.percent,
-                    " % full and takes no ", disk.room == Room::kNoFiles ? "new files" : "appends");
+                    " % full and accepts no ", disk.room == Room::kNoFiles ? "new files" : "appends");
   }
   return full;
 }
@@ -142,15 +141,15 @@ std::string Host::reason(const Keeper& keeper) const {
     case Shortage::Why::kNone:
       break;
     case Shortage::Why::kCopying:
-      return absl::StrCat(text, "it is copied to ", name_of(shortage.node));
+      return absl::StrCat(text, "copying to ", name_of(shortage.node));
     case Shortage::Why::kNoNode:
-      return absl::StrCat(text, "no other node is there to store it");
+      return absl::StrCat(text, "no other node is available to store it");
     case Shortage::Why::kFullDisk:
       return absl::StrCat(text, "the disk of ", name_of(shortage.node), " is full");
     case Shortage::Why::kSlowDisk:
-      return absl::StrCat(text, "the disk of ", name_of(shortage.node), " is far slower than the others");
+      return absl::StrCat(text, "the disk of ", name_of(shortage.node), " is much slower than the others");
     case Shortage::Why::kSoon:
-      return absl::StrCat(text, "a copy begins");
+      return absl::StrCat(text, "a copy is about to start");
   }
   return text;
 }
@@ -204,7 +203,7 @@ void Host::register_store() {
     registered_ = true;
     registered_ns_ = deps_.clock.now_ns();
     if (copies() != options_.copies)
-      log_event(LogLevel::kWarn, "copies of files are the cluster's",
+      log_event(LogLevel::kWarn, "files.copies overridden by the cluster",
                 {{"cluster", copies()}, {"setting", options_.copies}});
     std::set<GroupId> all = authority_.groups();
     for (const auto& [group, disk] : recovered_) all.insert(group);
@@ -377,8 +376,7 @@ void Host::hear_closed(io::ConnectionId connection) {
 
 void Host::receive(const Uuid& from, io::Frame frame) {
   StatusOr<Envelope> envelope = decode(std::move(frame));
-  if (!envelope.ok())
-    return log_event(LogLevel::kError, "message between replicas is malformed", {{"from", uuid_text(from)}});
+  if (!envelope.ok()) return log_event(LogLevel::kError, "malformed replica message", {{"from", uuid_text(from)}});
   if (!registered_) return;
   Cell& meant = cell(envelope->group);
   if (meant.replica.record().view.value == 0 && authority_.record(envelope->group).view.value > 0)
@@ -408,7 +406,7 @@ void Host::hear_store() {
       reads_.erase(found);
       loaded(read->payload);
     } else if (const auto* bad = std::get_if<FoundBad>(&event)) {
-      log_event(LogLevel::kError, "record is bad", {{"group", bad->group.value}, {"index", bad->index.value}});
+      log_event(LogLevel::kError, "corrupt record", {{"group", bad->group.value}, {"index", bad->index.value}});
       ++bad_records_;
       Cell& hurt = cell(bad->group);
       hurt.replica.found_bad(bad->index);
@@ -422,7 +420,7 @@ void Host::hear_store() {
 
 void Host::load(GroupId group, LogIndex index, Loaded loaded) {
   const GroupLog& log = cells_.at(group).replica.log();
-  if (index > log.end()) return loaded(absl::AbortedError("the entry is no more"));
+  if (index > log.end()) return loaded(absl::AbortedError("the entry no longer exists"));
   const Position at = log.position(index);
   if (Payload cached = cache_.find(group, at)) return loaded(cached);
   reads_[deps_.store.read(group, index)] = [this, group, index, at, loaded](const StatusOr<Payload>& read) {
@@ -434,7 +432,7 @@ void Host::load(GroupId group, LogIndex index, Loaded loaded) {
       here.due.dirty = true;
       here.due.tick_ns = 0;
     }
-    loaded(same ? read : absl::AbortedError("the entry is no more"));
+    loaded(same ? read : absl::AbortedError("the entry no longer exists"));
   };
 }
 
@@ -479,7 +477,7 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
   }
   if (const auto* swap = std::get_if<Swap>(&output)) {
     if (proposing_.contains(group)) return;
-    log_event(LogLevel::kInfo, "group proposes a view",
+    log_event(LogLevel::kInfo, "view proposed",
               {{"group", group.value}, {"view", swap->next.view.value}, {"members", swap->next.members.size()}});
     return propose(group, authority_.swap(group, *swap));
   }
@@ -501,7 +499,7 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
 void Host::dispatch(GroupId group, Cell* cell, Send send) {
   links_.want(send.to_node);
   if (std::holds_alternative<StartCopy>(send.message))
-    log_event(LogLevel::kInfo, "copy begins", {{"group", group.value}, {"to", uuid_text(send.to_node)}});
+    log_event(LogLevel::kInfo, "replica copy started", {{"group", group.value}, {"to", uuid_text(send.to_node)}});
   const auto outgoing = std::make_shared<Outgoing>(Outgoing{std::move(send), 0});
   cell->out[outgoing->send.to_node].push_back(outgoing);
   fill(group, outgoing.get(), outgoing);

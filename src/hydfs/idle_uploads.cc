@@ -20,7 +20,7 @@ void IdleUploads::abort_due(Host* host, int64_t now_ns) {
       }
       const FileRow* file = replica->table().find(abort.file);
       RS_CHECK(file != nullptr, "opening a session makes the row of its file");
-      log_event(LogLevel::kInfo, "idle upload is aborted", {{"file", file->name}, {"writer", uuid_text(abort.writer)}});
+      log_event(LogLevel::kInfo, "idle upload aborted", {{"file", file->name}, {"writer", uuid_text(abort.writer)}});
       replica->submit({}, abort, nullptr);
       host->touch(group);
     }

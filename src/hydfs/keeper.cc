@@ -144,7 +144,7 @@ void Keeper::lead(Replica* replica, const Around& around) {
     for (const EntryHead& end : sessions_.over(replica->table(), around.now_ns)) replica->submit({}, end, nullptr);
   shortage_ = shortage(*replica, around, well);
   if (!bad_ones.empty() && few_since_ns_ != 0)
-    waits_for_ = absl::StrCat("waits for a copy: ", well.size(), " of ", around.copies, " replicas alive");
+    waits_for_ = absl::StrCat("waiting for a replica: ", well.size(), " of ", around.copies, " replicas alive");
 }
 
 // The primary's own disk, while the others can go on without it; else it shows at least what is committed. That they
@@ -399,7 +399,7 @@ void Keeper::take_over(Replica* replica, const Around& around) {
     return;
   }
   ask(replica, around);
-  waits_for_ = absl::StrCat("waits for a copy: ", present.size(), " of ", around.copies, " replicas alive");
+  waits_for_ = absl::StrCat("waiting for a replica: ", present.size(), " of ", around.copies, " replicas alive");
   const bool slow = replica->learner() && (bad(*replica, around, replica->learner()->node) ||
                                            !replica->learner_registered() || unfit(*replica, replica->learner()->node));
   if (replica->learner() && !slow) return keep_in_touch(replica, around);
@@ -415,6 +415,6 @@ void Keeper::recover(Replica* replica, const Around& around) {
   if (whole ? replica->vouch() : replica->cut_hole()) return;
   if (due(&recovered_ns_, around.now_ns, timing_.ask_ns * 2)) whole ? replica->ask_end() : replica->ask_entry();
   ask(replica, around);
-  waits_for_ = "waits for another replica to vouch for this one";
+  waits_for_ = "waiting for another replica to verify this one";
 }
 }  // namespace rs::hydfs

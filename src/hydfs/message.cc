@@ -174,7 +174,7 @@ StatusOr<Envelope> Taker::envelope() {
   envelope.from = take_uuid(&in_);
   envelope.to = take_uuid(&in_);
   envelope.message = message(in_.fixed<uint8_t>());
-  if (!ok_ || !in_.ok() || !in_.done()) return absl::DataLossError("a message between replicas is malformed");
+  if (!ok_ || !in_.ok() || !in_.done()) return absl::DataLossError("malformed replica message");
   return envelope;
 }
 }  // namespace

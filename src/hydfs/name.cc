@@ -31,28 +31,29 @@ Status refused(std::string_view name, const std::string& why) {
   return make_error(
       ErrorId::kFileName, why,
       {{"name", absl::CHexEscape(std::string(name.substr(0, 80)))},
-       {"next", name.ends_with('/') ? "rainstorm fs ls lists the files below a name that ends in a slash"
-                                    : "use UTF-8 without control characters; parts of 1-255 bytes between slashes"}});
+       {"next", name.ends_with('/')
+                    ? "remove the trailing slash, or use `rainstorm fs ls` to list the files under this prefix"
+                    : "use UTF-8 without control characters, with 1-255 bytes between slashes"}});
 }
 }  // namespace
 
 Status check_name(std::string_view name) {
-  if (name.empty()) return refused(name, "a file has a name");
+  if (name.empty()) return refused(name, "the file name is empty");
   if (name.size() > kMaxNameBytes)
     return refused(name, absl::StrCat("the name has ", name.size(), " bytes, more than ", kMaxNameBytes));
   for (size_t at = 0; at < name.size();) {
     const size_t bytes = character_bytes(name.substr(at));
-    if (bytes == 0) return refused(name, absl::StrCat("byte ", at + 1, " of the name is no printable UTF-8"));
+    if (bytes == 0) return refused(name, absl::StrCat("byte ", at + 1, " of the name is not printable UTF-8"));
     at += bytes;
   }
   for (size_t begin = 0; begin <= name.size();) {
     const size_t slash = std::min(name.find('/', begin), name.size());
     const std::string_view part = name.substr(begin, slash - begin);
-    if (part.empty()) return refused(name, "a part of the name between slashes is empty");
+    if (part.empty()) return refused(name, "the name has an empty component");
     if (part == "." || part == "..")
-      return refused(name, absl::StrCat("a part of the name is '", std::string(part), "'"));
+      return refused(name, absl::StrCat("the name has the invalid component '", std::string(part), "'"));
     if (part.size() > kMaxNamePartBytes)
-      return refused(name, absl::StrCat("a part of the name has ", part.size(), " bytes, more than 255"));
+      return refused(name, absl::StrCat("a component of the name has ", part.size(), " bytes, more than 255"));
     begin = slash + 1;
   }
   return Ok();

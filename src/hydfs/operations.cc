@@ -44,8 +44,7 @@ bool OperationLog::may_log(int64_t now_ns) {
 
 void OperationLog::step(int64_t now_ns) {
   if (now_ns - second_ns_ < kSecond) return;
-  if (left_out_ > 0)
-    log_event(LogLevel::kInfo, "operations are too many: a sample is logged", {{"left-out", left_out_}});
+  if (left_out_ > 0) log_event(LogLevel::kInfo, "too many operations; logging a sample", {{"left-out", left_out_}});
   second_ns_ = now_ns;
   lines_ = left_out_ = 0;
 }
@@ -75,7 +74,7 @@ void OperationLog::look(GroupId group, const Replica& replica) {
   const auto copied = sources_.find(group);
   const Uuid source = replica.row().source;
   if (source != (copied == sources_.end() ? Uuid() : copied->second)) {
-    log_event(LogLevel::kInfo, source == Uuid() ? "copy of a group is done" : "copy of a group begins",
+    log_event(LogLevel::kInfo, source == Uuid() ? "group copy finished" : "group copy started",
               {{"group", group.value}, {"entries", replica.log().end().value}});
     if (source == Uuid())
       sources_.erase(group);

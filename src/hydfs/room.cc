@@ -53,7 +53,7 @@ StatusOr<DiskState> decode_disk(const io::Frame& frame) {
   const bool good = frame.body.size() == kDiskFrameBytes &&
                     static_cast<uint8_t>(frame.body[0]) <= static_cast<uint8_t>(Room::kNoAppends) &&
                     static_cast<uint8_t>(frame.body[1]) <= kWhole;
-  if (!good) return absl::DataLossError("the state of a disk is malformed");
+  if (!good) return absl::DataLossError("malformed disk state");
   return DiskState{static_cast<Room>(frame.body[0]), static_cast<uint8_t>(frame.body[1]),
                    static_cast<uint8_t>(frame.body[2])};
 }

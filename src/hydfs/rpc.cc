@@ -82,7 +82,7 @@ io::Frame encode(const Ask& ask) {
 
 StatusOr<Ask> decode_ask(io::Frame frame) {
   RS_CHECK(frame.type == kAskFrame, "a question");
-  const Status malformed = absl::DataLossError("a question to a replica is malformed");
+  const Status malformed = absl::DataLossError("malformed replica request");
   ByteReader in(frame.body);
   Ask ask;
   ask.id = in.varint();
@@ -177,7 +177,7 @@ StatusOr<Reply> decode_reply(const io::Frame& frame) {
     reply.files.push_back(std::move(file));
   }
   reply.text = in.string();
-  if (!ok || !in.ok() || !in.done()) return absl::DataLossError("an answer of a replica is malformed");
+  if (!ok || !in.ok() || !in.done()) return absl::DataLossError("malformed replica response");
   return reply;
 }
 }  // namespace rs::hydfs

@@ -83,7 +83,7 @@ void Server::serve(Ask ask, Done done) {
   moved.text = host_.waits_for(ask.group);
   if (const auto* list = std::get_if<LookAsk>(&ask.body);
       list && list->raw && !list->exact && !host_.can_list(ask.group))
-    return done({.id = ask.id, .text = "the node has just started, and waits for the other replicas"});
+    return done({.id = ask.id, .text = "the node has just started and is waiting for the other replicas"});
   const bool here = replica != nullptr && replica->row().replica != Uuid();
   if (const auto* look = std::get_if<LookAsk>(&ask.body); look && look->raw && here)
     return this->look(ask.group, *look, replica->shown(), {.id = ask.id}, done);

@@ -29,8 +29,8 @@ Status refusal(Verdict::Kind verdict, const std::string& name) {
     case Kind::kUnknownWriter:
     case Kind::kOldSequence:
     case Kind::kGap:
-      return make_error(ErrorId::kFsUnknownOutcome, absl::StrCat("the session that appends to ", name, " has ended"),
-                        {{"name", name}});
+      return make_error(ErrorId::kFsUnknownOutcome,
+                        absl::StrCat("the session that appends to ", name, " is no longer valid"), {{"name", name}});
     case Kind::kNew:
     case Kind::kRepeat:
       break;
@@ -47,7 +47,7 @@ bool decides(EntryKind kind) {
 Status unknown(const std::string& name, const Status& why) {
   if (error_id(why) == ErrorId::kFsNoSpace || error_id(why) == ErrorId::kMetaRefused) return why;  // it was refused
   return make_error(ErrorId::kFsUnknownOutcome,
-                    absl::StrCat("it is not known whether ", name, " was written: ", report_of(why).message),
+                    absl::StrCat("could not determine whether ", name, " was written: ", report_of(why).message),
                     {{"name", name}});
 }
 }  // namespace

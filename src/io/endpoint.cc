@@ -13,13 +13,13 @@ constexpr size_t kLongestUnixPath = 107;  // of sockaddr_un, without its end
 
 Status malformed(std::string_view text, std::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("\"", std::string(text), "\": ", std::string(why),
-                                                 "; an endpoint is 127.0.0.1:PORT, [::1]:PORT or unix:PATH"));
+                                                 "; expected 127.0.0.1:PORT, [::1]:PORT or unix:PATH"));
 }
 
 Status too_wide(std::string_view text) {
   return absl::PermissionDeniedError(
       absl::StrCat("\"", std::string(text),
-                   "\" stands for all addresses: name one. Any but loopback uses TLS with the cluster's key"));
+                   "\" is a wildcard address; specify one address (any but loopback uses TLS with the cluster key)"));
 }
 
 // One spelling for each number, so that two endpoints are equal when their texts are.
@@ -41,17 +41,17 @@ bool is_ip4(std::string_view host) {
 }
 
 StatusOr<Endpoint> parse_unix(std::string_view text, std::string_view path) {
-  if (path.empty()) return malformed(text, "no path");
+  if (path.empty()) return malformed(text, "missing path");
   if (path.size() > kLongestUnixPath) {
-    return malformed(text, absl::StrCat("the path of a socket has at most ", kLongestUnixPath, " bytes"));
+    return malformed(text, absl::StrCat("a socket path is limited to ", kLongestUnixPath, " bytes"));
   }
-  if (path.find('\0') != path.npos) return malformed(text, "a path holds no NUL");
+  if (path.find('\0') != path.npos) return malformed(text, "the path contains a NUL byte");
   return Endpoint{Endpoint::Kind::kUnix, std::string(path), 0};
 }
 
 StatusOr<Endpoint> parse_ip6(std::string_view text, std::string_view host, uint16_t port) {
   const std::optional<std::string> address = canonical_ip6(std::string(host));
-  if (!address) return malformed(text, "no IPv6 address between [ and ]");
+  if (!address) return malformed(text, "invalid IPv6 address between [ and ]");
   if (*address == "::") return too_wide(text);
   if (address->find('.') != address->npos) return malformed(text, "write an IPv4 address without [ and ]");
   return Endpoint{Endpoint::Kind::kIp6, *address, port};
@@ -73,17 +73,17 @@ std::string Endpoint::text() const {
 StatusOr<Endpoint> parse_endpoint(std::string_view text) {
   if (text.starts_with(kUnix)) return parse_unix(text, text.substr(kUnix.size()));
   const size_t colon = text.rfind(':');
-  if (colon == text.npos) return malformed(text, "no port");
+  if (colon == text.npos) return malformed(text, "missing port");
   const std::optional<uint16_t> port = plain_number(text.substr(colon + 1), UINT16_MAX);
-  if (!port) return malformed(text, "a port is a number up to 65535");
+  if (!port) return malformed(text, "the port must be a number up to 65535");
   std::string_view host = text.substr(0, colon);
   if (host.starts_with('[')) {
-    if (!host.ends_with(']')) return malformed(text, "a [ has no ]");
+    if (!host.ends_with(']')) return malformed(text, "missing ]");
     return parse_ip6(text, host.substr(1, host.size() - 2), *port);
   }
   if (host == "localhost") host = "127.0.0.1";
   if (host.empty() || host == "*") return too_wide(text);
-  if (!is_ip4(host)) return malformed(text, "names are not looked up: give the address in digits");
+  if (!is_ip4(host)) return malformed(text, "host names are not resolved, so the address must be numeric");
   if (host == "0.0.0.0") return too_wide(text);
   return Endpoint{Endpoint::Kind::kIp4, std::string(host), *port};
 }

@@ -14,7 +14,7 @@ StatusOr<std::string> read_whole(const std::string& path, size_t most, Directory
   for (size_t at = 0; at < bytes.size();) {
     const StatusOr<ReadResult> got = (*file)->read(at, {bytes.data() + at, bytes.size() - at});
     if (!got.ok()) return got.status();
-    if (got->size == 0) return absl::DataLossError(path + " ends before its size");
+    if (got->size == 0) return absl::DataLossError(path + " is shorter than its reported size");
     at += got->size;
   }
   return bytes;

@@ -39,9 +39,9 @@ FrameHeader frame_header(uint16_t type, std::string_view body, const SharedBytes
 
 Status FrameDecoder::begin() {
   const std::string_view magic = std::string_view(header_).substr(0, kMagic.size());
-  if (magic != kMagic) return absl::DataLossError("what comes is no frame");
+  if (magic != kMagic) return absl::DataLossError("received data that is not a frame");
   if (header_[kMagic.size()] != kVersion) {
-    return absl::FailedPreconditionError("the peer speaks another version of the frame format");
+    return absl::FailedPreconditionError("the peer uses a different version of the frame format");
   }
   ByteReader reader(std::string_view(header_).substr(kMagic.size() + 1));
   type_ = reader.fixed<uint16_t>();
@@ -50,11 +50,11 @@ Status FrameDecoder::begin() {
   RS_CHECK(reader.ok(), "a whole header");
   const auto limit = limits_->find(type_);
   if (reserved != 0 || limit == limits_->end()) {
-    return absl::DataLossError(absl::StrCat("a frame of type ", type_, " may not come here"));
+    return absl::DataLossError(absl::StrCat("unexpected frame of type ", type_));
   }
   if (length_ > limit->second) {
     return absl::DataLossError(
-        absl::StrCat("a frame of type ", type_, " has at most ", limit->second, " bytes, and not ", length_));
+        absl::StrCat("a frame of type ", type_, " has ", length_, " bytes; the limit is ", limit->second));
   }
   body_.reserve(std::min<size_t>(length_, kFirstPiece));
   return Ok();
@@ -95,7 +95,7 @@ StatusOr<std::optional<Frame>> FrameDecoder::next(std::string_view* bytes) {
   std::optional<uint32_t> body_crc;
   if (length_ >= kLongBytes) body_crc = crc32c(body_);
   if ((body_crc ? crc32c_join(before, *body_crc, length_) : crc32c(body_, before)) != sum) {
-    return absl::DataLossError(absl::StrCat("a frame of type ", type_, " fails its checksum"));
+    return absl::DataLossError(absl::StrCat("checksum mismatch in a frame of type ", type_));
   }
   header_.clear();
   body_bytes_ = 0;

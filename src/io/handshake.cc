@@ -31,7 +31,7 @@ Status check_peer(const Peer& peer) {
   const bool words =
       is_word(peer.cluster, kLongestName) && is_word(peer.name, kLongestName) && is_word(peer.role, kLongestRole);
   if (words && peer.node != Uuid{}) return Ok();
-  return absl::DataLossError("a node must say its cluster, name and role in plain short words, and its UUID");
+  return absl::DataLossError("invalid cluster name, node name, role or UUID in the handshake");
 }
 
 std::string encode_hello(const Hello& hello) {
@@ -51,7 +51,7 @@ StatusOr<Hello> decode_hello(std::string_view bytes) {
   ByteReader reader(bytes);
   const uint64_t protocol = reader.varint();
   if (reader.ok() && protocol != kProtocol) {
-    return absl::FailedPreconditionError(absl::StrCat("protocol ", protocol, " meets protocol ", kProtocol));
+    return absl::FailedPreconditionError(absl::StrCat("protocol ", protocol, " does not match protocol ", kProtocol));
   }
   Hello hello;
   hello.peer.cluster = reader.string();
@@ -59,7 +59,7 @@ StatusOr<Hello> decode_hello(std::string_view bytes) {
   hello.peer.name = reader.string();
   hello.peer.role = reader.string();
   hello.nonce = reader.raw(kNonceBytes);
-  if (!reader.ok() || !reader.done()) return absl::DataLossError("a HELLO cannot be read");
+  if (!reader.ok() || !reader.done()) return absl::DataLossError("malformed HELLO frame");
   hello.peer.node = uuid_of(node);
   RS_RETURN_IF_ERROR(check_peer(hello.peer));
   return hello;
@@ -79,12 +79,12 @@ Status decode_end(std::string_view body) {
   std::string text(reader.string());
   if (!reader.ok() || !reader.done() || text.size() > kLongestText || code < absl::StatusCode::kCancelled ||
       code > absl::StatusCode::kUnauthenticated) {
-    return absl::DataLossError("an END cannot be read");
+    return absl::DataLossError("malformed END frame");
   }
   // Words of a stranger: they may reach a log or a terminal.
   std::replace_if(
       text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-  return Status(code, absl::StrCat("the peer says: ", text));
+  return Status(code, absl::StrCat("the peer reports: ", text));
 }
 
 Handshake::Handshake(Side side, const Peer& self, std::vector<std::string> keys, Random* random)
@@ -111,12 +111,12 @@ StatusOr<std::vector<Frame>> Handshake::receive(const Frame& frame) {
     if (side_ == Side::kDialler) answers.push_back({transport::kProof, proof_of(side_, keys_[0])});
     return answers;
   }
-  if (frame.type != transport::kProof || !peer_) return absl::DataLossError("no frame of a handshake in its turn");
+  if (frame.type != transport::kProof || !peer_) return absl::DataLossError("unexpected frame during the handshake");
   const Side theirs = side_ == Side::kDialler ? Side::kAcceptor : Side::kDialler;
   const auto key = std::ranges::find_if(
       keys_, [&](const std::string& each) { return same_secret(frame.body, proof_of(theirs, each)); });
   if (key == keys_.end()) {
-    return absl::PermissionDeniedError("the other end does not know the cluster's key");
+    return absl::PermissionDeniedError("the other end does not have the cluster key");
   }
   proved_ = true;
   if (side_ == Side::kAcceptor) answers.push_back({transport::kProof, proof_of(side_, *key)});
@@ -128,9 +128,10 @@ Status Handshake::meet(std::string_view bytes) {
   if (!hello.ok()) return hello.status();
   const Peer& peer = hello->peer;
   if (peer.cluster != self_.cluster) {
-    return absl::PermissionDeniedError(absl::StrCat("cluster ", peer.cluster, " meets cluster ", self_.cluster));
+    return absl::PermissionDeniedError(
+        absl::StrCat("cluster ", peer.cluster, " does not match cluster ", self_.cluster));
   }
-  if (peer.node == self_.node) return absl::AlreadyExistsError("both ends are one node");
+  if (peer.node == self_.node) return absl::AlreadyExistsError("the node connected to itself");
   their_hello_ = bytes;
   peer_ = peer;
   return Ok();

@@ -29,7 +29,7 @@ StatusOr<bool> has_name(const std::string& path, const std::string& note, io::Di
 StatusOr<LockTry> try_lock(const std::string& path, uint64_t nonce, io::Directory* directory) {
   const std::string note = absl::StrCat(absl::Hex(nonce), "\n");
   const auto foreign = [&] {
-    return absl::FailedPreconditionError(absl::StrCat(path, " is there, and no lock of a job"));
+    return absl::FailedPreconditionError(absl::StrCat(path, " exists and is not a job's lock file"));
   };
   for (;;) {
     const StatusOr<io::FileStat> stat = directory->stat(path);

@@ -124,17 +124,17 @@ Status Session::tick(int64_t now_ns) {
   const NetworkLimits& limits = rules_.limits;
   if (!logged_in()) {
     if (now_ns - opened_ns_ < limits.handshake_ns) return Ok();
-    return absl::DeadlineExceededError("the handshake took too long");
+    return absl::DeadlineExceededError("the handshake timed out");
   }
   if (!idle() && now_ns - said_ns_ >= limits.reader_ns) {
-    return absl::DeadlineExceededError("the peer takes nothing of what is sent to it");
+    return absl::DeadlineExceededError("the peer stopped reading");
   }
   if (finishing_) {
     const bool over = idle() && now_ns - said_ns_ >= kLingerNs;
-    return over ? absl::DeadlineExceededError("the peer does not close its end") : Ok();
+    return over ? absl::DeadlineExceededError("the peer did not close the connection") : Ok();
   }
   if (reading_ && now_ns - heard_ns_ >= limits.silence_ns) {
-    return absl::DeadlineExceededError("nothing was heard of the peer");
+    return absl::DeadlineExceededError("the peer stopped responding");
   }
   if (idle() && now_ns - said_ns_ >= limits.silence_ns / kSignsInSilence) send(now_ns, {transport::kAlive, {}});
   return Ok();

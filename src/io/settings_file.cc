@@ -16,7 +16,7 @@ class Reader {
   Status read_map(const YAML::Node& map, const std::string& above, int depth) {
     RS_CHECK(map.IsMap(), "the caller has looked");
     for (const auto& entry : map) {
-      if (!entry.first.IsScalar()) return fault(entry.first.Mark(), "the name of a setting is a plain word");
+      if (!entry.first.IsScalar()) return fault(entry.first.Mark(), "a setting name must be a plain string");
       const std::string name = above.empty() ? entry.first.Scalar() : above + "." + entry.first.Scalar();
       RS_RETURN_IF_ERROR(read(entry.first, entry.second, name, depth));
     }
@@ -25,7 +25,7 @@ class Reader {
 
   Status fault(const YAML::Mark& mark, std::string_view what) const {
     return make_error(ErrorId::kNodeConfig, absl::StrCat(place(mark), ": ", std::string(what)),
-                      {{"next", "rainstorm help node-config shows the form of the file"}});
+                      {{"next", "see `rainstorm help node-config` for the file format"}});
   }
 
   std::vector<FileSetting> take() { return std::move(settings_); }
@@ -35,7 +35,7 @@ class Reader {
 
   Status read(const YAML::Node& key, const YAML::Node& value, const std::string& name, int depth) {
     if (value.IsMap()) {
-      if (depth == kDeepest) return fault(value.Mark(), "maps do not go so deep");
+      if (depth == kDeepest) return fault(value.Mark(), "settings are nested too deeply");
       return read_map(value, name, depth + 1);
     }
     FileSetting setting{name, {}, value.IsSequence(), place(value.Mark()), place(key.Mark())};
@@ -43,7 +43,7 @@ class Reader {
       setting.values.push_back(value.Scalar());
     } else if (value.IsSequence()) {
       for (const YAML::Node& element : value) {
-        if (!element.IsScalar()) return fault(element.Mark(), name + " is a list of plain values");
+        if (!element.IsScalar()) return fault(element.Mark(), name + " must be a list of plain values");
         setting.values.push_back(element.Scalar());
       }
     } else {
@@ -67,7 +67,7 @@ StatusOr<std::vector<FileSetting>> parse_settings(const std::string& path, const
   if (const auto* wrong = std::get_if<YamlFault>(&loaded)) return reader.fault(wrong->mark, wrong->what);
   const YAML::Node& document = std::get<YAML::Node>(loaded);
   if (document.IsNull()) return std::vector<FileSetting>{};
-  if (!document.IsMap()) return reader.fault(document.Mark(), "settings are written NAME: VALUE");
+  if (!document.IsMap()) return reader.fault(document.Mark(), "expected settings of the form NAME: VALUE");
   RS_RETURN_IF_ERROR(reader.read_map(document, "", 1));
   return reader.take();
 }

@@ -66,8 +66,8 @@ std::variant<YAML::Node, YamlFault> load_yaml(const std::string& text) {
     constexpr std::string_view kByteOrder = "\xef\xbb\xbf";  // which the library does not count
     Reading reading(std::string_view(text).substr(text.starts_with(kByteOrder) ? kByteOrder.size() : 0));
     if (parser.HandleNextDocument(reading) && parser.HandleNextDocument(reading))
-      return YamlFault{reading.mark(), "a second document begins; one is read"};
-    if (reading.open()) return YamlFault{*reading.open(), "this quotation mark is never closed"};
+      return YamlFault{reading.mark(), "only one YAML document is allowed"};
+    if (reading.open()) return YamlFault{*reading.open(), "unterminated quoted string"};
     return YAML::Load(text);
   } catch (const YAML::Exception& failure) {  // the library's way to say it; errors are values from here on
     return YamlFault{failure.mark, failure.msg};

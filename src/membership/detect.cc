@@ -82,7 +82,7 @@ void Membership::judge_duplicates() {
   duplicates_.answered(self_.id);
   const Duplicates::Changes changes = duplicates_.end_round();
   for (const Duplicates::Pair& pair : changes.proven)
-    tell(Event::Kind::kDuplicate, pair.members[0], pair.text() + " have one identity");
+    tell(Event::Kind::kDuplicate, pair.members[0], pair.text() + " have the same identity");
   if (!changes.over.empty()) view_ = nullptr;
   for (const auto& [node, pair] : duplicates_.pairs()) ask_duplicate(pair);
 }

@@ -50,7 +50,7 @@ StatusOr<std::string> Membership::answer(int64_t now_ns, std::string_view reques
   const std::optional<Exchange> asked = codec_.open_exchange(request);
   if (!asked || std::holds_alternative<Same>(*asked)) {
     ++metrics_.refused;
-    return absl::PermissionDeniedError("no exchange of this cluster");
+    return absl::PermissionDeniedError("invalid membership exchange for this cluster");
   }
   if (const auto* full = std::get_if<FullState>(&*asked)) {
     arrive();  // found before its seeds answered

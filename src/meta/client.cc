@@ -66,7 +66,7 @@ int64_t MetaClient::step() {
     const auto oldest =
         std::min_element(open_.begin(), open_.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
     if (oldest->second > now_ns) break;
-    hear(MetaAnswer{oldest->first, absl::UnavailableError("no answer in time"), 0, {}}, now_ns);
+    hear(MetaAnswer{oldest->first, absl::UnavailableError("timed out"), 0, {}}, now_ns);
   }
   session_.tick(now_ns);
   leases_.tick(now_ns);
@@ -176,9 +176,9 @@ int64_t MetaClient::next_ns(int64_t now_ns) {
 
 Status MetaClient::health() {
   RS_RETURN_IF_ERROR(line_->health());
-  if (!heard_ns_) return absl::UnavailableError("the meta store has not answered yet");
+  if (!heard_ns_) return absl::UnavailableError("the meta store has not responded yet");
   const int64_t silent_ns = clock_.now_ns() - *heard_ns_;
   if (silent_ns <= options_.silence_ns + options_.answer_ns) return Ok();
-  return absl::UnavailableError(absl::StrCat("the meta store has not answered for ", silent_ns / kSecond, " s"));
+  return absl::UnavailableError(absl::StrCat("the meta store has not responded for ", silent_ns / kSecond, " s"));
 }
 }  // namespace rs::io

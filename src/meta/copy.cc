@@ -13,7 +13,7 @@ StatusOr<std::unique_ptr<MetaCopy>> MetaCopy::open(const std::string& folder, co
   const MetaJournalOptions options{folder, size_t{256} << 10, kCopyLimits, deps.space, "/meta-copy"};
   StatusOr<MetaJournal::Recovered> found = MetaJournal::recover(options, deps.directory);
   if (absl::IsDataLoss(found.status())) {
-    log_event(LogLevel::kError, "copy of the meta store is damaged, and is made anew");
+    log_event(LogLevel::kError, "meta store copy is damaged; recreating it");
     RS_RETURN_IF_ERROR(deps.directory->remove(folder + options.name));
     found = MetaJournal::recover(options, deps.directory);
   }

@@ -41,7 +41,8 @@ Status trouble(int http_status, const Json& body) {
   std::string why = error.is_object() ? text(error, "message") : text(body, "error");
   if (why.empty()) why = text(body, "message");  // newer ones name it so alone
   if (why.empty())
-    return absl::UnavailableError(absl::StrCat("it answers ", http_status, ", not as etcd 3.4 or a later one does"));
+    return absl::UnavailableError(
+        absl::StrCat("unexpected response (HTTP ", http_status, "); etcd 3.4 or later is required"));
   const uint64_t code = error.is_object() ? number(error, "grpc_code") : number(body, "code");
   constexpr auto kLast = static_cast<uint64_t>(StatusCode::kUnauthenticated);
   return {code == 0 || code > kLast ? StatusCode::kUnavailable : static_cast<StatusCode>(code), why};  // gRPC's
@@ -93,7 +94,7 @@ struct Answerer {
   void operator()(const MetaRead&) const { answer->entry = entries.first(said); }
   void operator()(const MetaGrant&) const { answer->number = number(said, "ID"); }
   void operator()(const MetaKeep&) const {
-    if (number(said, "TTL") == 0) answer->status = absl::NotFoundError("the lease is gone");
+    if (number(said, "TTL") == 0) answer->status = absl::NotFoundError("the lease has expired or was revoked");
   }
   void operator()(const MetaRevoke&) const {}
   void operator()(const MetaWatch&) const { RS_CHECK(false, "a watch has no one answer"); }
@@ -167,7 +168,8 @@ StatusOr<EtcdPage> EtcdWords::page_of(int http_status, std::string_view body) co
   const StatusOr<Json> said = read(http_status, body);
   if (!said.ok()) return said.status();
   EtcdPage page{Revision(number(field(*said, "header"), "revision")), Entries{prefix_}.all(*said), flag(*said, "more")};
-  if (page.at.value == 0 || (page.more && page.entries.empty())) return absl::UnavailableError("it answers no page");
+  if (page.at.value == 0 || (page.more && page.entries.empty()))
+    return absl::UnavailableError("invalid range response");
   return page;
 }
 
@@ -186,7 +188,7 @@ EtcdNews EtcdWords::news(std::string_view line) const {
   for (const Json& event : field(*said, "events")) {
     MetaEntry entry;
     if (!Entries{prefix_}.read(field(event, "kv"), &entry))
-      return {EtcdNews::Kind::kOver, {}, false, "it tells of no change"};
+      return {EtcdNews::Kind::kOver, {}, false, "invalid watch event"};
     if (news.changes.empty() || news.changes.back().at != entry.modified)
       news.changes.push_back({{}, false, true, entry.modified, {}, {}});
     if (text(event, "type") == "DELETE")

@@ -68,8 +68,7 @@ void EtcdLine::answered(uint64_t turn) {
 void EtcdLine::lost(uint64_t turn, const Status& why) {
   if (turn != turn_) return;  // it was left already
   const std::string at = options_.at[turn_ % options_.at.size()].text();
-  trouble_ =
-      absl::UnavailableError(absl::StrCat("the meta store, etcd at ", at, ", can't be reached: ", why.message()));
+  trouble_ = absl::UnavailableError(absl::StrCat("the meta store (etcd at ", at, ") is unreachable: ", why.message()));
   ++turn_;
   answers_ = false;
   for (const auto& [id, watch] : std::exchange(watches_, {})) {
@@ -88,7 +87,8 @@ void EtcdLine::hear(const Question& question, const HttpHeard& heard) {
     if (is_lost(answer.status) || !heard.trouble.ok())
       lost(question.turn, answer.status);
     else
-      refusal_ = absl::UnavailableError(absl::StrCat("the meta store, an etcd, refuses: ", answer.status.message()));
+      refusal_ =
+          absl::UnavailableError(absl::StrCat("the meta store (etcd) rejected a request: ", answer.status.message()));
     answer.status = absl::UnavailableError(answer.status.message());
   }
   replies_.emplace_back(std::move(answer));
@@ -97,7 +97,7 @@ void EtcdLine::hear(const Question& question, const HttpHeard& heard) {
 void EtcdLine::hear(MetaAskId id, Watch* watch, const HttpHeard& heard) {
   if (!heard.trouble.ok()) return lost(turn_, heard.trouble);
   if (!watch->streams) return take_page(id, watch, heard);
-  if (heard.last && heard.body.empty()) return lost(turn_, absl::UnavailableError("it has ended a watch"));
+  if (heard.last && heard.body.empty()) return lost(turn_, absl::UnavailableError("etcd closed a watch"));
   watch->line += heard.body;
   if (heard.last) watch->line += '\n';  // of a refusal
   take_lines(id, watch);
@@ -141,7 +141,7 @@ void EtcdLine::take_lines(MetaAskId id, Watch* watch) {
     take_changes(id, watch, std::move(news));
   }
   watch->line.erase(0, begin);
-  if (watch->line.size() > kLongestLine) lost(turn_, absl::DataLossError("it tells of a change without an end"));
+  if (watch->line.size() > kLongestLine) lost(turn_, absl::DataLossError("a watch event is too large"));
 }
 
 void EtcdLine::take_changes(MetaAskId id, Watch* watch, EtcdNews news) {

@@ -70,9 +70,9 @@ Status MetaGuard::health() {
   if (const Status line = line_->health(); !line.ok())
     return error_id(absent_) ? make_error(ErrorId::kMetaAway, std::string(line.message()), report_of(absent_).details)
                              : line;
-  if (!connected_) return absl::UnavailableError(absl::StrCat("the meta store, ", where_, ", has not answered yet"));
+  if (!connected_) return absl::UnavailableError(absl::StrCat("the meta store (", where_, ") has not responded yet"));
   if (deps_.clock->now_ns() < full_until_ns_)
-    return absl::ResourceExhaustedError(absl::StrCat("the meta store, ", where_, ", is full"));
+    return absl::ResourceExhaustedError(absl::StrCat("the meta store (", where_, ") is full"));
   return verdict_.status;
 }
 
@@ -242,7 +242,7 @@ void MetaGuard::judge() {
   if (verdict_.write && own_ask_.value == 0) ask_ns_ = INT64_MIN;
   const bool refused = error_id(verdict_.status) == ErrorId::kMetaRefused;
   if (before != verdict_.status && (refused || identity_in(now.copy)))
-    log_event(refused ? LogLevel::kError : LogLevel::kWarn, "meta store is not used",
+    log_event(refused ? LogLevel::kError : LogLevel::kWarn, "meta store not in use",
               {{"reason", report_of(verdict_.status).message}});
 }
 
@@ -257,7 +257,7 @@ void MetaGuard::accept() {
   for (size_t client = 0; client < clients_.size(); ++client)
     for (const auto& [id, prefix] : clients_[client].watches)
       show(client, {id, true, true, at_, keys_below(store_, prefix), {}});
-  log_event(LogLevel::kInfo, "meta store is used",
+  log_event(LogLevel::kInfo, "meta store in use",
             {{"where", where_}, {"id", uuid_text(identity->id)}, {"era", identity->era}});
   deps_.wake();
 }
@@ -266,7 +266,7 @@ void MetaGuard::accept() {
 void MetaGuard::suspend() {
   accepted_ = false;
   for (const auto& [id, asked] : std::exchange(forwarded_, {}))
-    reply(asked.client, MetaAnswer{asked.id, absl::UnavailableError("the meta store is away"), 0, {}});
+    reply(asked.client, MetaAnswer{asked.id, absl::UnavailableError("the meta store is unavailable"), 0, {}});
 }
 
 void MetaGuard::disconnect() {

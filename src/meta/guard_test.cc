@@ -114,7 +114,7 @@ TEST_F(Guard, WritesNothingToAnEmptyStore) {
   const std::string id = uuid_text(decode_meta_identity(stored(kMetaIdKey))->id);
   const MetaTable right = replace(MetaTable());
   EXPECT_EQ(error_id(health(2)), ErrorId::kMetaRefused);
-  EXPECT_TRUE(says(2, "expected store " + id + ", and found an empty store"));
+  EXPECT_TRUE(says(2, "expected store " + id + ", found an empty store"));
   EXPECT_TRUE(absl::IsAborted(commit(2, {{}, {{"data/a", "new", {}}}})));
   EXPECT_EQ(meta.table().revision(), Revision());
   replace(right);
@@ -143,7 +143,7 @@ TEST_F(Guard, RefillsARestoredStoreFromTheNewestCopy) {
   for (int i = 0; i < 500; ++i) ASSERT_TRUE(backup.transact({{}, {{"session/other", "", {}}}}).ok());
   replace(backup);
   start({1, 2});
-  EXPECT_TRUE(says(1, "waits for n3"));
+  EXPECT_TRUE(says(1, "waiting for n3"));
   EXPECT_TRUE(nodes[1]->seen.empty());
   start({3});
   EXPECT_EQ(health(1), Ok());
@@ -188,7 +188,7 @@ TEST_F(Guard, ANodeThatWasGivenUpIsNotAwaitedUntilItReturns) {
   start({3});
   stop({3});
   replace(backup);
-  EXPECT_TRUE(says(1, "waits for n3"));
+  EXPECT_TRUE(says(1, "waiting for n3"));
 }
 
 TEST_F(Guard, AnOperatorChoosesBetweenTwoHistories) {
@@ -208,7 +208,7 @@ TEST_F(Guard, AnOperatorChoosesBetweenTwoHistories) {
 
 TEST_F(Guard, AdoptsAStoreOfAnOlderVersionIfItKnowsTheDisk) {
   start({1}, "data/a");
-  EXPECT_TRUE(says(1, "expected a store that knows data/a"));
+  EXPECT_TRUE(says(1, "expected a store that records data/a"));
   MetaTable released;
   ASSERT_TRUE(released.transact({{}, {{"data/a", "old", {}}}}).ok());
   replace(released);
@@ -259,7 +259,7 @@ TEST_F(Guard, SaysThatTheStoreIsFull) {
   replace(MetaTable({.bytes = 1000}));
   start({1});
   EXPECT_TRUE(absl::IsResourceExhausted(commit(1, {{}, {{"data/a", std::string(1000, 'x'), {}}}})));
-  EXPECT_TRUE(says(1, "the meta store, simulated, is full"));
+  EXPECT_TRUE(says(1, "the meta store (simulated) is full"));
 }
 
 TEST(MetaIdentityKeys, AreReadAsWrittenAndNoPartIsTakenForTheWhole) {

@@ -64,7 +64,7 @@ StatusOr<std::string> read_file(File* file) {
   for (size_t at = 0; at < bytes.size();) {
     const StatusOr<ReadResult> got = file->read(at, {bytes.data() + at, bytes.size() - at});
     if (!got.ok()) return got.status();
-    if (got->size == 0) return absl::DataLossError("the meta store's journal ends before its size");
+    if (got->size == 0) return absl::DataLossError("the meta store's journal is shorter than its reported size");
     at += got->size;
   }
   return bytes;
@@ -81,11 +81,11 @@ struct Contents {
   bool tail_was_cut = false;
 };
 
-Status damaged() { return absl::DataLossError("the meta store's journal is damaged where it was durable once"); }
+Status damaged() { return absl::DataLossError("the meta store's journal is damaged in data that was already synced"); }
 
 StatusOr<Contents> read_contents(std::string_view bytes, const MetaTableLimits& limits) {
   if (bytes.size() >= kMagic.size() && bytes.starts_with("RSM") && !bytes.starts_with(kMagic))
-    return absl::FailedPreconditionError("the meta store's journal is of another version");
+    return absl::FailedPreconditionError("the meta store's journal has an unsupported format version");
   const std::optional<Group> first = whole_group(bytes);
   if (!first || first->kind != GroupKind::kTable) return damaged();  // it got its name when it was durable
   StatusOr<MetaTable> table = MetaTable::decode(first->body, limits);

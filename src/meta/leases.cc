@@ -102,7 +102,7 @@ int64_t MetaLeases::tick(int64_t now_ns) {
   for (auto wanted = wanted_.begin(); wanted != wanted_.end();) {
     const auto each = wanted++;
     if (each->second.deadline_ns > now_ns) continue;
-    events_.push_back(MetaLease{each->first, absl::UnavailableError("the meta store was not reached in time")});
+    events_.push_back(MetaLease{each->first, absl::UnavailableError("the meta store did not respond in time")});
     wanted_.erase(each);
   }
   for (auto held = held_.begin(); held != held_.end();) {

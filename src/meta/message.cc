@@ -77,7 +77,7 @@ StatusOr<MetaQuestion> read_question(ByteReader* reader) {
       MetaTransact ask;
       ask.session = reader->string();
       ask.transaction = read_transaction(reader);
-      if (ask.session.size() > kMaxMetaKeyBytes) return damaged("a key beyond its bounds");
+      if (ask.session.size() > kMaxMetaKeyBytes) return damaged("key too long");
       RS_RETURN_IF_ERROR(check_bounds(ask.transaction, MetaBounds::kWithSession));
       return ask;
     }
@@ -85,7 +85,7 @@ StatusOr<MetaQuestion> read_question(ByteReader* reader) {
       return MetaRead{std::string(reader->string())};
     case kAskGrant: {
       const MetaGrant ask{static_cast<int64_t>(reader->varint())};
-      if (ask.ttl_ms < kMinMetaTtlMs || ask.ttl_ms > kMaxMetaTtlMs) return damaged("a time to live beyond its bounds");
+      if (ask.ttl_ms < kMinMetaTtlMs || ask.ttl_ms > kMaxMetaTtlMs) return damaged("time to live out of range");
       return ask;
     }
     case kAskKeep:
@@ -96,11 +96,11 @@ StatusOr<MetaQuestion> read_question(ByteReader* reader) {
       MetaWatch ask;
       ask.prefix = reader->string();
       ask.after = Revision(reader->varint());
-      if (ask.prefix.size() > kMaxMetaKeyBytes) return damaged("a prefix beyond its bounds");
+      if (ask.prefix.size() > kMaxMetaKeyBytes) return damaged("prefix too long");
       return ask;
     }
   }
-  return damaged("an unknown question");
+  return damaged("unknown request type");
 }
 
 Frame put_answer(const MetaAnswer& answer) {
@@ -170,7 +170,7 @@ StatusOr<MetaTransaction> read_meta_transaction(std::string_view bytes) {
   ByteReader reader(bytes);
   MetaTransaction transaction = read_transaction(&reader);
   const bool whole = reader.ok() && reader.done() && check_bounds(transaction, MetaBounds::kWithSession).ok();
-  return whole ? StatusOr<MetaTransaction>(std::move(transaction)) : damaged("no transaction");
+  return whole ? StatusOr<MetaTransaction>(std::move(transaction)) : damaged("malformed transaction");
 }
 
 bool is_meta_frame(uint16_t type) { return type >= kAsk && type <= kUnseen; }
@@ -215,11 +215,11 @@ Frame encode(const MetaReply& reply) {
 }
 
 StatusOr<MetaAsk> decode_meta_ask(const Frame& frame) {
-  if (frame.type != kAsk) return damaged("no question");
+  if (frame.type != kAsk) return damaged("malformed request");
   ByteReader reader(frame.body);
   const MetaAskId id(reader.varint());
   StatusOr<MetaQuestion> question = read_question(&reader);
-  if (!question.ok() || !reader.ok() || !reader.done() || id.value == 0) return damaged("no question");
+  if (!question.ok() || !reader.ok() || !reader.done() || id.value == 0) return damaged("malformed request");
   return MetaAsk{id, *std::move(question)};
 }
 
@@ -233,8 +233,8 @@ StatusOr<MetaReply> decode_meta_reply(const Frame& frame) {
   } else if (frame.type == kUnseen) {
     reply = MetaUnseen{MetaAskId(reader.varint())};
   } else {
-    return damaged("no reply");
+    return damaged("malformed reply");
   }
-  return reader.ok() && reader.done() ? StatusOr<MetaReply>(std::move(reply)) : damaged("no reply");
+  return reader.ok() && reader.done() ? StatusOr<MetaReply>(std::move(reply)) : damaged("malformed reply");
 }
 }  // namespace rs::io

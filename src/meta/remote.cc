@@ -104,6 +104,6 @@ void RemoteMetaLine::lost(const Status& why) {
 Status RemoteMetaLine::health() {
   if (link_.up()) return Ok();
   const std::string why(link_.trouble().ok() ? "not connected yet" : std::string(link_.trouble().message()));
-  return absl::UnavailableError(absl::StrCat("the meta store at ", host_.text(), " can't be reached: ", why));
+  return absl::UnavailableError(absl::StrCat("the meta store at ", host_.text(), " is unreachable: ", why));
 }
 }  // namespace rs::io

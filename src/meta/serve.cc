@@ -24,7 +24,8 @@ struct Performer {
   void operator()(const MetaRead& ask) const { answer->entry = table.find(ask.key); }
   void operator()(const MetaGrant& ask) const { fill(table.grant(ask.ttl_ms), answer); }
   void operator()(const MetaKeep& ask) const {
-    if (table.leases().count(ask.lease) == 0) answer->status = absl::NotFoundError("the lease is gone");
+    if (table.leases().count(ask.lease) == 0)
+      answer->status = absl::NotFoundError("the lease has expired or was revoked");
   }
   void operator()(const MetaRevoke& ask) const { fill(table.end(ask.lease), answer); }
   void operator()(const MetaWatch&) const { RS_CHECK(false, "a watch has no one answer"); }

@@ -13,7 +13,8 @@ using absl::StatusCode;
 void MetaSession::commit(MetaCall call, MetaTransaction transaction, int64_t now_ns) {
   RS_CHECK(call.value != 0, "a call has a number");
   Call added{call, token(), now_ns + options_.outcome_ns, std::move(transaction)};
-  if (waiting_.size() >= options_.waiting) return settle(added, absl::ResourceExhaustedError("too many calls wait"));
+  if (waiting_.size() >= options_.waiting)
+    return settle(added, absl::ResourceExhaustedError("too many pending requests"));
   waiting_.push_back(std::move(added));
 }
 
@@ -81,7 +82,7 @@ void MetaSession::heard_transaction(const MetaAnswer& answer) {
     step_ = Step::kOpen;
     return settle(call, at_);
   }
-  settle(call, absl::AbortedError("another process uses this session of the meta store"));
+  settle(call, absl::AbortedError("another process is using this meta store session"));
 }
 
 void MetaSession::doubt() {
@@ -114,9 +115,9 @@ void MetaSession::open(Revision at) {
   if (!doubtful_) return;
   const Call call = *std::exchange(doubtful_, std::nullopt);
   if (foreign_)
-    settle(call, absl::UnavailableError("the meta store was recovered, or another process uses this session of it"));
+    settle(call, absl::UnavailableError("the meta store was recovered, or another process is using this session"));
   else
-    settle(call, absl::AbortedError("the meta store's answer was lost; it did not happen, and will not"));
+    settle(call, absl::AbortedError("the meta store's response was lost; the change was not applied"));
 }
 
 int64_t MetaSession::tick(int64_t now_ns) {
@@ -126,12 +127,12 @@ int64_t MetaSession::tick(int64_t now_ns) {
       ++call;
       continue;
     }
-    settle(*call, absl::AbortedError("the meta store was not reached in time; it did not happen, and will not"));
+    settle(*call, absl::AbortedError("the meta store did not respond in time; the change was not applied"));
     call = waiting_.erase(call);
   }
   if (doubtful_ && doubtful_->deadline_ns <= now_ns)
     settle(*std::exchange(doubtful_, std::nullopt),
-           absl::UnavailableError("the meta store's answer was lost, and it can't be asked what happened"));
+           absl::UnavailableError("the meta store's response was lost; the outcome is unknown"));
   int64_t next_ns = doubtful_ ? doubtful_->deadline_ns : INT64_MAX;
   for (const Call& call : waiting_)
     if (!under_way(call)) next_ns = std::min(next_ns, call.deadline_ns);

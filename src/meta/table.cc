@@ -22,19 +22,17 @@ Status check_bounds(const MetaTransaction& transaction, MetaBounds bounds) {
   size_t bytes = 0;
   std::set<std::string_view> written;
   for (const MetaCompare& compare : transaction.compares) {
-    if (compare.key.empty() || compare.key.size() > kMaxMetaKeyBytes) return beyond("a key beyond its bounds");
+    if (compare.key.empty() || compare.key.size() > kMaxMetaKeyBytes) return beyond("key empty or too long");
     bytes += compare.key.size();
   }
   for (const MetaWrite& write : transaction.writes) {
-    if (write.key.empty() || write.key.size() > kMaxMetaKeyBytes) return beyond("a key beyond its bounds");
-    if (!written.insert(write.key).second) return beyond("a key that is written twice");
-    if (!write.value && write.lease.value != 0) return beyond("a key that goes has no lease");
-    if (write.value && write.value->size() > kMaxMetaValueBytes) return beyond("a value beyond its bound");
+    if (write.key.empty() || write.key.size() > kMaxMetaKeyBytes) return beyond("key empty or too long");
+    if (!written.insert(write.key).second) return beyond("key written twice");
+    if (!write.value && write.lease.value != 0) return beyond("a deleted key cannot have a lease");
+    if (write.value && write.value->size() > kMaxMetaValueBytes) return beyond("value too large");
     bytes += write.key.size() + (write.value ? write.value->size() : 0);
   }
-  return bytes <= kMaxMetaTransactionBytes + (more ? 3 * kMaxMetaKeyBytes : 0)
-             ? Ok()
-             : beyond("a transaction of too many bytes");
+  return bytes <= kMaxMetaTransactionBytes + (more ? 3 * kMaxMetaKeyBytes : 0) ? Ok() : beyond("transaction too large");
 }
 
 bool MetaTable::holds(const MetaCompare& compare) const {
@@ -45,7 +43,8 @@ bool MetaTable::holds(const MetaCompare& compare) const {
 StatusOr<Revision> MetaTable::transact(const MetaTransaction& transaction) {
   RS_CHECK(check_bounds(transaction, MetaBounds::kWithSession).ok(), "whoever takes a transaction looks at its bounds");
   for (const MetaWrite& write : transaction.writes)
-    if (write.lease.value != 0 && leases_.count(write.lease) == 0) return absl::NotFoundError("the lease is gone");
+    if (write.lease.value != 0 && leases_.count(write.lease) == 0)
+      return absl::NotFoundError("the lease has expired or was revoked");
   for (const MetaCompare& compare : transaction.compares)
     if (!holds(compare)) return absl::FailedPreconditionError(compare.key + " was changed");
   size_t bytes = bytes_;
@@ -69,7 +68,7 @@ StatusOr<LeaseId> MetaTable::grant(int64_t ttl_ms) {
 }
 
 StatusOr<Revision> MetaTable::end(LeaseId lease) {
-  if (leases_.erase(lease) == 0) return absl::NotFoundError("the lease is gone");
+  if (leases_.erase(lease) == 0) return absl::NotFoundError("the lease has expired or was revoked");
   Past past{revision_.next(), {}, {}};
   for (const std::string& key : std::set<std::string>(attached_[lease])) remove(key, &past);
   RS_CHECK(attached_[lease].empty(), "all keys of a lease go with it");
@@ -166,7 +165,7 @@ std::string MetaTable::encode() const {
 }
 
 StatusOr<MetaTable> MetaTable::decode(std::string_view bytes, const MetaTableLimits& limits) {
-  const Status damaged = absl::DataLossError("the table of a meta store is damaged");
+  const Status damaged = absl::DataLossError("the meta store's table is damaged");
   MetaTable table(limits);
   ByteReader reader(bytes);
   table.revision_ = table.forgotten_ = Revision(reader.varint());

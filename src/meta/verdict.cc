@@ -11,9 +11,9 @@
 namespace rs::io {
 namespace {
 constexpr char kBringItBack[] =
-    "bring the right store back (meta.etcd, meta.host); if it is lost, start an empty one and run "
+    "make the original store available (check meta.etcd and meta.host); if it is lost, start an empty one and run "
     "`rainstorm node recover-meta`";
-constexpr char kStartAnew[] = "stop this node, move its folder away and start it again: it gets new replicas";
+constexpr char kStartAnew[] = "stop this node, move its directory aside and restart it; it will receive new replicas";
 
 MetaTransaction write_identity(const MetaFacts& facts, const MetaIdentity& identity) {
   return {{key_unchanged(facts.store, kMetaIdKey)}, {{kMetaIdKey, encode(identity), {}}}};
@@ -39,13 +39,13 @@ MetaTransaction begin_recovery(const MetaFacts& facts, const std::set<Uuid>& wit
 
 MetaVerdict preparing(const MetaFacts& facts, MetaTransaction write) {
   return {make_error(ErrorId::kMetaAway,
-                     absl::StrCat("the meta store, ", facts.where, ", has not registered this node yet")),
+                     absl::StrCat("the meta store (", facts.where, ") has not registered this node yet")),
           std::move(write)};
 }
 
 Status being_recovered(const MetaFacts& facts, const std::string& how, const ErrorDetails& details = {}) {
   return make_error(ErrorId::kMetaAway,
-                    absl::StrCat("the meta store, ", facts.where, ", has lost changes and is being recovered: ", how),
+                    absl::StrCat("the meta store (", facts.where, ") has lost changes and is being recovered: ", how),
                     details);
 }
 
@@ -55,8 +55,8 @@ MetaVerdict refuse_store(const MetaFacts& facts, const std::string& expected, co
   std::string found = has_files ? "a store without an identity" : "an empty store";
   if (identity) found = absl::StrCat(has_files ? "store " : "the empty store ", uuid_text(identity->id));
   return {make_error(ErrorId::kMetaRefused,
-                     absl::StrCat(facts.user.name, " refuses the meta store, ", facts.where, ": it expected ", expected,
-                                  ", and found ", found),
+                     absl::StrCat(facts.user.name, " rejects the meta store (", facts.where, "): expected ", expected,
+                                  ", found ", found),
                      {{"next", next}}),
           std::nullopt};
 }
@@ -123,7 +123,7 @@ MetaVerdict join_recovery(const MetaFacts& facts, const MetaIdentity& found, con
   std::vector<MetaReport> reports = reports_below(facts.store, kMetaReportKeys);
   std::erase_if(reports, [&](const MetaReport& report) { return report.recovery != found.recovery; });
   if (std::find(reports.begin(), reports.end(), mine) == reports.end())
-    return {being_recovered(facts, "this node reports its copy"),
+    return {being_recovered(facts, "this node is reporting its copy"),
             write_own_key(facts, {kMetaReportKeys + uuid_text(mine.node), encode(mine), {}})};
 
   const std::map<Uuid, std::string> roster = roster_of(facts);
@@ -134,11 +134,12 @@ MetaVerdict join_recovery(const MetaFacts& facts, const MetaIdentity& found, con
     if (name.empty()) missing.erase(roster.at(node));
   for (const MetaReport& report : reports) missing.erase(roster.at(report.node));
   if (!missing.empty() && !broken(Variant::kMetaRecoversEarly))
-    return {being_recovered(facts, "it waits for " + absl::StrJoin(missing, ", "),
-                            {{"next", absl::StrCat("start these nodes; if they are gone for good, run `rainstorm node "
-                                                   "recover-meta ",
-                                                   absl::StrJoin(missing, " "), "`")}}),
-            std::nullopt};
+    return {
+        being_recovered(facts, "waiting for " + absl::StrJoin(missing, ", "),
+                        {{"next", absl::StrCat("start these nodes; if they are permanently lost, run `rainstorm node "
+                                               "recover-meta ",
+                                               absl::StrJoin(missing, " "), "`")}}),
+        std::nullopt};
 
   const auto ahead_of = [&](const MetaReport& one) {
     std::set<std::string> names;
@@ -147,15 +148,18 @@ MetaVerdict join_recovery(const MetaFacts& facts, const MetaIdentity& found, con
     return names;
   };
   if (own && ahead_of(mine).empty())
-    return {being_recovered(facts, "this node refills it"), refill(facts, found, mine)};
+    return {being_recovered(facts, "this node is restoring it"), refill(facts, found, mine)};
   for (const MetaReport& report : reports)
-    if (ahead_of(report).empty()) return {being_recovered(facts, roster.at(report.node) + " refills it"), std::nullopt};
-  return {being_recovered(
-              facts,
-              absl::StrCat("no node has all changes; ", facts.user.name, " lacks some that are known to ",
-                           absl::StrJoin(ahead_of(mine), ", ")),
-              {{"next", "stop the nodes whose changes you give up, and name them to `rainstorm node recover-meta`"}}),
-          std::nullopt};
+    if (ahead_of(report).empty())
+      return {being_recovered(facts, roster.at(report.node) + " is restoring it"), std::nullopt};
+  return {
+      being_recovered(
+          facts,
+          absl::StrCat("no node has all changes; ", facts.user.name, " lacks some that are known to ",
+                       absl::StrJoin(ahead_of(mine), ", ")),
+          {{"next",
+            "stop the nodes whose changes can be discarded, and pass their names to `rainstorm node recover-meta`"}}),
+      std::nullopt};
 }
 
 // The node's copy is of this store. nullopt: nothing is missing from it.
@@ -196,7 +200,7 @@ MetaVerdict judge_store(const MetaFacts& facts) {
   RS_CHECK(user.unknown_to && facts.fresh != Uuid(), "the node's disk can be asked, and a new store named");
   const std::optional<MetaIdentity> found = identity_in(facts.store), own = identity_in(facts.copy);
   if (!found && facts.store.contains(kMetaIdKey))
-    return refuse_store(facts, "an identity that this version can read", "run the version that the other nodes run");
+    return refuse_store(facts, "an identity that this version can read", "run the same version as the other nodes");
   const bool same = found && own && found->id == own->id;
   const bool trusts = broken(same ? Variant::kMetaOlderStore : Variant::kMetaAnyStore);
   Uuid expected = has_key_below(facts.store, user.data_keys) ? Uuid() : facts.of_peers.id;
@@ -210,12 +214,13 @@ MetaVerdict judge_store(const MetaFacts& facts) {
   }
   if (const std::string unknown = facts.in_use || trusts ? "" : user.unknown_to(facts.store); !unknown.empty())
     return refuse_store(
-        facts, "a store that knows " + unknown,
-        absl::StrCat("bring the right store back (meta.etcd, meta.host); if this is the right one, ", kStartAnew));
+        facts, "a store that records " + unknown,
+        absl::StrCat("make the original store available (check meta.etcd and meta.host); if this is that store, ",
+                     kStartAnew));
   if (!found) return preparing(facts, write_identity(facts, {.id = facts.fresh}));
   if (!facts.in_use && found->id == facts.of_peers.id && progress_in(facts.store) < facts.of_peers.progress)
     return {make_error(ErrorId::kMetaAway,
-                       absl::StrCat("the meta store, ", facts.where, ", lacks changes that another node has seen")),
+                       absl::StrCat("the meta store (", facts.where, ") lacks changes that another node has seen")),
             std::nullopt};
   // A running node without files changes to this store. Its clients must not see revisions fall.
   if (!same && facts.shown.value != 0 && found->era <= era_of(facts.shown))
@@ -235,8 +240,10 @@ StatusOr<std::set<Uuid>> find_nodes(const MetaFacts& facts, const std::vector<st
       return node.second == name || uuid_text(node.first) == name;
     });
     if (found == roster.end())
-      return make_error(ErrorId::kMetaRecover, "the meta store knows no single node " + name,
-                        {{"next", "run it without names; `rainstorm status` then lists the nodes that it waits for"}});
+      return make_error(ErrorId::kMetaRecover, "unknown or ambiguous node " + name,
+                        {{"next",
+                          "run the command without node names; `rainstorm status` then lists the nodes that recovery "
+                          "is waiting for"}});
     nodes.insert(found->first);
   }
   return nodes;
@@ -245,17 +252,18 @@ StatusOr<std::set<Uuid>> find_nodes(const MetaFacts& facts, const std::vector<st
 StatusOr<MetaTransaction> order_recovery(const MetaFacts& facts, std::set<Uuid> without) {
   const std::optional<MetaIdentity> found = identity_in(facts.store), own = identity_in(facts.copy);
   if (facts.in_use)
-    return make_error(ErrorId::kMetaRecover, absl::StrCat("the meta store, ", facts.where, ", needs no recovery"));
+    return make_error(ErrorId::kMetaRecover, absl::StrCat("the meta store (", facts.where, ") needs no recovery"));
   if (!own || !has_key_below(facts.copy, facts.user.data_keys))
-    return make_error(ErrorId::kMetaRecover, facts.user.name + " has no copy of a meta store that knows files",
+    return make_error(ErrorId::kMetaRecover, facts.user.name + " has no meta store copy that contains file metadata",
                       {{"next", "choose another node with --node"}});
   const bool same = found && found->id == own->id;
   if (same && was_left_behind(facts, *own))
     return make_error(ErrorId::kMetaRecover, "the meta store was recovered without " + facts.user.name,
                       {{"next", kStartAnew}});
   if (!same && has_key_below(facts.store, facts.user.data_keys))
-    return make_error(ErrorId::kMetaRecover, absl::StrCat("the meta store, ", facts.where, ", knows other files"),
-                      {{"next", "give the nodes an empty store"}});
+    return make_error(ErrorId::kMetaRecover,
+                      absl::StrCat("the meta store (", facts.where, ") contains metadata of other files"),
+                      {{"next", "point the nodes at an empty store"}});
   if (same) without.insert(found->without.begin(), found->without.end());
   return begin_recovery(facts, without);
 }

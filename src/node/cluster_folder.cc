@@ -18,12 +18,14 @@ namespace {
 // The file of the token has the form of a key that was never replaced.
 StatusOr<io::KeyRing> checked_secret(const std::string& path, const StatusOr<std::string>& found) {
   if (found.status().code() == absl::StatusCode::kPermissionDenied)
-    return make_error(ErrorId::kOpenSecret, absl::StrCat("a secret can't be used: ", found.status().message()),
-                      {{"next", "chmod 600 it, or remove it and start all nodes again"}});
+    return make_error(ErrorId::kOpenSecret, absl::StrCat("could not use a secret file: ", found.status().message()),
+                      {{"next",
+                        "make it your own file with mode 600 (chmod 600); on loopback only, you can instead remove it "
+                        "and restart all nodes"}});
   if (!found.ok()) return found.status();
   if (const std::optional<io::KeyRing> ring = io::parse_key_ring(*found)) return *ring;
-  return make_error(ErrorId::kOpenSecret, path + " does not hold 64 hexadecimal digits and a newline",
-                    {{"next", "copy it from another machine; on loopback, remove it and start all nodes again"}});
+  return make_error(ErrorId::kOpenSecret, path + " does not contain 64 hexadecimal digits and a newline",
+                    {{"next", "copy it from another machine; on loopback, remove it and restart all nodes"}});
 }
 
 StatusOr<io::KeyRing> open_secret(const std::string& path, io::Random* random) {
@@ -55,8 +57,8 @@ StatusOr<ClusterFolder> find_cluster(const std::string& given, const Environment
   if (state.starts_with('/')) return ClusterFolder{io::absolute_path(state + "/rainstorm-cluster", "/")};
   const std::string home = environment("HOME").value_or("");
   if (home.starts_with('/')) return ClusterFolder{io::absolute_path(home + "/.local/state/rainstorm-cluster", "/")};
-  return make_error(ErrorId::kUsage, "nothing says which cluster is meant",
-                    {{"next", "set RAINSTORM_CLUSTER to its folder, or HOME"}});
+  return make_error(ErrorId::kUsage, "could not determine the cluster directory",
+                    {{"next", "set RAINSTORM_CLUSTER to the cluster directory, or set HOME"}});
 }
 
 bool valid_node_name(std::string_view name) {
@@ -112,15 +114,16 @@ StatusOr<std::unique_ptr<io::File>> lock_node(const NodePaths& node, io::Directo
   const StatusOr<int64_t> holder = lock_soon(file->get(), "rainstorm node\n");
   if (!holder.ok()) return folder_refused(node.folder, holder.status());
   if (*holder == 0) return file;
-  return make_error(ErrorId::kNodeBusy, absl::StrCat("a node works in ", node.folder, " already: process ", *holder),
-                    {{"next", "end that one, or choose another --name"}});
+  return make_error(ErrorId::kNodeBusy,
+                    absl::StrCat("a node is already running in ", node.folder, ": process ", *holder),
+                    {{"next", "stop that node, or choose another --name"}});
 }
 
 Status cluster_denied(const ClusterFolder& cluster, const Status& why) {
   RS_CHECK(!why.ok(), "there is a reason");
   return make_error(ErrorId::kClusterDenied,
-                    absl::StrCat("the cluster in ", cluster.path, " is another user's: ", why.message()),
-                    {{"next", "become that user, or name another folder with --cluster"}});
+                    absl::StrCat("the cluster in ", cluster.path, " belongs to another user: ", why.message()),
+                    {{"next", "run the command as that user, or choose another directory with --cluster"}});
 }
 
 Status folder_refused(const std::string& path, const Status& why) {
@@ -130,8 +133,10 @@ Status folder_refused(const std::string& path, const Status& why) {
     case absl::StatusCode::kAlreadyExists:
     case absl::StatusCode::kFailedPrecondition:
       if (error_id(why)) return why;
-      return make_error(ErrorId::kNodeFolder, absl::StrCat("the folder ", path, " can't be used: ", why.message()),
-                        {{"next", "name another one with --dir, or have the rights changed"}});
+      return make_error(
+          ErrorId::kNodeFolder, absl::StrCat("could not use directory ", path, ": ", why.message()),
+          {{"next",
+            "fix its permissions, or choose another directory (--dir; --cluster for node init and node join)"}});
     default:
       return why;
   }

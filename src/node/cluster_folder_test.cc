@@ -7,6 +7,9 @@
 #include "io/real/scratch_folder.h"
 #include "io/real/signals.h"
 #include "io/sim/random.h"
+#include "node/config.h"
+#include "node/dev_cluster.h"
+#include "node/machines/node_keys.h"
 
 namespace rs {
 namespace {
@@ -42,6 +45,34 @@ class ClusterFolderTest : public testing::Test {
   std::unique_ptr<io::Directory> directory_ = io::real_directory();
   io::SimRandom random_{1, "secrets"};
 };
+
+bool advises(const Status& error, const std::string& words) {
+  for (const auto& [name, text] : report_of(error).details)
+    if (name == "next") return text.find(words) != std::string::npos;
+  return false;
+}
+
+// Without --dir, the command would stop the default cluster instead.
+TEST_F(ClusterFolderTest, TheAdviceToStopADevClusterNamesIt) {
+  EXPECT_TRUE(advises(dev_runs_already(cluster_, 1), "rainstorm dev stop --dir " + cluster_.path));
+}
+
+// On a machine that is set up, `node init` refers to `node start`, which fails with this error again.
+TEST_F(ClusterFolderTest, TheAdviceForAMissingKeyCoversAMachineThatIsSetUp) {
+  NodeConfig config;
+  config.cluster = cluster_;
+  config.listen = io::parse_endpoint("10.0.0.2:7001").value();
+  const Status missing = require_key(config, directory_.get());
+  ASSERT_EQ(error_id(missing), ErrorId::kNoClusterKey);
+  EXPECT_TRUE(advises(missing, "copy the key"));
+}
+
+// `node init` and `node join` do not accept --dir.
+TEST_F(ClusterFolderTest, TheAdviceForAnUnusableDirectoryNamesBothOptions) {
+  const Status refused = folder_refused(cluster_.path, absl::PermissionDeniedError("Permission denied"));
+  EXPECT_TRUE(advises(refused, "--dir"));
+  EXPECT_TRUE(advises(refused, "--cluster"));
+}
 
 TEST_F(ClusterFolderTest, SecretsAreMadeOnce) {
   EXPECT_EQ(read_token(cluster_).status().code(), absl::StatusCode::kNotFound);

@@ -34,7 +34,7 @@ Status not_an_endpoint(const Status& why) {
 Status set_listen(const std::string& text, NodeConfig* to) {
   const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
-  if (endpoint->kind == io::Endpoint::Kind::kUnix) return bad(text + ": nodes meet at an address with a port");
+  if (endpoint->kind == io::Endpoint::Kind::kUnix) return bad(text + ": expected an address with a port");
   to->listen = *endpoint;
   return Ok();
 }
@@ -45,7 +45,7 @@ Status set_endpoints(const std::string& text, std::vector<io::Endpoint>* to) {
     const std::string each(absl::StripAsciiWhitespace(word));
     const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(each);
     if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
-    if (endpoint->kind != io::Endpoint::Kind::kUnix && endpoint->port == 0) return bad(each + ": its port is missing");
+    if (endpoint->kind != io::Endpoint::Kind::kUnix && endpoint->port == 0) return bad(each + ": missing port");
     to->push_back(*endpoint);
   }
   return to->size() <= kMostEndpoints ? Ok() : bad(absl::StrCat("more than ", kMostEndpoints, " addresses"));
@@ -57,14 +57,14 @@ Status check_same_reach(const io::Endpoint& other, const NodeConfig& config) {
       (!io::is_remote(other) || other.kind == config.listen.kind))
     return Ok();
   return make_error(ErrorId::kNodeWide,
-                    absl::StrCat(other.text(), " does not go with listen ", config.listen.text(),
-                                 ": all nodes are on loopback, or all use TLS on addresses of one IP version"));
+                    absl::StrCat(other.text(), " is incompatible with listen ", config.listen.text(),
+                                 ": either all nodes use loopback, or all use TLS with the same IP version"));
 }
 
 Status set_join(const std::string& text, NodeConfig* to) {
   RS_RETURN_IF_ERROR(set_endpoints(text, &to->join));
   for (const io::Endpoint& seed : to->join)
-    if (seed.kind == io::Endpoint::Kind::kUnix) return bad(seed.text() + ": a seed is an address with a port");
+    if (seed.kind == io::Endpoint::Kind::kUnix) return bad(seed.text() + ": a seed must be an address with a port");
   for (const io::Endpoint& seed : to->join) RS_RETURN_IF_ERROR(check_same_reach(seed, *to));
   return Ok();
 }
@@ -74,7 +74,7 @@ Status set_api(const std::string& text, NodeConfig* to) {
   const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
   if (endpoint->kind == io::Endpoint::Kind::kUnix)
-    return bad(text + ": the socket of the node's folder is always there");
+    return bad(text + ": expected a TCP address; the node always serves the API on its own Unix socket");
   to->api = *endpoint;
   return Ok();
 }
@@ -83,33 +83,36 @@ Status set_meta_host(const std::string& text, NodeConfig* to) {
   if (text.empty()) return to->meta_host.reset(), Ok();
   const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
-  if (endpoint->port == 0) return bad(text + ": the host is a node's address with a port");
+  if (endpoint->port == 0) return bad(text + ": expected a node's address with a port");
   to->meta_host = *endpoint;
   return check_same_reach(*endpoint, *to);
 }
 
 Status set_meta_etcd(const std::string& text, NodeConfig* to) {
   const std::string bare = absl::StrReplaceAll(text, {{"http://", ""}});
-  if (bare.find("://") != bare.npos) return bad(text + ": only plain HTTP is spoken to an etcd, as 127.0.0.1:2379");
+  if (bare.find("://") != bare.npos)
+    return bad(text + ": only plain HTTP is supported for etcd, such as 127.0.0.1:2379");
   RS_RETURN_IF_ERROR(set_endpoints(bare, &to->meta_etcd));
   for (const io::Endpoint& at : to->meta_etcd)
     if (io::is_remote(at) && text.find("http://" + at.text()) == text.npos)
       return make_error(
           ErrorId::kNodeWide,
-          "there is no TLS to an etcd: use a member on this machine, or accept that by writing http://" + at.text());
+          "TLS to etcd is not supported: use a member on this machine, or allow plain HTTP by writing http://" +
+              at.text());
   if (to->meta_etcd.empty() || !to->meta_host) return Ok();
-  return bad("a cluster has one meta store, and meta.host names a node that keeps it");
+  return bad("cannot be combined with meta.host: a cluster has one meta store");
 }
 
 Status set_name(const std::string& text, NodeConfig* to) {
   to->name = text;
   if (valid_node_name(text)) return Ok();
   return bad("\"" + text +
-             "\" is no name of a node: 1-64 of A-Z a-z 0-9 . _ : -, no leading dot, not key, token, etcd or dev.lock");
+             "\" is not a valid node name: use 1-64 of A-Z a-z 0-9 . _ : -, with no leading dot; "
+             "key, token, etcd and dev.lock are reserved");
 }
 
 Status set_file_copies(const std::string& text, NodeConfig* to) {
-  if (text != "1" && text != "3") return bad("\"" + text + "\": a cluster keeps 3 copies of its files, or 1");
+  if (text != "1" && text != "3") return bad("\"" + text + "\": expected 1 or 3");
   to->file_copies = text == "1" ? 1 : 3;
   return Ok();
 }
@@ -117,7 +120,7 @@ Status set_file_copies(const std::string& text, NodeConfig* to) {
 Status set_cluster_name(const std::string& text, NodeConfig* to) {
   to->cluster_name = text;
   if (membership::valid_name(text)) return Ok();
-  return bad("\"" + text + "\" is no name of a cluster: 1-64 of A-Z a-z 0-9 . _ : -");
+  return bad("\"" + text + "\" is not a valid cluster name: use 1-64 of A-Z a-z 0-9 . _ : -");
 }
 
 template <class Value>
@@ -138,8 +141,8 @@ Status choose(const std::string& text, const Word<Value> (&words)[N], Value* to)
   }
   const std::string_view near = nearest(text, known);
   const std::string hint =
-      near.empty() ? "it is one of: " + all : absl::StrCat("did you mean \"", std::string(near), "\"?");
-  return bad("\"" + text + "\" is not known; " + hint);
+      near.empty() ? "expected one of: " + all : absl::StrCat("did you mean \"", std::string(near), "\"?");
+  return bad("unknown value \"" + text + "\"; " + hint);
 }
 
 Status set_protocol(const std::string& text, NodeConfig* to) {
@@ -147,7 +150,7 @@ Status set_protocol(const std::string& text, NodeConfig* to) {
   constexpr Word<Detector> kDetectors[] = {{"ping", Detector::kPing}, {"gossip", Detector::kGossip}};
   constexpr Word<bool> kSuspicions[] = {{"suspect", true}, {"nosuspect", false}};
   const std::vector<std::string> words = absl::StrSplit(text, ' ', absl::SkipEmpty());
-  if (words.empty() || words.size() > 2) return bad("\"" + text + "\": it is written as `ping suspect`");
+  if (words.empty() || words.size() > 2) return bad("\"" + text + "\": expected a protocol such as `ping suspect`");
   RS_RETURN_IF_ERROR(choose(words[0], kDetectors, &to->protocol.detector));
   return words.size() == 1 ? Ok() : choose(words[1], kSuspicions, &to->protocol.suspicion);
 }
@@ -169,16 +172,17 @@ Status read_size(const std::string& text, uint64_t* to) {
   uint64_t number = 0;
   const std::string unit(read_number(text, &number));
   int shift = 0;
-  if (unit.size() == text.size() || unit.empty()) return bad("\"" + text + "\": a size is a number and a unit: 16MiB");
+  if (unit.size() == text.size() || unit.empty())
+    return bad("\"" + text + "\": expected a number and a unit, such as 16MiB");
   RS_RETURN_IF_ERROR(choose(unit, kUnits, &shift));
-  if (number > (kMostSize >> shift)) return bad("\"" + text + "\": no size is above 1024GiB");
+  if (number > (kMostSize >> shift)) return bad("\"" + text + "\": the maximum size is 1024GiB");
   *to = number << shift;
   return Ok();
 }
 
 Status set_log_size(const std::string& text, NodeConfig* to) {
   RS_RETURN_IF_ERROR(read_size(text, &to->log_bytes));
-  return to->log_bytes >= kLeastLog ? Ok() : bad("\"" + text + "\": a log has at least 4KiB");
+  return to->log_bytes >= kLeastLog ? Ok() : bad("\"" + text + "\": the minimum log size is 4KiB");
 }
 
 Status set_file_free(const std::string& text, NodeConfig* to) {
@@ -188,9 +192,9 @@ Status set_file_free(const std::string& text, NodeConfig* to) {
 Status set_file_copy_rate(const std::string& text, NodeConfig* to) {
   constexpr std::string_view kSecond = "/s";
   const bool rate = text.ends_with(kSecond);
-  if (!rate) return bad("\"" + text + "\": a rate is a size a second: 100MiB/s");
+  if (!rate) return bad("\"" + text + "\": expected a size per second, such as 100MiB/s");
   RS_RETURN_IF_ERROR(read_size(text.substr(0, text.size() - kSecond.size()), &to->file_copy_bytes_per_s));
-  return to->file_copy_bytes_per_s > 0 ? Ok() : bad("\"" + text + "\": copies that never come protect nothing");
+  return to->file_copy_bytes_per_s > 0 ? Ok() : bad("\"" + text + "\": the rate must be greater than 0");
 }
 
 // "85% 95%"
@@ -200,12 +204,12 @@ Status set_file_full(const std::string& text, NodeConfig* to) {
   bool good = words.size() == 2;
   for (size_t i = 0; good && i < 2; ++i) good = read_number(words[i], parts[i]) == "%" && *parts[i] <= 100;
   if (good && *parts[0] <= *parts[1]) return Ok();
-  return bad("\"" + text + "\": two parts of the disk, as 85% 95%");
+  return bad("\"" + text + "\": expected two ascending percentages, such as 85% 95%");
 }
 
 Status set_log_files(const std::string& text, NodeConfig* to) {
   if (text.empty() || !read_number(text, &to->log_files).empty() || to->log_files < 0 || to->log_files > kMostLogFiles)
-    return bad("\"" + text + "\": a number of files from 0 to 100");
+    return bad("\"" + text + "\": expected a number from 0 to 100");
   return Ok();
 }
 
@@ -213,7 +217,7 @@ Status set_task_ports(const std::string& text, NodeConfig* to) {
   const std::string_view rest = read_number(text, &to->first_task_port);
   const bool read = rest.starts_with('-') && read_number(rest.substr(1), &to->last_task_port).empty();
   if (read && to->first_task_port > 0 && to->first_task_port < to->last_task_port) return Ok();
-  return bad("\"" + text + "\": a range of ports, as 7100-7499");
+  return bad("\"" + text + "\": expected a port range, such as 7100-7499");
 }
 
 Status set_nothing(const std::string&, NodeConfig*) { return Ok(); }  // dir: read before all others
@@ -280,7 +284,8 @@ class ConfigReader {
     const Given dir = given(row("dir"));
     StatusOr<ClusterFolder> cluster = find_cluster(dir.text, sources_.environment, sources_.working_directory);
     if (!cluster.ok())
-      return make_error(ErrorId::kNodeConfig, "dir: nothing says where the cluster's folder is", {{"next", "--dir D"}});
+      return make_error(ErrorId::kNodeConfig, "dir: could not determine the cluster directory",
+                        {{"next", "specify it with --dir"}});
     config_.cluster = *std::move(cluster);
     return Ok();
   }
@@ -293,14 +298,15 @@ class ConfigReader {
     RS_RETURN_IF_ERROR(read_file(path));
     for (const FileSetting& setting : file_) {
       if (setting.name == "dir" || setting.name == "name")
-        return fault(setting.name_place, setting.name + " tells where this file is, so it can't stand in it");
+        return fault(setting.name_place,
+                     setting.name + " determines the location of this file and cannot be set in it");
     }
     return Ok();
   }
 
   Status read_file(const std::string& path) {
     const StatusOr<std::string> text = read_whole(path, kMostFileBytes, sources_.directory);
-    if (!text.ok()) return fault("the configuration", std::string(text.status().message()));
+    if (!text.ok()) return fault("could not read the configuration", std::string(text.status().message()));
     StatusOr<std::vector<FileSetting>> settings = parse_settings(path, *text);
     if (!settings.ok()) return settings.status();
     file_ = *std::move(settings);
@@ -313,7 +319,7 @@ class ConfigReader {
                                              (near.empty() ? "" : "; did you mean \"" + near + "\"?"));
       }
       if (setting.is_list && setting.name != "join" && setting.name != "meta.etcd")
-        return fault(setting.place, setting.name + " is no list");
+        return fault(setting.place, setting.name + " does not accept a list");
     }
     return Ok();
   }
@@ -325,7 +331,7 @@ class ConfigReader {
     RS_CHECK(setter != std::end(kSetters), "each setting is read somehow");
     config_.values.push_back({std::string(row.name), found.text, found.origin});
     if (row.name == "name" && found.origin == "default" && config_.listen.port == 0)
-      return fault("name", "a node on any free port needs one: --name n1");
+      return fault("name", "required when listening on port 0, for example --name n1");
     const Status status = setter->set(found.text, &config_);
     if (status.ok()) return Ok();
     const ErrorReport report = report_of(status);
@@ -333,7 +339,7 @@ class ConfigReader {
   }
 
   static Status fault(const std::string& place, const std::string& what, ErrorId id = ErrorId::kNodeConfig) {
-    return make_error(id, place + ": " + what, {{"next", "rainstorm help node-config"}});
+    return make_error(id, place + ": " + what, {{"next", "see `rainstorm help node-config`"}});
   }
 
   const ConfigSources& sources_;
@@ -345,24 +351,28 @@ class ConfigReader {
 const std::vector<SettingRow>& setting_rows() {
   // listen stands before name, which takes its default from it; meta.host before meta.etcd, which excludes it.
   static const auto& rows = *new std::vector<SettingRow>{
-      {"dir", "RAINSTORM_CLUSTER", "", false, "the cluster's folder"},
-      {"listen", "RAINSTORM_LISTEN", "127.0.0.1:7001", false, "where other nodes reach this one; port 0: any"},
-      {"name", "RAINSTORM_NODE", "", false, "for people, and of the node's folder; else as listen"},
-      {"join", "RAINSTORM_JOIN", "", false, "addresses of nodes that know the cluster"},
-      {"api", "RAINSTORM_API", "none", false, "TCP address of the API, besides the socket"},
-      {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "where tasks listen, unless listen is loopback"},
-      {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes of another one are not spoken to"},
-      {"meta.host", "RAINSTORM_META_HOST", "", false, "node that keeps the meta store; else the nodes agree on one"},
+      {"dir", "RAINSTORM_CLUSTER", "", false, "cluster directory"},
+      {"listen", "RAINSTORM_LISTEN", "127.0.0.1:7001", false,
+       "address at which other nodes reach this one; port 0: any free port"},
+      {"name", "RAINSTORM_NODE", "", false, "name of the node and of its directory; default: the listen address"},
+      {"join", "RAINSTORM_JOIN", "", false, "addresses of seed nodes"},
+      {"api", "RAINSTORM_API", "none", false, "TCP address of the API, in addition to the Unix socket"},
+      {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "port range for tasks, unless listen is loopback"},
+      {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes with a different cluster name are ignored"},
+      {"meta.host", "RAINSTORM_META_HOST", "", false, "node that hosts the meta store; default: the nodes elect one"},
       {"meta.etcd", "RAINSTORM_META_ETCD", "", false,
-       "addresses of an etcd that is the meta store; else a node keeps it"},
-      {"files.copies", "RAINSTORM_FILES_COPIES", "3", false, "replicas of each file: 3, or 1; as the cluster was made"},
-      {"files.copy-rate", "RAINSTORM_FILES_COPY_RATE", "100MiB/s", false, "at most, of copies to new replicas"},
-      {"files.free", "RAINSTORM_FILES_FREE", "2GiB", false, "with less free space on its disk: no new files"},
-      {"files.full", "RAINSTORM_FILES_FULL", "85% 95%", false, "of its disk: then no new files, and no appends"},
-      {"protocol", "RAINSTORM_PROTOCOL", "ping suspect", false, "until it is switched: rainstorm node protocol"},
+       "etcd endpoints to use as the meta store; default: a node hosts it"},
+      {"files.copies", "RAINSTORM_FILES_COPIES", "3", false,
+       "replicas of each file, 3 or 1; fixed at cluster creation"},
+      {"files.copy-rate", "RAINSTORM_FILES_COPY_RATE", "100MiB/s", false, "maximum rate of copying to new replicas"},
+      {"files.free", "RAINSTORM_FILES_FREE", "2GiB", false, "free disk space below which new files are rejected"},
+      {"files.full", "RAINSTORM_FILES_FULL", "85% 95%", false,
+       "disk usage at which new files, then appends, are rejected"},
+      {"protocol", "RAINSTORM_PROTOCOL", "ping suspect", false,
+       "initial protocol; change it with rainstorm node protocol"},
       {"log.level", "RAINSTORM_LOG_LEVEL", "info", true, "debug, info, warn, error"},
-      {"log.size", "RAINSTORM_LOG_SIZE", "16MiB", true, "of a log file before a new one begins"},
-      {"log.files", "RAINSTORM_LOG_FILES", "4", true, "old log files that are kept"},
+      {"log.size", "RAINSTORM_LOG_SIZE", "16MiB", true, "size at which the log file is rotated"},
+      {"log.files", "RAINSTORM_LOG_FILES", "4", true, "number of rotated log files to keep"},
   };
   return rows;
 }

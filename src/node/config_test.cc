@@ -84,7 +84,7 @@ TEST_F(ConfigTest, TheFileInTheNodesFolderIsRead) {
   EXPECT_EQ(value(*config, "join").value, "127.0.0.1:1,[::1]:2");
   world_.disk.put("/c/n1/config.yaml", "name: n2\n");
   EXPECT_EQ(said(read_config(sources_)),
-            "/c/n1/config.yaml:1:1: name tells where this file is, so it can't stand in it");
+            "/c/n1/config.yaml:1:1: name determines the location of this file and cannot be set in it");
 }
 
 TEST_F(ConfigTest, TheMetaStoreIsAnEtcdOrOnANode) {
@@ -92,11 +92,11 @@ TEST_F(ConfigTest, TheMetaStoreIsAnEtcdOrOnANode) {
   ASSERT_TRUE(config.ok()) << config.status();
   ASSERT_EQ(config->meta_etcd.size(), 2u);
   EXPECT_EQ(config->meta_etcd[1].text(), "unix:/s");
-  EXPECT_EQ(
-      said(file("meta: { etcd: 'https://127.0.0.1:2379' }\n")),
-      "/w/node.yaml:1:15: meta.etcd: https://127.0.0.1:2379: only plain HTTP is spoken to an etcd, as 127.0.0.1:2379");
+  EXPECT_EQ(said(file("meta: { etcd: 'https://127.0.0.1:2379' }\n")),
+            "/w/node.yaml:1:15: meta.etcd: https://127.0.0.1:2379: only plain HTTP is supported for etcd, such as "
+            "127.0.0.1:2379");
   EXPECT_EQ(said(file("meta:\n  host: 127.0.0.1:1\n  etcd: 127.0.0.1:2\n")),
-            "/w/node.yaml:3:9: meta.etcd: a cluster has one meta store, and meta.host names a node that keeps it");
+            "/w/node.yaml:3:9: meta.etcd: cannot be combined with meta.host: a cluster has one meta store");
 }
 
 TEST_F(ConfigTest, ErrorsHaveTheirPlaceAndASuggestion) {
@@ -106,15 +106,15 @@ TEST_F(ConfigTest, ErrorsHaveTheirPlaceAndASuggestion) {
   EXPECT_EQ(said(file("log: { levl: info }\n")),
             "/w/node.yaml:1:8: unknown setting \"log.levl\"; did you mean \"log.level\"?");
   EXPECT_EQ(said(file("log:\n  level: inf\n")),
-            "/w/node.yaml:2:10: log.level: \"inf\" is not known; did you mean \"info\"?");
+            "/w/node.yaml:2:10: log.level: unknown value \"inf\"; did you mean \"info\"?");
   EXPECT_EQ(said(file("name: a\nname: b\n")), "/w/node.yaml:2:1: name is set twice, first at /w/node.yaml:1:1");
-  EXPECT_EQ(said(file("name: [a]\n")), "/w/node.yaml:1:7: name is no list");
-  EXPECT_EQ(said(file("join: [[a]]\n")), "/w/node.yaml:1:8: join is a list of plain values");
+  EXPECT_EQ(said(file("name: [a]\n")), "/w/node.yaml:1:7: name does not accept a list");
+  EXPECT_EQ(said(file("join: [[a]]\n")), "/w/node.yaml:1:8: join must be a list of plain values");
   EXPECT_EQ(said(file("name:\n")), "/w/node.yaml:1:1: name has no value");
-  EXPECT_EQ(said(file("just words\n")), "/w/node.yaml:1:1: settings are written NAME: VALUE");
-  EXPECT_EQ(said(file("a: { b: { c: 1 } }\n")), "/w/node.yaml:1:9: maps do not go so deep");
-  EXPECT_EQ(said(file("name: a\n---\nname: b\n")), "/w/node.yaml:2:1: a second document begins; one is read");
-  EXPECT_EQ(said(file(",")), "/w/node.yaml:1:1: a second document begins; one is read");
+  EXPECT_EQ(said(file("just words\n")), "/w/node.yaml:1:1: expected settings of the form NAME: VALUE");
+  EXPECT_EQ(said(file("a: { b: { c: 1 } }\n")), "/w/node.yaml:1:9: settings are nested too deeply");
+  EXPECT_EQ(said(file("name: a\n---\nname: b\n")), "/w/node.yaml:2:1: only one YAML document is allowed");
+  EXPECT_EQ(said(file(",")), "/w/node.yaml:1:1: only one YAML document is allowed");
   EXPECT_EQ(said(file("name: a\n]\n")), "/w/node.yaml:2:1: illegal flow end");
   EXPECT_NE(said(file("name: [a\n")).find("/w/node.yaml:2:1: "), std::string::npos);
   EXPECT_NE(said(file(std::string(70'000, '#'))).find("too long"), std::string::npos);
@@ -205,7 +205,7 @@ TEST_F(ConfigTest, RealAddresses) {
 
 TEST_F(ConfigTest, AnyPortNeedsAName) {
   sources_.options["listen"] = "127.0.0.1:0";
-  EXPECT_EQ(said(read_config(sources_)), "name: a node on any free port needs one: --name n1");
+  EXPECT_EQ(said(read_config(sources_)), "name: required when listening on port 0, for example --name n1");
   sources_.options["name"] = "n1";
   EXPECT_EQ(said(read_config(sources_)), "fine");
 }

@@ -50,9 +50,9 @@ void CopyCheck::stay_out(const membership::Member& original, std::vector<io::End
                          const std::function<void(const Status&)>& tell) {
   RS_CHECK(original.id.node == self.id.node, "both claim to be one node");
   RS_CHECK(self.id.generation <= original.id.generation, "the copy does not take the original's place");
-  const std::string text = membership::Duplicates::Pair{.members = {original, self}}.text() + " have one identity";
-  const Status why = make_error(ErrorId::kNodeBusy, text + ": the copy stays out of the cluster",
-                                {{"next", "stop this node, remove " + paths.folder + ", and start it again"}});
+  const std::string text = membership::Duplicates::Pair{.members = {original, self}}.text() + " have the same identity";
+  const Status why = make_error(ErrorId::kNodeBusy, text + ": the copy cannot join the cluster",
+                                {{"next", "stop this node, remove " + paths.folder + ", and restart the node"}});
   log_event(LogLevel::kWarn, "duplicate", {{"node", original.name}, {"detail", text}});
   RefusingApi api(paths, why);
   if (tell) tell(why);

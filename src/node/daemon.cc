@@ -32,8 +32,8 @@ constexpr int64_t kSignalPollNs = 100'000'000;
 
 Status cannot_listen(const io::Endpoint& at, const Status& why) {
   if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
-  return make_error(ErrorId::kNodeListen, absl::StrCat("can't listen at ", at.text(), ": ", why.message()),
-                    {{"next", "end what listens there, or choose another address with --listen"}});
+  return make_error(ErrorId::kNodeListen, absl::StrCat("could not listen on ", at.text(), ": ", why.message()),
+                    {{"next", "stop the process that uses this address, or choose another address with --listen"}});
 }
 
 // Whichever comes first; `most_ns` is the latest.
@@ -63,7 +63,7 @@ class Daemon final : public io::Loop, public StatusService {
     tell_ready();
     runner_->start(this, "node");
     runner_->join();
-    log_event(LogLevel::kInfo, "node stops");
+    log_event(LogLevel::kInfo, "node stopped");
     return failed_;
   }
 
@@ -94,12 +94,12 @@ class Daemon final : public io::Loop, public StatusService {
     for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
-      now.warnings.push_back(absl::StrCat("drops ", drop * 100, " % of the datagrams it receives"));
+      now.warnings.push_back(absl::StrCat("dropping ", drop * 100, " % of received datagrams"));
     now.warnings.insert(now.warnings.end(), options_.warnings.begin(), options_.warnings.end());
     for (const std::string& pair : members.view()->duplicates)
-      now.warnings.push_back(pair + " have one identity: stop the copy, and start it with an empty folder");
+      now.warnings.push_back(pair + " have the same identity: stop the copy and restart it with an empty directory");
     if (!members.unsaved().empty())
-      now.warnings.push_back("is no member until it can write its generation: " + members.unsaved());
+      now.warnings.push_back("cannot join the cluster until its generation is saved: " + members.unsaved());
     if (const std::string meta = meta_->warning(); !meta.empty()) now.warnings.push_back(meta);
     for (std::string& warning : core_->files().warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : core_->jobs().warnings()) now.warnings.push_back(std::move(warning));
@@ -140,7 +140,7 @@ class Daemon final : public io::Loop, public StatusService {
     const Status opened = open_log(target, config_.log_level);
     if (!opened.ok()) return folder_refused(paths_.log_root, absl::PermissionDeniedError(opened.message()));
     started_wall_ns_ = clock_->wall_ns();
-    log_event(LogLevel::kInfo, "node starts",
+    log_event(LogLevel::kInfo, "node starting",
               {{"version", options_.version},
                {"pid", io::own_pid()},
                {"name", config_.name},
@@ -302,7 +302,7 @@ class Daemon final : public io::Loop, public StatusService {
   void tell_ready() {
     RS_CHECK(!api_endpoints_.empty(), "who starts a node reads here where it is reached");
     const DaemonReady ready{member_api_->self(), paths_.folder, api_endpoints_, io::own_pid()};
-    log_event(LogLevel::kInfo, "node listens", {{"address", ready.self.address}, {"api", api_endpoints_.back()}});
+    log_event(LogLevel::kInfo, "node listening", {{"address", ready.self.address}, {"api", api_endpoints_.back()}});
     if (options_.ready) options_.ready(ready);
   }
 
@@ -335,7 +335,7 @@ class Daemon final : public io::Loop, public StatusService {
     stops_ = stops;
     stop_now_ = stopping_;
     if (!std::exchange(stopping_, true)) {
-      log_event(LogLevel::kInfo, "node leaves", {{"signal", io::last_signal()}});
+      log_event(LogLevel::kInfo, "node leaving", {{"signal", io::last_signal()}});
       files().host().end();
       MemberHost& members = core_->members();
       stop_now_ = !members.leave().ok() && members.view()->presence != membership::Presence::kLeaving;
@@ -345,22 +345,22 @@ class Daemon final : public io::Loop, public StatusService {
   void reload() {
     const StatusOr<NodeConfig> read = read_config(options_.sources);
     if (!read.ok()) {
-      log_event(LogLevel::kError, "configuration is kept as it was", {{"reason", report_of(read.status()).message}});
+      log_event(LogLevel::kError, "configuration not reloaded", {{"reason", report_of(read.status()).message}});
       return;
     }
     restart_needed_.clear();
     for (const ConfigChange& change : changes(config_, *read)) {
-      log_event(LogLevel::kInfo, "configuration changes",
+      log_event(LogLevel::kInfo, "setting changed",
                 {{"setting", change.name},
                  {"before", change.before},
                  {"after", change.after},
                  {"effect", change.live ? "applied" : "needs a restart"}});
-      if (!change.live) restart_needed_.push_back(change.name + " changed in the configuration: it needs a restart");
+      if (!change.live) restart_needed_.push_back(change.name + " changed in the configuration and needs a restart");
     }
     set_log_level(read->log_level);
     limit_log(read->log_bytes, read->log_files);
     config_.take_live(*read);
-    log_event(LogLevel::kInfo, "configuration is read");
+    log_event(LogLevel::kInfo, "configuration reloaded");
   }
 
   const DaemonOptions& options_;

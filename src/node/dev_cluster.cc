@@ -48,8 +48,8 @@ StatusOr<std::unique_ptr<DevCluster>> DevCluster::open(const ClusterFolder& clus
 
 Status dev_runs_already(const ClusterFolder& cluster, int64_t holder) {
   return make_error(ErrorId::kDevClusterRuns,
-                    absl::StrCat("a cluster runs in ", cluster.path, " already: process ", holder),
-                    {{"next", "rainstorm dev stop, or choose another --dir"}});
+                    absl::StrCat("a cluster is already running in ", cluster.path, ": process ", holder),
+                    {{"next", "run `rainstorm dev stop --dir " + cluster.path + "`, or choose another --dir"}});
 }
 
 Status make_dev_folder(const ClusterFolder& cluster, io::Directory* directory) {
@@ -90,8 +90,9 @@ Status DevCluster::start(int nodes, DevMeta store) {
     RS_RETURN_IF_ERROR(await_ready(&node));
     const Status refusal = refusal_of(cluster_.node(name));
     if (!refusal.ok())
-      return make_error(ErrorId::kDevStart, absl::StrCat("node ", name, " did not start"),
-                        {{"stderr", report_of(refusal).message}, {"next", "mend that, and start the cluster again"}});
+      return make_error(
+          ErrorId::kDevStart, absl::StrCat("node ", name, " did not start"),
+          {{"stderr", report_of(refusal).message}, {"next", "fix the problem and start the cluster again"}});
   }
   return Ok();
 }
@@ -133,8 +134,9 @@ Status DevCluster::await_ready(Running* node) {
       for (int i = 0; i < kLastWordsNaps && !node->child->exit().exited; ++i) io::nap_ns(kNapNs);
       const std::string words = node->child->stderr_tail();
       node->child.reset();
-      return make_error(ErrorId::kDevStart, absl::StrCat("node ", node->node.name, " did not start"),
-                        {{"stderr", words}, {"next", "look into " + cluster_.node(node->node.name).log}});
+      return make_error(
+          ErrorId::kDevStart, absl::StrCat("node ", node->node.name, " did not start"),
+          {{"stderr", words}, {"next", "fix the error above; for details, see " + cluster_.node(node->node.name).log}});
     }
     io::nap_ns(kNapNs / 10);
   }

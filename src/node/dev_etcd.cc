@@ -45,20 +45,21 @@ StatusOr<DevMetaChoice> choose_dev_meta(const ClusterFolder& cluster, int nodes,
   const bool has_embedded = directory->stat(cluster.node("n1").folder + "/meta").ok();
   RS_CHECK(nodes > 0, "a cluster has nodes");
   if ((has_etcd && wanted == DevMeta::kEmbedded) || (!has_etcd && has_embedded && wanted == DevMeta::kEtcd))
-    return make_error(ErrorId::kUsage,
-                      absl::StrCat("the cluster in ", cluster.path, " keeps its meta store ",
-                                   has_etcd ? "in an etcd" : "on its first node", ": another one would know no file"),
-                      {{"next", "leave --meta out, or choose another --dir"}});
+    return make_error(
+        ErrorId::kUsage,
+        absl::StrCat("the cluster in ", cluster.path, " keeps its meta store ",
+                     has_etcd ? "in etcd" : "on its first node", "; a different store would not contain its files"),
+        {{"next", "omit --meta, or choose another --dir"}});
   if (!has_etcd && (has_embedded || wanted == DevMeta::kEmbedded)) return DevMetaChoice{};
   if (!has_etcd && wanted == DevMeta::kUsual && nodes < kLeastNodes) return DevMetaChoice{};
   if (installed(environment, directory.get())) return DevMetaChoice{DevMeta::kEtcd, ""};
   if (has_etcd || wanted == DevMeta::kEtcd)
-    return make_error(ErrorId::kDevStart, "etcd, which keeps the meta store, is not installed", {{"next", kInstall}});
-  return DevMetaChoice{
-      DevMeta::kEmbedded,
-      absl::StrCat("etcd is not installed, so node n1 keeps the meta store: while it is down files get "
-                   "no new replicas. For the next cluster: ",
-                   kInstall)};
+    return make_error(ErrorId::kDevStart, "etcd is required for the meta store but is not installed",
+                      {{"next", absl::StrCat("install it: ", kInstall)}});
+  return DevMetaChoice{DevMeta::kEmbedded,
+                       absl::StrCat("etcd is not installed, so node n1 hosts the meta store, and files get "
+                                    "no new replicas while n1 is down. To use etcd in the next cluster: ",
+                                    kInstall)};
 }
 
 std::string DevEtcd::endpoint(const ClusterFolder& cluster) {
@@ -84,7 +85,7 @@ Status DevEtcd::start() {
   if (!lock.ok()) return lock.status();
   const StatusOr<int64_t> holder = (*lock)->lock("");
   if (!holder.ok()) return holder.status();
-  if (*holder != 0) return absl::UnavailableError("the one of an earlier cluster has not ended yet");
+  if (*holder != 0) return absl::UnavailableError("the etcd of an earlier cluster is still running");
   StatusOr<std::unique_ptr<io::Child>> child =
       children_.start({.argv = etcd_words(folder_), .stderr_path = folder_ + "/errors", .stdin_file = lock->get()});
   if (!child.ok()) return child.status();

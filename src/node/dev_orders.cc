@@ -30,8 +30,8 @@ bool eventually(Condition holds) {
 bool held(const std::string& lock) { return io::lock_holder(lock).value_or(0) != 0; }
 
 Status no_cluster(const ClusterFolder& cluster) {
-  return make_error(ErrorId::kNoDevCluster, "no cluster of `rainstorm dev cluster` runs in " + cluster.path,
-                    {{"next", "rainstorm dev cluster 3, or name the folder with --dir"}});
+  return make_error(ErrorId::kNoDevCluster, "no dev cluster is running in " + cluster.path,
+                    {{"next", "run `rainstorm dev cluster 3 --dir " + cluster.path + "`, or choose another --dir"}});
 }
 
 // kNoDevCluster, kClusterDenied.
@@ -44,17 +44,18 @@ Status expect_cluster(const ClusterFolder& cluster) {
 
 Status wrong_state(const std::string& name, std::string_view what) {
   return make_error(ErrorId::kDevNode, absl::StrCat("node ", name, " ", std::string(what)),
-                    {{"next", "rainstorm node ls shows the nodes"}});
+                    {{"next", "run `rainstorm node ls` to list the nodes"}});
 }
 
 Status wrong_process(const Status& why, const std::string& expected) {
   return make_error(ErrorId::kDevNode, absl::StrCat(why.message(), ", which is not ", expected, "; no signal was sent"),
-                    {{"next", "try again, as the user and in the container that started the cluster"}});
+                    {{"next", "retry as the user who started the cluster, in the same container"}});
 }
 
 Status slow(const std::string& what) {
-  return make_error(ErrorId::kTimedOut, absl::StrCat(what, " did not happen within ", kPatienceNs / kSecond, " s"),
-                    {{"next", "rainstorm node ls shows what there is; rainstorm dev stop ends it"}});
+  return make_error(
+      ErrorId::kTimedOut, absl::StrCat(what, " did not complete within ", kPatienceNs / kSecond, " s"),
+      {{"next", "check the nodes with `rainstorm node ls`, or run `rainstorm dev stop` with the same --dir"}});
 }
 
 io::ProcessOrder process_order(DevOrder order) {
@@ -85,31 +86,31 @@ std::vector<std::string> seen_alive(const ClusterFolder& cluster, const std::str
 
 Status order_dev_node(const ClusterFolder& cluster, const std::string& name, DevOrder order) {
   RS_RETURN_IF_ERROR(expect_cluster(cluster));
-  if (!valid_node_name(name)) return wrong_state(name, "can't be: that is no name of a node");
+  if (!valid_node_name(name)) return wrong_state(name, "does not exist: invalid node name");
   const std::string lock = cluster.node(name).lock;
   const Status ordered = io::order_holder(lock, process_order(order), {"node", "run"});
   if (absl::IsFailedPrecondition(ordered)) return wrong_process(ordered, "node " + name + " of this cluster");
-  if (ordered.code() == absl::StatusCode::kNotFound) return wrong_state(name, "does not run");
+  if (ordered.code() == absl::StatusCode::kNotFound) return wrong_state(name, "is not running");
   RS_RETURN_IF_ERROR(ordered);
   if (order != DevOrder::kKill || eventually([&] { return !held(lock); })) return Ok();
-  return slow("the end of " + name);
+  return slow("shutdown of " + name);
 }
 
 Status start_dev_node(const ClusterFolder& cluster, const std::string& name) {
   RS_RETURN_IF_ERROR(expect_cluster(cluster));
-  if (!valid_node_name(name)) return wrong_state(name, "can't be: that is no name of a node");
+  if (!valid_node_name(name)) return wrong_state(name, "does not exist: invalid node name");
   const NodePaths node = cluster.node(name);
-  if (held(node.lock)) return wrong_state(name, "runs already; one that is paused goes on by dev resume");
+  if (held(node.lock)) return wrong_state(name, "is already running; if it is paused, use `rainstorm dev resume`");
   const std::unique_ptr<io::Directory> directory = io::real_directory();
   RS_RETURN_IF_ERROR(make_durably(node.folder, directory.get()));
   const std::string request = node.folder + "/start";
   const auto file = directory->open(request, io::OpenMode::kCreate);
   if (!file.ok()) return folder_refused(node.folder, file.status());
   if (!eventually([&] { return !directory->stat(request).ok() || !held(cluster.dev_lock()); }))
-    return slow("the start of " + name);
+    return slow("startup of " + name);
   if (held(node.lock)) return Ok();
   return make_error(ErrorId::kDevStart, absl::StrCat("node ", name, " did not start"),
-                    {{"next", "look into " + node.errors}});
+                    {{"next", "see " + node.errors}});
 }
 
 Status stop_dev_cluster(const ClusterFolder& cluster) {
@@ -118,7 +119,7 @@ Status stop_dev_cluster(const ClusterFolder& cluster) {
   if (absl::IsFailedPrecondition(ordered)) return wrong_process(ordered, "the supervisor of this cluster");
   if (ordered.code() == absl::StatusCode::kNotFound) return no_cluster(cluster);
   RS_RETURN_IF_ERROR(ordered);
-  return eventually([&] { return !held(cluster.dev_lock()); }) ? Ok() : slow("the end of the cluster");
+  return eventually([&] { return !held(cluster.dev_lock()); }) ? Ok() : slow("shutdown of the cluster");
 }
 
 bool all_see_all(const ClusterFolder& cluster, const std::vector<std::string>& names) {
@@ -147,10 +148,10 @@ Status detach_dev_cluster(const ClusterFolder& cluster, const std::string& progr
   bool ready = false;
   const bool decided = eventually([&] { return (*ended)() || (ready = all_see_all(cluster, dev_names(nodes))); });
   if (ready) return Ok();
-  if (!decided) return slow("the start of the cluster");
+  if (!decided) return slow("startup of the cluster");
   constexpr size_t kMostWords = 4096;
   return make_error(ErrorId::kDevStart, "the cluster did not start",
                     {{"stderr", read_whole(errors, kMostWords, directory.get()).value_or("")},
-                     {"next", "is the disk full? without --detach it says on the terminal what is wrong"}});
+                     {"next", "check whether the disk is full, or run the command without --detach to see the error"}});
 }
 }  // namespace rs

@@ -11,9 +11,10 @@ namespace rs {
 bool wait_for_room(const NodePaths& node, const Status& refusal, const std::function<void(const Status&)>& tell) {
   RS_CHECK(absl::IsResourceExhausted(refusal), "waiting helps only against a lack of room");
   constexpr int kLongestSeconds = 30;  // A raised quota or a freed inode does not show as free space.
-  const Status why = make_error(
-      ErrorId::kNodeDiskFull, "the disk of " + node.folder + " is full: the node waits for room",
-      {{"where", std::string(refusal.message())}, {"next", "make room on that disk; the node then goes on by itself"}});
+  const Status why =
+      make_error(ErrorId::kNodeDiskFull, "the disk of " + node.folder + " is full: the node is waiting for free space",
+                 {{"where", std::string(refusal.message())},
+                  {"next", "free space on that disk; the node then resumes automatically"}});
   const io::DiskGauge disk = io::real_disk_gauge(node.folder);
   const uint64_t free = disk().free;
   const auto lock = lock_node(node, io::real_directory().get());

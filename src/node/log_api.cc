@@ -29,7 +29,8 @@ StatusOr<std::unique_ptr<LogStream>> LogApi::logs(const LogRequest& request) {
   StatusOr<std::unique_ptr<LogStream>> stream = tail_log(log_, request, directory_);
   if (stream.ok()) return stream;
   if (absl::IsNotFound(stream.status()))
-    return make_error(ErrorId::kLogGone, log_ + " is gone", {{"next", "send the node a SIGHUP: it begins a new one"}});
-  return make_error(ErrorId::kInternal, "the log can't be read: " + std::string(stream.status().message()));
+    return make_error(ErrorId::kLogGone, log_ + " no longer exists",
+                      {{"next", "send SIGHUP to the node to start a new log file"}});
+  return make_error(ErrorId::kInternal, "could not read the log: " + std::string(stream.status().message()));
 }
 }  // namespace rs

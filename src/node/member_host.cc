@@ -50,7 +50,7 @@ bool MemberHost::handle_own(io::ConnectionId connection, const io::NetEvent& eve
     if (!sent.ok()) end(connection, sent);
   } else if (const auto* received = std::get_if<io::Received>(&event)) {
     const bool answer = is_frame(received->frame, NodeFrame::kExchangeAnswer);
-    end(connection, answer ? StatusOr<std::string>(received->frame.body) : absl::DataLossError("no answer to it"));
+    end(connection, answer ? StatusOr<std::string>(received->frame.body) : absl::DataLossError("invalid response"));
   } else if (const auto* closed = std::get_if<io::Closed>(&event)) {
     end(connection, closed->why);
   }
@@ -75,7 +75,7 @@ void MemberHost::serve(const io::Received& received) {
 // A node that hangs takes questions and answers none, and its network says that it is there.
 void MemberHost::give_up() {
   while (!asking_.empty() && asking_.begin()->second.until_ns <= now_ns())
-    end(asking_.begin()->first, absl::DeadlineExceededError("no answer in time"));
+    end(asking_.begin()->first, absl::DeadlineExceededError("timed out"));
 }
 
 int64_t MemberHost::step() {
@@ -108,7 +108,8 @@ void MemberHost::apply(membership::Effects effects) {
 void MemberHost::keep(const NodeIdentity::Switch& switched) {
   const Status kept = deps_.identity.keep(switched);
   if (kept.ok()) return;
-  log_event(LogLevel::kError, "switch is not saved", {{"reason", std::string_view(std::string(kept.message()))}});
+  log_event(LogLevel::kError, "could not save the protocol switch",
+            {{"reason", std::string_view(std::string(kept.message()))}});
 }
 
 // True: a generation is durable, and the membership goes on with it. A generation is used when it is on disk. A disk
@@ -118,7 +119,8 @@ bool MemberHost::persist() {
   const Status saved = deps_.identity.raise_to(unsaved_->value);
   unsaved_why_ = std::string(saved.message());
   if (!saved.ok()) {
-    log_event(LogLevel::kError, "generation is not saved", {{"generation", unsaved_->value}, {"reason", unsaved_why_}});
+    log_event(LogLevel::kError, "could not save the generation",
+              {{"generation", unsaved_->value}, {"reason", unsaved_why_}});
     save_at_ns_ = now_ns() + kSaveAgainNs;
     return false;
   }

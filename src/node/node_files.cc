@@ -41,12 +41,12 @@ std::vector<std::string> NodeFiles::warnings() {
   const hydfs::Host& host = files_->host();
   if (host.copies() != host.options().copies)
     warnings.push_back(absl::StrCat("the cluster keeps ", host.copies(), host.copies() == 1 ? " replica" : " replicas",
-                                    " of each file, as it was founded; files.copies ", host.options().copies,
-                                    " of this node does not count"));
+                                    " of each file, as set at its creation; files.copies ", host.options().copies,
+                                    " on this node is ignored"));
   const hydfs::DiskState disk = host.disk_of(host.options().node);
   if (disk.room != hydfs::Room::kEnough)
-    warnings.push_back(absl::StrCat("the disk is ", disk.percent, " % full: no new files",
-                                    disk.room == hydfs::Room::kNoAppends ? ", and no appends" : ""));
+    warnings.push_back(absl::StrCat("the disk is ", disk.percent, " % full: accepting no new files",
+                                    disk.room == hydfs::Room::kNoAppends ? " and no appends" : ""));
   return warnings;
 }
 

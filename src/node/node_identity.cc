@@ -62,8 +62,10 @@ StatusOr<NodeIdentity> NodeIdentity::open(const std::string& folder, io::Directo
   }
   const bool damaged = bytes.status().code() == absl::StatusCode::kDataLoss || (bytes.ok() && !identity.read(*bytes));
   if (damaged) {
-    return make_error(ErrorId::kNodeIdentity, absl::StrCat("the identity ", folder, kName, " is damaged"),
-                      {{"next", "bring it back from a copy, or remove it: the node then is a new one"}});
+    return make_error(
+        ErrorId::kNodeIdentity, absl::StrCat("the identity file ", folder, kName, " is damaged"),
+        {{"next",
+          "restore it from a backup; if you remove it, the node starts as a new one and its replicas are lost"}});
   }
   if (!bytes.ok()) return bytes.status();
   return identity;

@@ -174,7 +174,7 @@ Status NodeMeta::choose(const io::Endpoint& host) {
     if (!host_) {
       if (const Status opened = open_store(); !opened.ok())
         return make_error(ErrorId::kMetaAway,
-                          absl::StrCat("the meta store can't be kept in ", store_folder_, ": ", opened.message()));
+                          absl::StrCat("could not open the meta store in ", store_folder_, ": ", opened.message()));
       start_store();
     }
     if (retired_) {
@@ -199,19 +199,19 @@ Status NodeMeta::choose(const io::Endpoint& host) {
 Status NodeMeta::recover(const std::vector<std::string>& without) {
   if (!guard_->connected() && (!options_.etcd.empty() || options_.host))
     return make_error(ErrorId::kMetaAway, report_of(guard_->health()).message,
-                      {{"next", "start the store first; it may be empty"}});
+                      {{"next", "start the meta store first; an empty one will do"}});
   for (const std::string& name : without)
     if (living_.contains(name))
       return make_error(ErrorId::kMetaRecover, name + " is alive",
-                        {{"next", "name only nodes that are gone for good"}});
+                        {{"next", "list only nodes that are permanently lost"}});
   if (!guard_->connected() && !survey_.complete())
     return make_error(ErrorId::kMetaRecover, "this node is still looking for the meta store", {{"next", "try again"}});
   const Uuid expected = offer().expects;
   for (const auto& [at, other] : survey_.offers())
     if (!guard_->accepted() && other.uses && expected != Uuid() && other.expects == expected)
       return make_error(ErrorId::kMetaRecover,
-                        absl::StrCat("the node at ", at.text(), " uses the cluster's meta store"),
-                        {{"next", "`rainstorm status` says why this node does not"}});
+                        absl::StrCat("the node at ", at.text(), " is still using the cluster's meta store"),
+                        {{"next", "run `rainstorm status` to see why this node is not using it"}});
   RS_RETURN_IF_ERROR(guard_->recover(without));
   return guard_->connected() ? Ok() : choose(options_.self);
 }
@@ -222,17 +222,17 @@ Status NodeMeta::absence(const io::MetaElection& election) const {
   for (const auto& [at, other] : election.offers) {
     if (!other.has_files && !other.uses) continue;
     const std::string id = other.expects == Uuid() ? "" : " " + uuid_text(other.expects);
-    return make_error(ErrorId::kMetaAway, "no node that answers keeps the cluster's meta store" + id,
+    return make_error(ErrorId::kMetaAway, "no reachable node hosts the cluster's meta store" + id,
                       {{"next",
-                        "start the node that keeps it, or set meta.etcd if it is an etcd; if it is lost, run "
+                        "start the node that hosts it, or set meta.etcd if it is in etcd; if it is lost, run "
                         "`rainstorm node recover-meta`"}});
   }
   std::string silent;
   for (const io::Endpoint& seed : options_.seeds)
     if (!election.offers.contains(seed))
-      absl::StrAppend(&silent, silent.empty() ? ": no answer from " : ", ", seed.text());
-  return make_error(ErrorId::kMetaAway, "the nodes have not agreed on who keeps the meta store" + silent,
-                    {{"next", "start the nodes of `join`, or give all nodes the same meta.host"}});
+      absl::StrAppend(&silent, silent.empty() ? ": no response from " : ", ", seed.text());
+  return make_error(ErrorId::kMetaAway, "the nodes have not agreed on a host for the meta store" + silent,
+                    {{"next", "start the nodes listed in `join`, or set the same meta.host on all nodes"}});
 }
 
 MetaWhere NodeMeta::where() const {
@@ -243,7 +243,8 @@ MetaWhere NodeMeta::where() const {
 }
 
 std::string NodeMeta::warning() {
-  if (journal_ && journal_->waits_for_room()) return "the meta store waits for room on this disk: " + store_folder_;
+  if (journal_ && journal_->waits_for_room())
+    return "the meta store is waiting for free space on this disk: " + store_folder_;
   const Status health = of_files().health();
   const bool judged = error_id(health) == ErrorId::kMetaRefused ||
                       (guard_->connected() && !guard_->accepted() && io::identity_in(copy_->keys()));
@@ -255,11 +256,11 @@ std::string NodeMeta::warning() {
   }
   for (const auto& [at, other] : survey_.offers())
     if (chosen_ == options_.self && other.hosts && other.process != process_ && (other.groups > 0 || options_.host))
-      return absl::StrCat("the nodes do not agree on one meta store: this node keeps ", uuid_text(offer().store),
-                          ", and ", at.text(), " keeps ", uuid_text(other.store),
-                          "; next: fetch the files of one of them, and start its nodes with empty folders");
+      return absl::StrCat("the nodes do not agree on one meta store: this node hosts ", uuid_text(offer().store),
+                          ", and ", at.text(), " hosts ", uuid_text(other.store),
+                          "; next: download the files of one store, then restart its nodes with empty directories");
   if (const Status copy = copy_->health(); !copy.ok())
-    return absl::StrCat("this node's copy of the meta store is not saved: ", copy.message());
+    return absl::StrCat("could not save this node's copy of the meta store: ", copy.message());
   return "";
 }
 

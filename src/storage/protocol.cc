@@ -130,13 +130,14 @@ std::string encode(StatusOr<Reply> reply) {
 StatusOr<Request> decode_request(std::string_view bytes) {
   Request request;
   if (decode_versioned(bytes, &request) && is_within_limits(request)) return request;
-  return make_error(ErrorId::kApiRequest, "a storage request is malformed, exceeds a limit, or is of another version");
+  return make_error(ErrorId::kApiRequest,
+                    "a storage request is malformed, exceeds a limit, or has an unsupported version");
 }
 
 StatusOr<Reply> decode_reply(std::string_view bytes) {
   std::variant<Failure, Reply> outcome;
   if (!decode_versioned(bytes, &outcome))
-    return make_error(ErrorId::kApiAnswer, "the reply to a storage request is malformed or of another version");
+    return make_error(ErrorId::kApiAnswer, "the reply to a storage request is malformed or has an unsupported version");
   const auto* failure = std::get_if<Failure>(&outcome);
   if (failure == nullptr) return std::get<Reply>(std::move(outcome));
   const ErrorRow* row = find_error(failure->number);

@@ -147,15 +147,15 @@ std::optional<int64_t> parse_duration_ns(std::string_view text) { return parse_q
 
 StatusOr<Retention> parse_retention(const std::vector<std::string>& limits) {
   RS_CHECK(!limits.empty(), "the caller applies the default");
-  const ErrorDetails next = {{"next", "give an age such as 7d, a size such as 10GB, one of each, or forever"}};
+  const ErrorDetails next = {{"next", "specify an age such as 7d, a size such as 10GB, one of each, or forever"}};
   Retention retention;
   if (limits.size() == 1 && limits[0] == "forever") return retention;
   for (const std::string& limit : limits) {
     const int64_t age_ns = parse_duration_ns(limit).value_or(0), bytes = parse_quantity(limit, kSizeUnits).value_or(0);
     if (limit == "forever" || (age_ns > 0 && retention.age_ns > 0) || (bytes > 0 && retention.bytes > 0))
-      return make_error(ErrorId::kBadValue, absl::StrCat("the retention ", limit, " contradicts another one"), next);
+      return make_error(ErrorId::kBadValue, absl::StrCat("the retention ", limit, " conflicts with another one"), next);
     if (age_ns == 0 && bytes == 0)
-      return make_error(ErrorId::kBadValue, absl::StrCat("\"", printable(limit), "\" is not a retention"), next);
+      return make_error(ErrorId::kBadValue, absl::StrCat("\"", printable(limit), "\" is not a valid retention"), next);
     retention.age_ns += age_ns;
     retention.bytes += static_cast<uint64_t>(bytes);
   }
@@ -176,10 +176,10 @@ Status check_stream_name(std::string_view name) {
   if (!name.empty() && name.size() <= kMaxNameBytes && is_alphanumeric(name[0]) &&
       std::ranges::all_of(name, is_allowed))
     return Ok();
-  return make_error(ErrorId::kStreamName, absl::StrCat("\"", printable(name), "\" cannot be the name of a stream"),
+  return make_error(ErrorId::kStreamName, absl::StrCat("\"", printable(name), "\" is not a valid stream name"),
                     {{"next", name.starts_with("stream:")
-                                  ? "leave out stream:, which only the text of a job needs"
-                                  : "use 1 to 100 letters, digits, dots, dashes and underscores, and begin with a "
+                                  ? "omit the prefix stream:, which is used only in pipelines"
+                                  : "use 1 to 100 letters, digits, dots, dashes and underscores, starting with a "
                                     "letter or a digit"}});
 }
 }  // namespace rs::storage

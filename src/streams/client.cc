@@ -57,8 +57,8 @@ class StreamCall final : public storage::Call {
       if (reply.kind == ReplyKind::kDone) return send(storage::Stat{target_});
       if (reply.verdict != hydfs::Verdict::Kind::kExists && !may_exist) return finish(missing_stream(target_.name));
       if (may_exist) return send(storage::Stat{{.name = target_.name}});
-      finish(make_error(ErrorId::kStreamExists, "the stream " + target_.name + " exists already",
-                        {{"name", target_.name}}));
+      finish(
+          make_error(ErrorId::kStreamExists, "stream " + target_.name + " already exists", {{"name", target_.name}}));
     });
   }
 

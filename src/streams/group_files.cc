@@ -49,7 +49,7 @@ Status GroupFiles::room_for(const hydfs::EntryHead& head) const {
   if (full.empty()) return Ok();
   return make_error(ErrorId::kFsNoSpace, "NO_SPACE: " + full,
                     {{"where", absl::StrCat("placement group ", group_.value)},
-                     {"next", "remove files or streams, or free space on that node"}});
+                     {"next", "remove files or streams, or free disk space on that node"}});
 }
 
 void GroupFiles::read(const Uuid& file, uint64_t offset, uint64_t end, Loaded loaded) {

@@ -57,7 +57,7 @@ Uuid journal_id(const Uuid& stream, uint64_t number) {
 }
 
 Status missing_stream(const std::string& name) {
-  return make_error(ErrorId::kStreamMissing, "there is no stream " + name,
-                    {{"name", name}, {"next", "rainstorm stream ls lists the streams"}});
+  return make_error(ErrorId::kStreamMissing, "stream " + name + " does not exist",
+                    {{"name", name}, {"next", "run `rainstorm stream ls` to list the streams"}});
 }
 }  // namespace rs::streams

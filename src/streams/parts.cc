@@ -72,6 +72,6 @@ void StagedParts::drop_idle(int64_t now_ns) {
 
 Status append_too_large() {
   return make_error(ErrorId::kStreamAppendSize,
-                    absl::StrCat("one append to a stream has at most ", storage::kMaxAppendBytes >> 20, " MiB"));
+                    absl::StrCat("an append to a stream is limited to ", storage::kMaxAppendBytes >> 20, " MiB"));
 }
 }  // namespace rs::streams

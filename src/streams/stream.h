@@ -26,7 +26,7 @@ struct Responder {
 
   void answer(StatusOr<storage::Reply> reply) const;  // Asks for confirmation before it reports a permanent error.
   void ask_for_confirmation() const { done({.kind = hydfs::Reply::Kind::kRefused}); }
-  void moved() const { done({.text = "waits for the stream's owner"}); }
+  void moved() const { done({.text = "waiting for the stream's owner"}); }
 };
 
 class Stream {

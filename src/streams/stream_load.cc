@@ -93,7 +93,7 @@ void Stream::fail(const Status& why) {
   failure_ = why;
   reload_ns_ = deps_.clock.now_ns() + (error_id(why) == ErrorId::kStreamDamaged ? kDamagedReloadNs : kReloadNs);
   if (!why.ok())
-    log_event(LogLevel::kWarn, "stream will be loaded again",
+    log_event(LogLevel::kWarn, "stream will be reloaded",
               {{"stream", identity_.name}, {"reason", report_of(why).message}});
 }
 

@@ -68,7 +68,7 @@ StatusOr<storage::Reply> Stream::open_writer(const storage::OpenWriter& request)
 }
 
 StatusOr<storage::Reply> Stream::close_writer(const storage::CloseWriter& request) {
-  if (request.writer.id == Uuid()) return make_error(ErrorId::kApiRequest, "a writer has an id");
+  if (request.writer.id == Uuid()) return make_error(ErrorId::kApiRequest, "missing writer id");
   const WriterRow* row = ledger_->writer(request.writer.id);
   const storage::WriterState state{row ? row->sequence : 0};
   if (row != nullptr && row->closed) return state;
@@ -133,7 +133,7 @@ StatusOr<storage::Reply> Stream::commit_append(const storage::Append& request, c
   lines.time_ns = ledger_->advance(deps_.clock.wall_ns());
   if (const Receipt* first = ledger_->key(lines.key)) {
     if (first->digest == lines.digest && first->bytes == lines.bytes) return committed_answer(*first);
-    return make_error(ErrorId::kStreamKeyReused, "other lines were already appended under this idempotency key",
+    return make_error(ErrorId::kStreamKeyReused, "different lines were already appended under this idempotency key",
                       {{"name", identity_.name}});
   }
   RS_RETURN_IF_ERROR(check_back_pressure());

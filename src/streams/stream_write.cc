@@ -114,7 +114,7 @@ void Stream::flush() {
     }
     if (broken(Variant::kStreamJournalDeletedEarly)) files_.remove(journal_id(identity_.id, checkpointed_));
     return open_journal(batch.journal, [this](const hydfs::Opened& opened) {
-      if (opened.last.value > 0) return fail(absl::AbortedError("another owner has begun the next journal"));
+      if (opened.last.value > 0) return fail(absl::AbortedError("another owner has started the next journal"));
       unfenced_ = false;
     });
   }

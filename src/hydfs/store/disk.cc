@@ -61,7 +61,7 @@ StatusOr<std::string> read_whole(io::Directory& directory, const std::string& pa
     any = true;
     out += *piece;
   }
-  if (!any) return error.ok() ? absl::DataLossError(path + ": it became shorter") : error;
+  if (!any) return error.ok() ? absl::DataLossError(path + ": the file was truncated") : error;
   return out;
 }
 

@@ -153,10 +153,11 @@ Status Journal::roll_if_due() {
 StatusOr<Payload> Journal::read(GroupId group, LogIndex index) {
   const Slot* slot = table_.find(group, index);
   if (slot == nullptr || slot->remnant) return absl::NotFoundError("no such payload");
-  if (slot->segment == 0) return absl::DataLossError("the record is bad");
+  if (slot->segment == 0) return absl::DataLossError("the record is corrupt");
   auto stored = files_.read({group, index, *slot}, true);
   if (!stored.ok()) return stored.status();
-  if (stored->record.kind == RecordKind::kLost) return absl::DataLossError("the record was bad when it was carried");
+  if (stored->record.kind == RecordKind::kLost)
+    return absl::DataLossError("the record was already corrupt when it was relocated");
   if (!stored->payload_status.ok()) return stored->payload_status;
   if (stored->payload == nullptr) return Payload(std::string());
   return std::move(stored->payload);

@@ -164,7 +164,7 @@ StatusOr<DecodedSuperblock> decode_superblock(std::string_view bytes, const std:
   const std::string_view covered = bytes.substr(kLengthAt, kHeaderBytes - kLengthAt + length);
   if (crc != crc32c(covered, crc32c(bytes.substr(0, kSuperCrcAt)))) return damaged;
   if (format != kSuperFormat) {
-    return make_error(ErrorId::kJournalFormat, absl::StrCat("the store has format ", format),
+    return make_error(ErrorId::kJournalFormat, absl::StrCat("unsupported store format ", format),
                       {{"where", path}, {"expected", absl::StrCat("format ", kSuperFormat)}});
   }
   DecodedSuperblock out;

@@ -98,6 +98,6 @@ std::string limits_without_cgroup() {
   const bool can_poll = ::access("/proc/thread-self/children", R_OK) == 0;
   return absl::StrCat("no cgroup limits the ", what, " of programs (see RAINSTORM_CGROUP); ",
                       can_poll ? "they are checked ten times a second instead"
-                               : "nor can they be checked: the kernel lacks CONFIG_PROC_CHILDREN");
+                               : "they cannot be polled either, because the kernel lacks CONFIG_PROC_CHILDREN");
 }
 }  // namespace rs::io

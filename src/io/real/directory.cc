@@ -97,14 +97,14 @@ class SystemDirectory final : public Directory {
       const std::string part = path.substr(0, slash);
       if (::mkdir(part.c_str(), 0700) != 0) {
         const int error = errno;
-        if (!is_directory(part)) return os_error(error, "make directory", part);
+        if (!is_directory(part)) return os_error(error, "create directory", part);
       }
       if (slash == std::string::npos) return Ok();
     }
   }
 
   Status rename(const std::string& from, const std::string& to) override {
-    if (::rename(from.c_str(), to.c_str()) != 0) return os_error(errno, "rename to " + to + " from", from);
+    if (::rename(from.c_str(), to.c_str()) != 0) return os_error(errno, "rename " + from + " to", to);
     return Ok();
   }
 

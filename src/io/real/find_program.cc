@@ -33,7 +33,7 @@ std::vector<std::string> program_candidates(const std::string& name) {
 }
 
 Status missing_interpreter(const std::string& name) {
-  return absl::NotFoundError("start " + name + ": the interpreter that its #! line names does not exist");
+  return absl::NotFoundError("start " + name + ": the interpreter in its #! line does not exist");
 }
 
 StatusOr<ProgramFile> find_program(const std::string& name) {

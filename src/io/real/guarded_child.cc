@@ -182,16 +182,16 @@ Status await_exec(int report, const std::string& program) {
   std::memcpy(&failure, bytes + size - sizeof failure, sizeof failure);
   if (failure.error == ENOENT && failure.file_exists) return missing_interpreter(program);
   if (failure.error == ENOEXEC) {
-    return absl::PermissionDeniedError("start " + program +
-                                       ": a script needs a first line like #!/bin/sh, and this has none");
+    return absl::PermissionDeniedError("start " + program + ": a script needs a first line such as #!/bin/sh");
   }
   return os_error(failure.error, "start", program);
 }
 }  // namespace
 
 StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec& spec) {
-  if (spec.argv.empty()) return absl::InvalidArgumentError("start: no program is named");
-  if (has_nul(spec.argv) || has_nul(spec.env)) return absl::InvalidArgumentError("start: a word holds a NUL byte");
+  if (spec.argv.empty()) return absl::InvalidArgumentError("start: no program specified");
+  if (has_nul(spec.argv) || has_nul(spec.env))
+    return absl::InvalidArgumentError("start: an argument contains a NUL byte");
   if (!spec.stderr_path.empty() && !open_to_append(spec.stderr_path).valid())
     return os_error(errno, "open", spec.stderr_path);
   Ends ours;

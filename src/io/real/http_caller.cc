@@ -131,7 +131,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
     if (ms == 0) return;
     timer_.expires_after(std::chrono::milliseconds(ms));
     timer_.async_wait([self = shared_from_this(), wait](const Error& error) {
-      if (!error && !self->over_ && self->waits_ == wait) self->fail(absl::DeadlineExceededError("no answer in time"));
+      if (!error && !self->over_ && self->waits_ == wait) self->fail(absl::DeadlineExceededError("timed out"));
     });
   }
 
@@ -149,7 +149,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
     while (!over_) {
       switch (parser_.feed(&input_, end_of_input)) {
         case HttpAnswerParser::Step::kMore:
-          if (end_of_input) fail(absl::UnavailableError("the connection ended in the middle of the answer"));
+          if (end_of_input) fail(absl::UnavailableError("connection closed in the middle of the response"));
           return;
         case HttpAnswerParser::Step::kHead:
           answer_ = parser_.head();
@@ -162,8 +162,8 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
         case HttpAnswerParser::Step::kWhole:
           return finish();
         case HttpAnswerParser::Step::kFault:
-          if (end_of_input) return fail(absl::UnavailableError("the connection ended in the middle of the answer"));
-          return fail(absl::DataLossError("this is no HTTP: " + std::string(parser_.fault())));
+          if (end_of_input) return fail(absl::UnavailableError("connection closed in the middle of the response"));
+          return fail(absl::DataLossError("invalid HTTP response: " + std::string(parser_.fault())));
       }
     }
   }
@@ -175,7 +175,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
       return expect_within(call_.silence_ms);
     }
     answer_.body += piece;
-    if (answer_.body.size() > call_.most_bytes) fail(absl::DataLossError("the answer is longer than was asked for"));
+    if (answer_.body.size() > call_.most_bytes) fail(absl::DataLossError("the response exceeds the size limit"));
   }
 
   Exchange& exchange_;

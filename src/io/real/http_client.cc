@@ -52,7 +52,7 @@ class Call {
       int64_t nap = cancelled_ ? kAskCancelledMs : -1;
       if (timed_) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - steady_clock::now()).count();
-        if (left <= 0) return absl::DeadlineExceededError(to_.text() + " did not answer in time");
+        if (left <= 0) return absl::DeadlineExceededError(to_.text() + " did not respond in time");
         nap = nap < 0 ? left : std::min<int64_t>(nap, left);
       }
       pollfd ready = {socket_.get(), events, 0};
@@ -63,7 +63,7 @@ class Call {
   }
 
   Status broken(int error) const {
-    return absl::UnavailableError(std::string(os_error(error, "speak with", to_.text()).message()));
+    return absl::UnavailableError(std::string(os_error(error, "communicate with", to_.text()).message()));
   }
 
   Status connected() {
@@ -102,7 +102,7 @@ class Call {
     while (!tls_->established()) {
       RS_RETURN_IF_ERROR(send(std::exchange(tls_->output(), {}), {}));
       RS_RETURN_IF_ERROR(read());
-      if (ended_) return absl::UnavailableError(to_.text() + " ended the connection during the TLS handshake");
+      if (ended_) return absl::UnavailableError(to_.text() + " closed the connection during the TLS handshake");
     }
     const std::string head = call_head(call_);
     tls_->encrypt(std::array<std::string_view, 2>{head, call_.body});
@@ -131,7 +131,7 @@ class Call {
       RS_RETURN_IF_ERROR(read());
       if (ended_ || !input_.empty()) RS_RETURN_IF_ERROR(parse(&input_, ended_));
     }
-    return done_ ? Ok() : absl::UnavailableError(to_.text() + " ended the connection in the middle of its answer");
+    return done_ ? Ok() : absl::UnavailableError(to_.text() + " closed the connection in the middle of its response");
   }
 
   Status parse(std::string* input, bool end) {
@@ -150,8 +150,8 @@ class Call {
           done_ = true;
           return Ok();
         case HttpAnswerParser::Step::kFault:
-          if (end) return absl::UnavailableError(to_.text() + " ended the connection in the middle of its answer");
-          return absl::DataLossError(to_.text() + " does not speak HTTP: " + std::string(parser_.fault()));
+          if (end) return absl::UnavailableError(to_.text() + " closed the connection in the middle of its response");
+          return absl::DataLossError(to_.text() + " sent an invalid HTTP response: " + std::string(parser_.fault()));
       }
     }
   }
@@ -171,7 +171,7 @@ class Call {
       return Ok();
     }
     if (answer_.body.size() + piece.size() > call_.most_bytes)
-      return absl::DataLossError(to_.text() + " answers with more than was asked for");
+      return absl::DataLossError(to_.text() + " sent a response that exceeds the size limit");
     answer_.body += piece;
     return Ok();
   }

@@ -22,13 +22,13 @@ Status admit(const HttpRequest& request, const std::vector<std::string>& origins
   for (const auto& [name, value] : request.headers) {
     if (name == "host") {
       ++hosts;
-      if (!is_own(value))
-        return absl::PermissionDeniedError("the Host is none of this machine: localhost, 127.0.0.1, [::1]");
+      if (!is_own(value)) return absl::PermissionDeniedError("the Host header must be localhost, 127.0.0.1 or [::1]");
     }
     if (name == "origin" && std::find(origins.begin(), origins.end(), value) == origins.end())
-      return absl::PermissionDeniedError("pages of that Origin may not ask");
+      return absl::PermissionDeniedError("requests from this Origin are not allowed");
   }
-  if (hosts > 1 || (hosts == 0 && needs_host)) return absl::InvalidArgumentError("a request names one Host");
+  if (hosts > 1 || (hosts == 0 && needs_host))
+    return absl::InvalidArgumentError("a request must have exactly one Host header");
   return Ok();
 }
 }  // namespace rs::io

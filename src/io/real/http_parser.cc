@@ -42,10 +42,10 @@ HttpHeaders headers_of(const Fields& fields) {
 
 HttpRequestParser::Fault fault_of(const ErrorCode& error) {
   constexpr int kBadRequest = 400, kTooLarge = 413, kHeadTooLarge = 431, kVersion = 505;
-  if (error == http::error::header_limit) return {kHeadTooLarge, "the head of the request is too long"};
-  if (error == http::error::body_limit) return {kTooLarge, "the body of the request is too long"};
-  if (error == http::error::bad_version) return {kVersion, "only HTTP/1.0 and HTTP/1.1 are spoken here"};
-  return {kBadRequest, "this is no HTTP request: " + error.message()};
+  if (error == http::error::header_limit) return {kHeadTooLarge, "the request headers are too large"};
+  if (error == http::error::body_limit) return {kTooLarge, "the request body is too large"};
+  if (error == http::error::bad_version) return {kVersion, "only HTTP/1.0 and HTTP/1.1 are supported"};
+  return {kBadRequest, "invalid HTTP request: " + error.message()};
 }
 }  // namespace
 
@@ -83,7 +83,7 @@ HttpRequestParser::Step HttpRequestParser::feed(std::string* input) {
   s.head.method = std::string(message.method_string());
   s.head.target = std::string(message.target());
   s.head.headers = headers_of(message);
-  if (!s.head.target.starts_with('/')) return s.fail({400, "the target of a request is a path"});
+  if (!s.head.target.starts_with('/')) return s.fail({400, "the request target must be a path"});
   return Step::kHead;
 }
 

@@ -74,7 +74,8 @@ class Door : public std::enable_shared_from_this<Door> {
 
   void receive(Descriptor socket) {
     house_.metrics.accepted.fetch_add(1, std::memory_order_relaxed);
-    if (is_local() && !peer_is_same_user(socket.get())) return turn_away(socket, kForbidden, "another user");
+    if (is_local() && !peer_is_same_user(socket.get()))
+      return turn_away(socket, kForbidden, "the socket belongs to another user");
     make_room();
     if (*connections_ >= house_.options.limits.connections)
       return turn_away(socket, kBusy, "too many connections; try again");

@@ -363,7 +363,7 @@ void RealSession::on_deadline() {
   if (state_ == State::kClosed) return;
   if (state_ != State::kParting) count(&house_.metrics.timeouts);
   if (tls_ && !tls_->established()) return close();
-  if (state_ == State::kReading && begun_) return refuse(kTimeout, "the request did not come in time");
+  if (state_ == State::kReading && begun_) return refuse(kTimeout, "timed out waiting for the request");
   close();
 }
 

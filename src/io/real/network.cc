@@ -71,7 +71,7 @@ class RealNetwork final : public Network {
   Status send(ConnectionId connection, Frame frame) override {
     const auto end = ends_.find(connection);
     if (end == ends_.end() || !end->second.logged_in) {
-      return absl::FailedPreconditionError("the connection is not there");
+      return absl::FailedPreconditionError("the connection is not open");
     }
     RS_CHECK(frame.type >= kFirstFrameType && frame.bytes() <= kMaxFrameBytes, "a frame of an owner's type");
     QueueRoom& room = end->second.line->to_peer;

@@ -194,7 +194,7 @@ TEST_F(HostileTest, WhoSaysNothingIsSentAway) {
   start(hurried);
   Stranger stranger(at_);
   const std::string words = stranger.read_to_the_end();
-  EXPECT_NE(words.find("handshake took too long"), std::string::npos);
+  EXPECT_NE(words.find("handshake timed out"), std::string::npos);
 }
 
 TEST_F(HostileTest, WhoDripsIsSentAway) {
@@ -208,7 +208,7 @@ TEST_F(HostileTest, WhoDripsIsSentAway) {
   std::string words;
   while (words.empty() && stranger.send("x")) words = stranger.read(1);
   stranger.patience(SO_RCVTIMEO, std::chrono::microseconds(0));
-  EXPECT_NE(stranger.read_to_the_end().find("handshake took too long"), std::string::npos);
+  EXPECT_NE(stranger.read_to_the_end().find("handshake timed out"), std::string::npos);
 }
 
 TEST_F(HostileTest, ThousandsOfConnectionsKeepNobodyOut) {

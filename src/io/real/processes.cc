@@ -92,7 +92,8 @@ Status order_holder(const std::string& path, ProcessOrder order, const std::vect
   const bool verified = *holder != ::getpid() && has_file_open(*holder, path) && has_arguments(*holder, arguments);
   const StatusOr<int64_t> again = lock_holder(path);
   if (!again.ok()) return again.status();
-  if (!process.valid() || *again != *holder) return absl::NotFoundError("the process that held " + path + " ended");
+  if (!process.valid() || *again != *holder)
+    return absl::NotFoundError("the process that held " + path + " has exited");
   if (!verified) return absl::FailedPreconditionError(path + " names process " + std::to_string(*holder));
   const auto send = [&](int signal) { return ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0); };
   if (send(signal_of(order)) != 0) return os_error(errno, "signal process", std::to_string(*holder));
@@ -143,7 +144,7 @@ StatusOr<std::vector<uint16_t>> free_ports(size_t count, uint64_t seed) {
     const auto port = static_cast<uint16_t>(kFirst + (seed + i) % kPorts);
     if (is_free(SOCK_STREAM, port) && is_free(SOCK_DGRAM, port)) ports.push_back(port);
   }
-  if (ports.size() < count) return absl::ResourceExhaustedError("no port of this machine is free");
+  if (ports.size() < count) return absl::ResourceExhaustedError("no free port on this machine");
   RS_CHECK(ports.size() == count, "no more than asked for");
   return ports;
 }

@@ -43,7 +43,7 @@ StatusOr<std::string> read_secret(const std::string& path) {
   if (::fstat(file.get(), &info) != 0) return os_error(errno, "stat", path);
   if (!S_ISREG(info.st_mode)) return absl::PermissionDeniedError(path + " is not a regular file");
   if (info.st_uid != ::geteuid()) return absl::PermissionDeniedError(path + " belongs to another user");
-  if ((info.st_mode & 077) != 0) return absl::PermissionDeniedError(path + " may be read or written by others");
+  if ((info.st_mode & 077) != 0) return absl::PermissionDeniedError(path + " is accessible to other users");
   std::string bytes(kMaxSecret, '\0');
   const ssize_t n = uninterrupted([&] { return ::read(file.get(), bytes.data(), bytes.size()); });
   if (n < 0) return os_error(errno, "read", path);

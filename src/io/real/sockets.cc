@@ -36,12 +36,12 @@ int family_of(Endpoint::Kind kind) {
 
 Status cannot(std::string_view act, const Endpoint& at) {
   if (errno != EADDRINUSE) return os_error(errno, act, at.text());
-  return absl::AlreadyExistsError(absl::StrCat(std::string(act), " ", at.text(), ": somebody else is there"));
+  return absl::AlreadyExistsError(absl::StrCat(std::string(act), " ", at.text(), ": address already in use"));
 }
 
 StatusOr<BoundSocket> made_socket(const Endpoint& at, int type) {
   Descriptor made(::socket(family_of(at.kind), type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!made.valid()) return cannot("make a socket for", at);
+  if (!made.valid()) return cannot("create a socket for", at);
   return BoundSocket{std::move(made), at};
 }
 
@@ -53,7 +53,7 @@ Status bind_to(const BoundSocket& socket) {
 Status learn_port(BoundSocket* socket) {
   SocketAddress address;
   if (::getsockname(socket->descriptor.get(), reinterpret_cast<sockaddr*>(&address.storage), &address.length) != 0) {
-    return cannot("ask for the port of", socket->at);
+    return cannot("get the port of", socket->at);
   }
   socket->at = address.endpoint();
   return Ok();
@@ -116,7 +116,7 @@ StatusOr<BoundSocket> listening_socket(const Endpoint& at) {
   const int fd = socket->descriptor.get();
   if (at.kind == Endpoint::Kind::kUnix) {
     // The file takes its mode from the socket, so there is no moment in which others may connect.
-    if (::fchmod(fd, S_IRUSR | S_IWUSR) != 0) return cannot("keep others from", at);
+    if (::fchmod(fd, S_IRUSR | S_IWUSR) != 0) return cannot("restrict access to", at);
   } else {
     const int on = 1;  // or a restart waits for connections of its predecessor
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -144,7 +144,7 @@ StatusOr<Descriptor> dialled_socket(const Endpoint& to) {
 }
 
 Status needs_tls_key(const Endpoint& at) {
-  return absl::PermissionDeniedError(at.text() + " is beyond loopback, and there is no key for TLS");
+  return absl::PermissionDeniedError(at.text() + " is not a loopback address, and there is no key for TLS");
 }
 
 bool peer_is_same_user(int fd) {

@@ -46,7 +46,7 @@ void Stream::dial(const Endpoint& to) {
   timer_.expires_after(std::chrono::nanoseconds(surface_.rules.limits.connect_ns));
   timer_.async_wait([self = shared_from_this(), to](const Error& error) {
     if (error || self->line_->session) return;
-    self->end(absl::DeadlineExceededError(absl::StrCat("connect to ", to.text(), ": no answer in time")));
+    self->end(absl::DeadlineExceededError(absl::StrCat("connect to ", to.text(), ": timed out")));
   });
   socket_.async_connect(peer, [self = shared_from_this(), to](const Error& error) {
     if (self->ended_) return;
@@ -69,7 +69,7 @@ void Stream::begin(Session::Side side, bool encrypted) {
 
 void Stream::close() {
   if (ended_) return;
-  if (!logged_in()) return end(absl::CancelledError("closed before the login"));
+  if (!logged_in()) return end(absl::CancelledError("closed before authentication"));
   with_session([this](Session* session) { session->finish(now_ns()); });
   paused_ = false;
   read();

@@ -32,7 +32,7 @@ class SystemSubtree final : public Subtree {
 
 StatusOr<Descriptor> open_root(const std::string& folder) {
   Descriptor root(uninterrupted([&] { return ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
-  if (!root.valid()) return os_error(errno, "open folder", folder);
+  if (!root.valid()) return os_error(errno, "open directory", folder);
   return root;
 }
 
@@ -52,7 +52,7 @@ StatusOr<Descriptor> SystemSubtree::walk(const std::string& path, int last_flags
     const bool last = i + 1 == names.size();
     if (!path.empty() &&
         (names[i].empty() || names[i] == "." || names[i] == ".." || names[i].find('\0') != names[i].npos)) {
-      return absl::PermissionDeniedError(absl::StrCat("open ", path, ": the path would lead out of its folder"));
+      return absl::PermissionDeniedError(absl::StrCat("open ", path, ": the path leads outside its directory"));
     }
     const int from = at.valid() ? at.get() : root_.get();
     Descriptor next(uninterrupted([&] { return ::openat(from, names[i].c_str(), last ? last_flags : kFolder); }));
@@ -63,7 +63,7 @@ StatusOr<Descriptor> SystemSubtree::walk(const std::string& path, int last_flags
     const int error = errno;
     struct stat info {};
     if (::fstatat(from, names[i].c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(info.st_mode)) {
-      return absl::PermissionDeniedError(absl::StrCat("open ", path, ": links are not followed"));
+      return absl::PermissionDeniedError(absl::StrCat("open ", path, ": symbolic links are not followed"));
     }
     return os_error(error, "open", path);
   }
@@ -74,7 +74,7 @@ StatusOr<std::vector<Subtree::Entry>> SystemSubtree::list(const std::string& pat
   StatusOr<Descriptor> folder = walk(path, kFolder);
   if (!folder.ok()) return folder.status();
   struct stat self {};
-  if (::fstat(folder->get(), &self) == 0 && self.st_nlink == 0) return absl::NotFoundError("the folder was removed");
+  if (::fstat(folder->get(), &self) == 0 && self.st_nlink == 0) return absl::NotFoundError("the directory was removed");
   std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(folder->get()), ::closedir);
   if (!dir) return os_error(errno, "list", path);
   const int fd = folder->release();  // the stream's
@@ -99,7 +99,7 @@ StatusOr<std::unique_ptr<File>> SystemSubtree::open(const std::string& path) {
   struct stat info {};
   if (::fstat(file->get(), &info) != 0) return os_error(errno, "stat", path);
   if (!S_ISREG(info.st_mode)) {
-    return absl::PermissionDeniedError(absl::StrCat("open ", path, ": only regular files are read"));
+    return absl::PermissionDeniedError(absl::StrCat("open ", path, ": not a regular file"));
   }
   return std::make_unique<OpenFile>(std::move(*file), path, OpenFile::Access::kByOffset,
                                     static_cast<uint64_t>(info.st_size));

@@ -13,9 +13,9 @@ namespace rs::io {
 StatusOr<Surroundings> look_around() {
   Surroundings found;
   char folder[PATH_MAX];
-  if (getcwd(folder, sizeof folder) == nullptr) return absl::NotFoundError("the working directory can't be named");
+  if (getcwd(folder, sizeof folder) == nullptr) return absl::NotFoundError("could not determine the working directory");
   found.working_directory = folder;
-  if (!found.working_directory.starts_with('/')) return absl::NotFoundError("the working directory can't be reached");
+  if (!found.working_directory.starts_with('/')) return absl::NotFoundError("the working directory is unreachable");
   found.stdin_is_terminal = isatty(STDIN_FILENO) == 1;
   found.stdout_is_terminal = isatty(STDOUT_FILENO) == 1;
   found.stderr_is_terminal = isatty(STDERR_FILENO) == 1;

@@ -49,7 +49,7 @@ void Switchboard::accept(Listener* listener) {
 // logged in long before its turn comes.
 void Switchboard::welcome(StreamSocket socket, bool remote) {
   if (strangers_.size() >= surface_.rules.limits.strangers) {
-    find(*strangers_.begin())->end(absl::ResourceExhaustedError("too many strangers"));
+    find(*strangers_.begin())->end(absl::ResourceExhaustedError("too many unauthenticated connections"));
   }
   RS_CHECK(strangers_.size() < surface_.rules.limits.strangers, "the oldest made room");
   const ConnectionId id(++surface_.connections);

@@ -114,7 +114,7 @@ class RealTerminal final : public Terminal {
 StatusOr<std::unique_ptr<Terminal>> open_terminal() {
   RS_CHECK(!screen_taken.load(), "one at a time has the screen");
   if (::isatty(STDOUT_FILENO) == 0 || ::tcgetattr(STDIN_FILENO, &lines_mode) != 0)
-    return absl::FailedPreconditionError("standard input and output are no terminal");
+    return absl::FailedPreconditionError("standard input or output is not a terminal");
   keys_mode = lines_mode;
   keys_mode.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   keys_mode.c_iflag &= ~static_cast<tcflag_t>(IXON);  // Ctrl-S would stop the screen, and who gives it back

@@ -113,7 +113,7 @@ ConnectionId SimNetwork::connect(const Endpoint& to) {
 Status SimNetwork::send(ConnectionId connection, Frame frame) {
   const auto found = calls_.find(connection);
   if (found == calls_.end() || !found->second.logged_in() || !found->second.wanted) {
-    return absl::FailedPreconditionError("the connection is not there");
+    return absl::FailedPreconditionError("the connection is not open");
   }
   RS_CHECK(frame.type >= kFirstFrameType && frame.bytes() <= kMaxFrameBytes, "a frame of an owner's type");
   Call& call = found->second;
@@ -131,7 +131,7 @@ void SimNetwork::close(ConnectionId connection) {
   if (found == calls_.end() || !found->second.wanted) return;
   Call& call = found->second;
   call.wanted = false;
-  if (!call.logged_in()) return end(&call, absl::CancelledError("closed before the login"));
+  if (!call.logged_in()) return end(&call, absl::CancelledError("closed before authentication"));
   call.session->finish(now_ns());
   flush(&call);
   if (call.session->idle()) wire_.hang_up(call.cable);
@@ -178,7 +178,7 @@ void SimNetwork::accept(CableEndId cable) {
   const auto stranger = [](const Calls::value_type& entry) { return entry.second.stranger(); };
   if (static_cast<size_t>(std::count_if(calls_.begin(), calls_.end(), stranger)) >= rules_.limits.strangers) {
     end(&std::find_if(calls_.begin(), calls_.end(), stranger)->second,
-        absl::ResourceExhaustedError("too many strangers"));
+        absl::ResourceExhaustedError("too many unauthenticated connections"));
   }
   const ConnectionId id(++last_id_);
   Call& call = calls_.try_emplace(id, id, cable, rules_.limits).first->second;
@@ -192,7 +192,7 @@ void SimNetwork::serve(Call* call) {
   if (!call->session) {
     if (call->answer && !call->answer->ok()) return end(call, *call->answer);
     if (!call->answer && now < call->dial_until_ns) return;
-    if (!call->answer) return end(call, absl::DeadlineExceededError("connect: no answer in time"));
+    if (!call->answer) return end(call, absl::DeadlineExceededError("connect: timed out"));
     call->session.emplace(Session::Side::kDialler, &rules_, random_, now);
   }
   const Status status = serve_session(call);

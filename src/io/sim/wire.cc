@@ -82,7 +82,7 @@ StatusOr<Endpoint> SimWire::listen(uint64_t tap, const Endpoint& at) {
   if (at.kind != Endpoint::Kind::kUnix && at.port == 0) bound.port = ++last_port_;
   const auto held = listeners_.find(bound);
   if (held != listeners_.end() && alive(held->second)) {
-    return absl::AlreadyExistsError(absl::StrCat("listen on ", bound.text(), ": somebody else is there"));
+    return absl::AlreadyExistsError(absl::StrCat("listen on ", bound.text(), ": address already in use"));
   }
   listeners_[bound] = tap;
   return bound;
@@ -94,7 +94,7 @@ StatusOr<Endpoint> SimWire::bind_datagrams(uint64_t tap, const Endpoint& at) {
   if (at.port == 0) bound.port = ++last_port_;
   const auto held = datagrams_.find(bound);
   if (held != datagrams_.end() && alive(held->second)) {
-    return absl::AlreadyExistsError(absl::StrCat("listen on ", bound.text(), ": somebody else is there"));
+    return absl::AlreadyExistsError(absl::StrCat("listen on ", bound.text(), ": address already in use"));
   }
   datagrams_[bound] = tap;
   taps_.at(tap).datagrams_from = bound;

@@ -85,8 +85,8 @@ class Download final : public FileDownload {
     token_ = reply->index;
     from_ = order_.last ? fact.size - std::min(fact.size, *order_.last) : order_.from;
     if (from_ > fact.size)
-      return end(
-          make_error(ErrorId::kApiRequest, absl::StrCat(order_.name, " has ", fact.size, " bytes: no byte ", from_)));
+      return end(make_error(ErrorId::kApiRequest, absl::StrCat("offset ", from_, " is past the end of ", order_.name,
+                                                               " (", fact.size, " bytes)")));
     stop_ = order_.length ? std::min(fact.size, from_ + *order_.length) : fact.size;
     asked_ = from_;
     opened_ = true;

@@ -95,7 +95,7 @@ class Health final : public FileOperation {
       FilesHealth::Group& group = unwell_[number];
       group.group = number.value;
       if (group.replicas == 0) group.replicas = alive;
-      if (group.waits_for.empty() && !gone.empty()) group.waits_for = absl::StrCat("waits for ", gone);
+      if (group.waits_for.empty() && !gone.empty()) group.waits_for = absl::StrCat("waiting for ", gone);
     }
   }
 

@@ -98,7 +98,7 @@ void LogChain::begin() {
   root_ = writer_of(options_.name, derived_uuid(options_.name));
   root_->open([this](const StatusOr<hydfs::Opened>& opened) {
     if (!opened.ok()) return;
-    if (!decode(opened->note)) return fail(damaged(options_.name, "what names its files can't be read"));
+    if (!decode(opened->note)) return fail(damaged(options_.name, "its list of files is malformed"));
     open_last();
   });
 }
@@ -199,7 +199,7 @@ void LogChain::read(size_t segment) {
   hydfs::BytesAsk ask{segments_[segment].file, content_.size(), hydfs::kMaxPayloadBytes, token_, false};
   calls_.call({0, hydfs::group_of(name), ask}, [this, segment, name](const StatusOr<hydfs::Reply>& reply) {
     if (!reply.ok()) return fail(reply.status());
-    if (reply->kind != hydfs::Reply::Kind::kBytes) return fail_as_writer(damaged(name, "it is gone"));
+    if (reply->kind != hydfs::Reply::Kind::kBytes) return fail_as_writer(damaged(name, "the file no longer exists"));
     token_ = reply->index;  // H10: the first piece was asked of the primary, the others are shown at least that
     content_ += reply->text;
     if (content_.size() < reply->size) return read(segment);
@@ -222,8 +222,7 @@ Status LogChain::take_records(size_t segment, std::string_view content) {
     if (const std::string_view record = in.string(); position >= needed_)
       contents_.records.push_back({position, std::string(record)});
   if (in.ok() && position == end) return Ok();
-  return damaged(name_of(segments_[segment].file),
-                 absl::StrCat("it has records up to ", position, " and not up to ", end));
+  return damaged(name_of(segments_[segment].file), absl::StrCat("its records end at ", position, " instead of ", end));
 }
 
 // ------------------------------------------------------------------------------------------------ appending

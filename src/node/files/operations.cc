@@ -64,8 +64,8 @@ class Walk : public Operation {
     if (facts_.empty() && silent_ > 0) return end(why_);
     if (silent_ > 0)
       problem({"", "",
-               absl::StrCat("the files of ", silent_, silent_ == 1 ? " placement group" : " placement groups",
-                            " can't be told: ", report_of(why_).message)});
+               absl::StrCat("could not list the files of ", silent_,
+                            silent_ == 1 ? " placement group" : " placement groups", ": ", report_of(why_).message)});
     std::sort(facts_.begin(), facts_.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
     collected(std::move(facts_));
   }
@@ -198,11 +198,10 @@ class Check final : public Walk {
   }
   void next_file() {
     if (facts_.empty()) {
-      return end(
-          problems_ == 0
-              ? Ok()
-              : make_error(ErrorId::kFsDiffers,
-                           absl::StrCat(problems_, " replicas are not as they should be, or can't be compared")));
+      return end(problems_ == 0
+                     ? Ok()
+                     : make_error(ErrorId::kFsDiffers,
+                                  absl::StrCat(problems_, " replicas are inconsistent or could not be compared")));
     }
     copies_.clear();
     const hydfs::GroupId group = hydfs::group_of(facts_.front().name);
@@ -215,8 +214,8 @@ class Check final : public Walk {
     hydfs::BytesAsk ask{facts_.front().id, copies_[i].size, hydfs::kMaxPayloadBytes, std::nullopt, true};
     calls_.call_node(copies_[i].node, {0, group, ask}, [this, i, group](const StatusOr<hydfs::Reply>& reply) {
       Copy& copy = copies_[i];
-      if (!reply.ok()) copy.trouble = "does not answer, or can't read its replica";
-      if (reply.ok() && reply->kind == hydfs::Reply::Kind::kNoFile) copy.trouble = "does not have it";
+      if (!reply.ok()) copy.trouble = "is not responding or cannot read its replica";
+      if (reply.ok() && reply->kind == hydfs::Reply::Kind::kNoFile) copy.trouble = "has no replica";
       if (copy.trouble.empty() && !reply->text.empty()) {
         copy.size += reply->text.size();
         copy.digest = hash64(reply->text, copy.digest);
@@ -281,7 +280,7 @@ class Usage final : public Operation {
     hydfs::LookAsk look{order_.name, false, after, std::nullopt, true};
     calls_.call_node(nodes_.front(), {0, group, std::move(look)}, [this, group](const StatusOr<hydfs::Reply>& reply) {
       if (!reply.ok()) {
-        problem({usage_.node, "", absl::StrCat("does not answer for placement group ", group.value)});
+        problem({usage_.node, "", absl::StrCat("is not responding for placement group ", group.value)});
         return end_page();
       }
       usage_.disk_bytes = std::max(usage_.disk_bytes, reply->size);

@@ -16,7 +16,7 @@ constexpr int64_t kShowMs = 200;  // How long an upload that is committed waits 
 StatusOr<hydfs::Ticket> ticket_of(const std::string& text, const std::string& name) {
   RS_RETURN_IF_ERROR(hydfs::check_name(name));
   if (const auto ticket = hydfs::parse_ticket(text, name)) return *ticket;
-  return make_error(ErrorId::kApiRequest, "this is not the ticket of an upload to " + name,
+  return make_error(ErrorId::kApiRequest, "invalid ticket for an upload to " + name,
                     {{"next", "copy the name and the ticket exactly as they were shown"}});
 }
 
@@ -80,7 +80,8 @@ class Upload final : public FileUpload {
     if (!ticket.ok()) return ticket.status();
     const uint64_t parts = order_.from / hydfs::kMaxPayloadBytes;
     if (ticket->creates != creates() || order_.from % hydfs::kMaxPayloadBytes != 0 || parts > INT32_MAX)
-      return make_error(ErrorId::kApiRequest, "an upload is resumed with its own kind, from a multiple of 1 MiB");
+      return make_error(ErrorId::kApiRequest,
+                        "an upload must be resumed with the same operation, at a multiple of 1 MiB");
     make_writer(*ticket);
     writer_->resume(static_cast<uint32_t>(parts));
     begin_writing();
@@ -207,11 +208,13 @@ class Settle final : public FileOperation {
     if (verdict == Kind::kMissing && !aborted_)  // Only the id is left of a deleted file, and of an aborted one.
       return make_error(ErrorId::kFileMissing,
                         "this put of " + name_ + " was aborted earlier, or its file was removed since",
-                        {{"next", "it can't appear any more; put it again if you want the file"}});
+                        {{"next", "start a new put if you still want the file"}});
     if (verdict == Kind::kMissing || verdict == Kind::kRepeat)
       return make_error(ErrorId::kUploadGone, "the upload to " + name_ + " was aborted");
-    return make_error(ErrorId::kFsUnknownOutcome, "the cluster no longer remembers this upload to " + name_,
-                      {{"next", "it can't be written any more, so look for its bytes in the file"}});
+    return make_error(
+        ErrorId::kFsUnknownOutcome, "the cluster no longer has a record of this upload to " + name_,
+        {{"next",
+          "check whether the file contains the data before you send it again; this upload can no longer be written"}});
   }
 
   const std::string name_;

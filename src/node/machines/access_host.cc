@@ -30,7 +30,7 @@ AccessHost::AccessHost(Options options, Deps deps)
   if (auto tokens = decode_tokens(bytes.value_or(""))) {
     credentials_.tokens = *std::move(tokens);
   } else if (!absl::IsNotFound(bytes.status())) {
-    log_event(LogLevel::kError, "tokens cannot be read: none is accepted until another node sends them",
+    log_event(LogLevel::kError, "could not read tokens; all are rejected until another node sends them",
               {{"file", options_.tokens_file}});
   }
   read_peers();
@@ -77,11 +77,11 @@ void AccessHost::read_key_file() {
   const StatusOr<std::string> text = deps_.read(options_.key_file);
   const std::optional<io::KeyRing> ring = io::parse_key_ring(text.value_or(""));
   key_file_trouble_ = ring        ? ""
-                      : text.ok() ? options_.key_file + " holds no key"
+                      : text.ok() ? options_.key_file + " does not contain a key"
                                   : std::string(text.status().message());
   if (!ring || *ring == credentials_.ring) return;
   if (ring->step < credentials_.ring.step) {  // Tasks read the file too, so it is put right.
-    log_event(LogLevel::kWarn, "key file holds an older key: the newer one is written back");
+    log_event(LogLevel::kWarn, "key file contains an older key; restoring the newer one");
     key_file_trouble_ = std::string(deps_.write(options_.key_file, credentials_.ring.text()).message());
     return;
   }
@@ -111,7 +111,7 @@ Status AccessHost::save(const Credentials& newer) {
   save_trouble_ = std::string(saved.message());
   apply();
   return saved.ok() ? saved
-                    : make_error(ErrorId::kNodeFolder, "the change cannot be saved: " + save_trouble_,
+                    : make_error(ErrorId::kNodeFolder, "could not save the change: " + save_trouble_,
                                  {{"next", "repeat the command on another node, with --node"}});
 }
 
@@ -201,7 +201,7 @@ Status AccessHost::replace_key(bool force) {
   see_members();
   if (view_->presence != membership::Presence::kIn)
     return make_error(ErrorId::kKeyNotReplaced, options_.self.name + " is not in the cluster",
-                      {{"next", "ask another node with --node"}});
+                      {{"next", "choose another node with --node"}});
   std::set<io::Endpoint> living;
   std::vector<std::string> absent;
   for (const auto& [address, member] : members_) {
@@ -211,7 +211,7 @@ Status AccessHost::replace_key(bool force) {
   if (!absent.empty() && !force)
     return make_error(ErrorId::kKeyNotReplaced,
                       "a new key would lock out the nodes that are down: " + absl::StrJoin(absent, ", "),
-                      {{"next", "start them, or go on without them: rainstorm key replace --force"}});
+                      {{"next", "start them, or run `rainstorm key replace --force` to continue without them"}});
   if (!credentials_.ring.replacing())
     RS_RETURN_IF_ERROR(save({credentials_.ring.next(&deps_.random), credentials_.tokens}));
   std::erase_if(peers_, [&](const auto& peer) { return !living.contains(peer.first); });
@@ -249,11 +249,11 @@ std::vector<TokenInfo> AccessHost::tokens() {
 
 StatusOr<std::string> AccessHost::create_token(const std::string& name, bool read_only) {
   if (!membership::valid_name(name))
-    return make_error(ErrorId::kApiRequest, "the name of a token has 1-64 of A-Z a-z 0-9 . _ : -");
+    return make_error(ErrorId::kApiRequest, "invalid token name: use 1-64 of A-Z a-z 0-9 . _ : -");
   for (const StoredToken& token : credentials_.tokens)
     if (token.info.name == name && !token.info.revoked)
-      return make_error(ErrorId::kTokenExists, "a token named " + name + " exists",
-                        {{"next", "choose another name, or: rainstorm token revoke " + name}});
+      return make_error(ErrorId::kTokenExists, "token " + name + " already exists",
+                        {{"next", "choose another name, or run `rainstorm token revoke " + name + "` first"}});
   if (credentials_.tokens.size() >= kMostTokens)
     return make_error(ErrorId::kTokenExists, absl::StrCat("a cluster can create at most ", kMostTokens, " tokens"));
   const std::string token = io::new_secret(&deps_.random);
@@ -268,7 +268,8 @@ StatusOr<std::string> AccessHost::create_token(const std::string& name, bool rea
 // Two nodes may each have created a token of this name. All of them are revoked.
 Status AccessHost::revoke_token(const std::string& name) {
   if (std::ranges::count(tokens(), name, &TokenInfo::name) == 0)
-    return make_error(ErrorId::kNoSuchToken, "no token is named " + name, {{"next", "rainstorm token ls"}});
+    return make_error(ErrorId::kNoSuchToken, "unknown token " + name,
+                      {{"next", "run `rainstorm token ls` to list the tokens"}});
   Credentials newer = credentials_;
   for (StoredToken& token : newer.tokens) token.info.revoked |= token.info.name == name;
   log_event(LogLevel::kInfo, "token revoked", {{"name", name}});
@@ -290,10 +291,10 @@ std::vector<MachineInfo> AccessHost::machines() {
 std::vector<std::string> AccessHost::warnings() const {
   std::vector<std::string> lines = checks_.warnings();
   if (credentials_.ring.replacing())
-    lines.push_back("the key is being replaced, and the old one still works; rainstorm key replace finishes that");
+    lines.push_back("the key is being replaced, and the old one still works; run `rainstorm key replace` to finish");
   if (tokens_in_doubt_) lines.push_back("tokens are refused until another node confirms that none was revoked");
   if (!key_file_trouble_.empty()) lines.push_back("the key file cannot be used: " + key_file_trouble_);
-  if (!save_trouble_.empty()) lines.push_back("a change of the key or the tokens cannot be saved: " + save_trouble_);
+  if (!save_trouble_.empty()) lines.push_back("could not save a change to the key or the tokens: " + save_trouble_);
   return lines;
 }
 }  // namespace rs

@@ -18,10 +18,12 @@ Status first_fatal(const std::vector<PeerProblem>& problems, const std::string& 
     if (!problem.fatal()) continue;
     std::string next = "install the same version on all machines";
     if (problem.kind == PeerProblem::Kind::kKey)
-      next = "copy the file `key` from that machine's cluster folder again; give the node's port, not the API's";
+      next =
+          "copy the file `key` from that machine's cluster directory again, and specify the node's port, not the API "
+          "port";
     if (problem.kind == PeerProblem::Kind::kPort)
-      next = absl::StrCat("check the address; between the machines open TCP and UDP ", config.listen.port, ", and TCP ",
-                          config.first_task_port, "-", config.last_task_port);
+      next = absl::StrCat("check the address, and allow traffic between the machines on TCP and UDP ",
+                          config.listen.port, ", and TCP ", config.first_task_port, "-", config.last_task_port);
     return make_error(problem.error(), prefix + problem.text, {{"next", next}});
   }
   return Ok();
@@ -69,6 +71,6 @@ StatusOr<PeerChecks::Result> check_before_join(const NodeConfig& config, const i
     ask_ns = clock->now_ns() + kAskAgainNs;
     checks.check_soon();
   }
-  return make_error(ErrorId::kTimedOut, "the connection to " + seed.text() + " is too unsteady to be checked");
+  return make_error(ErrorId::kTimedOut, "the connection to " + seed.text() + " is too unstable to check");
 }
 }  // namespace rs

@@ -35,7 +35,8 @@ StatusOr<std::string> listen_at_task_port(const NodeConfig& config, io::Network*
   const auto bound = io::listen_in_range(network, {config.listen.kind, config.listen.host, config.first_task_port},
                                          config.last_task_port);
   if (bound.ok()) return bound->text();
-  return make_error(ErrorId::kNodeListen, absl::StrCat("no port of task-ports can be used: ", bound.status().message()),
+  return make_error(ErrorId::kNodeListen,
+                    absl::StrCat("no port in task-ports is available: ", bound.status().message()),
                     {{"next", "choose another range with --task-ports"}});
 }
 
@@ -43,7 +44,9 @@ Status require_key(const NodeConfig& config, io::Directory* directory) {
   const bool remote = io::is_remote(config.listen) || (config.api && io::is_remote(*config.api));
   if (!remote || !absl::IsNotFound(directory->stat(config.cluster.key()).status())) return Ok();
   return make_error(ErrorId::kNoClusterKey,
-                    "an address beyond loopback needs TLS, and there is no key " + config.cluster.key(),
-                    {{"next", "rainstorm node init, or rainstorm node join ADDRESS --key FILE"}});
+                    "a non-loopback address requires TLS, but the key " + config.cluster.key() + " does not exist",
+                    {{"next",
+                      "if this machine is already set up, copy the key from another machine; otherwise run "
+                      "`rainstorm node init` or `rainstorm node join ADDRESS --key FILE`"}});
 }
 }  // namespace rs

@@ -40,8 +40,9 @@ StatusOr<NodeConfig> saved_config(const ClusterFolder& cluster) {
   const Status found = local_directory()->stat(cluster.machine_config()).status();
   if (absl::IsPermissionDenied(found)) return cluster_denied(cluster, found);
   if (found.ok()) return config_of({{"dir", cluster.path}}, cluster.machine_config());
-  return make_error(ErrorId::kMachineSetUp, "this machine is not set up: there is no " + cluster.machine_config(),
-                    {{"next", "rainstorm node init, or rainstorm node join ADDRESS --key FILE"}});
+  return make_error(
+      ErrorId::kMachineSetUp, "this machine is not set up: " + cluster.machine_config() + " does not exist",
+      {{"next", "run `rainstorm node init` or `rainstorm node join ADDRESS --key FILE`, with the same --cluster"}});
 }
 
 std::string config_text(const SettingTexts& settings) {
@@ -77,8 +78,8 @@ StatusOr<io::Endpoint> typed_address(const std::string& text, uint16_t default_p
   StatusOr<io::Endpoint> address = io::resolve_endpoint(text, default_port);
   if (address.ok() && address->port != 0) return address;
   return make_error(ErrorId::kBadValue,
-                    address.ok() ? text + ": a machine needs a fixed port" : std::string(address.status().message()),
-                    {{"next", "an address is HOST or HOST:PORT, as 10.0.0.1"}});
+                    address.ok() ? text + ": a fixed port is required" : std::string(address.status().message()),
+                    {{"next", "write the address as HOST or HOST:PORT, such as 10.0.0.1"}});
 }
 
 StatusOr<io::Endpoint> own_address(const SettingTexts& settings, const std::optional<io::Endpoint>& seed) {
@@ -90,18 +91,21 @@ StatusOr<io::Endpoint> own_address(const SettingTexts& settings, const std::opti
   }
   const std::vector<std::string> hosts = io::host_addresses();
   if (hosts.size() == 1) return typed_address(hosts[0], kDefaultNodePort);
-  return make_error(ErrorId::kUsage,
-                    hosts.empty() ? "this machine has no IPv4 address but loopback"
-                                  : "this machine has several addresses: " + absl::StrJoin(hosts, ", "),
-                    {{"next", "say which one the others reach: rainstorm node init --listen ADDRESS"}});
+  return make_error(
+      ErrorId::kUsage,
+      hosts.empty() ? "this machine has no IPv4 address other than loopback"
+                    : "this machine has several addresses: " + absl::StrJoin(hosts, ", "),
+      {{"next", "specify an address that other machines can reach: rainstorm node init --listen ADDRESS"}});
 }
 
 StatusOr<SettingTexts> with_defaults(const MachineSetup& setup, const std::optional<io::Endpoint>& seed) {
   SettingTexts settings = setup.settings;
   RS_ASSIGN_OR_RETURN(address, own_address(settings, seed));
   if (address == seed)
-    return make_error(ErrorId::kUsage, address.text() + " is this machine's own address",
-                      {{"next", "name a machine that is in the cluster; the first one runs rainstorm node init"}});
+    return make_error(
+        ErrorId::kUsage, address.text() + " is this machine's own address",
+        {{"next",
+          "specify a machine that is already in the cluster; on the first machine, run `rainstorm node init`"}});
   settings["dir"] = setup.cluster.path;
   settings["listen"] = address.text();
   settings.try_emplace("name", io::host_name());
@@ -114,8 +118,9 @@ StatusOr<SettingTexts> with_defaults(const MachineSetup& setup, const std::optio
 Status check_unused(const ClusterFolder& cluster) {
   if (local_directory()->stat(cluster.machine_config()).ok())
     return make_error(
-        ErrorId::kMachineSetUp, "this machine is set up already: " + cluster.machine_config(),
-        {{"next", "rainstorm node start runs it. To begin anew, run rainstorm node stop and remove the folder"}});
+        ErrorId::kMachineSetUp, "this machine is already set up: " + cluster.machine_config(),
+        {{"next", "run `rainstorm node start --cluster " + cluster.path +
+                      "`; to start over and delete the node's data, stop the node and remove that directory"}});
   RS_ASSIGN_OR_RETURN(names, local_nodes(cluster));
   std::erase_if(names, [&](const std::string& name) {
     return absl::StrContains(io::read_whole(cluster.node(name).identity, 4096, local_directory()).value_or(""),
@@ -123,22 +128,22 @@ Status check_unused(const ClusterFolder& cluster) {
   });
   if (names.empty()) return Ok();
   return make_error(ErrorId::kMachineSetUp,
-                    cluster.path + " holds the nodes of another cluster: " + absl::StrJoin(names, ", "),
-                    {{"next", "name another folder with --cluster or RAINSTORM_CLUSTER"}});
+                    cluster.path + " contains the nodes of another cluster: " + absl::StrJoin(names, ", "),
+                    {{"next", "choose another directory with --cluster or RAINSTORM_CLUSTER"}});
 }
 
 StatusOr<io::KeyRing> key_of(const MachineSetup& setup, bool* is_new) {
   const ErrorDetails next = {
-      {"next", "copy the file `key` from the cluster's folder on a member, and name it with --key FILE"}};
+      {"next", "copy the file `key` from the cluster directory of a member, and pass it with --key FILE"}};
   if (!setup.key.empty()) {
     const auto ring = io::parse_key_ring(
         absl::StrCat(absl::StripAsciiWhitespace(absl::StrReplaceAll(setup.key, {{"\r", ""}})), "\n"));
-    if (!ring) return make_error(ErrorId::kNoClusterKey, "--key: this is not the key file of a cluster", next);
+    if (!ring) return make_error(ErrorId::kNoClusterKey, "--key: not a cluster key file", next);
     return *ring;
   }
   StatusOr<io::KeyRing> present = read_key(setup.cluster);
   if (!absl::IsNotFound(present.status())) return present;
-  if (!setup.seeds.empty()) return make_error(ErrorId::kNoClusterKey, "joining needs the cluster's key", next);
+  if (!setup.seeds.empty()) return make_error(ErrorId::kNoClusterKey, "joining requires the cluster key", next);
   *is_new = true;
   return io::KeyRing{0, {io::new_secret(io::real_random().get())}};
 }
@@ -152,7 +157,7 @@ StatusOr<SettingTexts> settings_from(const std::string& typed, const MachineSetu
   RS_ASSIGN_OR_RETURN(found, check_before_join(config, seed, ring, setup.version));
   RS_CHECK(found.answer && found.problems, "the seed has answered");
   if (std::ranges::count(found.answer->names, config.name) > 0)
-    return make_error(ErrorId::kMachineSetUp, "the cluster has a node named " + config.name + " already",
+    return make_error(ErrorId::kMachineSetUp, "the cluster already has a node named " + config.name,
                       {{"next", "choose another name with --name"}});
   for (const auto& [name, value] : found.answer->settings)
     if (!setup.settings.contains(name) && std::ranges::count(setting_rows(), name, &SettingRow::name) > 0)
@@ -187,8 +192,8 @@ StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
   RS_RETURN_IF_ERROR(report.status());
   const NodePaths node = setup.cluster.node(config.name);
   if (!joins_within(kJoinPatienceMs, node))
-    return make_error(ErrorId::kTimedOut, "the node runs, but is not in the cluster yet; it goes on trying",
-                      {{"next", "rainstorm status"}});
+    return make_error(ErrorId::kTimedOut, "the node is running but has not joined the cluster yet; it will keep trying",
+                      {{"next", "run `rainstorm status` to see why"}});
   report->key = key_fingerprint(ring.keys[0]);
   report->new_key = found.new_key;
   report->embedded_meta = config.meta_etcd.empty();
@@ -198,7 +203,7 @@ StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
     return absl::IsUnavailable(io::http_call(at, {.target = "/version", .answer_ms = 1000}).status());
   };
   if (!setup.seeds.empty() && !config.meta_etcd.empty() && std::ranges::all_of(config.meta_etcd, is_down))
-    report->warnings.push_back("the cluster's etcd does not answer at " + config.meta_etcd[0].text() +
+    report->warnings.push_back("the cluster's etcd is not responding at " + config.meta_etcd[0].text() +
                                " on this machine");
   if (!io::is_remote(config.listen))
     report->warnings.push_back(config.listen.host + " is loopback: no other machine can join");
@@ -225,7 +230,7 @@ StatusOr<MachineReport> start_machine(const ClusterFolder& cluster) {
   if (!ended()) {
     MachineReport started = describe_machine(config);
     if (!joins_within(kRejoinPatienceMs, node))
-      started.warnings = {"it is not in the cluster yet; rainstorm status says why"};
+      started.warnings = {"the node has not joined the cluster yet; run `rainstorm status` to see why"};
     return started;
   }
   const std::string said = io::read_whole(node.errors, 4096, local_directory()).value_or("");

@@ -116,7 +116,8 @@ Status QueryHost::serve(io::ConnectionId connection, const io::Frame& frame) {
     return Ok();
   }
   const auto* ask = std::get_if<GrepAsk>(&*message);
-  if (!ask || answer != answers_.end()) return absl::FailedPreconditionError("one question on a connection");
+  if (!ask || answer != answers_.end())
+    return absl::FailedPreconditionError("only one query is allowed per connection");
   if (answers_.size() >= kMostAnswers) {
     return deps_.network->send(connection, encode(GrepDone{kPartialExit, false, 0, "busy: too many queries at once"}));
   }

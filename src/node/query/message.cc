@@ -43,12 +43,12 @@ Status damaged(const std::string& what) { return absl::DataLossError("log query:
 
 StatusOr<QueryMessage> decode_ask(const std::string& bytes) {
   wire::GrepAsk body;
-  if (!body.ParseFromString(bytes)) return damaged("no question");
+  if (!body.ParseFromString(bytes)) return damaged("malformed request");
   GrepAsk ask{{}, body.files(), body.window()};
   size_t size = 0;
   for (const std::string& argument : body.arguments()) size += argument.size();
   if (body.arguments_size() > int{kMaxGrepArguments} || size > kMaxGrepBytes || ask.files.size() > kMaxFilesBytes) {
-    return damaged("a question beyond its bounds");
+    return damaged("request too large");
   }
   ask.arguments.assign(body.arguments().begin(), body.arguments().end());
   return ask;
@@ -56,13 +56,13 @@ StatusOr<QueryMessage> decode_ask(const std::string& bytes) {
 
 StatusOr<QueryMessage> decode_lines(const std::string& bytes) {
   wire::GrepLines body;
-  if (!body.ParseFromString(bytes) || body.text().size() > kGrepPieceBytes) return damaged("no lines");
+  if (!body.ParseFromString(bytes) || body.text().size() > kGrepPieceBytes) return damaged("malformed lines message");
   return GrepLines{std::move(*body.mutable_text()), body.matches()};
 }
 
 StatusOr<QueryMessage> decode_room(const std::string& bytes) {
   wire::GrepRoom body;
-  if (!body.ParseFromString(bytes)) return damaged("no room");
+  if (!body.ParseFromString(bytes)) return damaged("malformed flow control message");
   return GrepRoom{body.bytes()};
 }
 
@@ -70,7 +70,7 @@ StatusOr<QueryMessage> decode_done(const std::string& bytes) {
   wire::GrepDone body;
   if (!body.ParseFromString(bytes) || (body.exit() > 2 && body.exit() != kPartialExit) ||
       body.problem().size() > kMaxProblemBytes) {
-    return damaged("no end");
+    return damaged("malformed end message");
   }
   return GrepDone{static_cast<int>(body.exit()), body.refused(), body.files(), body.problem()};
 }
@@ -99,11 +99,11 @@ StatusOr<QueryMessage> decode(const io::Frame& frame) {
     case kRoom:
       return decode_room(frame.body);
     case kAlive:
-      if (!frame.body.empty()) return damaged("a sign of life that says something");
+      if (!frame.body.empty()) return damaged("malformed heartbeat");
       return GrepAlive{};
     case kDone:
       return decode_done(frame.body);
   }
-  return damaged("a frame of an unknown type");
+  return damaged("unknown frame type");
 }
 }  // namespace rs

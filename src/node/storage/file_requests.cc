@@ -154,7 +154,7 @@ class FileRequests::FileCall final : public storage::Call {
   void take_bytes(hydfs::Reply reply) {
     if (reply.kind != hydfs::Reply::Kind::kBytes) {
       requests_.shown_.erase(target_.id);
-      return finish(make_error(ErrorId::kFileMissing, target_.name + " was removed while it was read"));
+      return finish(make_error(ErrorId::kFileMissing, target_.name + " was removed while it was being read"));
     }
     if (requests_.shown_.size() >= kMostShownFiles) requests_.shown_.clear();
     Shown& shown = requests_.shown_[target_.id];
@@ -218,7 +218,8 @@ Status check_file_request(const storage::Request& request) {
   if (!writes ||
       !(target.name.starts_with(streams::kDefinitionFolder) || target.name.starts_with(streams::kDataFolder)))
     return Ok();
-  return make_error(ErrorId::kFileName, target.name + " belongs to a stream", {{"next", "> stream:NAME"}});
+  return make_error(ErrorId::kFileName, target.name + " belongs to a stream",
+                    {{"next", "write to the stream instead: > stream:NAME"}});
 }
 
 std::unique_ptr<storage::Call> FileRequests::call(storage::Request request, storage::Service::Done done) {

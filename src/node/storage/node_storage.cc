@@ -63,7 +63,7 @@ void NodeStorage::serve(hydfs::GroupId group, const hydfs::ServiceAsk& ask, hydf
   const bool confirmed = ask.needs == hydfs::ServiceAsk::Needs::kConfirmedPrimary;
   if (is_for_stream(*request)) return streams_.serve(group, *std::move(request), {std::move(done), confirmed});
   if (const auto* watch = std::get_if<storage::WatchFiles>(&*request)) return watches_.serve(*watch, std::move(done));
-  done(streams::service_reply(make_error(ErrorId::kApiRequest, "nodes do not pass this request on")));
+  done(streams::service_reply(make_error(ErrorId::kApiRequest, "this request cannot be forwarded")));
 }
 
 int64_t NodeStorage::step() {

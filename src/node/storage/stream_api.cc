@@ -30,7 +30,7 @@ StatusOr<std::string> StreamApi::gunzip(std::string_view compressed, size_t max_
   for (bool may_end = false; !compressed.empty() || !may_end;) {
     const StatusOr<Unpacked> step = unpacker->step(compressed, piece);
     if (!step.ok()) return malformed(std::string(step.status().message()));
-    if (step->eaten == 0 && step->made == 0 && !step->border) return malformed("it ends too early");
+    if (step->eaten == 0 && step->made == 0 && !step->border) return malformed("unexpected end of data");
     if (text.size() + step->made > max_bytes)
       return make_error(ErrorId::kStreamAppendSize,
                         absl::StrCat("the body has more than ", max_bytes >> 20, " MiB after decompression"));
