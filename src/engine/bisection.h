@@ -9,7 +9,8 @@
 namespace rs {
 constexpr int kProgramTries = 4;
 constexpr int kPoisonInARow = 100;  // After so many lines the program has to show that it still works.
-// If it does not, its error has these words. The leader knows the case by them.
+// If it does not, its error contains this marker. The marker is part of the protocol between nodes: a process report
+// has no field for this case, and leaders of released versions search for it. Do not reword it.
 constexpr char kFailsOnAllLines[] = " lines in a row, so no line is to blame";
 
 struct ProgramHistory {   // It spans batches, since those of a live job are short.
