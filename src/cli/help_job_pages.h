@@ -3,76 +3,82 @@
 #include "cli/help_pages.h"
 
 namespace rs {
-inline constexpr HelpPage kSubmitPage = {"submit", "run a job on the cluster",
+inline constexpr HelpPage kSubmitPage = {"submit", "run a job on a cluster",
                                          R"(rainstorm submit [OPTIONS] 'SOURCE | STAGE | ... > SINK'
 
-Runs the same line as `run` (rainstorm help pipeline) on the nodes of a cluster.
-The job outlives this command and any node: what dies is replaced, and each
-input line affects the output exactly once.
+Runs a job on the nodes of a cluster, with the same syntax as `run` (rainstorm
+help pipeline). The job outlives this command and any single node: failed tasks
+are replaced, and each input line affects the output exactly once.
 
   source  stream:NAME, hydfs:NAME, tail:hydfs:NAME (rainstorm help connectors)
-          file: dir: stdin:  local input, which is sent to the cluster first
-  stage   a verb, or a program: a local ./tokenize.py is sent along, awk is
-          looked up in PATH on the nodes. It runs batch by batch, so it must
-          treat each line by itself
+          file: dir: stdin:  local input, which is uploaded first
+  stage   a verb or a program. A local program such as ./tokenize.py is
+          uploaded; a name such as awk is looked up in PATH on the nodes.
+          Programs run once per batch and must process lines independently
           4x count       four tasks
-          2-16x count    two to sixteen, as many as its load needs
-  sink    stream:NAME    the job appends to it; hydfs:NAME is the same. Without
-                         a sink the output gets a file, and is shown here
+          2-16x count    two to sixteen tasks, depending on the load
+  sink    stream:NAME or hydfs:NAME. The job appends to it, so submitting a job
+          twice writes its output twice. Without a sink, the output goes to a
+          new HyDFS file and is printed here
 
-The command shows the output as it is committed, and ends with the job: exit
-code 3 if that failed. Ctrl-C leaves the job running, and says how to find it.
+The command prints the output as it is committed and exits when the job ends,
+with code 3 if the job failed. Ctrl-C detaches and leaves the job running.
 
-  --detach               print the job's id and return
-  --rate N/s             at most N tuples a second: 10/s, 100k/s, 1M/s
-  --autoscale LOW-HIGH   scale stages with a range of tasks so that each task
-                         gets this many tuples a second
-  --dry-run              run the job without scaling it; rainstorm events JOB
-                         says what would change
-  --emit changes         print each change of a keyed result, not only the last
-  --at-least-once        repeats are possible after a crash, loss is not
-  --on-error quarantine  keep bad lines aside and go on (rainstorm help dlq)
-  --max-line SIZE        the longest line that is accepted: 1MiB, at most 16MiB
+  --detach               print the job's id and exit
+  --rate N/s             read at most N tuples per second: 10/s, 100k/s, 1M/s
+  --autoscale LOW-HIGH   scale the stages that have a range of tasks so that
+                         each task receives LOW to HIGH tuples per second
+  --dry-run              run the job, but only log scaling decisions instead of
+                         applying them (see rainstorm events JOB)
+  --emit changes         print every change of a keyed result, not just the last
+  --at-least-once        allow duplicates after a crash, but no loss
+  --on-error quarantine  set bad lines aside and continue (rainstorm help dlq)
+  --max-line SIZE        maximum line length (default: 1MiB; at most 16MiB)
   --batch-timeout TIME, --program-memory SIZE, --program-processes N
                          limits for programs (rainstorm help dlq)
-  --classic              as the command RainStorm does (rainstorm help shell)
-  --cluster D --node n4  the cluster, and the node to ask
-  --json                 the job at its end, and errors, as one JSON object
-  -q, --quiet            errors only
+  --classic              behave like RainStorm in the classic shell (rainstorm
+                         help shell)
+  --cluster DIR, --node NODE
+                         the cluster and node to use
+  --json                 print the job's final status and errors as JSON
+  -q, --quiet            report only errors
 
   rainstorm submit 'file:wiki.txt | grep science | words | count' > counts.tsv
   rainstorm submit 'hydfs:logs/ | 4x grep " 500 " | by 7 | count > hydfs:errors'
   JOB=$(rainstorm submit --detach 'hydfs:logs/ | words | count > hydfs:words')
 )"};
 
-inline constexpr HelpPage kDlqPage = {"dlq", "bad lines and failing programs: the quarantine, limits",
-                                      R"(rainstorm dlq ls JOB [--all]            list the lines that wait, or all
-rainstorm dlq show JOB [ID ...]         with origin and the program's last words
-rainstorm dlq replay JOB [ID ...]       run them through the mended program
-rainstorm dlq drop JOB ID ...|--all     give them up
+inline constexpr HelpPage kDlqPage = {"dlq", "inspect and replay quarantined lines; limits for programs",
+                                      R"(rainstorm dlq ls JOB [--all]            list the waiting lines, or all lines
+rainstorm dlq show JOB [ID ...]         show lines with their origin and error
+rainstorm dlq replay JOB [ID ...]       run lines through the fixed program
+rainstorm dlq drop JOB ID ...|--all     mark lines as dropped
 
-JOB is a job of the cluster (j12), or the quarantine file or state of a `run`.
+JOB is a job id on a cluster (j12), or the quarantine file or state of a `run`.
 
-With --on-error quarantine a job keeps bad lines aside, once each, and ends with
-exit code 10: lines that a verb refuses, lines that are too long (up to 16 MiB),
-and lines on which a program fails. A batch that fails four times is halved
-until those are found. In `run` without --state this needs 1x PROGRAM; behind a
-program without Nx, later stages use FILE.2, FILE.3.
+With --on-error quarantine, a job sets each bad line aside exactly once,
+continues, and exits with code 10. A line is bad if a verb rejects it, if it is
+too long (up to 16 MiB), or if a program fails on it. A batch that fails four
+times is bisected to find the bad lines. In `run` without --state, this requires
+1x PROGRAM; stages after a program without Nx use FILE.2, FILE.3 and so on.
 
-replay runs the job's stages from the failed program on, and appends the result
-to the job's output exactly once. If a line fails again, nothing is replayed.
+replay runs the job's stages starting at the program that failed, and appends
+the result to the job's output exactly once. If any line fails again, nothing is
+replayed.
 
   --print             replay: write the result to standard output instead
   --through 'STAGES'  replay: use these stages, and print the result
-  --raw               show: only the lines, byte for byte
+  --raw               show: print only the lines, byte for byte
 
-run, submit and replay take limits for each run of a program, with all that it
-forks. A program that exceeds one is killed, which counts as a failed try.
-The defaults hold on a cluster, and elsewhere once one limit is set.
+run, submit and replay accept limits for each run of a program, including its
+child processes. A program that exceeds a limit is killed, which counts as a
+failed attempt. The defaults always apply on a cluster; in `run`, they apply
+once you set any limit.
 
-  --batch-timeout TIME   for one batch. Default: 10 minutes without CPU time
-  --program-memory SIZE  default: half of the machine's
-  --program-processes N  processes and threads. Default: 4096
+  --batch-timeout TIME   time per batch (default: none, but a program that uses
+                         no CPU time for 10 minutes is killed)
+  --program-memory SIZE  memory (default: half of the machine's)
+  --program-processes N  processes and threads (default: 4096)
 
 The kernel enforces the last two if RAINSTORM_CGROUP names a cgroup to use.
 
@@ -80,36 +86,38 @@ The kernel enforces the last two if RAINSTORM_CGROUP names a cgroup to use.
   rainstorm dlq replay j12
 )"};
 
-inline constexpr HelpPage kJobsPage = {"jobs", "jobs on the cluster: list, stop, their tasks and logs",
-                                       R"(rainstorm jobs                     all that run, or ended within a week
-rainstorm jobs JOB                 its progress, its output, what it waits for
-rainstorm stop JOB                 end it at once; its output so far is right
-rainstorm stop JOB --drain         stop reading, write all that was read, end
-rainstorm rescale JOB STAGE TASKS  give a stage (numbered as by tasks) another
-                                   number of tasks; its state stays. More pairs
-                                   change other stages at the same time
-rainstorm events JOB [-f]          what its leader did, and why: tasks started
-                                   and replaced, stages changed
-rainstorm events JOB --plot F.svg  draw the rate, the marks and the number of
-                                   tasks of each stage over time
-rainstorm tasks [JOB]              each task: node, pid, log, incarnation, rate
-rainstorm tasks kill NODE PID      kill the process of a task, as a crash would;
-                                   another one takes its place
-rainstorm top                      live rates, load and bottlenecks; q ends it
-rainstorm logs JOB [-f]            the logs of its tasks and its leader, by time
+inline constexpr HelpPage kJobsPage = {
+    "jobs", "list, monitor, rescale and stop jobs on a cluster",
+    R"(rainstorm jobs                     list running jobs and those of the last week
+rainstorm jobs JOB                 show a job's state, progress and output
+rainstorm stop JOB                 stop it now; its output so far stays valid
+rainstorm stop JOB --drain         stop reading, and finish what was read
+rainstorm rescale JOB STAGE TASKS  change the number of tasks of a stage,
+                                   keeping its state. `tasks` shows the stage
+                                   numbers. Add pairs to change several stages
+rainstorm events JOB [-f]          show what the leader did and why: tasks
+                                   started and replaced, stages rescaled
+rainstorm events JOB --plot F.svg  plot the rate, thresholds and number of tasks
+                                   of each stage over time
+rainstorm tasks [JOB]              list tasks: node, pid, log, incarnation, rate
+rainstorm tasks kill NODE PID      kill a task's process to simulate a crash;
+                                   the task is replaced
+rainstorm top                      show live rates and bottlenecks; q quits
+rainstorm logs JOB [-f]            print the task and leader logs in time order
 
-  -n, --lines N          logs, events: begin with the newest N lines (1,000)
-  -f, --follow           logs, events: go on until the job has ended
-  --cluster D --node n4  the cluster, and the node to ask
-  --json                 one object a line
+  -n, --lines N   logs, events: start with the last N lines (default: 1,000)
+  -f, --follow    logs, events: keep printing until the job ends
+  --cluster DIR, --node NODE
+                  the cluster and node to use
+  --json          print JSON, one object per line
 
-A WAITING job says what it lacks, and goes on when that is there.
+A WAITING job reports what it is waiting for, and resumes automatically.
 
-top shows jobs, their stages (0: the sources), and the tasks of an opened stage.
-BUSY, BLOCKED and IDLE say how the average task spent the last second: it
-worked; it waited for room in the next stage or the output; it had no input.
-LAG is the input that is not processed yet, STATE what the tasks keep. * marks
-the stage for which the others wait. Without a terminal it prints one table.
+top shows the jobs, their stages (stage 0 is the source), and the tasks of an
+expanded stage. BUSY, BLOCKED and IDLE show how the average task spent the last
+second: working, waiting for the next stage or the output, or waiting for input.
+LAG is the unprocessed input, STATE is the size of the tasks' state, and * marks
+the bottleneck. Without a terminal, top prints one table and exits.
 
   rainstorm jobs j12
   rainstorm logs j12 -f

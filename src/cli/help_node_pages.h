@@ -3,25 +3,25 @@
 #include "cli/help_pages.h"
 
 namespace rs {
-inline constexpr HelpPage kNodeRunPage = {"node-run", "be a node of a cluster",
+inline constexpr HelpPage kNodeRunPage = {"node-run", "run a node in the foreground",
                                           R"(rainstorm node run [OPTIONS]
 
-Runs a node. On INT or TERM it leaves the cluster and ends; a second signal ends
-it at once. HUP reloads the configuration, logs which changes need a restart,
-and reopens the log file.
+Runs a node in the foreground. On SIGINT or SIGTERM, the node leaves the cluster
+and exits; a second signal makes it exit immediately. On SIGHUP, it reloads its
+configuration, logs which changes need a restart, and reopens its log file.
 
-  --config F          read the settings from this file
-  --dir D             the folder of the cluster: its key, its token, and a
-                      folder for each node of this machine
-  --name n1           the name of the node, and of its folder
-  --listen HOST:PORT  where other nodes reach it: 127.0.0.1:7001. Beyond
-                      loopback it needs a key: rainstorm help machines
-  --join A:1,B:2      nodes of the cluster; they are asked until one answers
-  --api HOST:PORT     serve the API over TCP, besides the socket D/NAME/api.sock
-  --json              print one JSON object when it listens
+  --config FILE       read settings from this file
+  --dir DIR           the cluster directory, which holds the key, the token and
+                      a subdirectory for each node on this machine
+  --name NAME         the name of the node and of its subdirectory
+  --listen HOST:PORT  address for other nodes (default: 127.0.0.1:7001). Any
+                      address but loopback needs a key (rainstorm help machines)
+  --join A:1,B:2      seed nodes, which are tried until one responds
+  --api HOST:PORT     serve the API over TCP as well as on DIR/NAME/api.sock
+  --json              print a JSON object once the node is listening
 
-Every setting is also an option: rainstorm help node-config. Exit codes are
-those of sysexits: rainstorm help exit-codes.
+Every setting is also an option (rainstorm help node-config). Exit codes follow
+sysexits.h (rainstorm help exit-codes).
 
   rainstorm node run --name n1 --listen 127.0.0.1:7001
   rainstorm node run --name n2 --listen 127.0.0.1:7002 --join 127.0.0.1:7001
@@ -29,47 +29,49 @@ those of sysexits: rainstorm help exit-codes.
 
 inline constexpr HelpPage kNodeConfigPage = {
     "node-config", "the settings of a node",
-    R"(A setting comes from an option, else from the environment, else from the file,
-else it has its default. The file is --config F, else config.yaml in the node's
-folder. `rainstorm config show --origin` says where each value is from.
+    R"(Options override environment variables, which override the configuration file.
+The file is given by --config, or else is config.yaml in the node's directory.
+`rainstorm config show --origin` shows where each value comes from.
+
+Each entry lists the setting, its option and its variable, then its default.
 
   dir              --dir, RAINSTORM_CLUSTER
-                   ~/.local/state/rainstorm-cluster
+                   ~/.local/state/rainstorm-cluster. The cluster directory
   name             --name, RAINSTORM_NODE
-                   the same as listen
+                   the value of listen. The name of the node
   listen           --listen, RAINSTORM_LISTEN
-                   127.0.0.1:7001; port 0 takes any free one
+                   127.0.0.1:7001. Address for other nodes; port 0 picks a port
   join             --join, RAINSTORM_JOIN
-                   none: the node waits for others to join it
+                   none. Seed nodes; without any, the node waits to be joined
   api              --api, RAINSTORM_API
-                   none: only the Unix socket
+                   none. TCP address of the API, besides the Unix socket
   task-ports       --task-ports, RAINSTORM_TASK_PORTS
-                   7100-7499: where tasks listen, unless listen is loopback
+                   7100-7499. Ports for tasks, unless listen is on loopback
   cluster-name     --cluster-name, RAINSTORM_CLUSTER_NAME
-                   rainstorm; nodes with another cluster name are ignored
+                   rainstorm. Nodes with another cluster name are ignored
   meta.host        --meta-host, RAINSTORM_META_HOST
-                   the nodes agree on one; the node with the meta store
+                   chosen by the nodes. The node that hosts the meta store
   meta.etcd        --meta-etcd, RAINSTORM_META_ETCD
-                   none; the members of an etcd (3.4 or later) as the meta store
+                   none. Members of an etcd (3.4 or later) to use as meta store
   files.copies     --files-copies, RAINSTORM_FILES_COPIES
-                   3 replicas of each file, or 1; the first node decides
+                   3. Replicas per file, 3 or 1; the first node's value applies
   files.copy-rate  --files-copy-rate, RAINSTORM_FILES_COPY_RATE
-                   100MiB/s: the limit for copying to new replicas
+                   100MiB/s. Maximum rate of copying to new replicas
   files.free       --files-free, RAINSTORM_FILES_FREE
-                   2GiB: with less free on its disk no new files are made
+                   2GiB. Free disk space required to create a file
   files.full       --files-full, RAINSTORM_FILES_FULL
-                   85% 95% of its disk: then no new files, then no appends
+                   85% 95%. Disk usage at which new files, then appends, fail
   protocol         --protocol, RAINSTORM_PROTOCOL
-                   ping suspect, until it is switched; a switch is kept
+                   ping suspect. Applies until `node protocol` switches it
   log.level        --log-level, RAINSTORM_LOG_LEVEL
-                   info; also debug, warn, error
+                   info. One of debug, info, warn, error
   log.size         --log-size, RAINSTORM_LOG_SIZE
-                   16MiB: then a new file begins
+                   16MiB. Size at which the log is rotated
   log.files        --log-files, RAINSTORM_LOG_FILES
-                   4 old files are kept
+                   4. Number of rotated logs to keep
 
-HUP applies a change of log.* at once. Any other needs a restart, as the log and
-`rainstorm status` will say.
+SIGHUP applies changes to log.* immediately. Other changes need a restart, which
+the log and `rainstorm status` point out. An example file:
 
   listen: 127.0.0.1:7002
   join: [127.0.0.1:7001, 127.0.0.1:7003]
@@ -78,25 +80,26 @@ HUP applies a change of log.* at once. Any other needs a restart, as the log and
     size: 64MiB
 )"};
 
-inline constexpr HelpPage kDevPage = {"dev", "a cluster on this machine, to try and to test",
-                                      R"(rainstorm dev cluster N      start real nodes n1 ... nN on loopback
-rainstorm dev kill NODE      kill a node, as a crash does
-rainstorm dev pause NODE     freeze it, like a machine that stands still
-rainstorm dev resume NODE    let it go on
-rainstorm dev start NODE     start one that was killed, or one more
-rainstorm dev stop           end all of them
+inline constexpr HelpPage kDevPage = {"dev", "run a cluster on this machine for development and testing",
+                                      R"(rainstorm dev cluster N      start the nodes n1 ... nN on loopback
+rainstorm dev kill NODE      kill a node to simulate a crash
+rainstorm dev pause NODE     freeze a node to simulate a hung machine
+rainstorm dev resume NODE    resume a paused node
+rainstorm dev start NODE     restart a killed node, or add a new one
+rainstorm dev stop           stop all nodes
 
-  --dir D               the folder of the cluster (RAINSTORM_CLUSTER;
+  --dir DIR             the cluster directory (default: $RAINSTORM_CLUSTER, or
                         ~/.local/state/rainstorm-cluster)
-  --detach              cluster: return when all nodes see each other
-  --meta embedded|etcd  cluster: which meta store the nodes use
+  --detach              cluster: run in the background, and return once all
+                        nodes see each other
+  --meta embedded|etcd  cluster: the meta store to use
 
-All nodes end on Ctrl-C, and with the process that started them, however that
-ends. After --detach, dev stop or the removal of D ends them.
+All nodes stop on Ctrl-C, or when the command exits for any other reason. With
+--detach, they run until `dev stop` or until DIR is removed.
 
-From 3 nodes on they have an etcd of their own in D/etcd, if it is installed:
-files get new replicas whichever node dies. With --meta embedded, and with fewer
-nodes, n1 keeps the meta store. A cluster keeps the store that it began with.
+If etcd is installed, a cluster of 3 or more nodes runs its own in DIR/etcd, so
+files get new replicas no matter which node fails. Otherwise, or with --meta
+embedded, n1 hosts the meta store. A cluster keeps the store it started with.
 
   rainstorm dev cluster 10 --dir /tmp/ten --detach
   rainstorm dev kill n3 --dir /tmp/ten

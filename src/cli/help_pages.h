@@ -11,12 +11,12 @@ struct HelpPage {
 };
 
 inline constexpr std::string_view kShortHelp =
-    R"(rainstorm: Unix pipes, parallel, and exactly once whatever crashes.
+    R"(rainstorm: parallel Unix pipelines with exactly-once results, even after crashes
 
   rainstorm run 'file:wiki.txt | grep science | replace the THE > file:out.txt'
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
 
-Kill the second one and run it again: it goes on where it was.
+Kill the second job and run it again: it resumes where it stopped.
 
 Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
           node, dev, fs, status, config, logs, grep, shell, explain, help,
@@ -26,103 +26,109 @@ More: rainstorm help
 
 inline constexpr HelpPage kRunPage = {"run", "run a job in this process",
                                       R"(rainstorm run [OPTIONS] 'SOURCE | STAGE | ... > SINK'
-rainstorm run [OPTIONS] job.yaml       (see: rainstorm help job-file)
+rainstorm run [OPTIONS] job.yaml       (see rainstorm help job-file)
 
-Without --state a job is all or nothing: the output file appears when all is
-done. With --state it is exactly once: after kill -9 or a power loss the same
-command goes on where it was.
+Without --state, a job is all or nothing: its output file appears only when the
+job has finished. With --state, it runs exactly once: after kill -9 or a power
+failure, the same command resumes where the job stopped.
 
-  --state X         keep a state: X with a / is a folder, else a name
-                    (see: rainstorm help state)
-  --fresh           discard that state and the output it wrote, and start over
-  --overwrite       let the first start of a state replace an existing output
-  -n, --plan        draw the plan; do nothing
-  --rate N/s        at most N tuples a second: 10/s, 100k/s, 1M/s
-  --emit changes    print each change of a keyed result, not only final values
-  --stdin=resend    standard input brings the same bytes again at each start
-  --no-chain        make every stage a task of its own
-  --at-least-once   repeats are possible after a crash, loss is not
-  --on-error quarantine[:FILE]
-                    keep bad lines in FILE, or in OUTPUT.quarantine, and go on
-                    (see: rainstorm help dlq). Default: fail. A state keeps the
-                    choice it began with
+  --state NAME      keep a state under this name, or in this directory if NAME
+                    contains a slash (see rainstorm help state)
+  --fresh           discard the state and its local output, and start over;
+                    output already written to a cluster stays there
+  --overwrite       let a new state, or --save, replace an existing file
+  -n, --plan        print the plan without running the job
+  --rate N/s        read at most N tuples per second: 10/s, 100k/s, 1M/s
+  --emit changes    print every change of a keyed result, not just final values
+  --stdin=resend    declare that standard input is the same on every run
+  --no-chain        run each stage in separate tasks
+  --at-least-once   allow duplicates after a crash, but no loss
+  --on-error fail|quarantine[:FILE]
+                    on a bad line, fail (the default), or save the line in FILE
+                    (default: OUTPUT.quarantine) and continue. Fixed at the
+                    first run of a state (see rainstorm help dlq)
   --batch-timeout TIME, --program-memory SIZE, --program-processes N
-                    limits for programs (see: rainstorm help dlq)
-  --max-line SIZE   the longest line that is accepted: 1MiB, at most 16MiB
-  --grace TIME      how long the job may take to stop after Ctrl-C: 10s
-  --memory SIZE     memory for keys and sorting, such as 8GiB; by default a
-                    quarter of the machine's. More keys are refused; sort goes
-                    on with files. A job also needs some 300 MB, and room for
-                    its results while they are written
-  --temp-dir DIR    where sort puts these files: $TMPDIR, or /tmp
-  --profile[=F.svg] at the end, show how long each task worked, was blocked and
-                    had no input; with a file name also as a picture
+                    limits for programs (see rainstorm help dlq)
+  --max-line SIZE   maximum line length (default: 1MiB; at most 16MiB)
+  --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
+  --memory SIZE     memory for keys and sorting, such as 8GiB (default: a
+                    quarter of the machine's). Beyond it, sort spills to disk
+                    and aggregates fail. A job needs about 300 MB more, plus
+                    memory for its results while it writes them
+  --temp-dir DIR    where sort spills (default: $TMPDIR, or /tmp)
+  --profile[=F.svg] report how long each task was busy, blocked and idle, and
+                    optionally draw a diagram
   --engine spark[=MASTER]
-                    run it on Apache Spark (see: rainstorm help spark)
-  --cluster D --node n4
-                    the cluster and the node to ask, for stream: and hydfs:
-  --save FILE.yaml  only write the job and its options to a file; - prints them
-  -q, --quiet       errors only
-  --json            the end of the run, and errors, as one JSON object
+                    run the job on Apache Spark (see rainstorm help spark)
+  --cluster DIR, --node NODE
+                    the cluster and node to use for stream: and hydfs:
+  --save FILE.yaml  save the job and its options instead of running it; use -
+                    for standard output
+  -q, --quiet       report only errors
+  --json            print the summary and errors as JSON
 
   rainstorm run 'file:logs/*.log | 4x grep " 500 " | by 7 | count'
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
 )"};
 
-inline constexpr HelpPage kPipelinePage = {"pipeline", "how a job is written",
+inline constexpr HelpPage kPipelinePage = {"pipeline", "the syntax of a job",
                                            R"(SOURCE | STAGE | ... > SINK
 
   source  file:PATH, tail:PATH, stream:NAME and others (rainstorm help
-          connectors); several are read in turn: file:a.txt file:b.txt
+          connectors); several files are read in turn: file:a.txt file:b.txt
           csv:PATH    a table; also json:PATH (rainstorm help tables)
-          stdin:      the default; - is the same
+          stdin:      the default; can be written as -
   stage   a verb (rainstorm help verbs) or any program with its arguments
-          4x STAGE    as four tasks
-          exec NAME   the program NAME, where a verb has the same name
-  sink    file:PATH, csv:PATH, stream:NAME, hydfs:NAME, or stdout: (the default;
-          - is the same)
+          4x STAGE    run the stage as four tasks
+          exec NAME   run the program NAME even if a verb has that name
+  sink    file:PATH, csv:PATH, stream:NAME or hydfs:NAME
+          stdout:     the default; can be written as -
 
-gzip, zstd and UTF-16 are recognized by their first bytes and decoded; one task
-reads such files in turn. A byte-order mark is dropped.
+gzip, zstd and UTF-16 input is detected by its first bytes and decoded; a single
+task reads such files in turn. A byte-order mark is removed.
 
-Words are quoted as in a shell: 'literal', "literal but for \" \\ \$ \`", and a
-backslash before one character. No shell is started: outside quotes
-$ ~ ; & < >> ( ) and the backtick are refused.
+Quoting works as in a shell: 'literal', "literal except for \" \\ \$ \`", or a
+backslash before one character. No shell is started, so $ ~ ; & < >> ( ) and the
+backtick are rejected outside quotes.
 
-Without `by` and `words` the order of the input is kept, byte for byte as by
-`cat FILES | ...`, except that each file ends its last line. A line has at most
-1 MiB (--max-line): a longer one fails the job, and is never cut.
+Unless a job uses `by` or `words`, it preserves the order of its input, byte for
+byte like `cat FILES | ...`, except that a missing newline at the end of a file
+is added. A line longer than 1 MiB (--max-line) fails the job; lines are never
+truncated.
 
-A program is one process for the whole stream, as in a pipe; with --state or 4x
-it runs batch by batch and must treat each line by itself. Its first lines are
-run again, with RAINSTORM_TRIAL=1, to check that.
+A program normally runs as one process for the whole stream, as in a pipe. With
+--state, with 4x or on a cluster, it runs once per batch and must process each
+line independently. To check this, its first lines are run again with
+RAINSTORM_TRIAL=1 in the environment.
 
   rainstorm run 'file:wiki.txt | ./tokenize.py | sort | uniq -c > file:freq.txt'
   zcat access.log.gz | rainstorm run 'words | count | top 20'
 )"};
 
 // help.cc fills in $SOURCES and $SINKS from the descriptors of the connectors.
-inline constexpr HelpPage kConnectorsPage = {"connectors", "what a job reads from and writes to",
+inline constexpr HelpPage kConnectorsPage = {"connectors", "sources and sinks",
                                              R"(Sources:
 $SOURCES
 Sinks:
 $SINKS
-Settings follow the name: stream:web from=latest. With a source that never ends,
-results by key are written whenever they change. `run` reaches the streams and
-files of a cluster too, and waits while the cluster is away. See docs/using/logs.md
-for tail:, and docs/using/streams.md for stream: and tail:hydfs:.
+Settings follow the name: stream:web from=latest. With an endless source, keyed
+results are written whenever they change. `run` can also use the streams and
+files of a cluster, and waits while the cluster is unreachable.
+
+See docs/using/logs.md for tail:, docs/using/streams.md for stream: and
+tail:hydfs:, and rainstorm help tables for csv: and json:.
 
   rainstorm run --state ship 'tail:/var/log/nginx/*.log > stream:web'
   rainstorm submit --detach 'stream:web | grep " 500 " > stream:errors'
 )"};
 
-inline constexpr HelpPage kJobFilePage = {"job-file", "a job to keep: job.yaml",
+inline constexpr HelpPage kJobFilePage = {"job-file", "save a job as a YAML file, check it and run it",
                                           R"(rainstorm run --save job.yaml 'JOB'  write a job file
-rainstorm check job.yaml             list its faults, with line and column
+rainstorm check job.yaml             report all errors, with line and column
 rainstorm run job.yaml               run it; the command line overrides options
 
   apiVersion: rainstorm/v1
-  name: errors-by-path             # may be left out
+  name: errors-by-path             # optional
   source: { file: "logs/*.log" }   # any connector, csv or json; default: stdin
   stages:
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
@@ -132,108 +138,120 @@ rainstorm run job.yaml               run it; the command line overrides options
   sink: { file: errors.tsv }       # default: standard output
   options: { state: errors, memory: 8GiB }
 
-Paths are relative to the folder in which the job is run. Options: state, rate,
-emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
-at-least-once, batch-timeout, program-memory, program-processes.
-Settings stand beside their connector: { stream: web, from: latest }.
-Editors check the form with the output of rainstorm help schema.
+Paths are relative to the working directory, not to the job file. Settings go
+next to their connector: { stream: web, from: latest }. The options are state,
+rate, emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
+at-least-once, batch-timeout, program-memory and program-processes.
+
+`rainstorm help schema` prints a JSON Schema for editors. `submit` does not
+accept job files.
 )"};
 
 // help.cc fills in $VERBS and $RESERVED from the registry of operators.
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
                                         R"($VERBS
-Without `by` or `words` before it, the whole line is the key. A number that is
-empty, `-` or null is left out and counted.
+Without a preceding `by` or `words`, the key is the whole line. Aggregates skip
+a number that is empty, `-` or null, and report how many they skipped.
 
-Results by key are lines KEY<tab>VALUE; distinct prints only the keys. Other
-options of grep and cut run the real program, and the plan says so
-(rainstorm run -n). Reserved: $RESERVED.
+Keyed results are lines of the form KEY<tab>VALUE; distinct prints only the
+keys. With options that are not built in, grep and cut run the real program, as
+the plan shows (rainstorm run -n).
+
+Reserved names: $RESERVED.
 
   rainstorm run 'file:access.log | where 9=200 | by 7 | sum 10 | top 5'
 )"};
 
-inline constexpr HelpPage kTablesPage = {"tables", "CSV and JSON, by the names of their columns",
-                                         R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as spreadsheets save them
+inline constexpr HelpPage kTablesPage = {"tables", "query CSV and JSON by column name",
+                                         R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
 json:PATH                    JSON Lines, or an array of objects
 
-PATH may be a pattern, - for standard input, or hydfs:NAME with submit.
+PATH can be a pattern, - for standard input, or (with submit) hydfs:NAME.
 
-  where "a > 1"    = != < <= > >= with a number or a text; ~ with a pattern
+  where "a > 1"    compare with a number or a string: = != < <= > >=
+                   or match a regular expression: ~
   select a,b       keep these columns
-  by a,b           the key for count, distinct, sum c, avg c, min c, max c;
-                   without it they give one number for the whole table
+  by a,b           set the key for count, distinct, sum c, avg c, min c, max c;
+                   without a key, they give one number for the whole table
   > csv:PATH       write a header and the rows; - is standard output
 
---plan shows what csv: recognized. These options say it instead:
+csv: detects the format, and --plan shows the result. These options override it:
 
   separator=comma|semicolon|tab|pipe   decimal=point|comma
   header=LINE|none                     columns=a,b,c
   encoding=utf-8|windows-1252          quote=double|single|none
-  ragged=true                          take rows with more or fewer cells
+  ragged=true                          accept rows with extra or missing cells
 
-The sink takes separator= too. It puts ' before a text that a spreadsheet would
-run as a formula, unless formulas=keep follows it.
+The sink also accepts separator=. It puts ' before any text that a spreadsheet
+would evaluate as a formula, unless you add formulas=keep.
 
   rainstorm run 'csv:sales.csv | by city | sum amount'
   rainstorm run 'csv:sales.csv | where "amount > 100" | select city > csv:b.csv'
   rainstorm run 'json:log.jsonl | where status=500 | by path | count | top 10'
 )"};
 
-inline constexpr HelpPage kStatePage = {"state", "list, show, remove the states of jobs",
-                                        R"(rainstorm state ls           the states with a name
-rainstorm state show NAME    one of them (or a folder), with its job
-rainstorm state rm NAME      remove it; what the job wrote stays
+inline constexpr HelpPage kStatePage = {"state", "list, show and remove the states of jobs",
+                                        R"(rainstorm state ls           list the named states
+rainstorm state show NAME    show a state and its job; NAME can be a directory
+rainstorm state rm NAME      remove a state, but not the job's output
 
-A state is made by rainstorm run --state NAME. It remembers what is committed,
-so that the same command goes on after any crash, and says so when the job is
-finished. It belongs to one job: other sources, stages or another sink are
-refused, with the difference. Named states are kept in $XDG_STATE_HOME/rainstorm
-(~/.local/state/rainstorm); a name with a / is a folder of your own.
+`rainstorm run --state NAME` creates a state, which records what the job has
+committed. After a crash, the same command resumes the job; once the job has
+finished, the command reports that and does nothing. A state belongs to one job:
+a job with different sources, stages or sink is rejected, and the error shows
+the difference. Named states are kept in $XDG_STATE_HOME/rainstorm (default:
+~/.local/state/rainstorm). A name that contains a slash is a directory path.
 
-While such a job runs, an output of lines (and one of --emit changes)
-grows under its final name. It holds only what is committed, and that is never
-taken back. Final values of count, sum, min, max and top appear at the end, all
-at once. Without --state every output file does.
+With a state, the output file grows under its final name while the job runs. It
+contains only committed lines, which are never retracted. The final results of
+aggregates and top appear all at once at the end, unless you use --emit changes.
+Without --state, every output file appears only at the end.
 
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
   rainstorm state show wc
 )"};
 
-inline constexpr HelpPage kSparkPage = {"spark", "the same job on Apache Spark",
-                                        R"(rainstorm export spark 'JOB'                 print it as a PySpark program
-rainstorm run --engine spark[=MASTER] 'JOB'  run it by spark-submit
+inline constexpr HelpPage kSparkPage = {
+    "spark", "run the same job on Apache Spark",
+    R"(rainstorm export spark 'JOB'                 print the job as a PySpark program
+rainstorm run --engine spark[=MASTER] 'JOB'  run the job with spark-submit
 
-JOB may be a job file. MASTER is local[*] unless it is given. spark-submit is
-taken from $SPARK_HOME/bin, or else from PATH (pip install pyspark). Executors
-must see the inputs and programs at the same paths as this machine.
+JOB can also be a job file. MASTER defaults to local[*]. spark-submit is looked
+up in $SPARK_HOME/bin, then in PATH (pip install pyspark). Executors must see
+the inputs and programs at the same paths as this machine.
 
-tail: becomes Structured Streaming, which needs Spark 4 and pyarrow. Its logs
-may only grow: a rotation stops the job. --state X keeps the checkpoint in the
-folder X.spark.
+tail: uses Structured Streaming, which needs Spark 4 and pyarrow. The logs may
+only grow: a rotation stops the job. With --state X, the checkpoint is kept in
+the directory X.spark.
 
-Refused: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
---profile, and without tail: also --state and --emit changes. docs/using/spark.md has
-the full list.
+Not supported: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
+--profile and limits for programs. --state and --emit changes need tail:. See
+docs/using/spark.md for the full list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'
 )"};
 
-inline constexpr HelpPage kExplainPage = {"explain", "what an error code means, and what to do",
+inline constexpr HelpPage kExplainPage = {"explain", "explain an error code",
                                           R"(rainstorm explain CODE
 
-  rainstorm explain RS1012
+Explains what an error means and what to do about it. `rainstorm help errors`
+lists all codes.
 
-All codes: rainstorm help errors
+  rainstorm explain RS1012
 )"};
 
-inline constexpr HelpPage kCompletionPage = {"completion", "Tab completion for bash, zsh and fish",
+inline constexpr HelpPage kCompletionPage = {"completion", "tab completion for bash, zsh and fish",
                                              R"(rainstorm completion bash|zsh|fish
 
-Prints a completion script. Its first comment says where to save it for good.
+Prints a completion script. A comment at its top shows where to install it.
 
   source <(rainstorm completion bash)
 )"};
 
-inline constexpr HelpPage kVersionPage = {"version", "the version of this program", "rainstorm version [--json]\n"};
+inline constexpr HelpPage kVersionPage = {"version", "print the version and commit",
+                                          R"(rainstorm version [--json]
+
+Prints the version of this program and the commit that it was built from.
+)"};
 }  // namespace rs
