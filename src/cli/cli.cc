@@ -99,8 +99,8 @@ int Commands::end(int code) {
   const std::error_code fault = code == 0 ? console_.out_fault() : std::error_code();
   if (!fault) return code;
   if (fault == std::errc::broken_pipe) return static_cast<int>(Exit::kReaderGone);
-  return fail(make_error(ErrorId::kUnsaid, "standard output can't be written: " + fault.message(),
-                         {{"next", "make room where it leads, or lead it elsewhere"}}));
+  return fail(make_error(ErrorId::kUnsaid, "could not write to standard output: " + fault.message(),
+                         {{"next", "free space on that device, or redirect the output elsewhere"}}));
 }
 
 int Commands::fail(const Status& status) {
@@ -151,11 +151,11 @@ int Commands::plan() {
 int Commands::save() {
   if (invocation_.save == "-") return say(invocation_.saved);
   if (!invocation_.run.overwrite && backend_.client.directory->stat(invocation_.save).ok())
-    return fail(make_error(ErrorId::kOutputExists, invocation_.save + " exists",
-                           {{"next", "name another file, or say --overwrite; --save - prints the job"}}));
+    return fail(make_error(ErrorId::kOutputExists, invocation_.save + " already exists",
+                           {{"next", "choose another file, add --overwrite, or print the job with --save -"}}));
   const Status written = write_file(invocation_.save, "job.yaml", invocation_.saved);
   if (!written.ok()) return fail(written);
-  if (!invocation_.quiet) console_.err("saved; rainstorm run " + invocation_.save + " runs it\n");
+  if (!invocation_.quiet) console_.err("saved; run it with: rainstorm run " + quote_word(invocation_.save) + "\n");
   return 0;
 }
 
@@ -171,7 +171,7 @@ int Commands::export_spark() {
 int Commands::check() {
   for (const Status& fault : invocation_.faults) fail(fault);
   if (!invocation_.faults.empty()) return static_cast<int>(Exit::kCheckFailed);
-  if (!invocation_.quiet) console_.err(invocation_.argument + ": no faults\n");
+  if (!invocation_.quiet) console_.err(invocation_.argument + ": no errors\n");
   return 0;
 }
 
@@ -219,7 +219,7 @@ int Commands::end_of_run(const RunReport& report) {
   else if (!invocation_.quiet && report.end != RunEnd::kReaderGone)
     console_.err(end_line(invocation_.run, report));
   if (report.quarantined > 0 && !invocation_.json && !invocation_.quiet && !invocation_.run.quarantine.empty())
-    console_.err("rainstorm dlq ls " + quote_word(invocation_.run.quarantine) + " lists the quarantined lines\n");
+    console_.err("list the quarantined lines with: rainstorm dlq ls " + quote_word(invocation_.run.quarantine) + "\n");
   if (invocation_.profile && !report.profile.empty())
     if (const int failed = show_profile(report)) return failed;
   if (report.end == RunEnd::kStopped) return kSignalBase + report.signal;
@@ -258,8 +258,7 @@ int Commands::remove_state() {
   if (!folder.ok()) return fail(folder.status());
   if (const Status status = backend_.remove_state(*folder); !status.ok()) return fail(status);
   if (invocation_.json) return say(JsonObject().text("removed", invocation_.argument).str() + "\n");
-  if (!invocation_.quiet)
-    console_.err("removed the state " + invocation_.argument + "; what the job wrote is still there\n");
+  if (!invocation_.quiet) console_.err("removed state " + invocation_.argument + "; the job's output was kept\n");
   return 0;
 }
 

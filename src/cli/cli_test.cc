@@ -121,7 +121,7 @@ TEST(Cli, AJobIsKeptInAFileAndRunFromThere) {
   shell.world.disk.put("/w/anchor", "");
   EXPECT_EQ(shell({"run", "--rate", "10/s", "--no-chain", "--save", "/w/job.yaml", "file:a | 4x grep x > file:b"}), 0)
       << shell.err;
-  EXPECT_EQ(shell.err, "saved; rainstorm run /w/job.yaml runs it\n");
+  EXPECT_EQ(shell.err, "saved; run it with: rainstorm run /w/job.yaml\n");
   EXPECT_EQ(shell.ran.line, "") << "nothing ran";
   EXPECT_EQ(shell({"run", "--save", "/w/job.yaml", "file:a"}), 5) << "it may hold a person's remarks";
   EXPECT_EQ(shell({"run", "--save", "-", "file:a > file:b"}), 0);
@@ -140,7 +140,7 @@ TEST(Cli, CheckTellsAllFaultsOfAJobFile) {
   Shell shell;
   shell.world.disk.put("/w/bad.yaml", "apiVersion: rainstorm/v1\nsorce: {}\noptions: { rat: 1, memory: 4 }\n");
   EXPECT_EQ(shell({"check", "/w/bad.yaml"}), 9);
-  for (const char* said : {"/w/bad.yaml:2:1: unknown field `sorce`", "/w/bad.yaml:3:12: no option",
+  for (const char* said : {"/w/bad.yaml:2:1: unknown field `sorce`", "/w/bad.yaml:3:12: unknown job option",
                            "did you mean `rate`?", "/w/bad.yaml:3:20: --memory 4"})
     EXPECT_NE(shell.err.find(said), std::string::npos) << said << shell.err;
   EXPECT_EQ(shell({"run", "/w/bad.yaml"}), 2);
@@ -216,8 +216,8 @@ TEST(Cli, AnAnswerThatDoesNotArriveIsAnError) {
   shell.fault = std::make_error_code(std::errc::no_space_on_device);
   EXPECT_EQ(shell({"help"}), 1);
   EXPECT_EQ(shell.err,
-            "error[RS1006]: standard output can't be written: No space left on device\n"
-            "   next     make room where it leads, or lead it elsewhere\n");
+            "error[RS1006]: could not write to standard output: No space left on device\n"
+            "   next     free space on that device, or redirect the output elsewhere\n");
   EXPECT_EQ(shell({"rnu"}), 2) << "the first error counts";
   EXPECT_EQ(shell({"version", "--json"}), 1);
   EXPECT_TRUE(shell.err.starts_with(R"({"error":{"code":"RS1006",)")) << shell.err;
@@ -282,46 +282,55 @@ struct Wrong {
 
 TEST(Cli, WrongUseIsToldWithACure) {
   const Wrong rows[] = {
-      {{"rnu"}, "RS1001", "no command is called `rnu`", "did you mean run?"},
-      {{"stae", "ls"}, "RS1001", "no command is called `stae`", "did you mean state?"},
-      {{"stat", "ls"}, "RS1001", "no command is called `stat`", "rainstorm fs stat"},
-      {{"file:a | count"}, "RS1001", "no command is called", "rainstorm run 'JOB'"},
-      {{"list_mem"}, "RS1001", "no command is called `list_mem`", "rainstorm node ls"},
-      {{"frobnicate"}, "RS1001", "no command is called", "rainstorm help lists"},
-      {{"tap", "x"}, "RS1005", "`tap` is not in this version", "rainstorm help"},
-      {{"run"}, "RS1001", "run needs a job", "rainstorm run '"},
-      {{"run", "file:a", "count"}, "RS1001", "`count` is a second word", "single quotes"},
-      {{"run", "--sate", "x", "file:a"}, "RS1001", "no option is called --sate", "did you mean --state?"},
-      {{"run", "--parallel=3", "file:a"}, "RS1001", "no option is called --parallel", "rainstorm help run lists"},
-      {{"run", "-x", "file:a"}, "RS1001", "no option is called -x", "rainstorm help run"},
-      {{"--jsn"}, "RS1001", "no option is called --jsn", "did you mean --json?"},
-      {{"run", "--state", "file:a | count > file:b"}, "RS1001", "--state took the job", "--state NAME 'JOB'"},
-      {{"run", "file:a", "--state"}, "RS1001", "--state needs a value", "rainstorm help run"},
-      {{"run", "--rate", "1/s", "--rate", "2/s", "file:a"}, "RS1001", "--rate is given twice", "rainstorm help run"},
+      {{"rnu"}, "RS1001", "unknown command `rnu`", "did you mean run?"},
+      {{"stae", "ls"}, "RS1001", "unknown command `stae`", "did you mean state?"},
+      {{"stat", "ls"}, "RS1001", "unknown command `stat`", "rainstorm fs stat"},
+      {{"file:a | count"}, "RS1001", "unknown command", "rainstorm run 'JOB'"},
+      {{"list_mem"}, "RS1001", "unknown command `list_mem`", "rainstorm node ls"},
+      {{"frobnicate"}, "RS1001", "unknown command", "`rainstorm help` to list"},
+      {{"tap", "x"}, "RS1005", "`tap` is not supported in this version", "rainstorm help"},
+      {{"run"}, "RS1001", "run requires a job", "rainstorm run '"},
+      {{"run", "file:a", "count"}, "RS1001", "unexpected argument `count`", "single quotes"},
+      {{"run", "--sate", "x", "file:a"}, "RS1001", "unknown option --sate", "did you mean --state?"},
+      {{"run", "--parallel=3", "file:a"}, "RS1001", "unknown option --parallel", "see rainstorm help run"},
+      {{"run", "-x", "file:a"}, "RS1001", "unknown option -x", "rainstorm help run"},
+      {{"--jsn"}, "RS1001", "unknown option --jsn", "did you mean --json?"},
+      {{"run", "--state", "file:a | count > file:b"},
+       "RS1001",
+       "--state requires a name before the job",
+       "--state NAME 'JOB'"},
+      {{"run", "file:a", "--state"}, "RS1001", "--state requires a value", "rainstorm help run"},
+      {{"run", "--rate", "1/s", "--rate", "2/s", "file:a"},
+       "RS1001",
+       "--rate is given more than once",
+       "rainstorm help run"},
+      {{"run", "-n", "--plan", "file:a"}, "RS1001", "--plan is given more than once", "rainstorm help run"},
+      {{"dev", "stop", "-x"}, "RS1001", "unknown option -x", "rainstorm help dev"},
+      {{"node", "run", "-x"}, "RS1001", "unknown option -x", "rainstorm help node-run"},
       {{"run", "--rate", "100", "file:a"}, "RS1002", "--rate 100: the unit is missing", "100k/s"},
-      {{"run", "--rate", "file:a"}, "RS1002", "--rate file:a: no number", "100k/s"},
+      {{"run", "--rate", "file:a"}, "RS1002", "--rate file:a: expected a number", "100k/s"},
       {{"run", "--grace", "10", "file:a"}, "RS1002", "--grace 10: the unit is missing", "250ms"},
-      {{"run", "--memory", "4G", "file:a"}, "RS1002", "no unit is called G", "4GiB"},
+      {{"run", "--memory", "4G", "file:a"}, "RS1002", "unknown unit G", "4GiB"},
       {{"run", "--emit", "all", "file:a"}, "RS1002", "--emit all", "--emit=changes"},
       {{"run", "--stdin=again", "file:a"}, "RS1002", "--stdin again", "--stdin=resend"},
       {{"run", "--on-error", "quarantin:f", "file:a"}, "RS1002", "no such choice", "quarantine:FILE"},
       {{"run", "--on-error", "ignore", "file:a"}, "RS1002", "no such choice", "--on-error=fail"},
-      {{"run", "--state", "..", "file:a"}, "RS1002", "--state needs the name", "--state NAME"},
+      {{"run", "--state", "..", "file:a"}, "RS1002", "--state requires a name or a directory", "--state NAME"},
       {{"run", "a.txt | count"}, "RS1013", "looks like a path", "file:a.txt"},
-      {{"state"}, "RS1001", "state needs an action", "state ls"},
-      {{"state", "list"}, "RS1001", "no action is called `list`", "state ls"},
-      {{"state", "shwo", "x"}, "RS1001", "no action is called `shwo`", "did you mean show?"},
-      {{"state", "rm"}, "RS1001", "one state is to be named", "rm NAME"},
-      {{"state", "ls", "x"}, "RS1001", "takes no name", "state ls"},
-      {{"state", "rm", "-x"}, "RS1001", "no option is called -x", "-h, -q and --json are all there is; a name like"},
-      {{"state", "rm", "--force", "x"}, "RS1001", "no option is called --force", "are all there is"},
-      {{"state", "ls", "--jsno"}, "RS1001", "no option is called --jsno", "did you mean --json?"},
-      {{"help", "-x"}, "RS1001", "no option is called -x", "are all there is"},
-      {{"version", "--quit"}, "RS1001", "no option is called --quit", "did you mean --quiet?"},
-      {{"version", "x"}, "RS1001", "version takes no word", "rainstorm version"},
-      {{"-x"}, "RS1001", "no option is called -x", "are all there is"},
-      {{"explain"}, "RS1001", "needs the code", "rainstorm explain RS1012"},
-      {{"explain", "RS1", "RS2"}, "RS1001", "takes one word", "rainstorm help"},
+      {{"state"}, "RS1001", "state requires an action", "state ls"},
+      {{"state", "list"}, "RS1001", "unknown action `list`", "state ls"},
+      {{"state", "shwo", "x"}, "RS1001", "unknown action `shwo`", "did you mean show?"},
+      {{"state", "rm"}, "RS1001", "expected the name of one state", "rm NAME"},
+      {{"state", "ls", "x"}, "RS1001", "does not accept a name", "state ls"},
+      {{"state", "rm", "-x"}, "RS1001", "unknown option -x", "use only -h, -q or --json; put -- before a name"},
+      {{"state", "rm", "--force", "x"}, "RS1001", "unknown option --force", "use only -h, -q or --json"},
+      {{"state", "ls", "--jsno"}, "RS1001", "unknown option --jsno", "did you mean --json?"},
+      {{"help", "-x"}, "RS1001", "unknown option -x", "use only -h, -q or --json"},
+      {{"version", "--quit"}, "RS1001", "unknown option --quit", "did you mean --quiet?"},
+      {{"version", "x"}, "RS1001", "version does not accept arguments", "rainstorm version"},
+      {{"-x"}, "RS1001", "unknown option -x", "use only -h, -q or --json"},
+      {{"explain"}, "RS1001", "requires an error code", "rainstorm explain RS1012"},
+      {{"explain", "RS1", "RS2"}, "RS1001", "accepts only one argument", "rainstorm help"},
   };
   for (const Wrong& row : rows) {
     Shell shell;
@@ -369,7 +378,7 @@ TEST(Cli, Help) {
   for (const char* flag : {"--help", "-h"}) EXPECT_EQ((shell({"run", flag}), shell.out), run);
   EXPECT_EQ(shell({"--help"}), 0);
   EXPECT_EQ(shell({"help", "piplines"}), 4);
-  EXPECT_EQ(shell.err, "error[RS1003]: no page is called `piplines`\n   next     did you mean pipeline?\n");
+  EXPECT_EQ(shell.err, "error[RS1003]: unknown help page `piplines`\n   next     did you mean pipeline?\n");
   EXPECT_EQ(shell({"help", "run", "--json"}), 0);
   EXPECT_TRUE(shell.out.starts_with("{\"page\":\"run\",\"text\":\"rainstorm run [OPTIONS]"));
 }
@@ -436,11 +445,9 @@ TEST(Cli, EveryErrorIsExplained) {
     EXPECT_NE(shell.out.find("exit code " + std::to_string(row->exit_code)), std::string::npos);
   }
   EXPECT_EQ(shell({"explain", "rs1123"}), 0);
-  EXPECT_EQ(
-      shell.out,
-      "RS1123  two options contradict each other\n\nThe message names both. Leave one of them out.\n\nexit code 2\n");
+  EXPECT_EQ(shell.out, "RS1123  conflicting options\n\nThe message names both. Remove one of them.\n\nexit code 2\n");
   EXPECT_EQ(shell({"explain", "RS1123", "--json"}), 0);
-  EXPECT_TRUE(shell.out.starts_with(R"({"code":"RS1123","title":"two options contradict each other","text":")"));
+  EXPECT_TRUE(shell.out.starts_with(R"({"code":"RS1123","title":"conflicting options","text":")"));
   for (const char* code : {"RS0000", "RS99999999999", "fish", "RS", "-1"})
     EXPECT_NE(shell({"explain", code}), 0) << code;
   EXPECT_EQ(shell({"explain", "RS0007"}), 4);
@@ -468,7 +475,7 @@ TEST(Cli, States) {
   EXPECT_NE(shell.out.find("identity\n"), std::string::npos);
   EXPECT_EQ(shell({"state", "rm", "x/wc"}), 0);
   EXPECT_EQ(shell.state_asked, "/w/x/wc");
-  EXPECT_NE(shell.err.find("removed the state x/wc"), std::string::npos);
+  EXPECT_NE(shell.err.find("removed state x/wc"), std::string::npos);
   EXPECT_EQ(shell({"state", "rm", "wc", "--json"}), 0);
   EXPECT_EQ(shell.out, "{\"removed\":\"wc\"}\n");
   shell.failure = make_error(ErrorId::kNoState, "there is no state wc");

@@ -82,11 +82,11 @@ std::string cases() {
 
 std::string fish() {
   std::string text = R"fish(# rainstorm completion fish > ~/.config/fish/completions/rainstorm.fish
-function __rainstorm_behind # the words that stand there, without options, are these
+function __rainstorm_behind # the arguments so far, ignoring options, are exactly these
     set -l words (commandline -opc)
     test "$argv" = "$(string match -v -- '-*' $words[2..] | string join ' ')"
 end
-function __rainstorm_within # or begin with these
+function __rainstorm_within # the arguments so far start with these
     set -l words (commandline -opc)
     string match -q -- "$argv *" "$(string match -v -- '-*' $words[2..] | string join ' ') "
 end
@@ -149,7 +149,7 @@ StatusOr<std::string> completion_script(std::string_view shell) {
   if (shell == "fish") return fish();
   return make_error(
       ErrorId::kUsage,
-      shell.empty() ? "completion needs the name of a shell" : "no completion for `" + std::string(shell) + "`",
-      {{"next", "rainstorm completion bash, zsh or fish"}});
+      shell.empty() ? "completion requires the name of a shell" : "unsupported shell `" + std::string(shell) + "`",
+      {{"next", "choose bash, zsh or fish, as in: rainstorm completion bash"}});
 }
 }  // namespace rs

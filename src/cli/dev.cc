@@ -16,16 +16,16 @@ StatusOr<int> read_count(const std::string& text) {
   const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
   const bool whole = read.ec == std::errc() && read.ptr == text.data() + text.size();
   if (whole && number >= 1 && number <= kMostDevNodes) return number;
-  return make_error(ErrorId::kUsage, "dev cluster " + text + ": a cluster has 1 to 100 nodes",
+  return make_error(ErrorId::kUsage, "dev cluster " + text + ": the number of nodes must be between 1 and 100",
                     {{"next", "rainstorm dev cluster 3"}});
 }
 
 std::string how_to_use(const ClusterFolder& cluster, int nodes, bool attached) {
-  return count_of(static_cast<uint64_t>(nodes), "node", "nodes") + " in " + cluster.path +
-         ", each of which sees all others\n\n  export RAINSTORM_CLUSTER=" + cluster.path +
+  return count_of(static_cast<uint64_t>(nodes), "node", "nodes") + " running in " + cluster.path +
+         "\n\n  export RAINSTORM_CLUSTER=" + cluster.path +
          "\n  rainstorm node ls\n  rainstorm node watch\n  rainstorm dev kill n1\n  rainstorm dev start n1\n" +
          "  rainstorm grep join\n  rainstorm shell\n\n" +
-         (attached ? "Ctrl-C ends them all.\n" : "rainstorm dev stop ends them all.\n");
+         (attached ? "Ctrl-C stops the cluster.\n" : "rainstorm dev stop stops the cluster.\n");
 }
 
 std::string cluster_json(const ClusterFolder& cluster, int nodes) {
@@ -111,7 +111,7 @@ StatusOr<std::string> run_dev(const Invocation& invocation, const Console& conso
 }
 
 std::string ready_text(const DaemonReady& ready) {
-  std::string text = "node " + ready.self.name + " listens at " + ready.self.address + "\n";
+  std::string text = "node " + ready.self.name + " is listening on " + ready.self.address + "\n";
   for (const std::string& api : ready.api) text += "  api  " + api + "\n";
   return text + "  log  " + ready.folder + "/log/node.log\n";
 }

@@ -65,7 +65,7 @@ TEST(NodeRun, SaysWhereItListens) {
   NodeShell shell;
   shell({"node", "run"});
   EXPECT_EQ(shell.out,
-            "node n1 listens at 127.0.0.1:7001\n  api  unix:/c/n1/api.sock\n  api  127.0.0.1:8001\n"
+            "node n1 is listening on 127.0.0.1:7001\n  api  unix:/c/n1/api.sock\n  api  127.0.0.1:8001\n"
             "  log  /c/n1/log/node.log\n");
   shell({"node", "run", "--json"});
   EXPECT_EQ(shell.out,

@@ -70,6 +70,6 @@ std::string count_of(uint64_t number, const char* one, const char* many) {
 
 std::string missing_numbers_note(uint64_t lines) {
   if (lines == 0) return "";
-  return "note: " + count_of(lines, "line had no number and was", "lines had no number and were") + " left out\n";
+  return "note: " + count_of(lines, "line had no number and was", "lines had no number and were") + " skipped\n";
 }
 }  // namespace rs

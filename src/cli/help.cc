@@ -25,10 +25,10 @@
 namespace rs {
 namespace {
 constexpr size_t kColumns = 80;
-constexpr HelpPage kExitPage = {"exit-codes", "what each exit code says", ""};
+constexpr HelpPage kExitPage = {"exit-codes", "the meaning of each exit code", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
-constexpr HelpPage kManPage = {"man", "all of this as a man page: rainstorm help man | man -l -", ""};
+constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
     kRunPage,        kSubmitPage,  kJobsPage,  kDlqPage,    kPipelinePage, kConnectorsPage, kVerbsPage,    kTablesPage,
     kJobFilePage,    kStatePage,   kSparkPage, kNodePage,   kNodeRunPage,  kNodeConfigPage, kMachinesPage, kStatusPage,
@@ -53,7 +53,7 @@ std::string overview() {
   text += "\nPages (rainstorm help PAGE, or rainstorm COMMAND -h):\n";
   for (const HelpPage& page : kPages) text += "  " + column(page.topic, 13) + std::string(page.summary) + "\n";
   return text +
-         "\nEvery command takes --json and -q. Data goes to standard output, everything else\nto standard error.\n";
+         "\nEvery command accepts --json and -q. Data goes to standard output; messages go\nto standard error.\n";
 }
 
 std::string exit_page() {
@@ -99,7 +99,7 @@ std::string man_section(std::string_view title, std::string_view body) {
 
 std::string man_page() {
   std::string text = ".TH RAINSTORM 1 \"\" \"rainstorm " RAINSTORM_VERSION "\"\n";
-  text += ".SH NAME\nrainstorm \\- Unix pipes, parallel, and exactly once whatever crashes\n";
+  text += ".SH NAME\nrainstorm \\- parallel Unix pipelines with exactly-once results\n";
   text += man_section("synopsis", synopsis());
   for (const HelpPage& page : kPages)
     if (!page.text.empty()) text += man_section(page.topic, text_of_page(page));
@@ -130,8 +130,8 @@ StatusOr<std::string> help_page(std::string_view topic) {
     if (page.topic == topic) return text_of_page(page);
   const std::vector<std::string_view> topics = help_topics();
   const std::string near(nearest(topic, topics));
-  const std::string next = near.empty() ? "rainstorm help lists the pages" : "did you mean " + near + "?";
-  return make_error(ErrorId::kNoTopic, "no page is called `" + std::string(topic) + "`", {{"next", next}});
+  const std::string next = near.empty() ? "run `rainstorm help` to list the pages" : "did you mean " + near + "?";
+  return make_error(ErrorId::kNoTopic, "unknown help page `" + std::string(topic) + "`", {{"next", next}});
 }
 
 StatusOr<int> error_number(std::string_view code) {
@@ -142,8 +142,8 @@ StatusOr<int> error_number(std::string_view code) {
   const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   const bool whole = read.ec == std::errc() && read.ptr == digits.data() + digits.size();
   if (whole && number > 0 && find_error(number) != nullptr) return number;
-  return make_error(ErrorId::kNoTopic, "no error has the code `" + std::string(code) + "`",
-                    {{"next", "rainstorm help errors lists the codes"}});
+  return make_error(ErrorId::kNoTopic, "unknown error code `" + std::string(code) + "`",
+                    {{"next", "run `rainstorm help errors` to list the codes"}});
 }
 
 std::string explain_page(int number) {

@@ -74,7 +74,7 @@ Status not_yet(std::string_view message, std::string_view next) {
 void add_run_options(CLI::App* run, Raw* raw) {
   // An unset variable, --state "$X", must not cost the promise.
   run->add_option("--state", raw->state)->check([](const std::string& name) {
-    return name.empty() ? std::string("--state needs a name or a folder") : std::string();
+    return name.empty() ? std::string("expected a name or a directory") : std::string();
   });
   run->add_option("--engine", raw->engine);
   run->add_option("--rate", raw->rate);
@@ -120,6 +120,12 @@ void add_common_options(CLI::App* app, Raw* raw) {
   app->add_flag("-q,--quiet", raw->quiet);
 }
 
+// The option parser handles only `node run`; the client handles the other node commands.
+std::string see_help(const CLI::App& app) {
+  const std::string page = app.get_name() == "node" ? "node-run" : app.get_name();
+  return page.empty() ? "see rainstorm help" : "see rainstorm help " + page;
+}
+
 Status unknown_option(const std::string& given, const CLI::App& app) {
   const std::string name = given.substr(0, given.find('='));
   std::vector<std::string> known;
@@ -127,42 +133,46 @@ Status unknown_option(const std::string& given, const CLI::App& app) {
     for (const std::string& text : option->get_lnames()) known.push_back("--" + text);
   const std::vector<std::string_view> views(known.begin(), known.end());
   const std::string near(nearest(name, views));
-  if (!near.empty()) return usage("no option is called " + name, "did you mean " + near + "?");
-  if (app.get_name() == "run") return usage("no option is called " + name, "rainstorm help run lists the options");
+  const std::string message = "unknown option " + name;
+  if (!near.empty()) return usage(message, "did you mean " + near + "?");
+  if (app.get_name() == "run" || app.get_name() == "dev" || app.get_name() == "node")
+    return usage(message, see_help(app));
   const bool named = app.get_name() == "state" || app.get_name() == "explain" || app.get_name() == "help";
-  return usage("no option is called " + name, std::string("-h, -q and --json are all there is") +
-                                                  (named ? "; a name like that stands behind --" : ""));
+  return usage(message, std::string("use only -h, -q or --json") +
+                            (named ? "; put -- before a name that starts with a dash" : ""));
 }
 
 Status unknown_command(const std::string& given) {
   if (std::find(kLaterCommands.begin(), kLaterCommands.end(), given) != kLaterCommands.end())
-    return not_yet("the command `" + given + "` is not in this version", "rainstorm help lists what is");
+    return not_yet("command `" + given + "` is not supported in this version",
+                   "run `rainstorm help` to list the commands");
   if (const std::string whole = whole_command(given); !whole.empty())
-    return usage("no command is called `" + given + "`", whole);
+    return usage("unknown command `" + given + "`", whole);
   std::vector<std::string_view> names(kCommands.begin(), kCommands.end());
   names.insert(names.end(), kJobCommands.begin(), kJobCommands.end());
   const std::string near(nearest(given, names));
-  if (!near.empty()) return usage("no command is called `" + given + "`", "did you mean " + near + "?");
+  if (!near.empty()) return usage("unknown command `" + given + "`", "did you mean " + near + "?");
   const bool job = given.find_first_of("|>:") != std::string::npos;
-  return usage("no command is called `" + given + "`",
-               job ? "rainstorm run 'JOB'" : "rainstorm help lists the commands");
+  return usage("unknown command `" + given + "`",
+               job ? "rainstorm run 'JOB'" : "run `rainstorm help` to list the commands");
 }
 
-// What the option library says, in our words: it names the option first.
-Status misused(const CLI::ParseError& error, const std::string& command) {
-  const std::string said = error.what();
-  const std::string option = said.substr(0, said.find(':'));
-  const std::string next = command.empty() ? "rainstorm help" : "rainstorm help " + command;
-  if (!option.starts_with('-')) return usage(said, next);
-  if (said.find("missing") != std::string::npos) return usage(option + " needs a value", next);
-  return usage(said.find("received") != std::string::npos ? option + " is given twice" : said, next);
+// The option library reports a mismatch if an option is repeated, or if the last argument is an option without a value.
+Status misused(const CLI::ParseError& error, const CLI::App& app, const std::string& last_argument) {
+  if (error.get_exit_code() != static_cast<int>(CLI::ExitCodes::ArgumentMismatch))
+    return usage(error.what(), see_help(app));
+  for (const CLI::Option* option : app.get_options()) {
+    const bool once = option->nonpositional() && option->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw;
+    if (once && option->count() > 1) return usage(option->get_name() + " is given more than once", see_help(app));
+  }
+  return usage(last_argument.substr(0, last_argument.find('=')) + " requires a value", see_help(app));
 }
 
 // The value of an option that may say one word only.
 Status only(std::string_view option, const std::string& given, std::string_view word) {
   if (given.empty() || given == word) return Ok();
-  std::string next = std::string(option) + "=" + std::string(word);
-  return make_error(ErrorId::kBadValue, std::string(option) + " " + given + ": no such choice", {{"next", next}});
+  std::string next = "use " + std::string(option) + "=" + std::string(word);
+  return make_error(ErrorId::kBadValue, std::string(option) + " " + given + ": invalid value", {{"next", next}});
 }
 
 Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
@@ -212,12 +222,12 @@ Status take_option(const JobOption& given, const Console& console, Raw* raw) {
       std::find_if(kJobOptions.begin(), kJobOptions.end(), [&](const auto& r) { return r.name == given.name; });
   if (row == kJobOptions.end()) {
     const std::string near(nearest(given.name, names));
-    return make_error(ErrorId::kJobFile, given.place + ": no option of a job is called `" + given.name + "`",
-                      {{"next", near.empty() ? "rainstorm help job-file lists them" : "did you mean `" + near + "`?"}});
+    return make_error(ErrorId::kJobFile, given.place + ": unknown job option `" + given.name + "`",
+                      {{"next", near.empty() ? "see rainstorm help job-file" : "did you mean `" + near + "`?"}});
   }
   if (row->flag != nullptr) {
     if (given.value != "true" && given.value != "false")
-      return make_error(ErrorId::kJobFile, given.place + ": `" + given.name + "` is true or false", {});
+      return make_error(ErrorId::kJobFile, given.place + ": `" + given.name + "` must be true or false", {});
     raw->*row->flag |= given.value == "true";
     return Ok();
   }
@@ -238,10 +248,11 @@ StatusOr<JobFile> read_job_file(const std::string& path, const Console& console,
   constexpr size_t kMostBytes = 1u << 20;
   const StatusOr<std::string> text = io::read_whole(path, kMostBytes, files);
   if (absl::IsNotFound(text.status()))
-    return make_error(ErrorId::kNoInput, "there is no job file " + path,
-                      {{"next", "rainstorm run --save " + path + " 'JOB' writes one"}});
+    return make_error(ErrorId::kNoInput, "job file " + path + " does not exist",
+                      {{"next", "check the path, or create the file: rainstorm run --save " + path + " 'JOB'"}});
   if (!text.ok())
-    return make_error(ErrorId::kInputUnread, "the job file can't be read: " + std::string(text.status().message()), {});
+    return make_error(ErrorId::kInputUnread, "could not read the job file: " + std::string(text.status().message()),
+                      {});
   JobFile file = parse_job_file(path, *text);
   for (const JobOption& option : file.options)
     if (const Status status = take_option(option, console, raw); !status.ok()) file.faults.push_back(status);
@@ -281,8 +292,8 @@ Status read_save(const Raw& raw, Invocation* to) {
     if (!value.empty()) options.emplace_back(row.name, value);
   }
   if (raw.save != "-" && !names_job_file(raw.save))
-    return make_error(ErrorId::kBadValue, "--save " + raw.save + ": the name of a job file ends in .yaml",
-                      {{"next", "--save " + raw.save + ".yaml"}});
+    return make_error(ErrorId::kBadValue, "--save " + raw.save + ": the file name must end in .yaml or .yml",
+                      {{"next", "use --save " + raw.save + ".yaml"}});
   auto text = job_file_text(to->run.job, options);
   if (!text.ok()) return text.status();
   to->command = Command::kSave;
@@ -301,19 +312,19 @@ Status read_engine(const Raw& raw, Invocation* to) {
                             : !raw.save.empty()    ? "--save"
                                                    : "";
   if (other.empty()) return Ok();
-  return make_error(ErrorId::kOptionClash, other + " does not go with --engine spark",
-                    {{"next", "leave one out; rainstorm export spark 'JOB' prints what Spark would run"}});
+  return make_error(ErrorId::kOptionClash, other + " cannot be used with --engine spark",
+                    {{"next", "remove one of them; to see what Spark would run, use rainstorm export spark 'JOB'"}});
 }
 
 Status read_run(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
   RunOptions& run = to->run;
   if (raw.words.empty() && raw.state.find_first_of("|>:") != std::string::npos)
-    return usage("--state took the job for its name, so run has none", "rainstorm run --state NAME 'JOB'");
+    return usage("--state requires a name before the job", "rainstorm run --state NAME 'JOB'");
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));  // as typed, before what a file says
   if (raw.words.empty())
-    return usage("run needs a job", "rainstorm run 'file:a.txt | words | count > file:counts.tsv'");
+    return usage("run requires a job", "rainstorm run 'file:a.txt | words | count > file:counts.tsv'");
   if (raw.words.size() > 1)
-    return usage("run takes one job, and `" + raw.words[1] + "` is a second word",
+    return usage("unexpected argument `" + raw.words[1] + "` after the job",
                  "put the whole job in single quotes: rainstorm run 'SOURCE | STAGE > SINK'");
   RS_RETURN_IF_ERROR(read_job(console, files, &raw, &run));
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
@@ -334,14 +345,14 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
 
 Status read_export(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
   if (raw.words.size() != 2 || raw.words[0] != "spark")
-    return usage("export takes the word spark and one job", "rainstorm export spark 'JOB' > job.py");
+    return usage("export requires the target `spark` and one job", "rainstorm export spark 'JOB' > job.py");
   raw.words.erase(raw.words.begin());
   to->command = Command::kExport;
   return read_run(std::move(raw), console, files, to);
 }
 
 Status read_check(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
-  if (raw.words.size() != 1) return usage("check takes one job", "rainstorm check job.yaml");
+  if (raw.words.size() != 1) return usage("check requires exactly one job", "rainstorm check job.yaml");
   to->command = Command::kCheck;
   to->argument = raw.words[0];
   JobFile file;
@@ -369,15 +380,15 @@ Status read_check(Raw raw, const Console& console, io::Directory* files, Invocat
 Status read_state(const Raw& raw, Invocation* to) {
   constexpr std::array<std::string_view, 3> kActions = {"ls", "show", "rm"};
   constexpr const char* kForms = "rainstorm state ls | show NAME | rm NAME";
-  if (raw.words.empty()) return usage("state needs an action", kForms);
+  if (raw.words.empty()) return usage("state requires an action", kForms);
   const auto* action = std::find(kActions.begin(), kActions.end(), raw.words[0]);
   if (action == kActions.end()) {
     const std::string near(nearest(raw.words[0], kActions));
-    return usage("no action is called `" + raw.words[0] + "`", near.empty() ? kForms : "did you mean " + near + "?");
+    return usage("unknown action `" + raw.words[0] + "`", near.empty() ? kForms : "did you mean " + near + "?");
   }
   const bool list = *action == "ls";
   if (raw.words.size() != (list ? 1u : 2u))
-    return usage(list ? "state ls takes no name" : "one state is to be named", kForms);
+    return usage(list ? "state ls does not accept a name" : "expected the name of one state", kForms);
   to->command = list ? Command::kStateList : *action == "show" ? Command::kStateShow : Command::kStateRemove;
   if (!list) to->argument = raw.words[1];
   return Ok();
@@ -386,18 +397,18 @@ Status read_state(const Raw& raw, Invocation* to) {
 // The action behind `node` or `dev`.
 StatusOr<std::string> read_action(const std::string& command, const Raw& raw, std::span<const std::string_view> actions,
                                   const std::string& forms) {
-  if (raw.words.empty()) return usage(command + " needs an action", forms);
+  if (raw.words.empty()) return usage(command + " requires an action", forms);
   const std::string& action = raw.words[0];
   if (std::find(actions.begin(), actions.end(), action) != actions.end()) return action;
   const std::string near(nearest(action, actions));
-  return usage("no action is called `" + action + "`", near.empty() ? forms : "did you mean " + near + "?");
+  return usage("unknown action `" + action + "`", near.empty() ? forms : "did you mean " + near + "?");
 }
 
 Status read_node(const Raw& raw, Invocation* to) {
   constexpr std::array<std::string_view, 1> kActions = {"run"};
   const auto action = read_action("node", raw, kActions, "rainstorm node run");
   if (!action.ok()) return action.status();
-  if (raw.words.size() > 1) return usage("node run takes options alone", "rainstorm help node-run");
+  if (raw.words.size() > 1) return usage("node run accepts only options", "see rainstorm help node-run");
   to->command = Command::kNodeRun;
   to->config_file = raw.config_file;
   for (const auto& [name, value] : raw.settings)
@@ -411,16 +422,16 @@ Status read_dev(const Raw& raw, Invocation* to) {
   const auto action = read_action("dev", raw, kActions, kForms);
   if (!action.ok()) return action.status();
   if (raw.words.size() != (*action == "stop" ? 1u : 2u))
-    return usage(
-        *action == "stop"
-            ? "dev stop takes no more words"
-            : "dev " + *action + (*action == "cluster" ? " takes a number of nodes" : " takes the name of one node"),
-        kForms);
+    return usage(*action == "stop"
+                     ? "dev stop does not accept arguments"
+                     : "dev " + *action +
+                           (*action == "cluster" ? " requires the number of nodes" : " requires the name of one node"),
+                 kForms);
   if (*action != "cluster" && (raw.detach || !raw.meta.empty()))
-    return usage("--detach and --meta go with dev cluster", kForms);
+    return usage("--detach and --meta apply only to dev cluster", kForms);
   if (!raw.meta.empty() && raw.meta != "etcd" && raw.meta != "embedded")
-    return make_error(ErrorId::kBadValue, "--meta " + raw.meta + ": no such choice",
-                      {{"next", "--meta embedded, or --meta etcd"}});
+    return make_error(ErrorId::kBadValue, "--meta " + raw.meta + ": invalid value",
+                      {{"next", "use --meta embedded or --meta etcd"}});
   to->command = Command::kDev;
   to->words = raw.words;
   to->folder = raw.folder;
@@ -449,14 +460,14 @@ Status read_command(const std::string& name, const Raw& raw, const Console& cons
   if (name == "state") return read_state(raw, to);
   if (name == "node") return read_node(raw, to);
   if (name == "dev") return read_dev(raw, to);
-  if (name == "version" && !raw.words.empty()) return usage("version takes no word", "rainstorm version");
-  if (raw.words.size() > 1) return usage(name + " takes one word", "rainstorm help lists the topics");
+  if (name == "version" && !raw.words.empty()) return usage("version does not accept arguments", "rainstorm version");
+  if (raw.words.size() > 1) return usage(name + " accepts only one argument", "see rainstorm help " + name);
   if (!raw.words.empty()) to->argument = raw.words[0];
   if (name == "version") return to->command = Command::kVersion, Ok();
   if (name == "completion") return to->command = Command::kCompletion, Ok();
   if (name != "explain") return Ok();
   to->command = Command::kExplain;
-  return to->argument.empty() ? usage("explain needs the code of an error", "rainstorm explain RS1012") : Ok();
+  return to->argument.empty() ? usage("explain requires an error code", "rainstorm explain RS1012") : Ok();
 }
 
 bool is_option(const std::string& word) { return word.size() > 1 && word[0] == '-' && word[1] != ' '; }
@@ -491,11 +502,12 @@ Status parse(std::vector<std::string> arguments, const Console& console, io::Dir
   CLI::App app("", name);
   add_options(name, &app, &raw);
   app.add_option("word", raw.words);
+  const std::string last_argument = arguments.empty() ? "" : arguments.back();
   std::reverse(arguments.begin(), arguments.end());  // the library takes them from the back
   try {
     app.parse(arguments);
   } catch (const CLI::ParseError& error) {
-    return misused(error, name);
+    return misused(error, app, last_argument);
   }
   for (const std::string& rest : app.remaining())
     if (is_option(rest) && rest != "--" && !raw.help) return unknown_option(rest, app);

@@ -67,8 +67,8 @@ std::string_view end_name(RunEnd end) {
 
 std::string stopped_text(const RunOptions& options, const RunReport& report) {
   std::string text = "stopped by signal " + std::to_string(report.signal);
-  if (options.state) return text + "; the same command goes on from here";
-  return text + (options.job.sink.is_local_file() ? "; the output file was not touched" : "");
+  if (options.state) return text + "; run the same command to resume";
+  return text + (options.job.sink.is_local_file() ? "; the output file is unchanged" : "");
 }
 }  // namespace
 
@@ -106,13 +106,14 @@ std::string error_json(const Status& status) {
 
 std::string end_line(const RunOptions& options, const RunReport& report) {
   if (report.end == RunEnd::kAlreadyFinished)
-    return "state " + options.state_name + ": this job is finished already; --fresh runs it anew\n";
+    return "state " + options.state_name + ": the job has already finished; use --fresh to run it again" +
+           (options.job.sink.on_cluster() ? ", which appends its output a second time\n" : "\n");
   const ThisRun part(report);
   std::string text = report.end == RunEnd::kStopped ? stopped_text(options, report) + ": " : "";
   text += count_of(report.tuples_in, "tuple", "tuples") + " in, " + grouped(report.tuples_out) + " out";
-  if (report.tuples_before > 0) text += " since the first start; this run";
+  if (report.tuples_before > 0) text += " in total; this run";
   if (report.tuples_before > 0 && part.tuples == 0) {
-    text += report.end == RunEnd::kFinished ? " finished the work on input read earlier, " : " read nothing new, ";
+    text += report.end == RunEnd::kFinished ? " finished processing earlier input, " : " read no new input, ";
     text += duration_text(report.seconds);
   } else {
     if (report.tuples_before > 0) text += ": " + grouped(part.tuples) + " in";
@@ -123,7 +124,7 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
                                      {"duplicates rejected", report.duplicates_rejected},
                                      {"quarantined", report.quarantined}})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
-  if (report.spilled_bytes > 0) text += ", sorted on the disk " + bytes_text(static_cast<double>(report.spilled_bytes));
+  if (report.spilled_bytes > 0) text += ", spilled to disk " + bytes_text(static_cast<double>(report.spilled_bytes));
   return missing_numbers_note(report.missing_numbers) + text + "\n";
 }
 

@@ -33,12 +33,12 @@ std::string plan_text(const Plan& plan) {
   for (const PlannedStage& stage : plan.stages) {
     ordered &= !stage.shuffled;
     if (!stage.chained) {
-      text += stage.shuffled ? "└─ shuffle: each key to its task\n" : "└─ in order\n";
+      text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
       text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
     }
     text += stage_row(stage);
   }
-  text += (ordered ? "└─ in order\n" : "└─ as it comes\n") + open_box(1, "") + row(plan.sink, "sink");
+  text += (ordered ? "└─ in order\n" : "└─ unordered\n") + open_box(1, "") + row(plan.sink, "sink");
   return text + "└─ " + plan.delivery + "\n";
 }
 

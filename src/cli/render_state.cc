@@ -12,7 +12,7 @@ std::string status_text(const StateInfo& state) {
 }  // namespace
 
 std::string states_table(const std::vector<StateInfo>& states) {
-  if (states.empty()) return "no states; rainstorm run --state NAME '...' makes one\n";
+  if (states.empty()) return "no states; create one with rainstorm run --state NAME 'JOB'\n";
   Table rows = {{"NAME", "STATUS", "EPOCH", "SIZE", "JOB"}};
   for (const StateInfo& state : states)
     rows.push_back({state.name, status_text(state), grouped(state.epoch), bytes_text(static_cast<double>(state.bytes)),

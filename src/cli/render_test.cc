@@ -60,13 +60,15 @@ TEST(Render, EndLine) {
   EXPECT_EQ(end_line(options, report(RunEnd::kFinished)), numbers);
   options.job.sink = {{"file", "x"}};
   EXPECT_EQ(end_line(options, report(RunEnd::kStopped)),
-            "stopped by signal 2; the output file was not touched: " + numbers);
+            "stopped by signal 2; the output file is unchanged: " + numbers);
   options.state = "/s/wc";
   options.state_name = "wc";
   EXPECT_EQ(end_line(options, report(RunEnd::kStopped)),
-            "stopped by signal 2; the same command goes on from here: " + numbers);
+            "stopped by signal 2; run the same command to resume: " + numbers);
   EXPECT_EQ(end_line(options, report(RunEnd::kAlreadyFinished)),
-            "state wc: this job is finished already; --fresh runs it anew\n");
+            "state wc: the job has already finished; use --fresh to run it again\n");
+  options.job.sink = {{"hydfs", "x"}};
+  EXPECT_TRUE(end_line(options, report(RunEnd::kAlreadyFinished)).ends_with("appends its output a second time\n"));
 }
 
 TEST(Render, EndLineSaysWhatIsOne) {
@@ -79,10 +81,9 @@ TEST(Render, EndLineSaysWhatIsOne) {
 
 TEST(Render, AResumedRunThatReadNothingHasNoRate) {
   RunReport resumed{.tuples_in = 5, .tuples_out = 2, .tuples_before = 5, .seconds = 0.056};
-  EXPECT_EQ(end_line({}, resumed),
-            "5 tuples in, 2 out since the first start; this run finished the work on input read earlier, 56 ms\n");
+  EXPECT_EQ(end_line({}, resumed), "5 tuples in, 2 out in total; this run finished processing earlier input, 56 ms\n");
   resumed.end = RunEnd::kStopped;
-  EXPECT_TRUE(end_line({}, resumed).ends_with("; this run read nothing new, 56 ms\n"));
+  EXPECT_TRUE(end_line({}, resumed).ends_with("; this run read no new input, 56 ms\n"));
 }
 
 TEST(Render, AResumedRunTellsItsOwnPart) {
@@ -92,7 +93,7 @@ TEST(Render, AResumedRunTellsItsOwnPart) {
   resumed.bytes_before = 999'000'000;
   resumed.seconds = 0.056037;
   EXPECT_EQ(end_line(options, resumed),
-            "12,345,678 tuples in, 1,234 out since the first start; this run: 600 in, 56 ms, 10.7 k tuples/s, "
+            "12,345,678 tuples in, 1,234 out in total; this run: 600 in, 56 ms, 10.7 k tuples/s, "
             "17.8 MB/s, duplicates rejected 7\n");
   const std::string json = end_json(options, resumed);
   EXPECT_NE(json.find(R"("tuples_in":12345678,)"), std::string::npos) << json;
@@ -136,10 +137,10 @@ TEST(Render, PlanIsAPicture) {
             "┌ 2 tasks\n"
             "│   file:wiki.txt (1 file, 100 MB)          source\n"
             "│   words                                   verb\n"
-            "└─ shuffle: each key to its task\n"
+            "└─ shuffle by key\n"
             "┌ 2 tasks, log and commit\n"
             "│   2x count                                verb; pre-combined\n"
-            "└─ as it comes\n"
+            "└─ unordered\n"
             "┌ 1 task\n"
             "│   file:counts.tsv                         sink\n"
             "└─ exactly once, state in /s/wc\n");
@@ -164,7 +165,7 @@ StateInfo sample_state() {
 }
 
 TEST(Render, States) {
-  EXPECT_EQ(states_table({}), "no states; rainstorm run --state NAME '...' makes one\n");
+  EXPECT_EQ(states_table({}), "no states; create one with rainstorm run --state NAME 'JOB'\n");
   EXPECT_EQ(states_table({sample_state()}),
             "NAME  STATUS              EPOCH  SIZE     JOB\n"
             "wc    running (pid 4711)  8,071  1.23 MB  file:a | count > file:b\n");

@@ -36,21 +36,21 @@ constexpr Quantity kSize = {"", "a size", "64MiB, 4GiB, 500MB", kSizeUnits, 1, 1
 Status unreadable(const Quantity& quantity, std::string_view text, std::string_view why) {
   const std::string message = std::string(quantity.option) + " " + std::string(text) + ": " + std::string(why);
   return make_error(ErrorId::kBadValue, message,
-                    {{"next", std::string(quantity.kind) + " is written " + quantity.examples}});
+                    {{"next", "write " + std::string(quantity.kind) + " like " + quantity.examples}});
 }
 
 StatusOr<double> parse_quantity(const Quantity& quantity, std::string_view text) {
   double number = 0;
   const bool starts = !text.empty() && text[0] >= '0' && text[0] <= '9';
   const auto read = std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
-  if (!starts || read.ec != std::errc()) return unreadable(quantity, text, "no number");
+  if (!starts || read.ec != std::errc()) return unreadable(quantity, text, "expected a number");
   const std::string_view unit = text.substr(static_cast<size_t>(read.ptr - text.data()));
   if (unit.empty()) return unreadable(quantity, text, "the unit is missing");
   const auto row =
       std::find_if(quantity.units.begin(), quantity.units.end(), [&](const Unit& u) { return u.name == unit; });
-  if (row == quantity.units.end()) return unreadable(quantity, text, "no unit is called " + std::string(unit));
+  if (row == quantity.units.end()) return unreadable(quantity, text, "unknown unit " + std::string(unit));
   const double value = number * row->factor;
-  if (!(value >= quantity.least && value <= quantity.most)) return unreadable(quantity, text, "out of bounds");
+  if (!(value >= quantity.least && value <= quantity.most)) return unreadable(quantity, text, "out of range");
   RS_CHECK(std::isfinite(value), "bounds are finite");
   return value;
 }
@@ -78,14 +78,14 @@ StatusOr<std::string> state_root(const Console& console) {
     return io::absolute_path(base + "/rainstorm", "/");  // the XDG rule: a relative one is ignored
   const std::string home = console.environment("HOME").value_or("");
   if (home.starts_with('/')) return io::absolute_path(home + "/.local/state/rainstorm", "/");
-  return make_error(ErrorId::kUsage, "neither XDG_STATE_HOME nor HOME says where states are kept",
-                    {{"next", "name a folder: --state ./NAME"}});
+  return make_error(ErrorId::kUsage, "cannot locate named states: neither XDG_STATE_HOME nor HOME is an absolute path",
+                    {{"next", "set HOME, or give the state as a directory: ./NAME"}});
 }
 
 StatusOr<std::string> state_folder(const Console& console, std::string_view name) {
   if (name.empty() || name == "." || name == "..")
-    return make_error(ErrorId::kBadValue, "--state needs the name of a state, or of a folder",
-                      {{"next", "--state NAME, or --state ./FOLDER"}});
+    return make_error(ErrorId::kBadValue, "--state requires a name or a directory",
+                      {{"next", "use --state NAME or --state ./DIR"}});
   if (name.find('/') != std::string_view::npos) return io::absolute_path(name, console.working_directory);
   auto root = state_root(console);
   if (!root.ok()) return root.status();
