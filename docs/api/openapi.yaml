@@ -1,17 +1,17 @@
 openapi: 3.1.0
 info:
-  title: RainStorm, a node
+  title: RainStorm node API
   version: 1.0.0
   description: >-
-    What the commands, and whoever else, asks of a running node. Over the Unix socket `api.sock` in the node's folder
-    processes of the same user need no token; over TCP each request but /healthz carries the token of the cluster's
-    folder, or a person's. A read-only token may use GET, HEAD, /api/v1/grep and the reading requests of /api/v1/storage. Beyond loopback the connection is
-    TLS 1.3 with a pre-shared key that is derived from the token (docs/design/0034-real-machines.md).
-    A foreign Host or Origin is refused. Bodies have at most 64 KiB, pieces
-    of uploads and storage requests 1 MiB, lines for a stream 8 MiB, heads 8 KiB. Errors are
-    application/problem+json. Fields are only added. The code is src/api/routes.cc; a test holds this page against
-    it. Every GET route also answers HEAD, with the same headers and no body. `Expect: 100-continue` is answered at
-    once, and an HTTP/1.0 request needs no Host.
+    The HTTP API of a running node, used by the rainstorm commands and by other clients. On the Unix socket `api.sock`
+    in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz needs a
+    user's token or the token in the cluster directory. A read-only token allows GET, HEAD, /api/v1/grep and the read
+    requests of /api/v1/storage. Except on loopback, connections use TLS 1.3 with a pre-shared key derived from the
+    token (docs/design/0034-real-machines.md). Requests with a foreign Host or Origin are rejected. Headers are limited
+    to 8 KiB and bodies to 64 KiB, except for upload pieces and storage requests (1 MiB) and stream appends (8 MiB).
+    Errors are application/problem+json. Later versions may add fields, but do not remove any. Every GET route also
+    supports HEAD. `Expect: 100-continue` is answered immediately, and HTTP/1.0 requests need no Host. A test checks
+    this document against src/api/routes.cc.
 servers:
   - url: http://localhost
 security:
@@ -19,25 +19,25 @@ security:
 paths:
   /healthz:
     get:
-      summary: The node's loop turns. Needs no token.
+      summary: Check that the node's event loop is running. Needs no token.
       security: []
       responses:
         "200": { description: "ok", content: { text/plain: { schema: { type: string } } } }
   /metrics:
     get:
-      summary: All metrics of this moment, as OpenMetrics text.
+      summary: Get the current metrics as OpenMetrics text.
       responses:
         "200": { description: values, content: { application/openmetrics-text: { schema: { type: string } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/node:
     get:
-      summary: This node, as itself sees it.
+      summary: Get this node's own status.
       responses:
         "200": { description: the node, content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/nodes:
     get:
-      summary: All nodes that this one knows, itself too. What it believes is a hint, and may be late.
+      summary: List the nodes that this node knows, including itself. The information may be out of date.
       responses:
         "200":
           description: the list
@@ -50,11 +50,11 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/nodes/events:
     get:
-      summary: Each join, leave, suspect, refute, fail, switch and drop from now on, as server-sent events.
+      summary: Stream membership events (join, leave, suspect, refute, fail, switch, drop) as server-sent events.
       description: >-
-        `id` is the number of the event, `event` its kind, `data` an Event. A reader that comes back hands in the last
-        number it saw, as the parameter or as the header Last-Event-ID. Only the newest events are kept: an event `gap`
-        tells how many are missing. A comment comes when nothing else came for 2 s.
+        `id` is the event's sequence number, `event` is its kind, and `data` is an Event. To resume, pass the last
+        number received as `after` or in the Last-Event-ID header. Only recent events are kept; a `gap` event reports
+        how many were missed. After 2 s without events, a comment is sent as a keepalive.
       parameters:
         - { name: after, in: query, schema: { type: integer, minimum: 0 } }
       responses:
@@ -62,12 +62,12 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/suspects:
     get:
-      summary: Who is suspected now; with `all` each suspicion since the start.
+      summary: List the suspected nodes or, with `all`, every suspicion since the node started.
       parameters:
         - { name: all, in: query, schema: { type: boolean }, allowEmptyValue: true }
       responses:
         "200":
-          description: suspicions, the oldest first
+          description: "suspicions, oldest first"
           content:
             application/json:
               schema:
@@ -77,31 +77,31 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/join:
     post:
-      summary: Enter the cluster, with a new id. Done when the presence of /api/v1/node is "in".
+      summary: Join the cluster with a new id. Complete when /api/v1/node reports the presence "in".
       requestBody:
         content:
           application/json:
             schema:
               type: object
               properties:
-                seeds: { type: array, items: { type: string }, description: "endpoints; else the configured ones" }
+                seeds: { type: array, items: { type: string }, description: "seed addresses; default: the configured ones" }
       responses:
-        "202": { description: begun, content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
+        "202": { description: "started", content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/meta/recover:
     post:
-      summary: Refill an empty or restored meta store from the nodes' copies. The warnings of /api/v1/status say what it waits for.
+      summary: Rebuild an empty or restored meta store from the nodes' copies. Warnings in /api/v1/status report what it is waiting for.
       requestBody:
         content:
           application/json:
             schema:
               type: object
               properties:
-                without: { type: array, items: { type: string }, description: "nodes that are gone for good" }
+                without: { type: array, items: { type: string }, description: "nodes that are permanently lost" }
       responses:
         "202":
-          description: begun
+          description: "started"
           content:
             application/json:
               schema: { type: object, required: [without], properties: { without: { type: array, items: { type: string } } } }
@@ -109,28 +109,28 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/leave:
     post:
-      summary: Leave the cluster; the process goes on, and can join again. Done when the presence of /api/v1/node is "out".
+      summary: Leave the cluster. The process keeps running and can rejoin. Complete when /api/v1/node reports the presence "out".
       responses:
-        "202": { description: begun, content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
+        "202": { description: "started", content: { application/json: { schema: { $ref: "#/components/schemas/Node" } } } }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/protocol:
     get:
-      summary: The protocol of failure detection.
+      summary: Get the failure detection protocol.
       responses:
-        "200": { description: the pair, content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
+        "200": { description: "the protocol", content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
-      summary: Switch the whole cluster; nodes that are away learn it when they are back.
+      summary: Switch the protocol of the whole cluster. Nodes that are down switch when they return.
       requestBody:
         required: true
         content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } }
       responses:
-        "200": { description: the pair, content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
+        "200": { description: "the protocol", content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/tokens:
     get:
-      summary: The tokens of people, without their secrets.
+      summary: List the users' tokens, without their secrets.
       responses:
         "200":
           description: the list
@@ -150,7 +150,7 @@ paths:
                         revoked: { type: boolean }
         default: { $ref: "#/components/responses/Problem" }
     post:
-      summary: Create a token. Only this answer contains it.
+      summary: Create a token. The secret appears only in this response.
       requestBody:
         required: true
         content:
@@ -161,7 +161,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/tokens/{name}:
     delete:
-      summary: Revoke a token, and end its streams.
+      summary: Revoke a token and close its streaming responses.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       responses:
@@ -180,7 +180,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/machines:
     get:
-      summary: The API address and version of each node; empty where they are not known.
+      summary: List the API address and version of each node. Unknown values are empty.
       responses:
         "200":
           description: the list
@@ -202,12 +202,12 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drop:
     get:
-      summary: The fraction of received datagrams that this node throws away.
+      summary: Get the fraction of incoming datagrams that this node drops.
       responses:
         "200": { description: the fraction, content: { application/json: { schema: { $ref: "#/components/schemas/Drop" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
-      summary: Set it, here or on all nodes.
+      summary: Set the fraction of dropped datagrams on this node or on all nodes.
       requestBody:
         required: true
         content: { application/json: { schema: { $ref: "#/components/schemas/Drop" } } }
@@ -216,13 +216,13 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/status:
     get:
-      summary: What a person wants to know first.
+      summary: Get an overview of the health of the node and its cluster.
       responses:
         "200": { description: status, content: { application/json: { schema: { $ref: "#/components/schemas/Status" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/config:
     get:
-      summary: Each value of the configuration, and where it came from. No secrets.
+      summary: List the configuration values and their origins, without secrets.
       responses:
         "200":
           description: values
@@ -241,13 +241,13 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/grep:
     post:
-      summary: The program grep over the logs of all nodes, streamed while it runs.
+      summary: Run grep on the logs of all nodes and stream the results.
       description: >-
-        A reader that leaves ends the remote greps. As application/jsonl (the default) each line is a GrepLine or a
-        GrepSummary; bytes that are no UTF-8 are replaced there, and a line of more than 8 KiB comes in several.
-        application/x-rainstorm-frames, asked for by the header Accept, has the exact bytes: frames of a kind ('o': what
-        is printed, whole lines but for very long ones; 's': a GrepSummary), a length (4 bytes, the highest first), and
-        that many bytes. When nothing else came for 2 s there is an empty line, or an empty frame.
+        Closing the connection stops the remote greps. In application/jsonl (the default), each line is a GrepLine or a
+        GrepSummary; invalid UTF-8 is replaced, and lines longer than 8 KiB are split. For the exact bytes, request
+        application/x-rainstorm-frames in the Accept header. A frame consists of a kind, a 4-byte big-endian length and
+        the payload. Kind 'o' carries output, in whole lines unless they are very long, and kind 's' carries a
+        GrepSummary. After 2 s without data, an empty line or frame is sent as a keepalive.
       requestBody:
         required: true
         content:
@@ -256,22 +256,22 @@ paths:
               type: object
               required: [arguments]
               properties:
-                arguments: { type: array, maxItems: 100, items: { type: string }, description: "options of grep and the pattern" }
-                files: { type: string, description: "a pattern below the log root of each node" }
-                nodes: { type: array, maxItems: 100, items: { type: string }, description: "whose lines are printed" }
+                arguments: { type: array, maxItems: 100, items: { type: string }, description: "grep's options and the pattern" }
+                files: { type: string, description: "a glob relative to each node's log root" }
+                nodes: { type: array, maxItems: 100, items: { type: string }, description: "the nodes whose lines are returned" }
       responses:
         "200":
-          description: lines, then one summary for each node and one for all
+          description: "the lines, a summary for each node, and an overall summary"
           content:
             application/jsonl: { schema: { $ref: "#/components/schemas/GrepLine" } }
             application/x-rainstorm-frames: { schema: { type: string } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/logs:
     get:
-      summary: The newest lines of this node's log, and with `follow` each further one as it is written.
+      summary: Get the last lines of this node's log and, with `follow`, new lines as they are written.
       description: >-
-        application/x-rainstorm-frames, asked for by the header Accept, has the lines in frames as a log query's answer
-        does, and an empty frame when nothing else came for 2 s.
+        With `Accept: application/x-rainstorm-frames`, the lines are framed as for /api/v1/grep, and an empty frame is
+        sent after 2 s without data.
       parameters:
         - { name: lines, in: query, schema: { type: integer, minimum: 0, maximum: 100000, default: 10 } }
         - { name: follow, in: query, schema: { type: boolean }, allowEmptyValue: true }
@@ -284,46 +284,47 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/files:
     get:
-      summary: The files of the cluster, or those that this node stores.
+      summary: List the files of the cluster, or those that this node stores.
       description: >-
-        An object a line, as they come, and a last one with `end`. A line with `problem` tells what is missing. An empty
-        line only tells that the node lives. An error that comes late stands in the last line.
+        The response streams one object per line, and the last one has `end`. A line with `problem` reports what is
+        missing, and an empty line is a keepalive. An error that occurs after the response has started appears in the
+        last line.
       parameters:
-        - { name: prefix, in: query, description: "names that begin so, in byte order", schema: { type: string } }
-        - { name: store, in: query, description: "what this node stores; not with prefix", schema: { type: boolean }, allowEmptyValue: true }
+        - { name: prefix, in: query, description: "list only names with this prefix, in byte order", schema: { type: string } }
+        - { name: store, in: query, description: "list only the files on this node; cannot be combined with prefix", schema: { type: boolean }, allowEmptyValue: true }
       responses:
         "200": { description: rows, content: { application/jsonl: { schema: { oneOf: [{ $ref: "#/components/schemas/File" }, { $ref: "#/components/schemas/FileProblem" }, { $ref: "#/components/schemas/FileEnd" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/files/{name}:
     get:
-      summary: One file, and who actually stores it now.
+      summary: Get a file's metadata and the nodes that currently store it.
       parameters:
-        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
+        - { name: name, in: path, required: true, description: "percent-encoded, including slashes (%2F)", schema: { type: string } }
       responses:
         "200": { description: the file, content: { application/json: { schema: { $ref: "#/components/schemas/File" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
     delete:
-      summary: Remove it. The answer tells what it was.
+      summary: Remove a file and return its last metadata.
       parameters:
-        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
+        - { name: name, in: path, required: true, description: "percent-encoded, including slashes (%2F)", schema: { type: string } }
       responses:
         "200": { description: the file, content: { application/json: { schema: { $ref: "#/components/schemas/File" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/files/{name}/merge:
     post:
-      summary: Make all replicas identical; the row comes when they are.
+      summary: Make all replicas identical. The row is sent once they are.
       parameters:
-        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
+        - { name: name, in: path, required: true, description: "percent-encoded, including slashes (%2F)", schema: { type: string } }
       responses:
-        "200": { description: "one row, and the end", content: { application/jsonl: { schema: { oneOf: [{ $ref: "#/components/schemas/File" }, { $ref: "#/components/schemas/FileProblem" }, { $ref: "#/components/schemas/FileEnd" }] } } } }
+        "200": { description: "one row, then the end marker", content: { application/jsonl: { schema: { oneOf: [{ $ref: "#/components/schemas/File" }, { $ref: "#/components/schemas/FileProblem" }, { $ref: "#/components/schemas/FileEnd" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/files/{name}/settle:
     post:
-      summary: Abort an upload unless it was written, and say which. The answer is final, and any node gives it for a day.
+      summary: Abort an upload unless it was written, and report the outcome. The outcome is final and available from any node for a day.
       parameters:
-        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
+        - { name: name, in: path, required: true, description: "percent-encoded, including slashes (%2F)", schema: { type: string } }
       requestBody:
         required: true
         content: { application/json: { schema: { type: object, required: [ticket], properties: { ticket: { type: string } } } } }
@@ -332,19 +333,19 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/files/{name}/content:
     get:
-      summary: Its bytes, or a range of them.
+      summary: Read a file, or a range of it.
       description: >-
-        With `Accept: application/x-rainstorm-frames` a frame is a kind (a letter), the length of what follows as four
-        bytes, the highest first, and that. First comes `s` with a ContentHead, then `o` with bytes (none: the node
-        lives), last `s` with a ContentEnd: without it, or with an `error` in it, the answer is not whole. Otherwise the
-        bytes come raw; the headers X-Rainstorm-File, -Size, -From and -Length tell what comes, and where something goes
-        wrong the answer breaks off without HTTP's own end.
+        With `Accept: application/x-rainstorm-frames`, each frame consists of a kind (one letter), a 4-byte big-endian
+        length and the payload. The first frame is `s` with a ContentHead, followed by `o` frames with data (an empty
+        one is a keepalive), and finally `s` with a ContentEnd. If that frame is missing or contains `error`, the
+        response is incomplete. Otherwise, the body is the raw data, described by the headers X-Rainstorm-File, -Size,
+        -From and -Length; on an error, the connection is closed before the body is complete.
       parameters:
-        - { name: name, in: path, required: true, description: "percent-encoded, slashes too (%2F)", schema: { type: string } }
-        - { name: from, in: query, description: "the first byte, from 0", schema: { type: integer, minimum: 0 } }
-        - { name: last, in: query, description: "so many bytes before the end, instead of from", schema: { type: integer, minimum: 0 } }
-        - { name: length, in: query, description: "at most so many", schema: { type: integer, minimum: 0 } }
-        - { name: replica, in: query, description: "a node: the raw bytes of its replica", schema: { type: string } }
+        - { name: name, in: path, required: true, description: "percent-encoded, including slashes (%2F)", schema: { type: string } }
+        - { name: from, in: query, description: "offset of the first byte", schema: { type: integer, minimum: 0 } }
+        - { name: last, in: query, description: "start this many bytes before the end; replaces from", schema: { type: integer, minimum: 0 } }
+        - { name: length, in: query, description: "maximum number of bytes", schema: { type: integer, minimum: 0 } }
+        - { name: replica, in: query, description: "read the raw bytes of this node's replica", schema: { type: string } }
         - { name: follow, in: query, schema: { type: boolean }, allowEmptyValue: true }
       responses:
         "200":
@@ -356,11 +357,11 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/uploads:
     post:
-      summary: Begin a create or an append. Pieces follow, and a commit; without one nothing is appended.
+      summary: Start a create or an append. Send the pieces next, then commit; nothing is written without a commit.
       description: >-
-        An upload of which nothing is heard for 60 s is forgotten. A node serves 1,024 at once, 32 of them longer than
-        64 KiB; beyond that this request, or a piece, gets RS1311 and may be repeated. `piece_bytes` of
-        the answer is the most that a piece may have.
+        An upload expires after 60 s of inactivity. A node handles 1,024 uploads at a time, of which 32 can exceed 64
+        KiB. Beyond that, this request or a piece fails with RS1311 and can be retried. `piece_bytes` in the response is
+        the maximum size of a piece.
       requestBody:
         required: true
         content:
@@ -371,46 +372,46 @@ paths:
               properties:
                 name: { type: string }
                 kind: { type: string, enum: [create, append] }
-                ticket: { type: string, description: "resume this upload, which any node may have begun, with the same bytes" }
-                from: { type: integer, description: "with a ticket: bytes that are not sent again; a multiple of 1 MiB, at most those that were safe before the commit. Pieces, counts and checksum start anew there" }
+                ticket: { type: string, description: "resume this upload with the same data; it may have started on any node" }
+                from: { type: integer, description: "with a ticket: the number of bytes to skip, a multiple of 1 MiB and at most safe_bytes before the commit. Piece numbers, counts and the checksum restart at this offset" }
       responses:
-        "201": { description: "send pieces", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
-        "202": { description: "not known yet whether it can be done; pieces may come", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "201": { description: "ready for pieces", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "202": { description: "still opening; pieces can already be sent", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/uploads/{id}:
     get:
-      summary: How far it is.
+      summary: Get the progress of an upload.
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
         "200": { description: the upload, content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         default: { $ref: "#/components/responses/Problem" }
     delete:
-      summary: End it. Unless its commit was under way nothing is appended.
+      summary: Abort an upload. Nothing is written unless its commit was already in progress.
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       responses:
-        "200": { description: as it was, content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "200": { description: "the upload's last state", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/uploads/{id}/{piece}:
     put:
-      summary: The next piece. The last one may be sent again.
+      summary: Send the next piece. The most recent piece can be sent again.
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
-        - { name: piece, in: path, required: true, description: "from 1", schema: { type: integer, minimum: 1 } }
+        - { name: piece, in: path, required: true, description: "numbered from 1", schema: { type: integer, minimum: 1 } }
       requestBody:
         required: true
         content: { application/octet-stream: { schema: { type: string, format: binary } } }
       responses:
-        "200": { description: taken, content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
-        "202": { description: "not taken, the one before is not through yet: send it again", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "200": { description: "accepted", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "202": { description: "not accepted because the previous piece is still being written; retry", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/uploads/{id}/commit:
     post:
-      summary: Make visible what came. May be asked again.
+      summary: Commit the uploaded data. Safe to repeat.
       parameters:
         - { name: id, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -423,14 +424,14 @@ paths:
               properties:
                 pieces: { type: integer, minimum: 0 }
                 bytes: { type: integer, minimum: 0 }
-                crc32c: { type: string, description: "of all bytes, hexadecimal" }
+                crc32c: { type: string, description: "checksum of all bytes, in hexadecimal" }
       responses:
         "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
-        "202": { description: "under way: ask again", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
+        "202": { description: "in progress; repeat the request", content: { application/json: { schema: { $ref: "#/components/schemas/Upload" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/storage:
     post:
-      summary: One request of the storage protocol (docs/formats/storage.md), with which jobs and commands read and write.
+      summary: Send one request of the storage protocol (docs/formats/storage.md), which jobs and commands use to read and write.
       description: A read-only token may send Stat, Read, WatchStream and WatchFiles.
       requestBody:
         required: true
@@ -440,7 +441,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/streams:
     get:
-      summary: All streams, by name.
+      summary: List the streams, sorted by name.
       responses:
         "200":
           description: the streams, without their writers
@@ -455,14 +456,14 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/streams/{name}:
     get:
-      summary: One stream, with its most recent writers.
+      summary: Get a stream and its most recent writers.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       responses:
         "200": { description: the stream, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
-      summary: Create a stream. Without a body it keeps its lines for 7 days.
+      summary: Create a stream. The default retention is 7 days.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -486,18 +487,18 @@ paths:
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
       responses:
-        "200": { description: what the stream was, content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
+        "200": { description: "the removed stream", content: { application/json: { schema: { $ref: "#/components/schemas/Stream" } } } }
         default: { $ref: "#/components/responses/Problem" }
     post:
-      summary: Append lines, all or none. Answers when they are durable.
+      summary: Append lines atomically. The response is sent once they are durable.
       description: >-
-        The Content-Type does not matter. A missing last newline is added. gzip is recognized by Content-Encoding or by
-        its first bytes. The body has at most 8 MiB, and 32 MiB after decompression. With the header Idempotency-Key (at
-        most 1,024 bytes), a repeat at any node gets the first answer for 24 hours, while the key is among the stream's
-        latest 100,000. After 429, 503, 504 or a broken connection, repeat the request with the same key.
+        The Content-Type is ignored. A missing final newline is added. gzip is detected by Content-Encoding or by the
+        first bytes. The body is limited to 8 MiB, and to 32 MiB after decompression. With an Idempotency-Key header (at
+        most 1,024 bytes), a repeated request to any node returns the original response for 24 hours, as long as the key
+        is among the stream's latest 100,000. After 429, 503, 504 or a broken connection, retry with the same key.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
-        - { name: producer, in: query, description: "names the writer, and with log the partition", schema: { type: string, default: http } }
+        - { name: producer, in: query, description: "the writer's name; together with log, it selects the partition", schema: { type: string, default: http } }
         - { name: log, in: query, description: "the log that the lines came from", schema: { type: string } }
         - { name: watermark, in: query, description: "no later line of this producer has an earlier event time", schema: { type: string, format: date-time } }
       requestBody:
@@ -512,21 +513,21 @@ paths:
                 required: [name, offset, bytes, lines]
                 properties:
                   name: { type: string }
-                  offset: { type: integer, description: "of the first line" }
+                  offset: { type: integer, description: "offset of the first line" }
                   bytes: { type: integer }
                   lines: { type: integer }
-        "404": { $ref: "#/components/responses/Problem", description: "there is no such stream" }
-        "409": { $ref: "#/components/responses/Problem", description: "the key was used with another body" }
+        "404": { $ref: "#/components/responses/Problem", description: "the stream does not exist" }
+        "409": { $ref: "#/components/responses/Problem", description: "the key was already used with a different body" }
         "413": { $ref: "#/components/responses/Problem", description: "the body is too large" }
-        "415": { $ref: "#/components/responses/Problem", description: "another Content-Encoding than gzip" }
-        "429": { $ref: "#/components/responses/Problem", description: "back-pressure or a full disk; has Retry-After" }
+        "415": { $ref: "#/components/responses/Problem", description: "the Content-Encoding is not gzip" }
+        "429": { $ref: "#/components/responses/Problem", description: "backpressure or a full disk; includes Retry-After" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/streams/{name}/lines:
     get:
-      summary: The lines of a stream, up to its present end or without end.
+      summary: Read a stream up to its current end, or follow it.
       description: >-
-        X-Rainstorm-From is the offset of the first byte, and X-Rainstorm-Stream the stream's id. If retention overtakes
-        the reader or the stream is removed, the connection breaks without the last chunk.
+        X-Rainstorm-From is the offset of the first byte, and X-Rainstorm-Stream is the stream's id. If retention
+        overtakes the reader or the stream is removed, the connection is closed without the final chunk.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
         - { name: from, in: query, description: "oldest, latest, an ISO 8601 time, or an age such as 10m", schema: { type: string, default: oldest } }
@@ -538,7 +539,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/check:
     get:
-      summary: Compare all replicas byte by byte. A row for each sound file, a problem for each other.
+      summary: Compare all replicas byte by byte. Returns a row for each intact file and a problem for each other file.
       parameters:
         - { name: prefix, in: query, schema: { type: string } }
       responses:
@@ -546,7 +547,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/usage:
     get:
-      summary: How much each node stores.
+      summary: Report how much each node stores.
       parameters:
         - { name: prefix, in: query, schema: { type: string } }
       responses:
@@ -554,7 +555,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/ring:
     get:
-      summary: The members, in the order of the ring on which files are placed.
+      summary: List the members in the order of the ring that determines file placement.
       responses:
         "200":
           description: the list
@@ -567,7 +568,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs:
     get:
-      summary: The jobs of the cluster, the oldest first. Those that ended are listed for a week.
+      summary: List the jobs, oldest first. A job stays in the list for a week after it ends.
       responses:
         "200":
           description: the list
@@ -579,19 +580,19 @@ paths:
                 properties: { jobs: { type: array, items: { $ref: "#/components/schemas/Job" } } }
         default: { $ref: "#/components/responses/Problem" }
     post:
-      summary: Run a job on the cluster. It goes on whatever becomes of the client and of this node.
+      summary: Submit a job. It keeps running even if the client or this node fails.
       description: >-
-        Sources, the sink and programs are files of the cluster, which are there before. A job without a sink gets an
-        output of its own, named in the answer. When no answer comes, the list of jobs tells whether it runs.
+        Input files and uploaded programs must already exist in the cluster. A job without a sink gets a new output
+        file, which the response names. If you receive no response, check the list of jobs before you retry.
       requestBody:
         required: true
         content: { application/json: { schema: { $ref: "#/components/schemas/JobRequest" } } }
       responses:
-        "201": { description: "it runs", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "201": { description: "the job was started", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}:
     get:
-      summary: One job.
+      summary: Get a job.
       parameters:
         - { name: job, in: path, required: true, schema: { type: string } }
       responses:
@@ -600,7 +601,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/stop:
     post:
-      summary: End a job, at once or when all that it took in is written. What stands in its output stays.
+      summary: Stop a job, either immediately or after draining it. Its output is kept.
       parameters:
         - { name: job, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -608,15 +609,15 @@ paths:
           application/json:
             schema:
               type: object
-              properties: { drain: { type: boolean, description: "take nothing more in, and write what was taken in" } }
+              properties: { drain: { type: boolean, description: "stop reading, and finish processing what was read" } }
       responses:
-        "200": { description: "the job, which may still drain", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "200": { description: "the job, which may still be draining", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/rescale:
     post:
-      summary: Give stages of a running job other numbers of tasks, all at once. The job drains, and goes on with its state.
+      summary: Change the number of tasks of one or more stages at once. The job drains, then resumes with its state.
       parameters:
         - { name: job, in: path, required: true, schema: { type: string } }
       requestBody:
@@ -634,16 +635,16 @@ paths:
                     type: object
                     required: [stage, tasks]
                     properties:
-                      stage: { type: integer, minimum: 1, description: "as the list of tasks numbers them" }
+                      stage: { type: integer, minimum: 1, description: "the stage number, as in the list of tasks" }
                       tasks: { type: integer, minimum: 1, maximum: 1024 }
       responses:
-        "200": { description: "the job, which changes soon", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "200": { description: "the job; the change takes effect shortly", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/tasks:
     get:
-      summary: The tasks of all jobs that run, or of one job.
+      summary: List the tasks of all running jobs, or of one job.
       parameters:
         - { name: job, in: query, schema: { type: string } }
       responses:
@@ -654,7 +655,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drain:
     post:
-      summary: Move the tasks of a node to others. It gets none until it is restarted. /api/v1/tasks shows when they have moved.
+      summary: Move a node's tasks to other nodes. It gets no tasks until it restarts or the drain is undone. /api/v1/tasks shows the progress.
       requestBody:
         required: true
         content:
@@ -675,7 +676,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/tasks/kill:
     post:
-      summary: Kill the process of a task, as a crash would. It is replaced, and the result stays the same.
+      summary: Kill a task's process to simulate a crash. The task is replaced, and the result is unaffected.
       requestBody:
         required: true
         content:
@@ -685,7 +686,7 @@ paths:
               required: [node, pid]
               properties: { node: { type: string }, pid: { type: integer, minimum: 2 } }
       responses:
-        "200": { description: what ran in it, content: { application/json: { schema: { $ref: "#/components/schemas/Tasks" } } } }
+        "200": { description: "the tasks that ran in the process", content: { application/json: { schema: { $ref: "#/components/schemas/Tasks" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
 components:
@@ -693,7 +694,7 @@ components:
     token: { type: http, scheme: bearer }
   responses:
     Problem:
-      description: what went wrong
+      description: "the error"
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } }
   schemas:
     File:
@@ -701,20 +702,20 @@ components:
       required: [name, id, ring_id, size, appends]
       properties:
         name: { type: string }
-        id: { type: string, description: "drawn by its creator: another file of the same name has another" }
-        ring_id: { type: string, description: "of its group's point, 16 hexadecimal digits" }
+        id: { type: string, description: "a random id; a file that is created again under the same name gets a new one" }
+        ring_id: { type: string, description: "ring position of its placement group, as 16 hexadecimal digits" }
         size: { type: integer }
-        appends: { type: integer, description: "1: it was created only" }
-        replicas: { type: array, description: "who stores it now, as those nodes say; not in a list", items: { $ref: "#/components/schemas/Replica" } }
-        problems: { type: array, description: "who did not answer", items: { $ref: "#/components/schemas/FileProblem" } }
+        appends: { type: integer, description: "number of appends, counting the create" }
+        replicas: { type: array, description: "the nodes that report storing it; omitted in listings", items: { $ref: "#/components/schemas/Replica" } }
+        problems: { type: array, description: "nodes that did not respond", items: { $ref: "#/components/schemas/FileProblem" } }
     Replica:
       type: object
       required: [node, address, ring_id, bytes]
-      properties: { node: { type: string }, address: { type: string }, ring_id: { type: string, description: "of the node" }, bytes: { type: integer } }
+      properties: { node: { type: string }, address: { type: string }, ring_id: { type: string, description: "the node's ring position" }, bytes: { type: integer } }
     FileProblem:
       type: object
       required: [problem]
-      properties: { problem: { type: string }, node: { type: string }, name: { type: string, description: "of the file" } }
+      properties: { problem: { type: string }, node: { type: string }, name: { type: string, description: "the file's name" } }
     FileEnd:
       type: object
       required: [end, files, bytes, problems]
@@ -730,7 +731,7 @@ components:
       properties:
         file: { $ref: "#/components/schemas/File" }
         from: { type: integer }
-        length: { type: integer, description: "of what comes; none: it is followed" }
+        length: { type: integer, description: "number of bytes that follow; absent with follow" }
     ContentEnd:
       type: object
       required: [end, bytes, crc32c]
@@ -740,14 +741,14 @@ components:
       required: [upload, phase, piece_bytes, pieces, bytes, safe_bytes]
       properties:
         upload: { type: string }
-        ticket: { type: string, description: "once it is open: resumes or settles the upload at any node" }
+        ticket: { type: string, description: "present once the upload is open; use it to resume or settle the upload on any node" }
         phase: { type: string, enum: [opening, writing, committing, done, failed] }
         piece_bytes: { type: integer }
-        pieces: { type: integer, description: "that came" }
+        pieces: { type: integer, description: "number of pieces received" }
         bytes: { type: integer }
-        safe_bytes: { type: integer, description: "durable on the replicas; invisible until it is done" }
-        primary: { type: string, description: "the node that orders the file's appends: through it bytes have the shortest way" }
-        offset: { type: integer, description: "when done: where it stands in the file. `file` has the size behind it, and the members of its group as replicas" }
+        safe_bytes: { type: integer, description: "bytes that are durable on the replicas; invisible until the upload is done" }
+        primary: { type: string, description: "the node that orders the file's appends; uploading through it saves a hop" }
+        offset: { type: integer, description: "when done: the offset of the data in the file. `file` then has the size after the append, and its group's members as replicas" }
         file: { $ref: "#/components/schemas/File" }
         error: { $ref: "#/components/schemas/Problem" }
     Usage:
@@ -762,56 +763,56 @@ components:
       type: object
       required: [text]
       properties:
-        text: { type: string, description: "SOURCE | STAGE | ... > SINK, over hydfs:" }
-        typed: { type: string, description: "what lists show instead of it: the job before its local files were uploaded" }
-        classic: { type: boolean, default: false, description: "no chaining, a shuffle by key between all stages, running values, one output for all last tasks" }
+        text: { type: string, description: "SOURCE | STAGE | ... > SINK, using files and streams of the cluster" }
+        typed: { type: string, description: "the text to show in listings: the job as typed, before its local files were uploaded" }
+        classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
-        emit_changes: { type: boolean, default: false, description: "of keyed results a line for each change" }
-        rate: { type: number, minimum: 0, default: 0, description: "tuples a second of the whole job; 0: as fast as possible" }
-        marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "between how many tuples a second each task is kept, by the number of tasks: in stages with a range of tasks, and in all stages of a classic job" }
-        dry_run: { type: boolean, default: false, description: "stages that would change stay as they are, and the log of the leader says what would be" }
-        quarantine: { type: boolean, default: false, description: "bad lines go into the file .jobs/ID/quarantine, and the job goes on" }
-        max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "the longest line; 0: 1 MiB" }
-        batch_timeout_ms: { type: integer, minimum: 0, description: "how long a program may take for a batch; 0: until it has used no CPU time for 10 minutes" }
-        program_memory_bytes: { type: integer, minimum: 0, description: "of a program with all that it forks; 0: half of its machine's" }
-        program_processes: { type: integer, minimum: 0, description: "processes and threads of a program; 0: 4096" }
+        emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
+        rate: { type: number, minimum: 0, default: 0, description: "maximum tuples per second for the whole job; 0 means unlimited" }
+        marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
+        dry_run: { type: boolean, default: false, description: "write scaling decisions to the leader's log without applying them" }
+        quarantine: { type: boolean, default: false, description: "write bad lines to .jobs/ID/quarantine and continue" }
+        max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "maximum line length; 0 means 1 MiB" }
+        batch_timeout_ms: { type: integer, minimum: 0, description: "time limit per batch; with 0, a program is killed after 10 minutes without using CPU time" }
+        program_memory_bytes: { type: integer, minimum: 0, description: "memory limit for a program and its children; 0 means half of the machine's memory" }
+        program_processes: { type: integer, minimum: 0, description: "limit on a program's processes and threads; 0 means 4096" }
         programs:
           type: array
           items:
             type: object
             required: [argv0, file, hash]
             properties:
-              argv0: { type: string, description: "as it stands in the job" }
-              file: { type: string, description: "the file of the cluster with its content" }
+              argv0: { type: string, description: "the program's name as written in the job" }
+              file: { type: string, description: "the HyDFS file that contains the program" }
               hash: { type: string, description: "XXH3-64 of its content, hexadecimal" }
     Job:
       type: object
       required: [job, state, text, delivery, output, output_begin, submitted, seconds, tuples_in, tuples_out, bytes_in, bytes_total, rate, tasks, retries, duplicates_rejected]
       properties:
-        job: { type: string, description: "its id: j12" }
+        job: { type: string, description: "the job's id, such as j12" }
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
-        reason: { type: string, description: "WAITING: for what; FAILED: the error" }
-        text: { type: string, description: "as it was submitted" }
-        warning: { type: string, description: "in the answer to a submission: a failure that this cluster would not survive" }
+        reason: { type: string, description: "what a WAITING job is waiting for, or the error of a FAILED job" }
+        text: { type: string, description: "the job as submitted" }
+        warning: { type: string, description: "only in the response to a submission: a failure that this cluster would not survive" }
         delivery: { type: string, enum: [exactly-once, at-least-once] }
         sink: { type: string, description: "the connector of its output: hydfs or stream" }
-        output: { type: string, description: "the stream or file that it writes; with a slash at its end, all files that begin so" }
-        endless: { type: boolean, description: "its source never ends" }
-        lag_bytes: { type: integer, description: "of an endless job: input that exists and has not been processed" }
+        output: { type: string, description: "the stream or file that the job writes; a trailing slash means all files with this prefix" }
+        endless: { type: boolean, description: "whether the source is endless" }
+        lag_bytes: { type: integer, description: "for an endless job, the input that has not been processed yet" }
         expiring_bytes: { type: integer, description: "the part of lag_bytes that has used up three quarters of its retention" }
-        output_begin: { type: integer, description: "the size of that file at submission: the job's own bytes stand behind it; 0 for several files" }
+        output_begin: { type: integer, description: "size of the output file at submission, where the job's output starts; 0 for several files" }
         submitted: { type: string, format: date-time }
         ended: { type: string, format: date-time }
-        seconds: { type: number, description: "from its submission to its end, or until now" }
+        seconds: { type: number, description: "time from submission until the job ended, or until now" }
         tuples_in: { type: integer }
         tuples_out: { type: integer }
         bytes_in: { type: integer }
-        bytes_total: { type: integer, description: "of its input" }
-        rate: { type: number, description: "tuples a second that its sources read now" }
-        tasks: { type: integer, description: "processes" }
-        retries: { type: integer, description: "tasks that were started again" }
-        duplicates_rejected: { type: integer, description: "epochs that came again and were dropped" }
-        missing_numbers: { type: integer, description: "of a finished job: lines that aggregates left out, if any" }
+        bytes_total: { type: integer, description: "total size of the input" }
+        rate: { type: number, description: "current input rate, in tuples per second" }
+        tasks: { type: integer, description: "number of task processes" }
+        retries: { type: integer, description: "number of task restarts" }
+        duplicates_rejected: { type: integer, description: "number of duplicate epochs that were dropped" }
+        missing_numbers: { type: integer, description: "for a finished job, the lines that aggregates skipped for lack of a number, if any" }
     Tasks:
       type: object
       required: [tasks]
@@ -821,20 +822,20 @@ components:
       required: [job, stage, task, node, pid, operator, log, state, incarnation, rate, rate_out, busy, blocked, state_keys, state_bytes]
       properties:
         job: { type: string }
-        stage: { type: integer, description: "from 1; the sources are stage 0" }
-        task: { type: integer, description: "from 1" }
+        stage: { type: integer, description: "numbered from 1; the sources are stage 0" }
+        task: { type: integer, description: "numbered from 1" }
         node: { type: string }
-        pid: { type: integer, description: "0: it is not known yet" }
-        operator: { type: string, description: "as it was typed" }
-        log: { type: string, description: "below the log root of its node" }
+        pid: { type: integer, description: "0 if not yet known" }
+        operator: { type: string, description: "the stage as written in the job" }
+        log: { type: string, description: "path relative to the node's log root" }
         state: { type: string, enum: [starting, running, finished, waiting] }
         incarnation: { type: integer }
-        rate: { type: number, description: "tuples a second that it takes in now" }
-        rate_out: { type: number, description: "tuples a second that it passes on now" }
-        busy: { type: number, description: "share of the last second in which it worked: 0 to 1" }
-        blocked: { type: number, description: "share of the last second in which it waited because a receiver had no room" }
-        state_keys: { type: integer, description: "that it keeps, as of its last epoch" }
-        state_bytes: { type: integer, description: "of them" }
+        rate: { type: number, description: "current input rate, in tuples per second" }
+        rate_out: { type: number, description: "current output rate, in tuples per second" }
+        busy: { type: number, description: "fraction of the last second spent working, from 0 to 1" }
+        blocked: { type: number, description: "fraction of the last second spent under backpressure" }
+        state_keys: { type: integer, description: "number of keys in its state, as of its last epoch" }
+        state_bytes: { type: integer, description: "size of its state" }
     Node:
       type: object
       required: [name, id, uuid, address, state, generation, refutation, updated]
@@ -846,8 +847,8 @@ components:
         state: { enum: [alive, suspect, failed, left] }
         generation: { type: integer }
         refutation: { type: integer }
-        updated: { type: string, format: date-time, description: "the last change that the answering node heard of" }
-        presence: { enum: [out, joining, in, leaving], description: "of the answering node itself alone" }
+        updated: { type: string, format: date-time, description: "time of the last change known to the responding node" }
+        presence: { enum: [out, joining, in, leaving], description: "present only for the responding node" }
     Suspicion:
       type: object
       required: [node, id, since, outcome]
@@ -874,7 +875,7 @@ components:
         mode: { enum: [gossip, ping] }
         suspicion: { type: boolean }
     Spread:
-      description: Comes when all living nodes have the change on disk, or after 30 s.
+      description: "Sent when all live nodes have stored the change, or after 30 s."
       type: object
       required: [confirmed, missing]
       properties:
@@ -889,13 +890,13 @@ components:
       required: [fraction]
       properties:
         fraction: { type: number, minimum: 0, maximum: 1 }
-        all: { type: boolean, description: "on every node, not on this one alone" }
+        all: { type: boolean, description: "apply to every node" }
     MetaStore:
       type: object
       required: [store, at]
       properties:
         store: { enum: [embedded, etcd] }
-        at: { type: array, items: { type: string }, description: "the node that keeps it, or the members of the etcd" }
+        at: { type: array, items: { type: string }, description: "the node that hosts it, or the etcd members" }
     Status:
       type: object
       required: [node, version, pid, started, folder, meta, nodes, protocol, drop, warnings]
@@ -906,33 +907,33 @@ components:
         started: { type: string, format: date-time }
         folder: { type: string }
         meta: { $ref: "#/components/schemas/MetaStore" }
-        nodes: { type: object, description: "how many are alive, suspect, failed, left" }
+        nodes: { type: object, description: "number of nodes in each state: alive, suspect, failed, left" }
         protocol: { $ref: "#/components/schemas/Protocol" }
         drop: { type: number }
         warnings: { type: array, items: { type: string } }
         files: { $ref: "#/components/schemas/FilesHealth" }
     FilesHealth:
       type: object
-      description: of the file system, as the nodes say that answered within 2 s
+      description: "health of the file system, as reported by the nodes that responded within 2 s"
       required: [copies, groups, unwell, copy_bytes, copy_bytes_per_s, disks]
       properties:
         copies: { type: integer, description: "replicas that each file should have" }
         groups: { type: integer, description: "placement groups in use" }
         unwell:
           type: array
-          description: groups with fewer replicas, or one in doubt
+          description: "groups with too few replicas, or with a replica in doubt"
           items:
             type: object
             required: [group, replicas, in_doubt, copy_bytes, waits_for]
             properties:
               group: { type: integer }
-              replicas: { type: integer, description: "that are alive and sound" }
-              in_doubt: { type: array, items: { type: string }, description: "nodes whose replica counts as lost until it is mended" }
+              replicas: { type: integer, description: "number of live, intact replicas" }
+              in_doubt: { type: array, items: { type: string }, description: "nodes whose replica counts as lost until it is repaired" }
               copy_bytes: { type: integer, description: "left to copy" }
-              waits_for: { type: string, description: "why it is not whole" }
-        copy_bytes: { type: integer, description: "left to copy, of all groups" }
+              waits_for: { type: string, description: "why it is not fully replicated" }
+        copy_bytes: { type: integer, description: "left to copy, in all groups" }
         copy_bytes_per_s: { type: integer }
-        copy_seconds: { type: integer, description: "until all is copied, at this rate" }
+        copy_seconds: { type: integer, description: "estimated time to finish copying at the current rate" }
         disks:
           type: array
           items:
@@ -942,10 +943,10 @@ components:
               node: { type: string }
               bytes: { type: integer }
               free_bytes: { type: integer }
-              forbids: { type: string, description: "of a full disk: new files, or new files and appends" }
-              scrubbed_percent: { type: integer, description: "of the present round" }
-              bad_records: { type: integer, description: "found since the node started; they are mended from other replicas" }
-        silent: { type: array, items: { type: string }, description: "nodes that did not answer" }
+              forbids: { type: string, description: "what a full disk rejects: new files, or new files and appends" }
+              scrubbed_percent: { type: integer, description: "progress of the current scrub" }
+              bad_records: { type: integer, description: "damaged records found since the node started; they are repaired from other replicas" }
+        silent: { type: array, items: { type: string }, description: "nodes that did not respond" }
     StreamSettings:
       type: object
       properties:
@@ -957,8 +958,8 @@ components:
       required: [name]
       properties:
         name: { type: string }
-        id: { type: string, description: "a stream that is created again has another one" }
-        keep: { type: string, description: "the retention, for people" }
+        id: { type: string, description: "a stream that is created again gets a new id" }
+        keep: { type: string, description: "the retention in readable form" }
         keep_seconds: { type: number }
         keep_bytes: { type: integer }
         lines: { type: integer, description: "retained" }
@@ -978,7 +979,7 @@ components:
               name: { type: string }
               last_append: { type: string, format: date-time }
               watermark: { type: string, format: date-time }
-        error: { $ref: "#/components/schemas/Problem", description: "in a list, instead of all fields but the name" }
+        error: { $ref: "#/components/schemas/Problem", description: "in a listing, replaces all fields except the name" }
     GrepLine:
       type: object
       required: [node, line]
@@ -987,15 +988,15 @@ components:
         line: { type: string, description: "NODE:FILE:LINE, as it is printed" }
     GrepSummary:
       type: object
-      description: of a node, or of the end of the query
+      description: "summary for one node, or for the whole query"
       required: [matches]
       properties:
         node: { type: string }
         matches: { type: integer, description: "lines that match" }
-        problem: { type: string, description: "empty, or why the node did not answer wholly; of the end: why nothing was searched" }
+        problem: { type: string, description: "empty, or why the node's result is incomplete; in the final summary, why nothing was searched" }
         end: { type: boolean }
-        partial: { type: boolean, description: "a node did not answer, or not wholly" }
-        exit_code: { type: integer, description: "0 found, 1 nothing found, 2 error, 11 partial" }
+        partial: { type: boolean, description: "whether any node's result is missing or incomplete" }
+        exit_code: { type: integer, description: "0 match, 1 no match, 2 error, 11 partial result" }
     Problem:
       type: object
       required: [title, status, detail]
@@ -1004,5 +1005,5 @@ components:
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
-        code: { type: string, description: "RS1223; rainstorm explain tells more" }
+        code: { type: string, description: "an error code such as RS1223; see rainstorm explain" }
         details: { type: object, description: "where, next, ..." }
