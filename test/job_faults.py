@@ -89,7 +89,8 @@ class JobFaults:
     def await_whole(self) -> None:
         """Each node sees all others, and each file has all its replicas."""
         eventually("all are alive", lambda: self.cluster.see(self.cluster.names, self.cluster.names, "alive"))
-        eventually("all files are whole", lambda: "all whole" in (said := self.cluster.run("status").stdout) or said, 120)
+        eventually("all files are whole", lambda:
+                   "all fully replicated" in (said := self.cluster.run("status").stdout) or said, 120)
 
     def check_assertions(self) -> None:
         """A task that aborts is replaced like any other, so only its log tells."""

@@ -89,7 +89,7 @@ def put(c: Cluster, node: str, *files: str) -> None:
 
 
 def has(c: Cluster, node: str, *files: str) -> None:
-    eventually(f"{node} accepts the store", lambda: "refuses" not in warnings(c, node))
+    eventually(f"{node} accepts the store", lambda: "rejects" not in warnings(c, node))
     listed = [row["name"] for row in rows(c, node, "fs", "ls")]
     check(listed == sorted(files), f"{node} lists {listed}")
     for file in files:
@@ -109,11 +109,11 @@ def an_empty_etcd_is_refused_until_it_is_recovered(c: Cluster) -> None:
     os.remove(c.path("n3", "meta-copy"))  # Like a folder of an older version.
     c.start(3)
     for node in ("n1", "n3"):
-        await_warning(c, node, "refuses the meta store")
+        await_warning(c, node, "rejects the meta store")
         for words in (["ls"], ["du"], ["put", __file__, "a"]):
             said = c.run("fs", *words, wanted=5, env=c.environment | {"RAINSTORM_NODE": node}).stderr
             check(all(part in said for part in ("RS1240", "expected", "found an empty store", "next")), said)
-    check("all whole" not in c.run("status").stdout, "nothing is known of the files")
+    check("all fully replicated" not in c.run("status").stdout, "nothing is known of the files")
     c.run("node", "recover-meta", "--node", "n3", wanted=5)
     c.run("node", "recover-meta", "--node", "n1")
     has(c, "n3", "a", "b")
@@ -144,7 +144,7 @@ def a_restored_etcd_loses_no_file_and_repeats_no_output(c: Cluster) -> None:
     for era in (1, 2):  # First while the job runs, then after its end.
         restore()
         for name in NAMES:
-            c.await_line(name, "meta store is used", f"era={era}")
+            c.await_line(name, "meta store in use", f"era={era}")
         eventually("the job has finished", lambda: job() == "finished" or job())
     check(json.loads(c.run("submit", "--detach", "--json", "hydfs:later | identity > hydfs:more").stdout)["job"] == "j2",
           "no number is used twice")
@@ -172,7 +172,7 @@ def stores_that_were_founded_apart_become_one(c: Cluster) -> None:
     with nodes_of(c) as nodes:
         nodes.start(n1="", n2="")
         for name in ("n1", "n2"):
-            c.await_line(name, "meta store is used")
+            c.await_line(name, "meta store in use")
         nodes.start(n3="n1 n2")
         nodes.host()
         put(c, "n3", "a")

@@ -74,7 +74,7 @@ def await_whole(cluster, node, patience=PATIENCE_S):
 
 def newest_view(cluster):
     """When a group last proposed a view, as the logs say."""
-    return max((line.split()[0] for name in cluster.names for line in cluster.log(name) if "proposes a view" in line), default="")
+    return max((line.split()[0] for name in cluster.names for line in cluster.log(name) if "view proposed" in line), default="")
 
 
 def calm(cluster, work):

@@ -313,8 +313,8 @@ TEST(Cli, WrongUseIsToldWithACure) {
       {{"run", "--memory", "4G", "file:a"}, "RS1002", "unknown unit G", "4GiB"},
       {{"run", "--emit", "all", "file:a"}, "RS1002", "--emit all", "--emit=changes"},
       {{"run", "--stdin=again", "file:a"}, "RS1002", "--stdin again", "--stdin=resend"},
-      {{"run", "--on-error", "quarantin:f", "file:a"}, "RS1002", "no such choice", "quarantine:FILE"},
-      {{"run", "--on-error", "ignore", "file:a"}, "RS1002", "no such choice", "--on-error=fail"},
+      {{"run", "--on-error", "quarantin:f", "file:a"}, "RS1002", "invalid value", "quarantine:FILE"},
+      {{"run", "--on-error", "ignore", "file:a"}, "RS1002", "invalid value", "--on-error=fail"},
       {{"run", "--state", "..", "file:a"}, "RS1002", "--state requires a name or a directory", "--state NAME"},
       {{"run", "a.txt | count"}, "RS1013", "looks like a path", "file:a.txt"},
       {{"state"}, "RS1001", "state requires an action", "state ls"},
@@ -358,7 +358,7 @@ TEST(Cli, AnErrorInAJobLooksLikeThis) {
             "   where    column 20\n"
             "            file:a.txt | grep x; sort > file:b\n"
             "                               ^\n"
-            "   next     quote it to mean the character; two jobs are two commands\n");
+            "   next     quote it to use it literally; run two jobs as two commands\n");
 }
 
 TEST(Cli, Help) {

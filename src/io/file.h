@@ -15,6 +15,9 @@
 #include "base/status.h"
 
 namespace rs::io {
+// The key of a payload that marks an error as caused by the limit on open files (EMFILE).
+constexpr char kOpenFileLimitPayload[] = "rainstorm.open_file_limit";
+
 struct ReadResult {
   enum class Kind { kData, kEof, kWait };  // kWait: a pipe or terminal that has nothing now; ask again later
   Kind kind = Kind::kEof;

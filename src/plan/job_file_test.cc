@@ -96,9 +96,9 @@ TEST(JobFile, EachFaultHasItsPlaceAndACure) {
       {"sink: { file: out/ }\n", "job.yaml:2:15: a directory cannot be a sink", "specify a file"},
       {"name: x\nname: y\n", "job.yaml:3:1: `name` appears twice", "remove"},
       {"source: { file: a\n", "job.yaml:3:1: ", "YAML"},
-      {"---\na: b\n", "job.yaml:2:1: a second document begins", "YAML"},
-      {"name: \"x\nsource: { file: a }\n", "job.yaml:2:7: this quotation mark is never closed", "YAML"},
-      {"name: 'it''s\nsource: { file: a }\n", "job.yaml:2:7: this quotation mark is never closed", "YAML"},
+      {"---\na: b\n", "job.yaml:2:1: only one YAML document is allowed", "YAML"},
+      {"name: \"x\nsource: { file: a }\n", "job.yaml:2:7: unterminated quoted string", "YAML"},
+      {"name: 'it''s\nsource: { file: a }\n", "job.yaml:2:7: unterminated quoted string", "YAML"},
   };
   for (const Fault& fault : faults) {
     const JobFile file = parse_job_file("job.yaml", head + fault.text);

@@ -254,7 +254,7 @@ TEST_F(ClientTest, WhatCannotBeReached) {
     return cluster_denied(cluster, absl::PermissionDeniedError("Permission denied"));
   });
   EXPECT_EQ((*this)({"node", "ls"}), static_cast<int>(Exit::kDenied));
-  EXPECT_NE(err.find("another user's"), std::string::npos) << err;
+  EXPECT_NE(err.find("belongs to another user"), std::string::npos) << err;
   backend.node_names = node_names;
   EXPECT_EQ((*this)({"node", "ls", "--json", "--cluster", folder_ / "nothing"}), static_cast<int>(Exit::kUnreachable));
   EXPECT_TRUE(err.starts_with(R"({"error":{"code":"RS1220",)")) << err;

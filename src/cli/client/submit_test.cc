@@ -236,7 +236,8 @@ TEST_F(SubmitTest, WhatCannotRunOnACluster) {
       {"tail:a | count", "feed it into a stream with rainstorm run"},
       {"job.yaml", "submit does not accept a job file"},
       {"hydfs:a | | count", "next"},
-      {"file:/there/is/no/such/file | sort", "give it the result: rainstorm submit '...' | sort"},  // before it is sent
+      {"file:/there/is/no/such/file | sort",
+       "pipe the result into the program: rainstorm submit '...' | sort"},  // before it is sent
   };
   for (const auto& [line, said] : rows) {
     EXPECT_EQ((*this)({"submit", line}), static_cast<int>(Exit::kUsage)) << line;

@@ -54,9 +54,12 @@ struct HttpRequestParser::State {
   HttpRequest head;
   Fault fault;
   bool has_head = false, body_expected = false;
+  size_t body_bound = 0;
 
   Step fail(Fault why) {
+    constexpr int kContentTooLarge = 413;
     fault = std::move(why);
+    if (fault.status == kContentTooLarge) fault.why += ": the limit is " + std::to_string(body_bound) + " bytes";
     return Step::kFault;
   }
 };
@@ -96,10 +99,11 @@ bool HttpRequestParser::expect_body(size_t bound) {
   State& s = *state_;
   RS_CHECK(s.has_head && !s.body_expected, "one body behind each head");
   s.body_expected = true;
+  s.body_bound = bound;
   s.parser.body_limit(bound);  // counts chunks; a stated length is known by now
   const auto length = s.parser.content_length();
   if (!length || *length <= bound) return true;
-  s.fault = fault_of(http::error::body_limit);
+  s.fail(fault_of(http::error::body_limit));
   return false;
 }
 

@@ -4,7 +4,9 @@
 #include <cstring>
 #include <string>
 
+#include "absl/strings/cord.h"
 #include "base/check.h"
+#include "io/file.h"
 
 namespace rs::io {
 absl::StatusCode os_error_code(int error) {
@@ -51,6 +53,8 @@ Status os_error(int error, std::string_view act, std::string_view path) {
   std::string message(act);
   if (!path.empty()) message.append(" ").append(path);
   message.append(": ").append(reason ? reason : "error " + std::to_string(error));
-  return Status(os_error_code(error), message);
+  Status status(os_error_code(error), message);
+  if (error == EMFILE) status.SetPayload(kOpenFileLimitPayload, absl::Cord("1"));
+  return status;
 }
 }  // namespace rs::io

@@ -114,7 +114,7 @@ TEST_F(FileSystemTest, ACallSaysWhatItWaitedFor) {
   run(5 * kSecond);
   const Status status = append(0, "x").status();
   EXPECT_EQ(error_id(status), ErrorId::kNoQuorum);
-  EXPECT_EQ(status.message().substr(0, 37), "waits for a copy: 1 of 3 replicas ali");
+  EXPECT_EQ(status.message().substr(0, 44), "waiting for a replica: 1 of 3 replicas alive");
 }
 
 TEST_F(FileSystemTest, ASilentMetaStoreIsNamed) {
@@ -122,7 +122,7 @@ TEST_F(FileSystemTest, ASilentMetaStoreIsNamed) {
   cluster->meta().down();
   const Status status = ask(0, propose_create(writer.file, kName)).status();
   EXPECT_EQ(error_id(status), ErrorId::kMetaAway);
-  EXPECT_EQ(status.message().substr(0, 31), "the meta store has not answered");
+  EXPECT_EQ(status.message().substr(0, 32), "the meta store has not responded");
 }
 
 TEST_F(FileSystemTest, ProposalsDoNotPileUpWhileTheMetaStoreIsAway) {

@@ -176,7 +176,7 @@ void JobClients::see(const JobRecord& record) {
   if (reader.expected->lies && names_nondeterminism(record.reason)) {
     reader.stopped = true;
     ++lies_found_;
-  } else if (may_be_overtaken(record.text) && record.reason.find("retention has overtaken") != std::string::npos) {
+  } else if (may_be_overtaken(record.text) && record.reason.find("retention deleted lines") != std::string::npos) {
     reader.stopped = true;
     ++overtaken_;
   } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {

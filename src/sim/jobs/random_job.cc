@@ -35,7 +35,9 @@ bool is_lying(const std::string& job_text) { return job_text.find(kLie) != std::
 
 bool may_be_overtaken(const std::string& job_text) { return job_text.find(kBriefStream) != std::string::npos; }
 
-bool names_nondeterminism(std::string_view error) { return error.find("came again with other content") != error.npos; }
+bool names_nondeterminism(std::string_view error) {
+  return error.find("replayed with different content") != error.npos;
+}
 
 void vary_lie(Graph* graph, Incarnation incarnation) {
   for (TaskSpec& task : graph->tasks)

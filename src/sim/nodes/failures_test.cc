@@ -85,7 +85,7 @@ TEST_F(FailuresTest, OutputGoesOnWhileNobodyLeads) {
   depose_leader();
   for (int second = 0; second < 10; ++second) EXPECT_TRUE(flows_within(kSecond)) << second;
   EXPECT_FALSE(cluster.leader());
-  EXPECT_EQ(waits_for(), "a node to lead the jobs (the meta store is out of space); what runs goes on meanwhile");
+  EXPECT_EQ(waits_for(), "a node to lead the jobs (the meta store is out of space); running tasks continue meanwhile");
   EXPECT_EQ(ask({.kind = JobOrder::Kind::kTasks}).value().tasks.size(), 6u);
   EXPECT_EQ(error_id(ask({.kind = JobOrder::Kind::kStop, .job = "j1"}).status()), ErrorId::kNoRoomToDecide);
   cluster.meta().faults.full = false;
@@ -146,7 +146,7 @@ TEST_F(FailuresTest, TheLastNodeNamesThoseThatAreDown) {
   start_job(10);
   for (const size_t node : {leader, other}) cluster.crash(node);
   pass(8 * kSecond);
-  EXPECT_TRUE(waits_for().starts_with("more nodes; down or out of reach: n")) << waits_for();
+  EXPECT_TRUE(waits_for().starts_with("more nodes; down or unreachable: n")) << waits_for();
   for (const size_t node : {leader, other}) cluster.boot(node);
   expect_exact_end();
 }
@@ -215,7 +215,7 @@ TEST_P(FailureRuleTest, DataFlowsWhileTheMetaStoreIsAwayForFiveMinutes) {
   EXPECT_EQ(waits_for(), "");
   kill_task_on(other);
   pass(3 * kSecond);
-  EXPECT_TRUE(waits_for().starts_with("the meta store, to replace a task (the meta store has not answered"))
+  EXPECT_TRUE(waits_for().starts_with("the meta store, to replace a task (the meta store has not responded"))
       << waits_for();
   EXPECT_EQ(error_id(drain(other)), ErrorId::kPerhapsDecided);
   cluster.meta().compact();
@@ -228,7 +228,7 @@ TEST_P(FailureRuleTest, AJobWaitsForFullDisksAndNamesThem) {
   start_job(10);
   cluster.fill_disk(1);
   pass(6 * kSecond);
-  EXPECT_EQ(waits_for(), "room on the disk of n2 (100 % full)");
+  EXPECT_EQ(waits_for(), "space on the disk of n2 (100 % full)");
   for (const size_t node : {0, 2}) cluster.fill_disk(node);
   kill_task_on(other);
   pass(10 * kSecond);
