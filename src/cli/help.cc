@@ -44,6 +44,7 @@ std::string text_of_page(const HelpPage& page) {
   if (page.topic == kConnectorsPage.topic)
     return absl::StrReplaceAll(std::string(page.text), {{"$SOURCES", sources_help()}, {"$SINKS", sinks_help()}});
   if (page.topic != kVerbsPage.topic) return std::string(page.text);
+  RS_CHECK(page.text.find("$VERBS") != page.text.npos, "the page has a place for the table of verbs");
   const std::string reserved = absl::StrJoin(reserved_words(), " ", absl::StreamFormatter());
   return absl::StrReplaceAll(std::string(page.text), {{"$VERBS", verbs_help()}, {"$RESERVED", reserved}});
 }

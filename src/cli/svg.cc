@@ -1,6 +1,7 @@
 #include "cli/svg.h"
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "cli/json.h"
 
 namespace rs {
@@ -19,6 +20,7 @@ std::string svg_escaped(std::string_view text, size_t columns) {
 }
 
 std::string svg_text(int x, int y, std::string_view text, std::string_view more) {
+  RS_CHECK(text.find('<') == text.npos, "text from users goes through svg_escaped()");
   return absl::StrCat("<text x=\"", x, "\" y=\"", y, "\"", std::string(more), ">", std::string(text), "</text>\n");
 }
 }  // namespace rs

@@ -13,6 +13,7 @@ size_t columns_of(const std::string& cell) {  // characters of UTF-8
 
 std::string aligned(const Table& rows) {
   RS_CHECK(!rows.empty(), "a table has a head");
+  RS_CHECK(!rows[0].empty(), "a table has at least one column");
   std::vector<size_t> widest(rows[0].size());
   for (const auto& row : rows) {
     RS_CHECK(row.size() == widest.size(), "rows have the same cells");
