@@ -10,7 +10,7 @@ Status line_too_long(const std::string& place, size_t most) {
   return make_error(
       ErrorId::kLineTooLong, absl::StrCat(place, ": a line of more than ", most, " bytes"),
       {{"next", most < kLargestLineLimitBytes
-                    ? "raise the limit with --max-line 16MiB, or set such lines aside with --on-error quarantine:FILE"
+                    ? "raise the limit with --max-line 16MiB, or set such lines aside with --on-error quarantine"
                     : "split the lines first: fold -b -w 1000000 FILE | rainstorm run '...'"}});
 }
 

@@ -13,7 +13,7 @@ namespace rs::hydfs {
 Status missing(const std::string& name) {
   if (name.starts_with("hydfs:"))
     return make_error(ErrorId::kFileMissing, "there is no file " + name,
-                      {{"name", name}, {"next", "leave out hydfs:, which only the text of a job needs"}});
+                      {{"name", name}, {"next", "omit the prefix hydfs:, which is used only in pipelines"}});
   return make_error(ErrorId::kFileMissing, "there is no file " + name, {{"name", name}});
 }
 

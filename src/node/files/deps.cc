@@ -63,7 +63,7 @@ void find_replicas(const Deps& deps, Calls* calls, const FileAt& file,
     hydfs::LookAsk look{name, true, "", std::nullopt, true};
     if (record.member(node) != nullptr) look.raw = false, look.token = file.index;
     calls->call_node(node, {0, group, std::move(look)}, [&deps, found, node, name, finish](const auto& reply) {
-      if (!reply.ok()) found->problems.push_back({replica_of(deps, node).node, name, "does not answer"});
+      if (!reply.ok()) found->problems.push_back({replica_of(deps, node).node, name, "is not responding"});
       if (reply.ok() && reply->kind == hydfs::Reply::Kind::kFiles) found->bytes[node] = reply->files.front().size;
       if (--found->missing == 0) finish();
     });

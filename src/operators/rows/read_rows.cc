@@ -80,7 +80,7 @@ class ReadRowsOperator final : public Operator {
     if (is_blank_line(line)) return false;
     if (line[line.find_first_not_of(" \t")] == '{' && line[line.find_last_not_of(" \t")] == '}') return true;
     return make_error(ErrorId::kBrokenJson, "a record is not a complete JSON object",
-                      {{"tuple", shown_line(line)}, {"next", "set such lines aside with --on-error quarantine:FILE"}});
+                      {{"tuple", shown_line(line)}, {"next", "set such lines aside with --on-error quarantine"}});
   }
 
   StatusOr<bool> examine(std::string_view row) {
@@ -107,9 +107,8 @@ class ReadRowsOperator final : public Operator {
                      ", but the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
         {{"tuple", shown_line(row)},
          {"next",
-          absl::StrCat(
-              cells > names_.size() ? "quote cells that contain the separator; " : "",
-              "accept such rows with csv:FILE ragged=true, or set them aside with --on-error quarantine:FILE")}});
+          absl::StrCat(cells > names_.size() ? "quote cells that contain the separator; " : "",
+                       "accept such rows with csv:FILE ragged=true, or set them aside with --on-error quarantine")}});
   }
 
   const std::vector<std::string> names_;
