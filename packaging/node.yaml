@@ -1,53 +1,60 @@
-# The node that `systemctl start rainstorm` runs (rainstorm help node-config).
-# `systemctl reload rainstorm` applies changes under log; others need a restart.
-# Settings that are commented out show their default, or an example.
+# Configuration of the rainstorm service (see `rainstorm help node-config`).
+# `systemctl reload rainstorm` applies changes under `log`; all other changes
+# need a restart. Commented-out settings show the default unless they are
+# marked as an example.
 
-# The folder of the cluster: its key, its token, and a folder for each node.
+# The cluster directory, which holds the key, the token and the node's data.
 dir: /var/lib/rainstorm
 
-# The name of this node, and of its folder.
+# The name of this node. Its data is in DIR/NAME.
 name: n1
 
-# Where other nodes reach this one. Any address but loopback uses TLS, and needs
-# the key of the cluster in DIR/key (rainstorm help machines).
+# The address at which other nodes reach this one. Any address but loopback uses
+# TLS and needs the cluster's key in DIR/key (see `rainstorm help machines`).
 #listen: 127.0.0.1:7001
 
-# Nodes of the cluster to join. By default this node starts its own cluster.
+# Nodes of the cluster to join (example). By default this node starts a new
+# cluster.
 #join: [127.0.0.1:7002, 127.0.0.1:7003]
 
-# The HTTP API over TCP. By default there is only the socket DIR/NAME/api.sock.
+# A TCP address for the HTTP API (example). By default the API is served only on
+# the socket DIR/NAME/api.sock.
 #api: 127.0.0.1:7080
 
-# The TCP ports where tasks listen, unless listen is loopback.
+# The TCP ports on which tasks listen. Unused if `listen` is a loopback address.
 #task-ports: 7100-7499
 
-# Nodes with another cluster name are ignored.
+# Nodes with a different cluster name are ignored.
 #cluster-name: rainstorm
 
-# How failures are detected: gossip or ping, and suspect or nosuspect.
+# Failure detection: ping or gossip, then suspect or nosuspect. A switch with
+# `rainstorm node protocol` overrides this setting, even after a restart.
 #protocol: ping suspect
 
-# The meta store is kept by one node (by default the first of join, or this
-# one), or by an etcd. Set at most one of the two.
+# The meta store (examples; set at most one). By default the nodes agree on one
+# of them to host an embedded store.
 #meta:
+  # The node that hosts the embedded store. Must be the same on all nodes.
   #host: 127.0.0.1:7001
+  # The members of an etcd to use instead.
   #etcd: [127.0.0.1:2379]
 
 files:
-  # Replicas of each file: 1 for a single node, 3 for a cluster. Choose before
-  # the first start: a cluster keeps the number that it was made with.
+  # Replicas of each file: 1 for a single node, or 3 (the default). Set this
+  # before the first start; it cannot be changed later.
   copies: 1
-  # The limit for copying to new replicas.
+  # The maximum rate at which data is copied to new replicas.
   #copy-rate: 100MiB/s
-  # With less free space on the disk, no new files are made.
+  # New files are refused when the disk has less free space than this.
   #free: 2GiB
-  # A disk this full takes no new files, and then no appends.
+  # The disk usage at which new files are refused, and at which appends are too.
   #full: 85% 95%
 
-# The log is DIR/NAME/log/node.log, and the node rotates it.
+# The node writes its log to DIR/NAME/log/node.log and rotates it.
 log:
   # debug, info, warn or error.
   level: info
-  # The size at which a new file begins, and how many old files are kept.
+  # The size at which the log is rotated.
   #size: 16MiB
+  # The number of rotated files to keep.
   #files: 4
