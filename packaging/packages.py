@@ -20,7 +20,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 VERSION = re.findall(r"project\(rainstorm VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
 NAME = f"rainstorm-{VERSION}"
-SUMMARY = "Unix pipes, parallel, and exactly once whatever crashes"
+SUMMARY = "Parallel Unix pipelines with exactly-once results, even after crashes"
 METADATA = f"Metadata-Version: 2.1\nName: rainstorm\nVersion: {VERSION}\nSummary: {SUMMARY}\nLicense: Apache-2.0\n"
 # The Debian packages whose code is in the binary. Their licences ask that their notices go with it.
 LINKED = """libabsl-dev libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libedit-dev libfmt-dev libisal-dev libncurses-dev
