@@ -71,11 +71,12 @@ def measure_gaps(binary: str, victims: int = NODES) -> str:
         for what, fault in (("`kill -9`", signal.SIGKILL), ("SIGSTOP", signal.SIGSTOP)):
             gaps = [one_fault(cluster, name, fault) for name in names[:victims]]
             say(f"{what}: " + ", ".join(f"{of_all:.2f} / {of_one:.2f}" for of_all, of_one in gaps))
-            rows.append([what, *(number(figure) for column in zip(*gaps) for figure in (median(column), max(column)))])
+            figures = [number(figure) for column in zip(*gaps) for figure in (median(column), max(column))]
+            rows.append([what, str(len(gaps)), *figures])
     finally:
         cluster.end(keep=False)
     return "Ten clients run `fs append` on one file; each of five nodes fails in turn. Seconds without an answer.\n\n" + \
-        table(["fault", "to any client: median", "most", "to the slowest client: median", "most"], rows)
+        table(["fault", "runs", "to any client: median", "max", "to the slowest client: median", "max"], rows)
 
 
 if __name__ == "__main__":

@@ -1,176 +1,107 @@
-"""Contestants do the same task on the same input in interleaved rounds; the whole process is timed, start included."""
-import hashlib
+"""Contestants do the same job on the same input, in turns. The whole process is timed, including its start."""
+from __future__ import annotations
+
 import os
 import shutil
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from statistics import median
+from pathlib import Path
+from typing import IO
 
-from place import say
+from place import Place, say
 
-PATIENCE_S = 15  # for all measured rounds of a contestant in a row
+PRINTED = "scratch/printed"
 
 
 @dataclass
 class Contestant:
-    """Its ratio in a row is its time divided by the first contestant's: how often the first is faster."""
     name: str
-    pipeline: list  # of argv
-    output: str = ""  # the file that it writes; "" if it only prints
-    to_stdout: bool = False  # its output is the standard output of the last program
-    leaves: list = field(default_factory=list)  # what else it writes, removed before each run
-    answer: str = "bytes"  # what must be equal: bytes | sorted | lines (it prints how many) | nothing
-    step: float = None  # the ratio that this version aims at, and the one that the project aims at
-    goal: float = None
-
-
-@dataclass
-class Sample:
-    seconds: float
-    printed: str
-
-
-@dataclass
-class Row:
-    id: str
-    title: str
-    work: float  # how much of `unit` one run does
-    unit: str
-    contestants: list
-    goal_rate: float = None
-    note: str = ""
-    is_price: bool = False  # of the first contestant, who does more, over the second
-    samples: dict = field(default_factory=dict)  # name -> [Sample]
-    wrong: list = field(default_factory=list)
-    expected: dict = field(default_factory=dict)  # kind of answer -> digest of the first contestant's output
-
-    def seconds(self, name):
-        return [sample.seconds for sample in self.samples[name]]
-
-    def remark(self):
-        if not self.is_price:
-            return self.note
-        price = (1 / median(self.ratios(self.contestants[1].name)) - 1) * 100
-        return f"The price is {price:.1f} %. {self.note}".strip()
-
-    def rate(self):
-        return self.work / median(self.seconds(self.contestants[0].name))
-
-    def ratios(self, name):
-        """Per round, so that a slow moment of the machine falls on both."""
-        return [other / first for other, first in zip(self.seconds(name), self.seconds(self.contestants[0].name))]
+    pipeline: list[list[str]]
+    output: str = PRINTED    # A file, or a directory of files.
+    to_stdout: bool = False  # The output is the standard output of the last program.
+    leaves: list[str] = field(default_factory=list)  # Other files that it writes; removed before each run.
+    answer: str = "sorted"   # How outputs are compared: "sorted", "bytes", or "lines" if it only prints their number.
+    is_peer: bool = False    # Another product, as opposed to a form of RainStorm or a reference program.
+    warms_up: bool = True    # Whether it has an unmeasured first run.
+    fetch: Callable[[], None] = lambda: None  # Creates `output` after the run, without being timed.
 
 
 class Failed(RuntimeError):
     pass
 
 
-def start_pipeline(place, contestant, last_output, errors):
-    """Starts all programs of a pipeline in the order of the data, each reading the one before."""
-    processes, previous = [], subprocess.DEVNULL
+def start_pipeline(place: Place, contestant: Contestant, output: IO[bytes], errors: IO[bytes]) -> list[subprocess.Popen[bytes]]:
+    processes: list[subprocess.Popen[bytes]] = []
     for argv in contestant.pipeline:
-        last = argv is contestant.pipeline[-1]
-        process = subprocess.Popen(argv, cwd=place.folder, env=place.environment, stdin=previous, stderr=errors,
-                                   stdout=last_output if last else subprocess.PIPE)
-        if previous != subprocess.DEVNULL:
+        previous = processes[-1].stdout if processes else None
+        processes.append(subprocess.Popen(argv, cwd=place.folder, env=place.environment, stdin=previous or subprocess.DEVNULL,
+                                          stdout=output if argv is contestant.pipeline[-1] else subprocess.PIPE, stderr=errors))
+        if previous:
             previous.close()
-        previous = process.stdout
-        processes.append(process)
     return processes
 
 
-def remove(path):
+def remove(path: str) -> None:
     if os.path.isdir(path):
         shutil.rmtree(path)
     elif os.path.exists(path):
         os.unlink(path)
 
 
-def run_once(place, contestant):
-    for name in [contestant.output, *contestant.leaves]:
-        if name:
-            remove(place.path(name))
-    printed = place.path(contestant.output if contestant.to_stdout else "scratch/printed")
-    with open(printed, "wb") as out, open(place.path("scratch/errors"), "w+b") as errors:
-        begin = time.perf_counter()
-        for process in start_pipeline(place, contestant, out, errors):
+def remove_files(place: Place, contestant: Contestant) -> None:
+    for name in (contestant.output, *contestant.leaves):
+        remove(place.path(name))
+
+
+def run_once(place: Place, contestant: Contestant) -> float:
+    """Returns the elapsed seconds, and leaves the output in place."""
+    remove_files(place, contestant)
+    printed = place.path(contestant.output if contestant.to_stdout else PRINTED)
+    with open(printed, "wb") as output, open(place.path("scratch/errors"), "w+b") as errors:
+        started = time.perf_counter()
+        for process in start_pipeline(place, contestant, output, errors):
             if process.wait() not in (0, -signal.SIGPIPE):
                 errors.seek(0)
-                said = errors.read().decode(errors="replace")[-400:]
-                raise Failed(f"{contestant.name}: exit {process.returncode}: {said}")
-        seconds = time.perf_counter() - begin
-    text = ""
-    if not contestant.to_stdout:
-        with open(printed, encoding="utf-8", errors="replace") as file:
-            text = file.read(200).strip()
-    return Sample(seconds, text)
+                raise Failed(f"{contestant.name}: exit {process.returncode}: {errors.read().decode(errors='replace')[-400:]}")
+        seconds = time.perf_counter() - started
+    contestant.fetch()
+    return seconds
 
 
-def digest(path, kind):
-    """Of a file, or of all files of a folder but those that a sink keeps for itself."""
+def digest(path: str, kind: str) -> str:
+    """Of a file, or of all files in a directory except those that a sink keeps for its own use."""
+    files = [path]
     if os.path.isdir(path):
-        lines = []
-        for folder, inner, names in os.walk(path):
-            inner[:] = [name for name in inner if name[0] not in "._"]
-            for name in names:
-                if name[0] not in "._":
-                    with open(os.path.join(folder, name), "rb") as file:
-                        lines += file
-        return hashlib.sha256(b"".join(sorted(lines))).hexdigest()
-    if kind == "sorted":
-        with open(path, "rb") as file:
-            return hashlib.sha256(b"".join(sorted(file))).hexdigest()
-    with open(path, "rb") as file:
-        if kind == "lines":
-            return str(sum(block.count(b"\n") for block in iter(lambda: file.read(1 << 20), b"")))
-        return hashlib.file_digest(file, "sha256").hexdigest()
+        files = [str(file) for file in Path(path).rglob("*")
+                 if file.is_file() and all(name[0] not in "._" for name in file.relative_to(path).parts)]
+    script = {"sorted": 'sort -S 1G "$@" | cksum', "bytes": 'cat "$@" | cksum', "lines": 'cat "$@" | wc -l'}[kind]
+    return subprocess.run(["bash", "-o", "pipefail", "-c", script, "digest", *files], env=os.environ | {"LC_ALL": "C"},
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
-def compare(place, row, contestant, sample):
-    """Against the first contestant, whose output of the warm-up round is still there."""
-    first = row.contestants[0]
-    if contestant is first or contestant.answer == "nothing":
-        return
-    if contestant.answer not in row.expected:
-        row.expected[contestant.answer] = digest(place.path(first.output), contestant.answer)
-    prints = contestant.answer == "lines"
-    found = sample.printed if prints else digest(place.path(contestant.output), contestant.answer)
-    if found != row.expected[contestant.answer]:
-        row.wrong.append(contestant.name)
-        place.failures.append(f"{row.id}: {contestant.name} and {first.name} give different answers")
-        say(f"bench: {place.failures[-1]}")
+def race(place: Place, contestants: list[Contestant], rounds: int, source: str) -> dict[str, list[float]]:
+    """Returns the seconds of `rounds` runs of each contestant. A warm-up is never among them.
 
-
-def run_row(place, row, rounds):
-    """A round to warm up and to compare, then the measured rounds: fewer of who is slow, and of the slowest the round to
-    warm up is what counts. Who fails is out, and it is said."""
-    say(f"bench: {row.id} {row.title}")
-    row.samples = {contestant.name: [] for contestant in row.contestants}
-    wanted = {contestant.name: rounds for contestant in row.contestants}
-    for number in range(rounds + 1):
-        for contestant in list(row.contestants):
-            if number > wanted[contestant.name]:
+    `source` is read before each run, so that it is in the page cache. Raises Failed if a run fails, or if its output differs
+    from the first one.
+    """
+    seconds: dict[str, list[float]] = {contestant.name: [] for contestant in contestants}
+    expected: dict[str, str] = {}
+    for turn in range(rounds + 1):
+        for contestant in contestants:
+            if turn == 0 and (place.short or not contestant.warms_up):
                 continue
-            try:
-                sample = run_once(place, contestant)
-            except Failed as failure:
-                place.failures.append(f"{row.id}: {failure}")
-                say(f"bench: {place.failures[-1]}")
-                if contestant is row.contestants[0]:
-                    return False
-                row.contestants.remove(contestant)
-                continue
-            if number == 0:
-                compare(place, row, contestant, sample)
-                wanted[contestant.name] = min(rounds, int(PATIENCE_S / sample.seconds))
-                if wanted[contestant.name]:
-                    continue
-            row.samples[contestant.name].append(sample)
-            say(f"  {number}/{rounds} {contestant.name:<28}{sample.seconds:8.3f} s")
-    for contestant in row.contestants:
-        for name in [contestant.output, *contestant.leaves]:
-            if name:
-                remove(place.path(name))
-    return True
+            subprocess.run(["cat", place.path(source)], stdout=subprocess.DEVNULL, check=True)
+            took, output = run_once(place, contestant), place.path(contestant.output)
+            expected = expected or {kind: digest(output, kind) for kind in {each.answer for each in contestants}}
+            found = Path(output).read_text().strip() if contestant.answer == "lines" else digest(output, contestant.answer)
+            if found != expected[contestant.answer]:
+                raise Failed(f"{contestant.name} and {contestants[0].name} give different answers")
+            remove_files(place, contestant)
+            say(f"  {f'{turn}/{rounds}' if turn else 'warm-up':<8}{contestant.name:<36}{took:8.3f} s")
+            if turn > 0:
+                seconds[contestant.name].append(took)
+    return seconds

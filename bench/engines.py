@@ -1,5 +1,4 @@
-"""The other engines of the contest. Each installs itself by one command into a folder of its own, build/bench/peers/NAME;
-what can't be had is named as missing in the table of versions."""
+"""The other engines. Each is installed into a directory of its own, build/bench/peers/NAME."""
 import os
 import sys
 from dataclasses import dataclass
@@ -8,8 +7,7 @@ from contest import Contestant
 from place import ROOT, output_of, say
 
 OPENS = [word for package in ("lang", "util") for word in ("--add-opens", f"java.base/java.{package}=ALL-UNNAMED")]
-LIMIT_S = 300  # who takes longer is out
-MISSING = {"WindFlow": "no package of PyPI, npm, Go or Maven", "Timely": "no package of PyPI, npm, Go or Maven"}
+LIMIT_S = 600  # A longer run fails.
 
 
 @dataclass
@@ -18,11 +16,7 @@ class PythonEngine:
     name: str
     package: str
     script: str
-    tasks: tuple = ("count", "filter", "filter-count")
-    leaves: str = ""  # what it writes beside its output
-    parts: int = 1  # files into which its input is split beforehand
-    answer: str = ""  # sorted: it gives lines in no order
-    script_folder = "peers"
+    is_streaming: bool = False  # It runs in a JVM, reads a directory of files and writes checkpoints.
 
     def python(self):
         return f"peers/{self.package}/bin/python"
@@ -44,10 +38,7 @@ class FlinkEngine:
     """Apache Flink in this process's JVM: a Maven project of its own."""
     name: str = "Flink"
     package: str = "flink"
-    tasks: tuple = ("count", "filter", "filter-count")
-    leaves: str = ".checkpoint"
-    parts: int = 1
-    answer: str = "sorted"
+    is_streaming: bool = True
 
     def install(self):
         pom, out = os.path.join(ROOT, "bench", "peers", "flink", "pom.xml"), "$PWD/peers/flink"
@@ -64,11 +55,9 @@ class FlinkEngine:
 
 
 ENGINES = [
-    PythonEngine("DuckDB", "duckdb", "duckdb_sql.py", tasks=("count", "filter", "filter-count", "table")),
+    PythonEngine("DuckDB", "duckdb", "duckdb_sql.py"),
     PythonEngine("Polars", "polars", "polars_lazy.py"),
-    PythonEngine("Bytewax", "bytewax", "bytewax_flow.py", tasks=("filter",), leaves=".recovery"),
-    PythonEngine("Spark Structured Streaming", "pyspark", "spark_stream.py", leaves=".checkpoint", parts=16,
-                 answer="sorted"),
+    PythonEngine("Spark", "pyspark", "spark_stream.py", is_streaming=True),
     FlinkEngine(),
 ]
 
@@ -88,16 +77,15 @@ def find(place, packages=None):
     return {engine.package: (engine, version) for engine, version in versions if version}
 
 
-def contestants(place, texts, arguments, text, answer, goals):
-    """`arguments`: the task, and what it needs behind input and output."""
+def missing(place, packages):
+    return [engine.name for engine in ENGINES if engine.package in packages and engine.package not in place.engines]
+
+
+def contestants(place, arguments, text, directory=""):
+    """`arguments` are the task and its parameters. The streaming engines read `directory` instead of `text`."""
     task, *rest = arguments
-    for package, (engine, _) in place.engines.items():
-        if task not in engine.tasks:
-            continue
-        output = f"scratch/{package}"
-        source = text if engine.parts == 1 else texts.parts(text, engine.parts)
+    for package, (engine, version) in place.engines.items():
+        output, source = f"scratch/{package}", directory if engine.is_streaming else text
         argv = ["timeout", str(LIMIT_S), *engine.argv(place, [task, source, output, *rest])]
-        yield Contestant(engine.name, [argv], output,
-                         leaves=[output + engine.leaves] if engine.leaves else [],
-                         answer="nothing" if answer == "nothing" else engine.answer or answer,
-                         **goals.get(package, {}))
+        yield Contestant(f"{engine.name} {version}", [argv], output, leaves=[f"{output}.checkpoint"], is_peer=True,
+                         warms_up=not engine.is_streaming)

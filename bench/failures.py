@@ -1,11 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how long a job commits no output when something fails, beside Flink, and what exactly-once costs on a cluster.
-  ./dev bench failures          all (the machine should do nothing else); its part of bench/RESULTS.md
-  ./dev bench failures --short  one round of each without Flink, into build/bench
-  --rounds N --peer-rounds N    how often each fault comes, for RainStorm and for Flink (20)
-  --rows a,b                    only these of none, node, pause, lease, leader, leader-files, leader-tasks, tasks, drain
-  -k WORD                       only the part with this word in its name (own_gaps, flink_gaps, price), into build/bench
-"""
+"""Measures how long a job commits no output after a fault, the same for Flink, and the cost of exactly-once on a cluster."""
 from __future__ import annotations
 
 import argparse
@@ -18,7 +12,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 from typing import TypeVar
@@ -26,31 +20,28 @@ from urllib.parse import quote
 
 sys.dont_write_bytecode = True
 import engines  # noqa: E402
-from contest import digest  # noqa: E402
+from contest import Contestant, race  # noqa: E402
 from flink_cluster import FlinkCluster  # noqa: E402
-from inputs import Texts  # noqa: E402
+from inputs import CLUSTER_JOBS, Texts  # noqa: E402
 from job_faults import Heal, JobFaults, kill  # noqa: E402
 from job_times import RunningCluster, scratch  # noqa: E402
-from jobs import GOT, TASKS, right_answer  # noqa: E402
-from parts import measure_parts  # noqa: E402
-from place import ROOT, Place, say  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import Place, say  # noqa: E402
 from real_cluster import check, eventually  # noqa: E402
-from report import number, table, verdict  # noqa: E402
+from report import labeled, summary  # noqa: E402
 
 NODES, RATE, KEYS = 5, 1000, 10_000
 STAGES = "2x grep k | 2x count"
-NO_GAP_S = 0.1  # two of the longest epochs
-HEAD = ["", "rounds", "median", "worst", "reach, median", "reach, worst"]
-ROWS = {  # the title, and the seconds to reach: median, worst
-    "none": ("no fault", None, None),
-    "node": ("`kill -9` of a node with tasks", 2, 5),
-    "pause": ("a node stands still with its tasks", 5, 5),
-    "lease": ("the leader is deposed, and its node lives", NO_GAP_S, None),
-    "leader": ("`kill -9` of the leader, with neither tasks nor files of the job (10 nodes)", NO_GAP_S, None),
-    "leader-files": ("`kill -9` of the leader, with replicas of the job's files", NO_GAP_S, None),
-    "leader-tasks": ("`kill -9` of the leader, with tasks", 2, 5),
-    "tasks": ("`kill -9` of all tasks at once", 2, 2),
-    "drain": ("`node drain`", None, None),
+ROWS = {
+    "none": "no fault",
+    "node": "`kill -9` of a node with tasks",
+    "pause": "a node and its tasks are paused",
+    "lease": "the leader loses its lease",
+    "leader": "`kill -9` of a leader with no tasks or files of the job (10 nodes)",
+    "leader-files": "`kill -9` of a leader with replicas of the job's files",
+    "leader-tasks": "`kill -9` of a leader with tasks",
+    "tasks": "`kill -9` of all tasks",
+    "drain": "`node drain`",
 }
 WITHOUT_TASKS = ("leader", "leader-files")
 T = TypeVar("T")
@@ -76,13 +67,6 @@ def longest_gap(committed: Callable[[], int], fault: Callable[[], T], commits: i
             commits -= done.done()
             times.append(next_commit())
     return max(later - earlier for earlier, later in zip(times, times[1:])), done.result()
-
-
-def gap_row(name: str, gaps: list[float]) -> list[str]:
-    title, usual, worst = ROWS[name]
-    say(f"  {name}: {' '.join(f'{gap:.2f}' for gap in gaps)}")
-    return [title, str(len(gaps)), number(median(gaps)), number(max(gaps)), verdict(median(gaps), usual, False),
-            verdict(max(gaps), worst, False)]
 
 
 class CountingJob(JobFaults):  # type: ignore[misc]
@@ -162,14 +146,15 @@ def job_for(row: str, cluster: RunningCluster, place: Place) -> CountingJob:
     raise RuntimeError(f"no job fits the row {row}")
 
 
-def own_gaps(options: argparse.Namespace) -> Iterator[str]:
-    """The gap in committed output"""
-    rows = []
+def own_gaps(options: argparse.Namespace) -> Result:
+    """Gap in committed output after a fault"""
+    gaps = {}
     for row in options.rows:
         with scratch(options) as place, RunningCluster(options.binary, 10 if row == "leader" else NODES) as cluster:
-            rows.append(gap_row(row, [job_for(row, cluster, place).gap(row) for _ in range(options.rounds)]))
-    yield f"`{STAGES}` with running values, {RATE:,} tuples/s, {NODES} nodes and an etcd. The most seconds for which " \
-        "a reader got nothing new. Each round has a new job with little state; its counts were right.\n\n" + table(HEAD, rows)
+            gaps[ROWS[row]] = [job_for(row, cluster, place).gap(row) for _ in range(options.rounds)]
+        say(f"  {row}: {' '.join(f'{gap:.2f}' for gap in gaps[ROWS[row]])}")
+    return Result(f"`{STAGES}` with `--emit changes` at {RATE:,} tuples/s on {NODES} nodes: the longest gap in committed output. "
+                  f"Each run has a new job with little state.\n\n{summary('seconds', gaps)}", labeled("s", gaps))
 
 
 def flink_gap(flink: FlinkCluster, row: str) -> float:
@@ -186,79 +171,56 @@ def flink_gap(flink: FlinkCluster, row: str) -> float:
     return seconds
 
 
-def flink_gaps(options: argparse.Namespace) -> Iterator[str]:
-    """The same with Flink"""
+def flink_gaps(options: argparse.Namespace) -> Result:
+    """Gap in Flink's committed output after the same faults"""
+    if options.short:
+        return Result("Skipped by --short.")
     with scratch(options) as place:
         subprocess.run(["bash", "-c", engines.FlinkEngine().install()], cwd=place.folder, check=True)
         with contextlib.closing(FlinkCluster(place, RATE, KEYS)) as flink:
-            rows = [gap_row(row, [flink_gap(flink, row) for _ in range(options.peer_rounds)])[:4]
-                    for row in ("none", "node", "pause") if row in options.rows]
+            gaps = {ROWS[row]: [flink_gap(flink, row) for _ in range(options.peer_rounds)]
+                    for row in ("none", "node", "pause") if row in options.rows}
         version = engines.FlinkEngine().version(place)
-    yield f"Flink {version} counts the same keys, with exactly-once checkpoints each second to one local folder and a file " \
-        "sink that commits with them. Its node is a TaskManager process with all tasks, so that row is also the one of all " \
-        "tasks at once; a spare one, newly started, waits idle. Heartbeats time out after 1.5 s instead of 50 s. Its counts " \
-        "are not checked, and its leader is not killed, which would need ZooKeeper or Kubernetes.\n\n" + table(HEAD[:4], rows)
+    return Result(f"Flink {version} counts the same keys in a separate series, with a checkpoint every second and a heartbeat "
+                  "timeout of 1.5 s instead of 50 s. One TaskManager runs all tasks, and a spare one is idle. Its counts are not "
+                  f"checked.\n\n{summary('seconds', gaps)}", labeled("s", gaps))
 
 
-def price(options: argparse.Namespace) -> Iterator[str]:
-    """The price of exactly-once"""
-    task = TASKS[-1]
-    seconds: dict[str, list[float]] = collections.defaultdict(list)
+def price(options: argparse.Namespace) -> Result:
+    """Cost of exactly-once on a cluster"""
+    stages, reference = CLUSTER_JOBS["filter and count"]
     baseline = os.path.join(os.path.dirname(options.binary), "bench", "bench_unlogged")
     with scratch(options) as place, RunningCluster(options.binary, 3) as exact, RunningCluster(baseline, 3) as unlogged:
         texts = Texts(place, 8 if options.short else 100)
         if texts.name == "generated":
             place.build_bounds()
         text = texts.copies(1 if options.short else 10)
-        right, size = right_answer(place, text, task), os.path.getsize(place.path(text))
-        clusters = {"exactly once": exact, "without logs": unlogged}
+        size, clusters = os.path.getsize(place.path(text)), {"without logs": unlogged, "exactly once": exact}
         for cluster in clusters.values():
             cluster.run("fs", "put", "-q", place.path(text), "text")
-        for name, cluster in list(clusters.items()) * (2 if options.short else 21):
-            with open(place.path(GOT), "wb") as got:
-                begun = time.monotonic()
-                subprocess.run(cluster.argv("submit", "-q", f"hydfs:text | {task.stages}"), env=cluster.environment,
-                               stdout=got, check=True)
-                seconds[name].append(time.monotonic() - begun)
-            check(digest(place.path(GOT), "sorted") == right, f"{name}: a wrong answer")
+        pipelines = {name: [cluster.argv("submit", "-q", f"hydfs:text | {stages}")] for name, cluster in clusters.items()}
+        pipelines["Unix tools"] = [["cat", text], ["sh", "-c", reference]]
+        seconds = race(place, [Contestant(name, pipeline, "scratch/output", to_stdout=True)
+                               for name, pipeline in pipelines.items()], options.rounds, text)
+        del seconds["Unix tools"]  # They only vouch for the answer.
         texts.clean()
-    warm = {name: times[1:] for name, times in seconds.items()}
-    percent = 100 * (median(warm["exactly once"]) / median(warm["without logs"]) - 1)
-    rows = [[name, str(len(times)), number(median(times)), f"{number(min(times))}-{number(max(times))}"]
-            for name, times in warm.items()]
-    yield f"`{task.stages}` on {size / 1e6:,.0f} MB ({texts.kind}), 3 nodes, in turns. The baseline is a build whose tasks " \
-        "neither write their logs nor wait for them (`bench/unlogged.cc`); it still encodes the records and computes the " \
-        "digests. `--at-least-once` is no baseline, since it commits in the same way.\n\n" + \
-        table(["", "runs", "median, s", "range"], rows) + f"\n\nThe price is {percent:+.1f} % ({verdict(percent, 10, False)})."
-
-
-INTRODUCTION = """\
-# Failures
-
-Written by `{command}` on {date}; commit {commit}, load {load} on {cores} cores when it began. All nodes are processes of one
-machine with one disk.
-"""
+    percent = 100 * (median(seconds["exactly once"]) / median(seconds["without logs"]) - 1)
+    return Result(f"`{stages}` on {size / 1e6:,.0f} MB of {texts.kind} and 3 nodes, against a build whose tasks write no logs "
+                  f"(`bench/unlogged.cc`). Exactly-once changes the time by {percent:+.1f} %.\n\n{summary('seconds', seconds)}",
+                  labeled("s", seconds))
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="./dev bench failures", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--short", action="store_true")
-    parser.add_argument("--rounds", type=int, default=0)
-    parser.add_argument("--peer-rounds", type=int, default=0)
-    parser.add_argument("--rows", type=lambda text: text.split(","), default=list(ROWS))
-    parser.add_argument("--binary", default=os.path.join(ROOT, "build", "release", "rainstorm"))
-    parser.add_argument("--folder", default=os.path.join(ROOT, "build", "bench"))
-    parser.add_argument("-k", default="")
+    parser = command_line("failures", __doc__, (own_gaps, flink_gaps, price))
+    parser.add_argument("--rounds", type=int, default=0, help="runs of each row (20)")
+    parser.add_argument("--peer-rounds", type=int, default=0, help="the same for Flink")
+    parser.add_argument("--rows", type=lambda text: text.split(","), default=list(ROWS), help=f"some of {','.join(ROWS)}")
     options = parser.parse_args()
-    options.binary, options.folder = os.path.abspath(options.binary), os.path.abspath(options.folder)
     if not set(options.rows) <= set(ROWS):
         parser.error(f"the rows are {', '.join(ROWS)}")
     options.rounds = options.rounds or (1 if options.short else 20)
     options.peer_rounds = options.peer_rounds or options.rounds
-    parts = (own_gaps, price) if options.short else (own_gaps, flink_gaps, price)
-    command = " ".join(["./dev bench failures", *sys.argv[1:]])
-    return int(measure_parts(parts, options, INTRODUCTION, "failures.md", command=command))
+    return int(measure_parts("failures", options, is_standard=options.rows == list(ROWS)))
 
 
 if __name__ == "__main__":

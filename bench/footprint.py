@@ -1,20 +1,20 @@
-"""G2 (memory), G4 (instructions per word), the machine's own speed, and profiles."""
-import os
+"""Peak memory, instructions per word, and profiles."""
 import re
 import shutil
 import subprocess
 import sys
-from statistics import median
 
-from contest import Failed, remove, run_once
+import engines
+from contest import Failed, remove_files, run_once
 from inputs import words_in
-from place import output_of, say
-from report import Figures
+from parts import Result
+from place import output_of
+from report import labeled, summary
+from throughput import BATCH_PEERS, described, embedded, rounds_of, workspace
 
 
 def greatest_rss_mb(place, contestant):
-    for name in filter(None, (contestant.output, *contestant.leaves)):
-        remove(place.path(name))
+    remove_files(place, contestant)
     argv = [sys.executable, place.source("greatest_rss.py"), *contestant.pipeline[0]]
     done = subprocess.run(argv, cwd=place.folder, env=place.environment, capture_output=True, text=True)
     if done.returncode:
@@ -22,64 +22,46 @@ def greatest_rss_mb(place, contestant):
     return int(done.stdout) * 1024 / 1e6
 
 
-def memory(place, rows):
-    """G2: the resident set of a word count at its greatest."""
-    title = f"greatest resident set of a word count, {rows.texts.base_mb} MB"
-    figures = Figures("G2", title, [], "MB", {"max": (150, None)})
-    for name, state in (("RainStorm", False), ("RainStorm, --state", True)):
-        engine = rows.engine("words | count", rows.texts.base(), name, state=state)
-        figures.argv = figures.argv or engine.pipeline[0]
-        figures.add(name, [greatest_rss_mb(place, engine) for _ in range(3)])
-    for peer in rows.peers(["count"], rows.texts.base(), "nothing"):
-        figures.add(peer.name, [greatest_rss_mb(place, peer) for _ in range(3)], {"max": (None, None)})
-    return figures
+def memory(options):
+    """Peak memory of a word count"""
+    with workspace(options, BATCH_PEERS) as (place, texts):
+        text = texts.base()
+        contestants = [*(embedded(place, "words | count", text, state) for state in (False, True)),
+                       *engines.contestants(place, ["count"], text)]
+        peaks = {contestant.name: [] for contestant in contestants}
+        for contestant in contestants * rounds_of(options, 3):
+            peaks[contestant.name].append(greatest_rss_mb(place, contestant))
+        return Result(f"Peak resident memory of `words | count` on {described(texts, text)}.\n\n{summary('MB', peaks)}",
+                      labeled("MB", peaks), engines.missing(place, BATCH_PEERS))
 
 
-def instructions(place, rows):
-    """G4: callgrind on one core, whole process; None without valgrind."""
+def instructions(options):
+    """Instructions per word of a word count, by callgrind"""
     if not shutil.which("valgrind"):
-        say("bench: G4 is left out: no valgrind")
-        return None
-    text = rows.texts.of_megabytes(1) if place.short else rows.texts.base()
-    engine = rows.engine("words | count", text)
-    argv = ["taskset", "-c", "0", "valgrind", "--tool=callgrind", "--callgrind-out-file=scratch/callgrind",
-            *engine.pipeline[0]]
-    done = subprocess.run(argv, cwd=place.folder, env=place.environment, capture_output=True, text=True)
-    collected = re.findall(r"Collected : (\d+)", done.stderr)
-    if done.returncode or not collected:
-        raise Failed(f"callgrind: exit {done.returncode}: {done.stderr[-300:]}")
-    words = words_in(place.path(text))
-    figures = Figures("G4", f"instructions a word, word count of {words / 1e6:.2f} M words", argv, "instructions",
-                      {"max": (120, None)},
-                      note="All instructions of the process, start and output included, by the words of the input.")
-    figures.add("RainStorm", [int(collected[-1]) / words])
-    return figures
-
-
-def physics(place):
-    """[(what, value)]: what this machine can do at the moment of the run."""
-    if not place.has_bound("copy"):
-        return []
-    def rate(threads):
-        return median(float(output_of(place.path("bin", "copy"), str(threads), default="0")) for _ in range(3))
-    return [("memcpy", f"{rate(1):.1f} GB/s on one core, {rate(2):.1f} GB/s on two")]
+        return Result("Skipped: valgrind is not installed.")
+    with workspace(options) as (place, texts):
+        text = texts.of_megabytes(1) if place.short else texts.base()
+        argv = ["taskset", "-c", "0", "valgrind", "--tool=callgrind", "--callgrind-out-file=scratch/callgrind",
+                *embedded(place, "words | count", text).pipeline[0]]
+        done = subprocess.run(argv, cwd=place.folder, env=place.environment, capture_output=True, text=True)
+        collected = re.findall(r"Collected : (\d+)", done.stderr)
+        if done.returncode or not collected:
+            raise Failed(f"callgrind: exit {done.returncode}: {done.stderr[-300:]}")
+        return Result(f"{int(collected[-1]) / words_in(place.path(text)):.0f} instructions per word in one run on "
+                      f"{described(texts, text)}, including start and output.")
 
 
 def profile(place, contestant):
-    """Where the time of a row's first contestant goes, as text."""
+    """Returns perf's report of where the contestant spends its time."""
     if not shutil.which("perf"):
         return "no perf on this machine"
     data = place.path("scratch/perf.data")
     run_once(place, contestant)
-    sample = run_once(place, contestant)
-    for name in (contestant.output, *contestant.leaves):
-        if name and os.path.isfile(place.path(name)):
-            os.unlink(place.path(name))
-        elif name:
-            shutil.rmtree(place.path(name), ignore_errors=True)
+    seconds = run_once(place, contestant)
+    remove_files(place, contestant)
     subprocess.run(["perf", "record", "-q", "-F", "4999", "-e", "cpu-clock", "-o", data, "--", *contestant.pipeline[0]],
                    cwd=place.folder, env=place.environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    texts = [f"{place.shown(contestant.pipeline[0])}\n{sample.seconds:.3f} s"]
+    texts = [f"{place.shown(contestant.pipeline[0])}\n{seconds:.3f} s"]
     for keys, least in (("dso", "0.5"), ("comm", "0.5"), ("comm,symbol", "0.8")):
         report = output_of("perf", "report", "-i", data, "--stdio", "-g", "none", "--sort", keys,
                            "--percent-limit", least)

@@ -1,43 +1,33 @@
 #!/usr/bin/env python3
-"""Measures how cost grows: with the size of the input, the number of keys, of stages, of tasks, the length of lines.
-Each is a plot beside the best of the others at that task.
+"""Plots how run time grows with the size of the input, the length of lines, and the numbers of keys, stages and tasks.
 
-  ./dev bench growth           all (about ten minutes); its part of bench/RESULTS.md and bench/plots/growth_*.svg
-  ./dev bench growth --short   small inputs, for a check that it works; results go to build/bench
-  ./dev bench growth --only keys,stages
+The plots are for developers and go to build/bench/results. All parts together take about twenty minutes.
 """
-import argparse
+import functools
 import os
 import random
-import shlex
 import sys
 from statistics import median
 
 sys.dont_write_bytecode = True
 import engines  # noqa: E402
-from contest import remove, run_once  # noqa: E402
-from inputs import MEGABYTE, Texts  # noqa: E402
-from place import ROOT, Place, machine, say  # noqa: E402
+from contest import run_once  # noqa: E402
+from inputs import MEGABYTE  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import say  # noqa: E402
 from plots import Chart  # noqa: E402
-from report import number, table, write_part  # noqa: E402
-from throughput import Rows  # noqa: E402
+from report import number, table  # noqa: E402
+from throughput import BATCH_PEERS, embedded, pipe, workspace  # noqa: E402
 
-ENOUGH_S = 5  # a longer run is not repeated
-TITLE = "How cost grows"
+RUNS = 3
 
 
 class Growth:
-    def __init__(self, place, short):
-        self.place, self.short = place, short
-        self.texts = Texts(place, 8 if short else 100)
-        self.rows = Rows(place, self.texts)
+    def __init__(self, place, texts):
+        self.place, self.short, self.texts = place, place.short, texts
 
     def seconds(self, contestant):
-        times = []
-        while len(times) < 3:
-            times.append(run_once(self.place, contestant).seconds)
-            if times[-1] > ENOUGH_S:
-                break
+        times = [run_once(self.place, contestant) for _ in range(RUNS)]
         say(f"  {contestant.name:<24}{median(times):8.3f} s")
         return median(times)
 
@@ -52,26 +42,27 @@ class Growth:
         return name, found
 
     def peer(self, package, arguments, text):
-        return next((one for one in self.rows.peers(arguments, text, "nothing") if one.output.endswith(package)), None)
+        return next((one for one in engines.contestants(self.place, arguments, text) if one.output.endswith(package)), None)
 
     def generated(self, name, write):
-        path = self.place.path("data", name)
+        path = self.place.path("scratch", name)
         if not os.path.exists(path):
             say(f"bench: making {name}")
             with open(path, "wb") as file:
                 write(file)
-        return f"data/{name}"
+        return f"scratch/{name}"
 
     def input_size(self):
+        """Size of the input"""
         sizes = [1, 10] if self.short else [1, 10, 100, 1000, 10000]  # MB
 
         def text(size):
             base = self.texts.base_mb
             return self.texts.of_megabytes(size) if size <= base else self.texts.copies(size // base)
 
-        counted = [("RainStorm: count words", lambda x: self.rows.engine("words | count", text(x))),
+        counted = [("RainStorm: count words", lambda x: embedded(self.place, "words | count", text(x))),
                    ("DuckDB: count words", lambda x: self.peer("duckdb", ["count"], text(x))),
-                   ("RainStorm: filter, replace", lambda x: self.rows.engine("grep the | replace the THE", text(x))),
+                   ("RainStorm: filter, replace", lambda x: embedded(self.place, "grep the | replace the THE", text(x))),
                    ("Polars: filter, replace", lambda x: self.peer("polars", ["filter", "the"], text(x)))]
         lines = [(name, []) for name, _ in counted]
         for size in sizes:  # size by size, for the greatest are not kept
@@ -80,6 +71,7 @@ class Growth:
         return "Size of the input", "MB", lines
 
     def keys(self):
+        """Number of keys"""
         keys = [1, 1000, 10_000] if self.short else [1, 1000, 100_000, 1_000_000, 10_000_000]
         count = 200_000 if self.short else 20_000_000
 
@@ -93,27 +85,30 @@ class Growth:
             return self.generated(f"keys-{most}-{count}.txt", write)
 
         return (f"Keys, in {count / 1e6:g} M lines", "keys",
-                [self.line("RainStorm: count", keys, lambda x: self.rows.engine("count", text(x))),
+                [self.line("RainStorm: count", keys, lambda x: embedded(self.place, "count", text(x))),
                  self.line("DuckDB: count", keys, lambda x: self.peer("duckdb", ["count"], text(x)))])
 
     def stages(self):
+        """Number of stages"""
         text = self.texts.base()
         steps = [("a", "e"), ("e", "i"), ("i", "o"), ("o", "u"), ("u", "a"), ("n", "m"), ("r", "l"), ("s", "z")]
-        ours = lambda x: self.rows.engine(" | ".join(f"replace {a} {b}" for a, b in steps[:x]), text)
-        theirs = lambda x: self.rows.pipe("seds", ["cat", text], *[["sed", f"s/{a}/{b}/g"] for a, b in steps[:x]])
+        ours = lambda x: embedded(self.place, " | ".join(f"replace {a} {b}" for a, b in steps[:x]), text)
+        theirs = lambda x: pipe("seds", ["cat", text], *[["sed", f"s/{a}/{b}/g"] for a, b in steps[:x]])
         return "Stages: one letter replaced in each", "stages", [
             self.line("RainStorm", [1, 2, 4, 8], ours), self.line("a pipe of sed", [1, 2, 4, 8], theirs)]
 
     def tasks(self):
+        """Number of tasks"""
         text = self.texts.base()
         duckdb = self.peer("duckdb", ["count"], text)
         best = self.seconds(duckdb) if duckdb else 0
         points = [1, 2, 4, 16, 64]
         return "Tasks that count words, on two cores", "tasks", [
-            self.line("RainStorm", points, lambda x: self.rows.engine(f"{x}x words | {x}x count", text)),
+            self.line("RainStorm", points, lambda x: embedded(self.place, f"{x}x words | {x}x count", text)),
             ("DuckDB, two threads", [(x, best) for x in points if best])]
 
     def line_length(self):
+        """Length of lines"""
         size = (8 if self.short else 100) * MEGABYTE
         lengths = [10, 100, 1000, 10_000, 100_000, 1_000_000]
 
@@ -124,10 +119,10 @@ class Growth:
                                   lambda file: [file.write(block) for _ in range(size // len(block))])
 
         def unix(x):
-            return self.rows.pipe("grep | sed", ["grep", "-a", "the", text(x)], ["sed", "s/the/THE/g"])
+            return pipe("grep | sed", ["grep", "-a", "the", text(x)], ["sed", "s/the/THE/g"])
         return f"Length of lines, {size // MEGABYTE} MB", "bytes a line", [
             self.line("RainStorm: filter, replace", lengths,
-                      lambda x: self.rows.engine("grep the | replace the THE", text(x))),
+                      lambda x: embedded(self.place, "grep the | replace the THE", text(x))),
             self.line("Polars: filter, replace", lengths, lambda x: self.peer("polars", ["filter", "the"], text(x))),
             self.line("grep | sed", lengths, unix)]
 
@@ -135,44 +130,28 @@ class Growth:
 def section(name, what, unit, lines, folder):
     lines = [(label, points) for label, points in lines if points]
     chart = Chart(what, unit, "seconds", [(label, points, label[:9] != "RainStorm") for label, points in lines], log=True)
-    os.makedirs(os.path.join(folder, "plots"), exist_ok=True)
-    with open(os.path.join(folder, "plots", f"growth_{name}.svg"), "w", encoding="utf-8") as file:
+    os.makedirs(folder, exist_ok=True)
+    with open(os.path.join(folder, f"growth_{name}.svg"), "w", encoding="utf-8") as file:
         file.write(chart.svg())
     values = sorted({x for _, points in lines for x, _ in points})
     cells = [[label, *[number(dict(points)[x]) if x in dict(points) else "" for x in values]] for label, points in lines]
     head = [f"seconds, by {unit}", *[f"{x:,}" for x in values]]
-    return f"## {what}\n\n![{what}](plots/growth_{name}.svg)\n\n{table(head, cells)}\n"
+    return f"Medians of {RUNS} consecutive runs, without a warm-up.\n\n![{what}](growth_{name}.svg)\n\n{table(head, cells)}"
+
+
+def as_part(method):
+    @functools.wraps(method)
+    def part(options):
+        with workspace(options, BATCH_PEERS) as (place, texts):
+            return Result(section(method.__name__, *method(Growth(place, texts)), place.path("results")))
+    return part
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="./dev bench growth", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--short", action="store_true")
-    parser.add_argument("--only", default="", metavar="NAMES", help="input_size, keys, stages, tasks, line_length")
-    options = parser.parse_args()
-    place = Place(os.path.join(ROOT, "build", "release", "rainstorm"), os.path.join(ROOT, "build", "bench"),
-                  options.short)
-    if not options.short:
-        engines.install(place)
-    place.engines = engines.find(place)
-    growth = Growth(place, options.short)
-    names = ["input_size", "keys", "stages", "tasks", "line_length"]
-    wanted = [name for name in names if not options.only or name in options.only.split(",")]
-    folder = place.folder if options.short or options.only else os.path.join(ROOT, "bench")
-    facts = ", ".join(f"{name} {value}" for name, value in machine(place))
-    text = (f"# {TITLE}\n\nWritten by `{shlex.join(['./dev', 'bench', 'growth', *sys.argv[1:]])}`: whole processes, medians of "
-            f"three runs, one where it takes more than {ENOUGH_S} s. Both axes are logarithmic.\n\n{facts}\n")
-    try:
-        for name in wanted:
-            text += "\n" + section(name, *getattr(growth, name)(), folder)
-    finally:
-        growth.texts.clean()
-        place.clean()
-        for name in os.listdir(place.path("data")):
-            if name.startswith(("keys-", "lines-")):
-                remove(place.path("data", name))
-    write_part(os.path.join(folder, "RESULTS.md" if folder != place.folder else "growth.md"), text)
-    return 0
+    methods = (Growth.input_size, Growth.keys, Growth.stages, Growth.tasks, Growth.line_length)
+    parser = command_line("growth", __doc__, map(as_part, methods))
+    parser.set_defaults(mb=0)
+    return measure_parts("growth", parser.parse_args())
 
 
 if __name__ == "__main__":

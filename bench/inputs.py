@@ -8,6 +8,12 @@ from place import ROOT, say
 
 REAL_TEXT = os.path.join(os.path.dirname(ROOT), "shared", "data", "unpack")
 MEGABYTE = 1_000_000
+COUNT_WORDS = '{ for (i = 1; i <= NF; i++) n[$i]++ } END { for (word in n) print word "\\t" n[word] }'
+CLUSTER_JOBS = {  # The stages, and a shell command with the same output.
+    "selective filter": ("3x grep -i science | 3x replace the THE", "grep -ai science | sed s/the/THE/g"),
+    "dense filter": ("3x grep the | 3x replace the THE", "grep -a the | sed s/the/THE/g"),
+    "filter and count": ("3x grep -i science | words | 3x count", f"grep -ai science | mawk '{COUNT_WORDS}'"),
+}
 
 
 def unpack_real(place):
@@ -34,7 +40,7 @@ class Texts:
         self.place = place
         self.base_mb = megabytes
         real = None if place.short else unpack_real(place)
-        self.kind = "Wikipedia, one paragraph a line" if real else "generated"
+        self.kind = "Wikipedia text" if real else "generated text"
         self.name = "wiki" if real else "generated"
         self.made = []
 
@@ -76,14 +82,13 @@ class Texts:
             self.made.append(name)
         return name
 
-    def parts(self, name, count):
-        """The same lines as `count` files of a folder."""
-        folder = f"{name}.parts"
-        if folder not in self.made:
-            shutil.rmtree(self.place.path(folder), ignore_errors=True)
-            os.makedirs(self.place.path(folder))
-            subprocess.run(["split", "-n", f"l/{count}", name, f"{folder}/part"], cwd=self.place.folder, check=True)
-            self.made.append(folder)
+    def links(self, count):
+        """A directory with the same bytes as copies(count), in `count` files that Spark and Flink can read in parallel."""
+        folder = "scratch/links"
+        remove(self.place.path(folder))
+        os.makedirs(self.place.path(folder))
+        for number in range(count):
+            os.link(self.place.path(self.base()), self.place.path(folder, f"part{number}"))
         return folder
 
     def drop(self, name):
@@ -94,11 +99,6 @@ class Texts:
     def clean(self):
         for name in list(self.made):
             self.drop(name)
-
-
-def lines_in(path):
-    with open(path, "rb") as file:
-        return sum(block.count(b"\n") for block in iter(lambda: file.read(1 << 20), b""))
 
 
 def words_in(path):

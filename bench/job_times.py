@@ -1,4 +1,4 @@
-"""How soon something is seen of a job on a cluster: its first tuple, its output after a kill, a tuple that has arrived."""
+"""Measures how soon a job on a cluster commits output: after a tuple arrives, and after a task is killed."""
 from __future__ import annotations
 
 import argparse
@@ -12,14 +12,14 @@ import time
 from collections.abc import Iterator
 from statistics import median
 
-from latency import KeyedInput, first_byte_ms
+from latency import KeyedInput
+from parts import Result
 from place import Place, say
 from real_cluster import Cluster, ask, check, eventually
-from report import number, percentile, table, verdict
+from report import flattened, labeled, percentile, spread, summary, table
 
 POLL_S = 0.002
 NODES = 3
-FIRST_MS, GAP_MS, LATENCY_MS = 150, 1000, 50  # to reach
 PER_SECOND = 10_000
 
 
@@ -70,10 +70,6 @@ class RunningCluster(Cluster):  # type: ignore[misc]
         return str(text) if status == 200 else ""
 
 
-def shown(values: list[float]) -> list[str]:
-    return [str(len(values)), number(median(values)), number(percentile(values, 0.99)), number(max(values))]
-
-
 @contextlib.contextmanager
 def scratch(options: argparse.Namespace) -> Iterator[Place]:
     place = Place(options.binary, options.folder, options.short)
@@ -81,20 +77,6 @@ def scratch(options: argparse.Namespace) -> Iterator[Place]:
         yield place
     finally:
         place.clean()
-
-
-def first_tuple(options: argparse.Namespace) -> Iterator[str]:
-    """From `submit` to the first committed tuple"""
-    rows = []
-    with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster:
-        source = cluster.make(place, b"one line\n")
-        for stages in ("grep one", "3x grep one | 3x replace one two", "3x grep one | 3x count"):
-            argv = cluster.argv("submit", "-q", f"hydfs:{source} | {stages}")
-            open(place.path("scratch/line"), "wb").close()
-            took = [first_byte_ms(place, argv) for _ in range(3 if options.short else 20)]
-            rows.append([f"`{stages}`", *shown(took), verdict(median(took), FIRST_MS, False)])
-    yield f"ms from the start of the command until it has shown the first byte of committed output, {NODES} nodes.\n\n" + \
-        table(["", "runs", "median", "p99", "most", "reach, median"], rows)
 
 
 def running_tasks(cluster: RunningCluster, job: str) -> list[dict[str, str | int]]:
@@ -128,8 +110,8 @@ def size_of(cluster: RunningCluster, name: str) -> int:
     return int(cluster.call(cluster.names[0], "GET", f"/api/v1/files/{name}")["size"])
 
 
-def recovery(options: argparse.Namespace) -> Iterator[str]:
-    """The gap in the output when a task with a million keys is killed"""
+def recovery(options: argparse.Namespace) -> Result:
+    """Gap in the output when a task with a million keys is killed"""
     kills, rate = (1, 50_000) if options.short else (10, 200_000)
     with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster:
         keys = KeyedInput(place, 20_000 if options.short else 1_000_000)
@@ -146,44 +128,53 @@ def recovery(options: argparse.Namespace) -> Iterator[str]:
         cluster.await_end(job)
         cluster.run("fs", "get", "-q", "counts", place.path("scratch/counts"))
         check(keys.final_counts_are(place.path("scratch/counts"), blocks), "a last count is wrong")
-    yield f"`hydfs:keys | 1x count`, {keys.keys:,} keys, {rate:,} tuples/s, running values, {NODES} nodes: the longest time " \
-        "without new output within 3 s of `rainstorm tasks kill`, ms. The last count of each key was right.\n\n" + \
-        table(["", "kills", "median", "p99", "most", "reach, median"],
-              [["`kill_task`", *shown(gaps), verdict(median(gaps), GAP_MS, False)]])
+    samples = {"`tasks kill`": gaps}
+    return Result(f"One `count` task with {keys.keys:,} keys at {rate:,} tuples/s, on {NODES} nodes: the longest gap in "
+                  f"committed output within 3 s of killing it.\n\n{summary('ms', samples)}", labeled("ms", samples))
 
 
-STAMP = re.compile(r"(\d+-\d+-\d+T\d+:\d+:\d+)\.(\d+)Z \S+ source\.0 info task begins", re.MULTILINE)
+STAMP = re.compile(r"(\d+-\d+-\d+T\d+:\d+:\d+)\.(\d+)Z")
 
 
 def begun_at(cluster: RunningCluster, job: str) -> float:
     """When the rate began, in seconds of the wall clock: the first tuple arrives one interval later."""
-    match = STAMP.search(cluster.run("logs", job, "-n", "100000").stdout)
-    check(match is not None, "the log tells when the source began")
+    entries = map(json.loads, cluster.run("logs", job, "-n", "100000", "--json").stdout.splitlines())
+    match = STAMP.match(next((entry["line"] for entry in entries if entry["file"] == "source.0.log"), ""))
+    check(match is not None, "the source has no log")
     assert match
     return calendar.timegm(time.strptime(match[1], "%Y-%m-%dT%H:%M:%S")) + float("0." + match[2])
 
 
-def latencies(options: argparse.Namespace) -> Iterator[str]:
-    """From the arrival of a tuple to its committed output"""
-    count, rows = PER_SECOND * (2 if options.short else 10), []
+def tuple_latencies(cluster: RunningCluster, source: str, stages: str, count: int) -> list[float]:
+    """Returns the latency in ms of each tuple after the first second."""
+    output, seen, size, rest = cluster.new_name(), [0.0] * (count + 1), 0, ""
+    job = cluster.submit("--rate", f"{PER_SECOND}/s", "--emit", "changes", f"hydfs:{source} | {stages} > hydfs:{output}")
+    limit = time.monotonic() + 60
+    while not all(seen[1:]):
+        check(time.monotonic() < limit, "a tuple is missing")
+        text, now = cluster.committed(output, size), time.time()
+        size += len(text)
+        *lines, rest = (rest + text).split("\n")
+        for line in lines:
+            seen[int(line.split("\t")[0])] = now
+        time.sleep(POLL_S)
+    began = begun_at(cluster, job)
+    cluster.await_end(job)
+    return [(at - began - index / PER_SECOND) * 1000 for index, at in enumerate(seen) if index > PER_SECOND]
+
+
+def latencies(options: argparse.Namespace) -> Result:
+    """Latency from the arrival of a tuple to its committed output"""
+    seconds, rounds = (2, 1) if options.short else (6, 3)
+    found: dict[str, dict[str, list[float]]] = {
+        stages: {"p50": [], "p99": []} for stages in ("3x grep '' | 3x replace x y", "grep '' | 3x count")}
     with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster:
-        source = cluster.make(place, b"".join(b"%d\n" % i for i in range(1, count + 1)))
-        for stages in ("3x grep '' | 3x replace x y", "grep '' | 3x count"):
-            output, seen, size, rest = cluster.new_name(), [0.0] * (count + 1), 0, ""
-            job = cluster.submit("--rate", f"{PER_SECOND}/s", "--emit", "changes", f"hydfs:{source} | {stages} > hydfs:{output}")
-            limit = time.monotonic() + 60
-            while not all(seen[1:]):
-                check(time.monotonic() < limit, "a tuple is missing")
-                text, now = cluster.committed(output, size), time.time()
-                size += len(text)
-                *lines, rest = (rest + text).split("\n")
-                for line in lines:
-                    seen[int(line.split("\t")[0])] = now
-                time.sleep(POLL_S)
-            began = begun_at(cluster, job)
-            took = [(at - began - number_of / PER_SECOND) * 1000 for number_of, at in enumerate(seen) if number_of > PER_SECOND]
-            rows.append([f"`{stages}`", *shown(took), verdict(median(took), LATENCY_MS, False)])
-            cluster.await_end(job)
-    yield f"ms, {PER_SECOND:,} tuples/s, {NODES} nodes; all but those of the first second. A tuple arrives when the rate lets " \
-        f"it into the job; a reader polls the output each {POLL_S * 1000:.0f} ms.\n\n" + \
-        table(["", "tuples", "median", "p99", "most", "reach, median"], rows)
+        source = cluster.make(place, b"".join(b"%d\n" % (i + 1) for i in range(PER_SECOND * seconds)))
+        for stages in list(found) * rounds:
+            took = tuple_latencies(cluster, source, stages, PER_SECOND * seconds)
+            found[stages]["p50"].append(median(took))
+            found[stages]["p99"].append(percentile(took, 0.99))
+    rows = [[f"`{stages}`", str(len(runs["p50"])), *map(spread, runs.values())] for stages, runs in found.items()]
+    return Result(f"{PER_SECOND:,} tuples/s on {NODES} nodes: the time from when `--rate` admits a tuple until a reader sees its "
+                  f"result. A run lasts {seconds} s, of which the first is ignored.\n\n"
+                  + table(["", "runs", "p50, ms", "p99, ms"], rows), flattened("ms", found))

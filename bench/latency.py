@@ -1,16 +1,18 @@
-"""The rows that ask how soon something is seen: C2 (a line), D1 (after a kill), G1 (after the start)."""
+"""The parts of bench/run that measure how soon output appears: after a line is appended, and after a crash."""
+import contextlib
 import json
 import multiprocessing
 import os
 import random
 import signal
 import subprocess
-import sys
 import time
+from statistics import median
 
 from contest import remove
-from place import say
-from report import Figures
+from parts import Result
+from place import Place, say
+from report import labeled, percentile, summary
 
 POLL_S = 0.0002
 PATIENCE_S = 60
@@ -42,13 +44,19 @@ class Engine:
         return said
 
 
-def kill_what_is_left():
-    """After a row that failed in the middle."""
-    for process in Engine.started:
-        if process.poll() is None:
-            process.kill()
-            process.wait()
-    Engine.started.clear()
+@contextlib.contextmanager
+def supervised(options):
+    """Kills the engines that a failed measurement leaves running."""
+    place = Place(options.binary, options.folder, options.short)
+    try:
+        yield place
+    finally:
+        for process in Engine.started:
+            if process.poll() is None:
+                process.kill()
+                process.wait()
+        Engine.started.clear()
+        place.clean()
 
 
 def size_of(path):
@@ -99,9 +107,8 @@ def read_latencies(engine, path, lines):
     return latencies
 
 
-def visible_latency(place):
-    """C2"""
-    per_second, seconds = 10_000, 2 if place.short else 10
+def visible_latencies(place, per_second, seconds):
+    """Returns the latency in ms of each line after the first second."""
     source, target, state = "scratch/tail.in", "scratch/tail.out", "scratch/tail.state"
     for name in (source, target, state):
         remove(place.path(name))
@@ -114,12 +121,20 @@ def visible_latency(place):
     writer.join()
     engine.end(signal.SIGINT, good=(0, 130))
     with open(place.path(source), "rb") as a, open(place.path(target), "rb") as b:
-        equal = a.read() == b.read()
-    title = f"append to visible, committed line, {per_second:,} lines/s for {seconds} s"
-    figures = Figures("C2", title, engine.argv, "ms", {"p50": (3, None), "p99": (10, None)}, equal=equal,
-                      note="The latency of each line but those of the first second; the reader polls each 0.2 ms.")
-    figures.add("RainStorm", latencies[per_second if seconds > 1 else 0:])
-    return figures
+        if a.read() != b.read():
+            raise RuntimeError("the output differs from the input")
+    return latencies[per_second:]
+
+
+def tail(options):
+    """Latency from an appended line to committed output"""
+    per_second, seconds, rounds = (10_000, 2, 1) if options.short else (10_000, 6, 3)
+    with supervised(options) as place:
+        runs = [visible_latencies(place, per_second, seconds) for _ in range(options.rounds or rounds)]
+    samples = {"p50": [median(run) for run in runs], "p99": [percentile(run, 0.99) for run in runs]}
+    return Result(f"`tail:in | grep x > file:out` with `--state`, at {per_second:,} lines/s: the time from appending a line until "
+                  f"a reader sees it. A run lasts {seconds} s, of which the first is ignored.\n\n{summary('ms', samples)}",
+                  labeled("ms", samples))
 
 
 class KeyedInput:
@@ -165,8 +180,13 @@ def kill_and_rerun(place, engine, start, target):
     return engine, (time.monotonic() - begin) * 1000
 
 
-def recovery(place):
-    """D1"""
+def recovery(options):
+    """Time to new output after kill -9, with a million keys"""
+    with supervised(options) as place:
+        return measure_recovery(place)
+
+
+def measure_recovery(place):
     kills, pause_s = (2, 0.2) if place.short else (15, 0.8)
     keys = KeyedInput(place, 20_000 if place.short else 1_000_000)
     target, state = "scratch/changes", "scratch/changes.state"
@@ -191,66 +211,10 @@ def recovery(place):
         engine, gap = kill_and_rerun(place, engine, start, target)
         gaps.append(gap)
         say(f"  kill {number + 1}/{kills} {gap:8.1f} ms")
-    argv = engine.argv
     engine.end(signal.SIGKILL, good=(0, -signal.SIGKILL))
     Engine(place, *options, job=job).end()
-    equal = keys.final_counts_are(place.path(target), blocks)
-    title = f"kill -9 to the first new committed byte, {keys.keys:,} keys, half the peak rate"
-    figures = Figures("D1", title, argv, "ms", {"p50": (50, 150), "p99": (150, None)}, equal=equal,
-                      note=f"Peak rate {peak / 1e6:.2f} M tuples/s, {kills} kills, each followed at once by the same "
-                           "command; new is what lies behind the bytes at the death. Then the run was ended without a "
-                           "rate, and the last count of every key compared.")
-    figures.add("RainStorm", gaps)
-    return figures
-
-
-def first_byte_ms(place, argv):
-    """From the start of a process to the first byte on its standard output."""
-    begin = time.monotonic()
-    with open(place.path("scratch/line"), "rb") as source:
-        process = subprocess.Popen(argv, cwd=place.folder, env=place.environment, stdin=source, stdout=subprocess.PIPE,
-                                   stderr=subprocess.DEVNULL)
-    seen = process.stdout.read(1)
-    elapsed = (time.monotonic() - begin) * 1000
-    process.communicate()
-    if process.returncode or not seen:
-        raise RuntimeError(f"{place.shown(argv)}: exit {process.returncode}, {'no ' if not seen else ''}output")
-    return elapsed
-
-
-def first_commit_ms(place, stages):
-    """From the start to the first byte in the committed output of a job with a state."""
-    target, state = "scratch/first", "scratch/first.state"
-    remove(place.path(target))
-    remove(place.path(state))
-    begin = time.monotonic()
-    engine = Engine(place, "-q", "--state", f"./{state}", job=f"file:scratch/line | {stages} > file:{target}")
-    wait_for(engine, lambda: size_of(place.path(target)) > 0)
-    elapsed = (time.monotonic() - begin) * 1000
-    engine.end()
-    return elapsed
-
-
-def start_time(place):
-    """G1"""
-    rounds = 3 if place.short else 20
-    with open(place.path("scratch/line"), "wb") as file:
-        file.write(b"one line\n")
-    python = [sys.executable, place.source("programs", "upper.py")]
-    plain = [place.binary, "run", "-q", "file:scratch/line | grep one"]
-    staged = [place.binary, "run", "-q", f"file:scratch/line | {' '.join(python)}"]
-    names = ("native", "native, --state", "Python", "Python, --state", "bare python3", "bare grep")
-    samples = {name: [] for name in names}
-    for _ in range(rounds):
-        samples["native"].append(first_byte_ms(place, plain))
-        samples["native, --state"].append(first_commit_ms(place, "grep one"))
-        samples["Python"].append(first_byte_ms(place, staged))
-        samples["Python, --state"].append(first_commit_ms(place, " ".join(python)))
-        samples["bare python3"].append(first_byte_ms(place, python))
-        samples["bare grep"].append(first_byte_ms(place, ["grep", "one"]))
-    figures = Figures("G1", "start to the first byte of output, one line", plain, "ms", {"p50": (None, None)},
-                      note="With --state: to the first byte in the committed file. The stage in Python is upper.py.")
-    targets = {"native": (30, 50), "native, --state": (30, 50), "Python": (150, None), "Python, --state": (150, None)}
-    for name, values in samples.items():
-        figures.add(name, values, {"p50": targets.get(name, (None, None))})
-    return figures
+    if not keys.final_counts_are(place.path(target), blocks):
+        raise RuntimeError("a final count is wrong")
+    samples = {"`kill -9` to new output": gaps}
+    return Result(f"`count` with `--state --emit changes` on {keys.keys:,} keys, at half its peak rate ({rate:,} tuples/s). "
+                  f"The process is killed and restarted at once.\n\n{summary('ms', samples)}", labeled("ms", samples))

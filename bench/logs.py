@@ -136,5 +136,6 @@ def find_peers(folder):
 
 
 def peer_versions():
-    modules = output_of("grep", "-ho", "nats-server/v2 v.*", os.path.join(ROOT, "bench", "peers", "logs", "go.mod"))
-    return f"{modules}, {(output_of('etcd', '--version') or 'no etcd').splitlines()[0]}"
+    nats = output_of("grep", "-oP", r"nats-server/v2 v\K\S+", os.path.join(ROOT, "bench", "peers", "logs", "go.mod"))
+    etcd = output_of("etcd", "--version", default="missing").splitlines()[0].split()[-1]
+    return f"NATS {nats}, etcd {etcd}"

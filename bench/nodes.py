@@ -1,11 +1,7 @@
 #!/usr/bin/env python3
-"""Measures membership: simulated clusters as plots, real ones beside them, hashicorp/memberlist as the peer. Then an idle
-node, and the transport between two.
-
-  ./dev bench nodes           all (about twenty minutes); its part of bench/RESULTS.md and bench/plots/
-  ./dev bench nodes --short   a few figures, into build/bench: only that everything runs
+"""Measures membership in simulated and in real clusters, with hashicorp/memberlist as the peer; an idle node; and the transport
+between two nodes. All parts together take about twenty minutes.
 """
-import argparse
 import json
 import os
 import subprocess
@@ -16,23 +12,20 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 from clusters import Memberlist, Rainstorm, build_memberlist  # noqa: E402
-from place import ROOT, output_of, say  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT, say  # noqa: E402
 from plots import Chart  # noqa: E402
-from report import number, table, three, write_part  # noqa: E402
+from report import labeled, number, spread, summary, table  # noqa: E402
 
 MODES = ("ping", "ping+suspicion", "gossip", "gossip+suspicion")
 DETECTION_LIMIT_S = 25
 
 
 def arguments():
-    parser = argparse.ArgumentParser(prog="./dev bench nodes", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = command_line("nodes", __doc__, (simulated, detection, crashes, loss, idle, transport))
     build = os.path.join(ROOT, "build", "release")
-    parser.add_argument("--short", action="store_true")
-    parser.add_argument("--binary", default=os.path.join(build, "rainstorm"))
     parser.add_argument("--simulator", default=os.path.join(build, "bench", "bench_nodes"))
     parser.add_argument("--transport", default=os.path.join(build, "bench", "micro_network"))
-    parser.add_argument("--folder", default=os.path.join(ROOT, "build", "bench"))
     return parser.parse_args()
 
 
@@ -87,7 +80,7 @@ class Simulated:
 
 
 def detect(cluster, nodes, failures):
-    """(first, all) in ms: until the last of the crashed is in one list, and in all."""
+    """Returns the ms until all surviving nodes list all killed ones as failed."""
     cluster.start(nodes)
     try:
         time.sleep(3)
@@ -101,9 +94,8 @@ def detect(cluster, nodes, failures):
             known = {(f.observer, f.subject): (f.at_ns - killed_ns) / 1e6 for f in cluster.failures()
                      if f.observer in others and f.subject in victims}
             if len(known) == len(others) * failures:
-                first = max(min(ms for (_, subject), ms in known.items() if subject == victim) for victim in victims)
-                return first, max(known.values())
-        return None
+                return max(known.values())
+        raise RuntimeError(f"{cluster.name}: no detection within {DETECTION_LIMIT_S} s")
     finally:
         cluster.stop()
 
@@ -123,52 +115,90 @@ def misjudge(cluster, nodes, drop, seconds):
         cluster.stop()
 
 
-def shown(results, which):
-    values = [result[which] for result in results if result]
-    return f"{number(median(values))} / {number(max(values))}" if len(values) == len(results) else "**not all**"
+def simulated(options):
+    """Membership in simulated clusters, with plots"""
+    runs = 1 if options.short else 20
+    results, directory = Simulated(options.simulator, runs), os.path.join(options.folder, "results")
+    text = f"Virtual time, {runs} clusters of 10 nodes for each point, datagram delays of 0.05 to 0.5 ms. From about 50 % loss, " \
+        "clusters fall apart, which leaves fewer nodes to declare each other failed."
+    os.makedirs(directory, exist_ok=True)
+    for name, chart in results.plots():
+        with open(os.path.join(directory, name + ".svg"), "w", encoding="utf-8") as file:
+            file.write(chart.svg())
+        text += f"\n\n![{chart.title}]({name}.svg)"
+    return Result(text + "".join(f"\n\n{title}:\n\n{body}" for title, body in results.tables()))
 
 
-def real_tables(contestants, options):
-    nodes, rounds, seconds = (3, 1, 3) if options.short else (10, 3, 20)
-    crashes = (1,) if options.short else (1, 3, 5)
-    first, whole, quality = [], [], []
-    for contestant in contestants:
-        say(f"bench: {contestant.name}")
-        found = {k: [detect(contestant, nodes, k) for _ in range(rounds)] for k in crashes}
-        first.append([contestant.name, *(shown(found[k], 0) for k in crashes)])
-        whole.append([contestant.name, *(shown(found[k], 1) for k in crashes)])
-        judged = [misjudge(contestant, nodes, drop, seconds) for drop in (0.0, 0.1, 0.2, 0.3)]
-        quality.append([contestant.name, *(number(false) for false, _ in judged), number(judged[0][1])])
-    counts = [str(k) for k in crashes]
-    yield f"ms until the last of so many killed is in the first list, {nodes} processes: median / max of {rounds}", \
-        table(["", *counts], first)
-    yield "... and in all lists", table(["", *counts], whole)
-    yield f"times a minute that a list calls a living node failed, by part dropped; bytes/s of a node, {seconds} s each", \
-        table(["", "0 %", "10 %", "20 %", "30 %", "bytes/s"], quality)
+def contestants(options, modes):
+    """RainStorm in these modes, and memberlist with its defaults for one machine ("local") and with our timings ("fast")."""
+    ours = [Rainstorm(options.binary, mode.split("+")[0], "+" in mode) for mode in modes]
+    if options.short:
+        return ours[:1]
+    peer = build_memberlist(options.folder)
+    return ours + [Memberlist(peer, config) for config in ("local", "fast") if peer]
 
 
-TRANSPORT = (("frames of 256 KiB, Unix socket", "stream/unix_socket", "cpu_s_per_GB", "≤ 0.37"),
-             ("frames of 256 KiB, TCP", "stream/tcp", "cpu_s_per_GB", ""),
-             ("frames of 1 KiB, Unix socket", "stream/unix_socket_1_KiB", "cpu_s_per_GB", ""),
-             ("a socket by hand, 256 KiB, no checksum", "bare_stream", "cpu_s_per_GB", ""),
-             ("1 KiB there and back, Unix socket", "round_trip/unix_socket", "real_time", "≤ 26"),
-             ("1 KiB there and back, TCP", "round_trip/tcp", "real_time", ""),
-             ("a socket by hand, 1 KiB there and back", "bare_round_trip", "real_time", ""))
+def detection_ms(clusters, options, failures):
+    """By contestant: the time until all surviving nodes know of all crashes."""
+    nodes, rounds = (3, 1) if options.short else (10, 3)
+    found = defaultdict(list)
+    for cluster in clusters * rounds:
+        say(f"bench: {cluster.name}")
+        found[cluster.name].append(detect(cluster, nodes, failures))
+    return found
 
 
-def transport_table(program):
-    """Of five runs of bench/micro_network.cc: CPU-seconds per GB of both ends, microseconds of a round trip."""
-    say("bench: transport")
-    text = subprocess.run([program, "--benchmark_format=json", "--benchmark_repetitions=5",
+def detection(options):
+    """Time to detect a crash, compared with memberlist"""
+    clusters = contestants(options, ["ping+suspicion"])
+    found = detection_ms(clusters, options, 1)
+    return Result(f"From `kill -9` of one of {len(clusters[0].names)} nodes until all others list it as failed. memberlist 0.5.4 runs "
+                  f"with its defaults for one machine (*local*) and with RainStorm's timings (*fast*).\n\n{summary('ms', found)}",
+                  labeled("ms", found), [] if len(clusters) > 1 else ["memberlist"])
+
+
+def crashes(options):
+    """Time to detect several crashes, in all modes"""
+    failures = 1 if options.short else 5
+    found = detection_ms(contestants(options, MODES), options, failures)
+    return Result(f"From `kill -9` of {failures} nodes until all others list them as failed.\n\n{summary('ms', found)}")
+
+
+def loss(options):
+    """False alarms when datagrams are lost"""
+    (nodes, seconds), rows = (3, 3) if options.short else (10, 20), []
+    for cluster in contestants(options, MODES):
+        say(f"bench: {cluster.name}")
+        judged = [misjudge(cluster, nodes, drop, seconds) for drop in (0.0, 0.1, 0.2, 0.3)]
+        rows.append([cluster.name, *(number(false) for false, _ in judged), number(judged[0][1])])
+    return Result(f"How often per minute one of {nodes} nodes declares a live node failed, by share of datagrams dropped. One run "
+                  f"of {seconds} s each. memberlist also probes over TCP, which is never dropped.\n\n" +
+                  table(["", "0 %", "10 %", "20 %", "30 %", "bytes/s per node"], rows))
+
+
+TRANSPORT = (("frames of 256 KiB, Unix socket", "stream/unix_socket", "cpu_s_per_GB"),
+             ("frames of 256 KiB, TCP", "stream/tcp", "cpu_s_per_GB"),
+             ("frames of 1 KiB, Unix socket", "stream/unix_socket_1_KiB", "cpu_s_per_GB"),
+             ("a socket by hand, 256 KiB, no checksum", "bare_stream", "cpu_s_per_GB"),
+             ("1 KiB there and back, Unix socket", "round_trip/unix_socket", "real_time"),
+             ("1 KiB there and back, TCP", "round_trip/tcp", "real_time"),
+             ("a socket by hand, 1 KiB there and back", "bare_round_trip", "real_time"))
+
+
+def transport(options):
+    """Cost of the transport between two nodes"""
+    if options.short:
+        return Result("Skipped by --short.")
+    text = subprocess.run([options.transport, "--benchmark_format=json", "--benchmark_repetitions=5",
                            "--benchmark_enable_random_interleaving=true"], check=True, capture_output=True, text=True).stdout
     values = defaultdict(list)
     for run in json.loads(text)["benchmarks"]:
         if run["run_type"] == "iteration":
             for counter in ("cpu_s_per_GB", "real_time"):
                 values[run["name"].removesuffix("/real_time"), counter].append(run.get(counter))
-    rows = [[what, "CPU-s per GB" if counter == "cpu_s_per_GB" else "µs", three(values[name, counter]), wanted]
-            for what, name, counter, wanted in TRANSPORT]
-    return table(["", "unit", "least / median / most", "design.md"], rows)
+    rows = [[what, "CPU-s per GB" if counter == "cpu_s_per_GB" else "µs", spread(values[name, counter])]
+            for what, name, counter in TRANSPORT]
+    return Result("Five runs of `bench/micro_network.cc`, with both ends in one process.\n\n" + table(["", "unit", "value"], rows))
 
 
 def process(pid):
@@ -179,96 +209,24 @@ def process(pid):
     return (int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK"), int(words[21]) * pages / 1e6
 
 
-def idle_table(contestants, nodes, seconds):
-    rows = []
-    for contestant in contestants:
-        say(f"bench: {contestant.name}, idle")
-        contestant.start(nodes)
-        try:
-            time.sleep(3)
-            pids = [contestant.pid(name) for name in contestant.names]
-            before, began = [process(pid)[0] for pid in pids], time.monotonic()
-            time.sleep(seconds)
-            took = time.monotonic() - began
-            after = [process(pid) for pid in pids]
-            cpu = [(cpu - start) / took * 100 for (cpu, _), start in zip(after, before)]
-            rows.append([contestant.name, three([megabytes for _, megabytes in after]), three(cpu)])
-        finally:
-            contestant.stop()
-    return table(["", "resident MB", "% of a core"], rows)
-
-
-INTRODUCTION = """\
-# Nodes
-
-Written by `./dev bench nodes` on {date}; commit {commit}, load {load} on {cores} cores when it began.
-
-## Simulated membership
-
-Virtual time, 10 nodes unless said otherwise, {runs} clusters for each point, datagrams of 0.05 to 0.5 ms. Bytes are the
-payload of datagrams and exchanges, seals included. An id counts once, when the first list calls it failed; from about 50 %
-loss on clusters fall apart, and then there are fewer left to call each other failed.
-"""
-
-OWN = """\
-## An idle node
-
-{nodes} processes that nobody asks anything, for {seconds} s: least / median / most of them. Wanted: ≤ 60 MB, ≤ 1 %.
-
-{idle}
-"""
-
-LINKS = """\
-## Transport
-
-`bench/micro_network.cc`, both ends in one process, each with its owner's thread and its network's; frames are checked by
-CRC-32C at both ends.
-
-{table}
-"""
-
-REAL = """\
-## Real membership, and memberlist
-
-Processes on loopback, `kill -9`, times from their own logs. memberlist v0.5.4 (`bench/peers/memberlist`), one process a
-node as well, unsealed: *local* is its own defaults for one machine, *fast* is these with our times (a probe each 250 ms,
-75 ms for an answer). Dropped are received datagrams; its probes go by TCP as well, which nothing drops.
-"""
-
-
-def main():
-    options = arguments()
-    options.folder = os.path.abspath(options.folder)
-    runs = 1 if options.short else 20
-    with open("/proc/loadavg", encoding="ascii") as file:
-        load = file.read().split()[0]
-    text = INTRODUCTION.format(date=time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()), load=load, cores=os.cpu_count(),
-                               commit=output_of("git", "describe", "--always", "--dirty"), runs=runs)
-    simulated = Simulated(options.simulator, runs)
-    plots = os.path.join(options.folder if options.short else os.path.join(ROOT, "bench"), "plots")
-    os.makedirs(plots, exist_ok=True)
-    for name, chart in simulated.plots():
-        with open(os.path.join(plots, name + ".svg"), "w", encoding="utf-8") as file:
-            file.write(chart.svg())
-        text += f"\n![{chart.title}](plots/{name}.svg)\n"
-    tables = list(simulated.tables())
-    text += "".join(f"\n{title}:\n\n{body}\n" for title, body in tables)
-    contestants = [Rainstorm(options.binary, mode, suspicion) for mode in ("ping", "gossip")
-                   for suspicion in (True, False)]
-    peer = None if options.short else build_memberlist(options.folder)
-    contestants += [Memberlist(peer, config) for config in ("local", "fast")] if peer else []
-    if options.short:
-        contestants = contestants[:1]
-    text += "\n" + REAL + "".join(f"\n{title}:\n\n{body}\n" for title, body in real_tables(contestants, options))
+def idle(options):
+    """Memory and CPU of an idle node"""
     nodes, seconds = (3, 2) if options.short else (10, 30)
-    idle = idle_table(contestants[:3:2], nodes, seconds)
-    text += "\n" + OWN.format(nodes=nodes, seconds=seconds, idle=idle)
-    if not options.short:
-        text += "\n" + LINKS.format(table=transport_table(options.transport))
-    path = os.path.join(options.folder, "nodes.md") if options.short else os.path.join(ROOT, "bench", "RESULTS.md")
-    write_part(path, text)
-    say(f"bench: wrote {os.path.relpath(path, ROOT)}")
+    cluster = Rainstorm(options.binary, "ping", True)
+    cluster.start(nodes)
+    try:
+        time.sleep(3)
+        pids = [cluster.pid(name) for name in cluster.names]
+        before, began = [process(pid)[0] for pid in pids], time.monotonic()
+        time.sleep(seconds)
+        took = time.monotonic() - began
+        after = [process(pid) for pid in pids]
+    finally:
+        cluster.stop()
+    cpu = [(cpu - start) / took * 100 for (cpu, _), start in zip(after, before)]
+    return Result(f"One run of {seconds} s; the median and the range of {nodes} nodes.\n\n" +
+                  table(["resident MB", "% of a core"], [[spread([megabytes for _, megabytes in after]), spread(cpu)]]))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(measure_parts("nodes", arguments()))

@@ -1,6 +1,5 @@
 """Where a measurement happens: folders, programs, and what is known of the machine."""
 import os
-import platform
 import shlex
 import shutil
 import subprocess
@@ -9,7 +8,7 @@ from dataclasses import dataclass, field
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "test"))  # what tests know of running nodes
-BOUNDS = ("copy", "scan", "count", "text")
+BOUNDS = ("scan", "count", "text")
 
 
 def say(text, end="\n"):
@@ -43,7 +42,7 @@ class Place:
         self.binary = os.path.relpath(self.binary, self.folder)
         for name in ("data", "scratch", "bin"):
             os.makedirs(self.path(name), exist_ok=True)
-        self.environment = {**os.environ, "LC_ALL": "C"}
+        self.environment = {**os.environ, "LC_ALL": "C", "SPARK_LOCAL_IP": "127.0.0.1"}
         self.engines = {}  # by package: (engine, version), see engines.py
 
     def path(self, *names):
@@ -59,7 +58,10 @@ class Place:
 
     def build_bounds(self):
         """Bounds may use whatever this machine has; without AVX2 they are left out."""
+        newest_source = max(entry.stat().st_mtime for entry in os.scandir(os.path.join(ROOT, "bench", "bounds")))
         for name in BOUNDS:
+            if self.has_bound(name) and os.path.getmtime(self.path("bin", name)) > newest_source:
+                continue
             done = subprocess.run(["g++", "-std=c++20", "-O3", "-march=native", "-pthread",
                                    os.path.join(ROOT, "bench", "bounds", name + ".cc"), "-o", self.path("bin", name)],
                                   capture_output=True, text=True)
@@ -77,27 +79,5 @@ def first_value(text, name):
     return next((line.split(":", 1)[1].strip() for line in text.splitlines() if line.startswith(name)), "unknown")
 
 
-def machine(place):
-    """[(what, value)] for the head of the report."""
-    memory_gib = int(first_value(text_of("/proc/meminfo"), "MemTotal").split()[0]) / 2**20
-    mount = output_of("df", "--output=source,fstype", place.folder).splitlines()[-1].split()
-    return [
-        ("processor", f"{first_value(text_of('/proc/cpuinfo'), 'model name')}, {os.cpu_count()} cores"),
-        ("memory", f"{memory_gib:.1f} GiB"),
-        ("disk of the outputs", " ".join(mount)),
-        ("kernel", platform.release()),
-        ("load when it began", " ".join(text_of("/proc/loadavg").split()[:3])),
-    ]
-
-
-def versions(place, missing):
-    found = [("rainstorm", output_of(place.path(place.binary), "version") + ", commit " +
-              output_of("git", "describe", "--always", "--dirty")),
-             ("g++", output_of("g++", "-dumpfullversion")),
-             ("python3", platform.python_version())]
-    found += [(engine.name, version) for engine, version in place.engines.values()]
-    found += [(name, f"missing: {why}") for name, why in missing.items()]
-    for name, option in (("grep", "--version"), ("sed", "--version"), ("mawk", "-Wversion"), ("rg", "--version")):
-        said = output_of(name, option).splitlines()
-        found.append((name, said[0] if said else "absent"))
-    return found
+def processor():
+    return f"{os.cpu_count()} cores of {first_value(text_of('/proc/cpuinfo'), 'model name')}"

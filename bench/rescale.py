@@ -1,12 +1,7 @@
 #!/usr/bin/env python3
-"""Measures jobs on a cluster of three nodes whose stages get other numbers of tasks: how soon a stage has the right size
-after its load has become four times as large, how long the output stands still while a million keys change their task,
-and how often a size changes under a load that lies at a mark. Flink's adaptive scheduler runs the same loads if
-Maven can build bench/peers/flink.
-
-  ./dev bench rescale           all (a quarter of an hour; the machine should do nothing else); its part of bench/RESULTS.md
-  ./dev bench rescale --short   a little of each without Flink, into build/bench: only that all runs and is right
-  -k WORD                       only the parts with this word in their name, into build/bench
+"""Measures rescaling on three nodes: how soon a stage adapts to four times the load, how long the output pauses while a million
+keys move, and how often a stage is rescaled under a load at a threshold. Flink's adaptive scheduler runs the same loads if Maven
+can build bench/peers/flink. All parts together take about a quarter of an hour.
 """
 from __future__ import annotations
 
@@ -18,23 +13,21 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from statistics import median
 
 sys.dont_write_bytecode = True
 from engines import LIMIT_S, FlinkEngine  # noqa: E402
-from job_times import NODES, RunningCluster, gap_ms, running_tasks, scratch, shown, size_of  # noqa: E402
+from job_times import NODES, RunningCluster, gap_ms, running_tasks, scratch, size_of  # noqa: E402
 from latency import KeyedInput  # noqa: E402
-from parts import measure_parts  # noqa: E402
-from place import ROOT, Place, say  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import Place, say  # noqa: E402
 from real_cluster import check, eventually  # noqa: E402
-from report import number, table, verdict  # noqa: E402
+from report import labeled, number, summary, table  # noqa: E402
 
-PAUSE_MS, MOST_CHANGES = 500, 1  # to reach
+KEYS, KEYED_RATE, SIZES = 1_000_000, 100_000, [2, 1] * 5
 LOW, HIGH = 70, 150              # tuples/s for each task
 STEP_RATE, STEP_S = 400, 60      # lines/s; how long the load stays before and after its step
-DECISION = re.compile(r"(\S+)\.(\d+)Z info stage gets other tasks .* stage=(\d+) tasks=(\d+) ")
+DECISION = re.compile(r"(\S+)\.(\d+)Z info .* stage=(\d+) tasks=(\d+) ")
 
 
 def decisions(cluster: RunningCluster, job: str, stage: int) -> list[tuple[float, int]]:
@@ -82,13 +75,21 @@ def flink_step(place: Place, flink: str) -> list[str]:
     return [f"{flink}, 4 ms for a line, told its size at the step", "1", "-", "-", "3", number(times[0][0] / 1000)]
 
 
-def flink_pause(place: Place, flink: str, keys: KeyedInput, rate: int, blocks: int, sizes: list[int]) -> list[list[str]]:
-    times, parts = run_flink(place, "count", rate, keys.keys, blocks * keys.keys, *sizes)
-    with open(place.path("scratch/counts"), "wb") as counts:
-        subprocess.run(["cat", *parts], stdin=subprocess.DEVNULL, stdout=counts, check=True)
-    check(keys.final_counts_are(place.path("scratch/counts"), blocks), "a last count of Flink is wrong")
-    return [[f"{flink}, {what}", *shown([change[column] for change in times]), ""]
-            for what, column in (("committed output", 2), ("tuples processed, committed or not", 1))]
+def flink_pause(options: argparse.Namespace) -> Result:
+    """Pause in Flink's output while a million keys move"""
+    with scratch(options) as place:
+        flink = build_flink(place)
+        if not flink:
+            return Result("Skipped: Flink is not available, or --short was given.")
+        blocks = KEYED_RATE * len(SIZES) * 6 // KEYS + 2
+        times, parts = run_flink(place, "count", KEYED_RATE, KEYS, blocks * KEYS, *SIZES)
+        with open(place.path("scratch/counts"), "wb") as counts:
+            subprocess.run(["cat", *parts], stdin=subprocess.DEVNULL, stdout=counts, check=True)
+        check(KeyedInput(place, KEYS).final_counts_are(place.path("scratch/counts"), blocks), "a last count of Flink is wrong")
+    gaps = {what: [change[column] for change in times] for what, column in (("committed output", 2), ("processing", 1))}
+    return Result(f"{flink} with the workload of the part `pause`. It runs in one JVM with an untuned state backend and no "
+                  "scheduler delays. It commits once a second, which accounts for about 1,000 ms of the gap in committed output."
+                  f"\n\n{summary('ms', gaps)}", labeled("ms", gaps))
 
 
 def stepping(cluster: RunningCluster, name: str, job: str, before: int, short: bool) -> list[str]:
@@ -108,10 +109,10 @@ def stepping(cluster: RunningCluster, name: str, job: str, before: int, short: b
             number(sizes[-1][0] - stepped)]
 
 
-def step(options: argparse.Namespace) -> Iterator[str]:
-    """From four times the load to the right size"""
+def step(options: argparse.Namespace) -> Result:
+    """Time to adapt to four times the load"""
     before = STEP_RATE * (1 if options.short else STEP_S)
-    policies = (("by marks, `1-16x identity`", ("--autoscale", f"{LOW}-{HIGH}"), "identity"),
+    policies = (("by thresholds, `1-16x identity`", ("--autoscale", f"{LOW}-{HIGH}"), "identity"),
                 ("by busy tasks, `1-16x` of a program that takes 4 ms for a line", (),
                  "perl -ne 'select(undef, undef, undef, 0.004); print'"))
     with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster, ThreadPoolExecutor() as pool:
@@ -126,16 +127,17 @@ def step(options: argparse.Namespace) -> Iterator[str]:
         if flink:
             runs.append(pool.submit(flink_step, place, flink))
         rows = [run.result() for run in runs]
-    yield f"{STEP_RATE} lines/s; a quarter of them reaches the last stage, and after {before // STEP_RATE} s all. {NODES} " \
-        "nodes. The jobs mostly wait, and run side by side. A size is there when that many tasks run.\n\n" + \
-        table(["", "tasks before", "s to the first decision", "decisions", "tasks then", "s until they run"], rows)
+    return Result(f"One run at {STEP_RATE} lines/s on {NODES} nodes. A quarter of the lines reach the last stage, and after "
+                  f"{before // STEP_RATE} s all of them. The jobs are mostly idle and run side by side. Flink's separate "
+                  "autoscaler is not measured.\n\n" +
+                  table(["", "tasks before", "s to the first decision", "decisions", "tasks after", "s until they run"], rows))
 
 
-def pause(options: argparse.Namespace) -> Iterator[str]:
-    """The pause of the output while a million keys change their task"""
-    sizes, rate, watch_s = ([2], 20_000, 0.5) if options.short else ([2, 1] * 5, 100_000, 5)
+def pause(options: argparse.Namespace) -> Result:
+    """Pause in the output while a million keys move"""
+    sizes, rate, watch_s = ([2], 20_000, 0.5) if options.short else (SIZES, KEYED_RATE, 5)
     with scratch(options) as place:
-        keys = KeyedInput(place, 20_000 if options.short else 1_000_000)
+        keys = KeyedInput(place, 20_000 if options.short else KEYS)
         blocks = rate * len(sizes) * 6 // keys.keys + 2
         keys.write(blocks)
         with RunningCluster(options.binary, NODES) as cluster:
@@ -151,17 +153,13 @@ def pause(options: argparse.Namespace) -> Iterator[str]:
             cluster.await_end(job)
             cluster.run("fs", "get", "-q", "counts", place.path("scratch/counts"))
         check(keys.final_counts_are(place.path("scratch/counts"), blocks), "a last count is wrong")
-        rows = [["`rescale`, committed output", *shown(gaps), verdict(median(gaps), PAUSE_MS, False)]]
-        flink = build_flink(place)
-        if flink:
-            rows += flink_pause(place, flink, keys, rate, blocks, sizes)
-    yield f"`hydfs:keys | 1x count`, {keys.keys:,} keys, {rate:,} tuples/s, running values, {NODES} nodes; `rainstorm " \
-        f"rescale` to 2 tasks, to 1, and so on: the longest time without new output within {watch_s} s of it, ms. The last " \
-        "count of each key was right.\n\n" + table(["", "changes", "median", "p99", "most", "reach, median"], rows)
+    samples = {"`rescale`": gaps}
+    return Result(f"`count` with {keys.keys:,} keys at {rate:,} tuples/s on {NODES} nodes, rescaled between one task and two: "
+                  f"the longest gap in committed output within {watch_s} s.\n\n{summary('ms', samples)}", labeled("ms", samples))
 
 
-def steady(options: argparse.Namespace) -> Iterator[str]:
-    """Changes under a load that lies at a mark"""
+def steady(options: argparse.Namespace) -> Result:
+    """Number of rescalings under a load at a threshold"""
     seconds, rows = 2 if options.short else 600, []
     with scratch(options) as place, RunningCluster(options.binary, NODES) as cluster:
         jobs = {}
@@ -172,36 +170,10 @@ def steady(options: argparse.Namespace) -> Iterator[str]:
         for rate, job in jobs.items():
             cluster.await_end(job)
             count = len(decisions(cluster, job, 1))
-            rows.append([f"{rate}/s, {rate // HIGH} tasks at first", str(count), verdict(count, MOST_CHANGES, False)])
-    yield f"`--autoscale {LOW}-{HIGH}`, {HIGH} tuples/s for each task, {seconds} s.\n\n" + table(["", "changes", "reach"], rows)
-
-
-INTRODUCTION = """\
-# Other numbers of tasks
-
-Written by `{command}` on {date}; commit {commit}, load {load} on {cores} cores when it began. All nodes and tasks are
-processes of one machine.
-
-Flink's adaptive scheduler runs in one JVM, generates its input, and keeps its state on the heap and one copy of its
-checkpoints on the local disk. Its waiting times are set to zero. It commits output with a checkpoint each second, so about
-1,000 ms of its gap in committed output are there without any change. It applies the size that it is given and does not look
-at the load: that is the job of Flink's separate autoscaler, which was not measured.
-"""
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="./dev bench rescale", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--short", action="store_true")
-    parser.add_argument("--binary", default=os.path.join(ROOT, "build", "release", "rainstorm"))
-    parser.add_argument("--folder", default=os.path.join(ROOT, "build", "bench"))
-    parser.add_argument("-k", default="")
-    options = parser.parse_args()
-    options.binary, options.folder = os.path.abspath(options.binary), os.path.abspath(options.folder)
-    command = " ".join(["./dev bench rescale", *sys.argv[1:]])
-    code: int = measure_parts((step, pause, steady), options, INTRODUCTION, "rescale.md", command=command)
-    return code
+            rows.append([f"{rate}/s, {rate // HIGH} tasks at first", str(count)])
+    return Result(f"One run of {seconds} s with `--autoscale {LOW}-{HIGH}` and {HIGH} tuples/s for each task.\n\n" +
+                  table(["", "changes"], rows))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(measure_parts("rescale", command_line("rescale", __doc__, (step, pause, flink_pause, steady)).parse_args()))

@@ -1,60 +1,43 @@
 #!/usr/bin/env python3
-"""Runs three jobs once with each engine, compares the answers, and writes the times into docs/using/spark.md."""
+"""Compares `--engine spark` with the embedded engine on the same jobs (about three minutes)."""
 from __future__ import annotations
 
 import argparse
 import importlib.metadata
 import os
-import re
 import runpy
-import subprocess
 import sys
-import tempfile
-import time
 from pathlib import Path
 
-from tables import write_sales
+sys.dont_write_bytecode = True
+from contest import Contestant, race  # noqa: E402
+from job_times import scratch  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT  # noqa: E402
+from real_cluster import check  # noqa: E402
+from report import flattened, side_by_side  # noqa: E402
+from tables import write_sales  # noqa: E402
 
-ROOT = Path(__file__).resolve().parents[1]
-JOBS = [("line", "file:line"), ("text", "file:text | words | count"), ("sales", "csv:sales | by city | sum amount")]
-
-
-def measure(binary: str, engine: str, job: str, folder: Path) -> tuple[float, list[bytes]]:
-    start = time.monotonic()
-    subprocess.run([binary, "run", "-q", "--engine", engine, job + " > file:out"], cwd=folder, check=True)
-    return time.monotonic() - start, sorted((folder / "out").read_bytes().split(b"\n"))
-
-
-def table(binary: str, size: int, folder: Path) -> str:
-    (folder / "line").write_text("one line\n")
-    runpy.run_path(str(ROOT / "test/wiki.py"))["write_wiki"](folder / "text", size)
-    write_sales(str(folder / "sales"), size, excel=False)
-    rows = "| job | input | embedded | `--engine spark` |\n|---|---|---|---|\n"
-    for name, job in JOBS:
-        (ours, wanted), (theirs, got) = (measure(binary, engine, job, folder) for engine in ("embedded", "spark"))
-        if got != wanted:
-            sys.exit(f"the answers of {job} differ")
-        amount = "one line" if name == "line" else f"{(folder / name).stat().st_size / 1e6:.0f} MB, generated"
-        rows += "| `{}` | {} | {:.2f} s | {:.1f} s |\n".format(job.replace("|", r"\|"), amount, ours, theirs)
-    model = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())[0]
-    return f"{rows}\n{len(os.sched_getaffinity(0))} cores of {model}; PySpark {importlib.metadata.version('pyspark')}.\n"
+JOBS = {"line": "file:line", "text": "file:text | words | count", "sales": "csv:sales | by city | sum amount"}
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--binary", type=lambda path: os.path.abspath(path), default=str(ROOT / "build/release/rainstorm"))
-    parser.add_argument("--short", action="store_true", help="small inputs; the page stays as it is")
-    options = parser.parse_args()
-    if not runpy.run_path(str(ROOT / "test/spark/installation.py"))["install_pyspark"]():
-        sys.exit("PySpark could not be installed")
-    with tempfile.TemporaryDirectory(dir=ROOT / "build") as folder:
-        figures = table(options.binary, 1_000_000 if options.short else 64_000_000, Path(folder))
-    print(figures)
-    page, mark = ROOT / "docs/using/spark.md", "<!-- bench/spark.py -->\n"
-    before, _, after = page.read_text().split(mark)
-    if not options.short:
-        page.write_text(mark.join([before, f"\n{figures}\n", after]))
+def engine(options: argparse.Namespace) -> Result:
+    """The embedded engine and --engine spark"""
+    check(runpy.run_path(os.path.join(ROOT, "test/spark/installation.py"))["install_pyspark"](), "cannot install PySpark")
+    size, races = 1_000_000 if options.short else 64_000_000, {}
+    with scratch(options) as place:
+        Path(place.path("scratch/line")).write_text("one line\n")
+        runpy.run_path(os.path.join(ROOT, "test/wiki.py"))["write_wiki"](Path(place.path("scratch/text")), size)
+        write_sales(place.path("scratch/sales"), size, excel=False)
+        for name, job in JOBS.items():
+            line = job.replace(":", ":scratch/", 1) + " > file:scratch/output"
+            contestants = [Contestant(f"`--engine {kind}`", [[place.binary, "run", "-q", "--engine", kind, line]],
+                                      "scratch/output", warms_up=kind == "embedded") for kind in ("embedded", "spark")]
+            races[f"`{job}`"] = race(place, contestants, 1 if options.short else 3, f"scratch/{name}")
+    return Result(f"PySpark {importlib.metadata.version('pyspark')} on one line, and on about {size / 1e6:.0f} MB of generated "
+                  f"data. The first row shows how much of the others is start-up.\n\n{side_by_side(races)}",
+                  flattened("s", races))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(measure_parts("spark", command_line("spark", __doc__, [engine]).parse_args()))

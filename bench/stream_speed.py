@@ -18,21 +18,20 @@ from threading import Thread
 from typing import TypeVar
 
 from job_times import RunningCluster
-from logs import Nats
+from logs import Nats, find_peers, peer_versions
 from nats_client import NatsConnection, create_stream
+from parts import Result
 from place import say
 from live_chain import ERROR, AccessLog
 from node_client import UnixConnection
 from real_cluster import PATIENCE_S, Failed, check
 from real_files import command
-from report import number, percentile, table, verdict
+from report import flattened, percentile, side_by_side, spread, table
 
 TICK_S = 0.004         # The producer sends at most one batch in this time.
 WARM_UP_S = 1          # The lines that are due sooner are checked, but not timed.
 PASSES = b" 200 "      # The filter of the latency row, which most lines pass.
 BATCH_LINES = 4000     # At most, so that a batch fits into a NATS message of 1 MiB.
-P50_MS, P99_MS, BACKLOG_SHARE = 25, 100, 0.8
-WITHOUT_NATS = " **NATS did not run.**"
 
 Append = Callable[[bytes], object]  # Returns when the lines are durable.
 Ends = tuple[Append, Iterator[bytes]]
@@ -52,17 +51,10 @@ def in_thread(work: Callable[[], T]) -> Future[T]:
     return future
 
 
-def spread(values: list[float]) -> str:
-    return f"{number(median(values))}" + (f" ({number(min(values))}-{number(max(values))})" if len(values) > 1 else "")
-
-
-def runs(count: int) -> str:
-    return f"{count} run{'s' if count > 1 else ''}"
-
-
 @contextlib.contextmanager
 def nats_servers(options: argparse.Namespace) -> Iterator[str]:
     """The address of the first of three servers, or an empty one without NATS."""
+    options.peers = None if options.short else find_peers(options.folder)[0]
     if not options.peers:
         yield ""
         return
@@ -172,35 +164,28 @@ def delays_ms(ends: Ends, lines: list[bytes], rate: int, filters: bool) -> list[
             for i, end in zip(passing, line_ends) if i >= WARM_UP_S * rate]
 
 
-def latency(options: argparse.Namespace) -> str:
-    """From an append to committed output"""
+def latency(options: argparse.Namespace) -> Result:
+    """Latency from an append to committed output"""
     seconds = 1 if options.short else 5
     lines = AccessLog("shop", products=200).lines((WARM_UP_S + seconds) * options.rate)
-    found: dict[str, list[tuple[float, float]]] = collections.defaultdict(list)
+    found: dict[str, dict[str, list[float]]] = collections.defaultdict(lambda: {"p50": [], "p99": []})
     with RunningCluster(options.binary, 3) as cluster, nats_servers(options) as url:
         ours, theirs = functools.partial(rainstorm_ends, cluster), functools.partial(nats_ends, url, cluster.new_name)
-        contestants = [("RainStorm, through the job", ours, True), ("NATS, through a relay", theirs, True),
+        contestants = [("RainStorm, through a job", ours, True), ("NATS, through a relay", theirs, True),
                        ("RainStorm, one stream", ours, False), ("NATS, one stream", theirs, False)]
         for _, (name, connect, filters) in itertools.product(range(options.rounds), contestants):
             if connect is ours or url:
                 with connect(filters) as ends:
                     delays = delays_ms(ends, lines, options.rate, filters)
-                found[name].append((median(delays), percentile(delays, 0.99)))
-                say(f"  {name:<28} p50 {found[name][-1][0]:7.1f} ms  p99 {found[name][-1][1]:7.1f} ms")
-    rows: list[list[str]] = []
-    for name, pairs in found.items():
-        p50, p99 = [pair[0] for pair in pairs], [pair[1] for pair in pairs]
-        target = f"p50 {verdict(median(p50), P50_MS, False)}, p99 {verdict(median(p99), P99_MS, False)}"
-        rows.append([name, spread(p50), spread(p99), "" if rows else target])
-    return f"""{options.rate:,} lines/s, {runs(options.rounds)} of {seconds} s each.
-A line's delay runs from the moment it is due at the producer until a follower has it. The producer sends the lines that are
-due as one request or message, at most every {TICK_S * 1000:g} ms, and waits until they are durable.
-*One stream* is the same work for both: one replicated append, then delivery.
-The job is `stream:in | grep "{PASSES.decode()}" > stream:out`, exactly once. The relay is a Python thread with the same filter.
-It also causes a second replicated append, but stores no position, so it could not resume after a crash.\
-{"" if url else WITHOUT_NATS}
-
-""" + str(table(["", "p50, ms: median (range)", "p99, ms", "target"], rows))
+                found[name]["p50"].append(median(delays))
+                found[name]["p99"].append(percentile(delays, 0.99))
+                say(f"  {name:<28} p50 {median(delays):7.1f} ms")
+    rows = [[name, str(len(runs["p50"])), *map(spread, runs.values())] for name, runs in found.items()]
+    return Result(f"{options.rate:,} lines/s for {seconds} s, on three nodes: the time from when a line is due at the producer "
+                  f"until a follower has it. {peer_versions().split(',')[0]} JetStream has three replicas and syncs every write. "
+                  "The job is an exactly-once filter between two streams. The relay is the same filter in Python; it stores no "
+                  "position, so it could not resume after a crash.\n\n" + table(["", "runs", "p50, ms", "p99, ms"], rows),
+                  flattened("ms", found), [] if url else ["NATS"])
 
 
 # ---- backlog
@@ -257,7 +242,7 @@ def load_nats(url: str, text: bytes) -> None:
             connection.request("backlog", text[offset:offset + (1 << 19)])
 
 
-def backlog(options: argparse.Namespace) -> str:
+def backlog(options: argparse.Namespace) -> Result:
     """Reading a backlog"""
     pairs: dict[tuple[str, str], list[Callable[[], float]]] = {}  # By work and rival: our stream, then the rival.
     with RunningCluster(options.binary, 3) as cluster, nats_servers(options) as url:
@@ -280,15 +265,8 @@ def backlog(options: argparse.Namespace) -> str:
             say(f"  {key[0]:<22} stream {seconds[0]:6.3f} s, {key[1]} {seconds[1]:6.3f} s{'' if turn else ' (warm-up)'}")
             if turn > 0:
                 found[key].append(seconds)
-    rows = []
-    for (work, rival), rounds in found.items():
-        ratios = [theirs / ours for ours, theirs in rounds]
-        ours, theirs = (number(len(text) / 1e6 / median(times)) for times in zip(*rounds))
-        rows.append([work, ours, rival, theirs, spread(ratios),
-                     "" if rival == "NATS" else verdict(median(ratios), BACKLOG_SHARE, True)])
-    return f"""{len(text) / 1e6:,.0f} MB of access logs in the page cache, {runs(options.rounds)} after a warm-up. A job reads \
-`stream:NAME until=end` or a file with the same bytes;
-its time is that of `submit`. NATS runs no jobs, so it is compared with a client that reads the stream over HTTP; its \
-messages have 512 KiB.{"" if url else WITHOUT_NATS}
-
-""" + str(table(["", "stream, MB/s", "beside", "its MB/s", "ratio: median (range)", "target"], rows))
+    races = {f"{work}, against {rival}": {"stream": [ours for ours, _ in runs], "other": [theirs for _, theirs in runs]}
+             for (work, rival), runs in found.items()}
+    return Result(f"{len(text) / 1e6:,.0f} MB of access logs on three nodes. A job reads a stream, or a file with the same "
+                  "bytes. NATS runs no jobs, so it is compared with a client that reads the stream over HTTP.\n\n" +
+                  side_by_side(races), flattened("s", races), [] if url else ["NATS"])

@@ -14,18 +14,17 @@ from pathlib import Path
 from typing import Any
 
 from job_times import RunningCluster
+from parts import Result
 from place import say
 from job_faults import JobFaults, read_if_there, task_pids
 from live_chain import COUNT, STREAMS, Chain, WebServer
 from plots import Chart
 from real_cluster import Failed, check, eventually
-from report import number, reached, table
+from report import labeled, number, table
 
 SAMPLE_S = 3
 KEEP = "2m"
 SOAK_MINUTES = 45
-PEAK_CHANGE = 0.1    # The most by which the peaks of the last two thirds may differ.
-SILENT_PERCENT = 1   # Of a core.
 
 Json = dict[str, Any]
 
@@ -102,7 +101,7 @@ def observe(chain: Chain, seconds: float) -> Usage:
                  sorted({os.path.relpath(path, chain.cluster.folder) for path, _, _ in files ^ files_after}))
 
 
-def silence(options: argparse.Namespace) -> str:
+def silence(options: argparse.Namespace) -> Result:
     """Silent input"""
     seconds = 2 if options.short else 20
     with RunningCluster(options.binary, 3) as cluster, contextlib.ExitStack() as stack:
@@ -126,15 +125,13 @@ def silence(options: argparse.Namespace) -> str:
         say(f"  {name}: bytes written {usage.written}, files changed {usage.changed}")
         own, added = usage.percent["tasks"] + usage.percent["shipper"], sum(usage.percent.values()) - sum(idle.percent.values())
         written = sum(usage.written.values()) - usage.written["etcd"]
-        is_still = not written and not usage.changed and usage.written["etcd"] <= idle.written["etcd"]
-        cost = [f"{added:.2f}", f"no writes: {reached(is_still)}, < {SILENT_PERCENT} %: {reached(added < SILENT_PERCENT)}"]
         rows.append([name, f"{written:,} / {usage.written['etcd']:,}", str(len(usage.changed)),
                      f"{own:.2f} / {usage.percent['nodes']:.2f} / {usage.percent['etcd']:.2f}",
-                     *(["", ""] if usage is idle else cost)])
+                     "" if usage is idle else f"{added:.2f}"])
     head = ["three nodes run", "bytes written: RainStorm / etcd", "files changed", "CPU: tasks or shipper / nodes / etcd",
-            "CPU added", "target"]
-    return f"One run of {seconds} s each, which begins {seconds / 2:g} s after the last line. " \
-        f"CPU is in percent of one core.\n\n{table(head, rows)}"
+            "CPU added"]
+    return Result(f"One run of {seconds} s each, which starts {seconds / 2:g} s after the last line. "
+                  f"CPU is in percent of one core.\n\n{table(head, rows)}")
 
 
 # ---- soak
@@ -148,15 +145,15 @@ def sample(chain: Chain, server: WebServer, begun: float) -> Json:
             "shipped": chain.appended("web"), "counted": sum(chain.totals.values())}
 
 
-def run_soak(options: argparse.Namespace, path: str, facts: Json) -> None:
-    """Writes one JSON object a line: `facts`, the samples as they are taken, and the outcome.
+def run_soak(options: argparse.Namespace, path: str) -> None:
+    """Writes one JSON object a line: the rate, the samples as they are taken, and the outcome.
     A failure keeps the cluster's folder."""
     cluster = RunningCluster(options.binary, 3)
     chain = Chain(cluster)
     server = WebServer(chain.logs, options.rate, rotate_s=30, keep=10, products=200)
     failure = ""
     with open(path, "w", encoding="utf-8", buffering=1) as samples:
-        print(json.dumps(facts | {"rate": options.rate}), file=samples)
+        print(json.dumps({"rate": options.rate}), file=samples)
         try:
             cluster.start(3)
             chain.start(KEEP)
@@ -180,7 +177,6 @@ def run_soak(options: argparse.Namespace, path: str, facts: Json) -> None:
 
 class Soak:
     """The file of run_soak(), which may be unfinished."""
-    TITLE = "Memory and disk over time"
 
     def __init__(self, path: str) -> None:
         with open(path, encoding="utf-8") as file:
@@ -208,13 +204,11 @@ class Soak:
     def peak_rows(self) -> Iterator[list[str]]:
         third = self.minutes / 3
         for resource in ("memory", "disk"):
-            for role, points in self.series(resource).items():
-                before = max((size for at, size in points if third < at <= 2 * third), default=0)
-                last = max(size for at, size in points if at > 2 * third)
-                check(before > 0, f"the middle third has no sample of {resource} for {role}")
-                change = last / before - 1
-                yield [f"{resource}, {role}", number(before), number(last), f"{change * 100:+.1f} %",
-                       reached(abs(change) <= PEAK_CHANGE)]
+            points = self.series(resource)["together"]
+            before = max((size for at, size in points if third < at <= 2 * third), default=0)
+            last = max(size for at, size in points if at > 2 * third)
+            check(before > 0, "the middle third has no sample")
+            yield [resource, number(before), number(last), f"{(last / before - 1) * 100:+.1f} %"]
 
     def ending(self) -> str:
         if self.outcome.get("exact"):
@@ -224,16 +218,23 @@ class Soak:
         return "**The run was interrupted, so its totals were not checked.**"
 
     def text(self) -> str:
-        last, loads = self.samples[-1], [each["load"] for each in self.samples]
-        lag = max((each["logged"] - each["shipped"] for each in self.samples if each["shipped"] is not None), default=0)
-        shortened = "" if round(self.minutes, 1) >= SOAK_MINUTES else f" **The target asks for {SOAK_MINUTES} minutes.**"
-        head = ["peak, MB", "middle third", "last third", "change", f"within {PEAK_CHANGE * 100:g} %"]
-        return f"""One run of {self.minutes:.1f} minutes at {last["logged"] / last["seconds"]:,.0f} lines/s, from rotating logs \
-through a shipper and two jobs (`test/live_chain.py`), with `--keep {KEEP}` on all streams.{shortened}
-{len(self.samples)} samples; the load was {min(loads):.1f} to {max(loads):.1f}, and the shipper at most {max(lag, 0):,} lines \
-behind. The nodes' disk includes their logs and those of the tasks.
-{self.ending()}
+        rate = self.samples[-1]["logged"] / self.samples[-1]["seconds"]
+        return f"One run of {self.minutes:.1f} minutes at {rate:,.0f} lines/s, from rotating logs through a shipper and two " \
+            f"jobs, with `--keep {KEEP}` on all streams. {self.ending()}\n\n" + \
+            str(table(["peak of all processes, MB", "middle third", "last third", "change"], self.peak_rows()))
 
-{table(head, list(self.peak_rows()))}
 
-""" + "\n".join(f"![{chart.title}](plots/{name})" for name, chart in self.charts().items())
+def soak(options: argparse.Namespace) -> Result:
+    """Memory and disk over time"""
+    directory = Path(options.folder, "results")
+    directory.mkdir(parents=True, exist_ok=True)
+    path = options.samples or str(directory / "soak.jsonl")
+    if not options.samples:
+        say(f"bench: the samples go to {path}; if the run is interrupted, --samples reports them")
+        run_soak(options, path)
+    run = Soak(path)
+    for name, chart in run.charts().items():
+        (directory / name).write_text(chart.svg(), encoding="utf-8")
+    check(options.samples or run.outcome.get("exact"), run.ending())
+    series = {resource: [size for _, size in run.series(resource)["together"]] for resource in ("memory", "disk")}
+    return Result(run.text(), labeled("MB over time", series))

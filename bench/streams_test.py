@@ -12,7 +12,6 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from stream_usage import Soak  # noqa: E402
-from streams import TITLES, obstacle, write_section  # noqa: E402
 
 
 class Report(unittest.TestCase):
@@ -29,27 +28,9 @@ class Report(unittest.TestCase):
         self.path.write_text("".join(json.dumps(each) + "\n" for each in [{"rate": 10_000}, *samples]) + ending)
         return Soak(str(self.path))
 
-    def test_a_row_replaces_only_its_own_section(self) -> None:
-        self.path.write_text(f"# Before\n\n## {TITLES[0]}\n\nother\n\n# After\n")
-        for title, text in ((TITLES[3], "soak"), (TITLES[0], "old"), (TITLES[0], "new")):
-            write_section(str(self.path), f"## {title}\n\n{text}\n")
-        text = self.path.read_text()
-        self.assertTrue(text.startswith(f"# Before\n\n## {TITLES[0]}\n\nother\n\n# After\n\n# Streams\n"))
-        self.assertTrue(text.endswith(f"checked.\n\n## {TITLES[0]}\n\nnew\n\n## {TITLES[3]}\n\nsoak\n"))
-
-    def test_only_the_default_workload_of_a_clean_commit_is_published(self) -> None:
-        good = {"default": True, "commit": "abc", "quiet": True}
-        self.assertFalse(obstacle(good, needs_quiet=True))
-        self.assertFalse(obstacle(good | {"quiet": False}, needs_quiet=False))
-        self.assertTrue(obstacle(good | {"quiet": False}, needs_quiet=True))
-        self.assertTrue(obstacle(good | {"default": False}, needs_quiet=False))
-        self.assertTrue(obstacle(good | {"commit": "abc-dirty"}, needs_quiet=False))
-
     def test_the_soak_compares_the_peaks_of_its_last_two_thirds(self) -> None:
         rows = {row[0]: row[1:] for row in self.soak('{"exact": true, "lines": 1, "restarts": 0}\n').peak_rows()}
-        self.assertEqual(rows["memory, nodes"], ["30.0", "45.0", "+50.0 %", "**no**"])
-        self.assertEqual(rows["memory, together"], ["330", "345", "+4.5 %", "yes"])
-        self.assertEqual(rows["disk, nodes"], ["1,000", "1,000", "+0.0 %", "yes"])
+        self.assertEqual(rows, {"memory": ["330", "345", "+4.5 %"], "disk": ["1,000", "1,000", "+0.0 %"]})
 
     def test_a_soak_that_was_killed_within_a_line_is_reported_as_interrupted(self) -> None:
         text = self.soak('{"seconds": 27').text()

@@ -1,179 +1,177 @@
-"""The rows that compare how fast whole jobs run: A1-A3, B1, B2, C1, T1."""
+"""The parts of bench/run that time whole jobs on text."""
+from __future__ import annotations
+
+import argparse
+import contextlib
 import os
 import shlex
 import shutil
+import subprocess
 import sys
-from dataclasses import replace
+from collections.abc import Iterator
+from pathlib import Path
+from statistics import median
 
 import engines
-from contest import Contestant, Row, run_once
-from inputs import MEGABYTE, lines_in, words_in
-from tables import table_row
+from contest import Contestant, race
+from inputs import MEGABYTE, Texts
+from job_times import RunningCluster, scratch
+from parts import Result
+from place import Place, output_of
+from report import flattened, labeled, side_by_side, standings
 
-COUNT_WORDS = '{ for (i = 1; i <= NF; i++) n[$i]++ } END { for (word in n) print word "\\t" n[word] }'
 REPLACE = ["sed", "s/the/THE/g"]
-LEAST_S, COPIES = 1.2, (1, 10, 50)  # how long a run of C1 should take, and what input it may get for that
-FEW_MB = 200  # with more than this the goals are those of performance at a gigabyte
-GOALS = {  # by row and peer: for a small input, for a large one; {step, goal} of its time divided by ours
-    "A1": ({"duckdb": (2, 4), "polars": (None, 4), "pyspark": (None, 50), "flink": (None, 50)},
-           {"duckdb": (None, 2.4), "polars": (None, 2.4), "pyspark": (None, 20), "flink": (None, 20)}),
-    "A2-W1": ({"grep": (1, 3), "rg": (None, 1), "pyspark": (None, 50), "flink": (None, 50)},
-              {"grep": (1, 3), "rg": (None, 1)}),
-    "A2-W1t": ({"grep": (3, 5), "duckdb": (None, 5), "polars": (None, 5), "pyspark": (None, 50), "flink": (None, 50)},
-               {"grep": (3, 5), "duckdb": (None, 5), "polars": (None, 2), "flink": (None, 10)}),
-    "A3": ({"grep": (None, 3), "pyspark": (None, 50), "flink": (None, 50)}, {}),
-}
-FILTERS = {"W1": ["-i", "science"], "W1t": ["the"]}
+BATCH_PEERS = ("duckdb", "polars")
+ALL_PEERS = (*BATCH_PEERS, "pyspark", "flink")
+# Copies of the 100 MB text. They are chosen so that a JVM spends about a fifth of its time on starting, or less.
+COUNT_COPIES, FILTER_COPIES = 10, 50
 
 
-class Rows:
-    """Makes a row when it is asked for, so that inputs are made only for what runs."""
+def embedded(place: Place, stages: str, text: str, state: bool = False, source: str = "file", sink: str = "file") -> Contestant:
+    output, flags = "scratch/rainstorm", ["--state", "./scratch/state"] if state else []
+    argv = [place.binary, "run", "-q", *flags, f"{source}:{text} | {stages} > {sink}:{output}"]
+    return Contestant("RainStorm, `--state`" if state else "RainStorm", [argv], output, leaves=["scratch/state"])
 
-    def __init__(self, place, texts):
-        self.place = place
-        self.texts = texts
 
-    def engine(self, stages, text, name="RainStorm", output="scratch/rainstorm", state=False, **targets):
-        options = ["--state", f"./{output}.state"] if state else []
-        argv = [self.place.binary, "run", "-q", *options, f"file:{text} | {stages} > file:{output}"]
-        return Contestant(name, [argv], output, leaves=[f"{output}.state"] if state else [], **targets)
+def pipe(name: str, *pipeline: list[str]) -> Contestant:
+    return Contestant(name, list(pipeline), "scratch/pipe", to_stdout=True, is_peer=True)
 
-    def pipe(self, name, *pipeline, **targets):
-        output = f"scratch/{name.replace(' ', '').replace('|', '-')}"
-        return Contestant(name, list(pipeline), output, to_stdout=True, **targets)
 
-    def goals(self, id, text):
-        """{peer: {step, goal}}"""
-        goals = GOALS[id][self.is_large(text)]
-        return {peer: {"step": step, "goal": goal} for peer, (step, goal) in goals.items()}
+@contextlib.contextmanager
+def on_cluster(place: Place, stages: str, text: str) -> Iterator[Contestant]:
+    """The same job with three tasks for each stage, reading and writing HyDFS."""
+    job = f"hydfs:text | 3x {stages.replace('| ', '| 3x ')} > hydfs:output"
+    with RunningCluster(place.path(place.binary), 3) as cluster:
+        def fetch() -> None:
+            cluster.run("fs", "get", "-q", "output", place.path("scratch/cluster"))
+            cluster.run("fs", "rm", "-q", "output")
 
-    def is_large(self, text):
-        return os.path.getsize(self.place.path(text)) > FEW_MB * MEGABYTE
+        subprocess.run(cluster.argv("fs", "put", "-q", place.path(text), "text"), check=True)
+        os.sync()
+        yield Contestant("RainStorm, 3 nodes", [cluster.argv("submit", "-q", job)], "scratch/cluster", fetch=fetch)
 
-    def title(self, what, text):
-        return f"{what}, {os.path.getsize(self.place.path(text)) / MEGABYTE:.0f} MB"
 
-    def peers(self, arguments, text, answer, goals=None):
-        """The other engines, as far as they are there."""
-        return engines.contestants(self.place, self.texts, arguments, text, answer, goals or {})
+@contextlib.contextmanager
+def workspace(options: argparse.Namespace, packages: tuple[str, ...] = ()) -> Iterator[tuple[Place, Texts]]:
+    with scratch(options) as place:
+        place.build_bounds()
+        if not options.short:
+            engines.install(place, packages)
+        place.engines = engines.find(place, packages)
+        texts = Texts(place, options.mb or (8 if options.short else 100))
+        try:
+            yield place, texts
+        finally:
+            texts.clean()
 
-    def bound(self, name, argv, answer, output="", goal=None):
-        if self.place.has_bound(argv[0]):
-            yield Contestant(name, [[f"bin/{argv[0]}", *argv[1:]]], output, answer=answer, goal=goal)
 
-    def bytes_of(self, text):
-        return os.path.getsize(self.place.path(text)) / 1e9
+def rounds_of(options: argparse.Namespace, default: int) -> int:
+    return int(options.rounds or (1 if options.short else default))
 
-    def word_count(self, text):
-        contestants = [self.engine("words | count", text)]
-        if not self.is_large(text):
-            contestants.append(self.pipe("mawk", ["mawk", COUNT_WORDS, text], answer="sorted"))
-        contestants += self.peers(["count"], text, "sorted", self.goals("A1", text))
-        contestants += self.bound("bound: two-thread word count", ["count", text, "scratch/bound"], "sorted",
-                                  "scratch/bound", 0.5)
-        words = words_in(self.place.path(text)) / 1e6
-        return Row("A1", self.title("word count (W3)", text), words, "M words/s", contestants, goal_rate=50)
 
-    def filtered(self, id, text, task, bound_goal):
-        words, goals = FILTERS[task], self.goals(id, text)
-        contestants = [self.engine(f"grep {' '.join(words)} | replace the THE", text),
-                       self.pipe("grep | sed", ["grep", "-a", *words, text], REPLACE, **goals.get("grep", {}))]
-        if shutil.which("rg"):
-            rg = ["rg", "-j2", "-a", "--no-unicode", *words, text]
-            contestants.append(self.pipe("ripgrep | sed", rg, REPLACE, **goals.get("rg", {})))
-        fold = ["fold"] if "-i" in words else []
-        contestants += self.peers(["filter", words[-1], *fold], text, "bytes", goals)
-        extra = fold or ["copy"]
-        contestants += self.bound(f"bound: two-thread scan{'' if fold else ' and copy'}",
-                                  ["scan", text, words[-1], *extra], "lines", goal=bound_goal)
-        return contestants
+def described(texts: Texts, text: str, copies: int = 1) -> str:
+    size = f"{os.path.getsize(texts.place.path(text)) / MEGABYTE:,.0f} MB of {texts.kind}"
+    return size if copies == 1 else f"{size} ({copies} copies of {texts.base_mb} MB)"
 
-    def selective(self, text):
-        return Row("A2-W1", self.title("filter and replace, selective (W1)", text), self.bytes_of(text), "GB/s",
-                   self.filtered("A2-W1", text, "W1", 0.6))
 
-    def dense(self, text):
-        return Row("A2-W1t", self.title("filter and replace, dense (W1t)", text), self.bytes_of(text), "GB/s",
-                   self.filtered("A2-W1t", text, "W1t", 0.4), goal_rate=1)
+def compared(method: str, seconds: dict[str, list[float]], contestants: list[Contestant], missing: list[str]) -> Result:
+    peers = [contestant.name for contestant in contestants if contestant.is_peer]
+    return Result(f"{method}\n\n{standings(seconds, peers)}", labeled("s", seconds), missing)
 
-    def filter_count(self, text):
-        goals = self.goals("A3", text)
-        contestants = [self.engine("grep -i science | words | count", text),
-                       self.pipe("grep | mawk", ["grep", "-a", "-i", "science", text], ["mawk", COUNT_WORDS],
-                                 answer="sorted", **goals.get("grep", {}))]
-        contestants += self.peers(["filter-count", "science", "fold"], text, "sorted", goals)
-        contestants.append(self.engine("grep -i science | replace the THE", text, "RainStorm's A2-W1", "scratch/a2",
-                                       answer="nothing", goal=0.8))
-        return Row("A3", self.title("filter and count (W2)", text), self.bytes_of(text), "GB/s", contestants)
 
-    def stage(self, name, title, argv, state, goal, rate=None):
-        """A program as a stage against the same program between two pipes."""
-        text = self.texts.base()
-        contestants = [self.engine(shlex.join(argv), text, state=state),
-                       self.pipe("bare pipe", ["cat", text], argv, ["cat"], goal=goal)]
-        form, end = ("batch by batch, --state", "-state") if state else ("one process", "")
-        lines = lines_in(self.place.path(text)) / 1e6
-        return Row(name + end, f"{title}, {form}", lines, "M lines/s", contestants, goal_rate=rate)
+def ripgrep(text: str, *pattern: str) -> list[Contestant]:
+    if not shutil.which("rg"):
+        return []
+    return [pipe(f"ripgrep {output_of('rg', '--version').split()[1]} | sed", ["rg", "-j2", "-a", "--no-unicode", *pattern, text],
+                 REPLACE)]
 
-    def c_program(self, state):
-        return self.stage("B1-c", "unmodified C program (sed)", REPLACE, state, 0.85 if state else 0.95)
 
-    def awk_program(self, state):
-        argv = ["mawk", "{ print NF, $1 }"]
-        return self.stage("B1-awk", "unmodified awk program (mawk)", argv, state, 0.85 if state else 0.95)
+def missing_filters(place: Place, packages: tuple[str, ...]) -> list[str]:
+    return list(engines.missing(place, packages)) + ([] if shutil.which("rg") else ["ripgrep"])
 
-    def line_loop(self, state):
-        argv = [sys.executable, self.place.source("programs", "upper.py")]
-        return self.stage("B2-upper", "Python line loop", argv, state, 0.9, rate=0.5)
 
-    def tokenizer(self, state):
-        argv = [sys.executable, self.place.source("programs", "words.py")]
-        return self.stage("B2-words", "Python tokenizer", argv, state, 0.9)
+def start(options: argparse.Namespace) -> Result:
+    """Start-up time: a filter on one line"""
+    stages, text = "grep -i science | replace the THE", "scratch/line/line"
+    with workspace(options, ALL_PEERS) as (place, _):
+        os.makedirs(place.path(os.path.dirname(text)), exist_ok=True)
+        Path(place.path(text)).write_text("the science of starting\n")
+        peers = list(engines.contestants(place, ["filter", "science", "fold"], text, os.path.dirname(text)))
+        for peer in peers:
+            peer.warms_up = True
+        with on_cluster(place, stages, text) as cluster:
+            contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True), cluster,
+                           *ripgrep(text, "-i", "science"), *peers]
+            seconds = race(place, contestants, rounds_of(options, 3), text)
+        return compared(f"`{stages}` on one line. Here Spark and Flink have a warm-up too.", seconds, contestants,
+                        missing_filters(place, ALL_PEERS))
 
-    def enough_copies(self, stages):
-        for copies in COPIES[:-1]:
-            probe = self.engine(stages, self.texts.copies(copies))
-            if min(run_once(self.place, probe).seconds for _ in range(3)) >= LEAST_S:
-                return copies
-        return COPIES[-1]
 
-    def price(self, id, title, stages, keyed, judged=True):
-        """C1: the same plan with and without a state, on an input on which the plain run takes a second."""
-        targets = {"goal": 1 / 1.03, "step": 1 / 1.1} if judged else {}
-        plain = self.engine(stages, self.texts.base(), "without --state", "scratch/plain",
-                            answer="sorted" if keyed else "bytes", **targets)
-        copies = 2 if self.place.short else self.enough_copies(stages)
-        text = self.texts.copies(copies)
-        plain.pipeline = self.engine(stages, text, output="scratch/plain").pipeline
-        contestants = [self.engine(stages, text, "with --state", state=True), plain]
-        note = "" if judged else "Reported only: each byte of the output is written twice."
-        title = f"price of exactly-once, {title}, {copies} x {self.texts.base_mb} MB"
-        return Row(id, title, self.bytes_of(text), "GB/s", contestants, note=note, is_price=True)
+def words(options: argparse.Namespace) -> Result:
+    """Word count of 1 GB"""
+    stages, copies = "words | count", 2 if options.short else COUNT_COPIES
+    with workspace(options, ALL_PEERS) as (place, texts):
+        text = texts.copies(copies)
+        with on_cluster(place, stages, text) as cluster:
+            contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True), cluster,
+                           *engines.contestants(place, ["count"], text, texts.links(copies))]
+            if place.has_bound("count"):
+                contestants.append(Contestant("hand-written C++", [["bin/count", text, "scratch/bound"]], "scratch/bound"))
+            seconds = race(place, contestants, rounds_of(options, 3), text)
+        return compared(f"`{stages}` on {described(texts, text, copies)}. The Flink job does not aggregate before its shuffle.",
+                        seconds, contestants, engines.missing(place, ALL_PEERS))
 
-    def catalogue(self):
-        """{id: how to make the row}"""
-        races = {"A1": self.word_count, "A2-W1": self.selective, "A2-W1t": self.dense, "A3": self.filter_count}
-        texts = {"": self.texts.base}
-        if not self.place.short:
-            texts |= {"-150mb": lambda: self.texts.of_megabytes(150), "-2gb": lambda: self.texts.generated(2000)}
-        rows = {}
-        for end, text in texts.items():
-            for id, make in races.items():
-                rows[id + end] = lambda make=make, text=text, id=id + end: replace(make(text()), id=id)
-        for state in (False, True):
-            end = "-state" if state else ""
-            rows |= {
-                "B1-c" + end: lambda s=state: self.c_program(s),
-                "B1-awk" + end: lambda s=state: self.awk_program(s),
-                "B2-upper" + end: lambda s=state: self.line_loop(s),
-                "B2-words" + end: lambda s=state: self.tokenizer(s),
-            }
-        return rows | {
-            "C1-A1": lambda: self.price("C1-A1", "word count", "words | count", True),
-            "C1-A2-W1t": lambda: self.price("C1-A2-W1t", "W1t", "grep the | replace the THE", False),
-            "C1-copy": lambda: self.price("C1-copy", "copy all", "identity", False, judged=False),
-            "C1-A2-W1": lambda: self.price("C1-A2-W1", "W1", "grep -i science | replace the THE", False),
-            "C1-A3": lambda: self.price("C1-A3", "W2", "grep -i science | words | count", True),
-            "T1": lambda: table_row("T1", self.place, self.texts, excel=False),
-            "T1-excel": lambda: table_row("T1-excel", self.place, self.texts, excel=True),
-        }
+
+def selective(options: argparse.Namespace) -> Result:
+    """Selective filter on 5 GB"""
+    stages, copies = "grep -i science | replace the THE", 2 if options.short else FILTER_COPIES
+    with workspace(options, ALL_PEERS) as (place, texts):
+        text = texts.copies(copies)
+        with on_cluster(place, stages, text) as cluster:
+            contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True), cluster,
+                           *ripgrep(text, "-i", "science"), pipe("grep | sed", ["grep", "-a", "-i", "science", text], REPLACE),
+                           *engines.contestants(place, ["filter", "science", "fold"], text, texts.links(copies))]
+            if place.has_bound("scan"):
+                contestants.append(Contestant("hand-written C++, search only", [["bin/scan", text, "science", "fold"]],
+                                              answer="lines"))
+            seconds = race(place, contestants, rounds_of(options, 3), text)
+        return compared(f"`{stages}` on {described(texts, text, copies)}. Fewer than 1 % of the lines match.", seconds,
+                        contestants, missing_filters(place, ALL_PEERS))
+
+
+def dense(options: argparse.Namespace) -> Result:
+    """Dense filter on 1 GB"""
+    stages, copies = "grep the | replace the THE", 2 if options.short else COUNT_COPIES
+    with workspace(options, BATCH_PEERS) as (place, texts):
+        text = texts.copies(copies)
+        contestants = [embedded(place, stages, text), *ripgrep(text, "the"), *engines.contestants(place, ["filter", "the"], text)]
+        for contestant in contestants:
+            contestant.answer = "bytes"  # All of them keep the order, and sorting this much output would be slow.
+        seconds = race(place, contestants, rounds_of(options, 3), text)
+        return compared(f"`{stages}` on {described(texts, text, copies)}. Spark and Flink are omitted because their start "
+                        "would dominate.", seconds, contestants, missing_filters(place, BATCH_PEERS))
+
+
+def state(options: argparse.Namespace) -> Result:
+    """Cost of --state for a word count of 150 MB"""
+    with workspace(options) as (place, texts):
+        text = texts.base() if options.short or options.mb else texts.of_megabytes(150)
+        contestants = [embedded(place, "words | count", text, state=durable) for durable in (False, True)]
+        seconds = race(place, contestants, rounds_of(options, 15), text)
+        plain, durable = (median(times) for times in seconds.values())
+        return compared(f"`words | count` on {described(texts, text)}. `--state` changes the time by "
+                        f"{100 * (durable / plain - 1):+.0f} %.", seconds, contestants, [])
+
+
+def programs(options: argparse.Namespace) -> Result:
+    """External programs as stages, compared with a shell pipe"""
+    with workspace(options) as (place, texts):
+        text, races = texts.base(), {}
+        for name, argv in (("sed", REPLACE), ("mawk", ["mawk", "{ print NF, $1 }"]),
+                           ("Python", [sys.executable, place.source("programs", "upper.py")])):
+            contestants = [*(embedded(place, shlex.join(argv), text, state=durable) for durable in (False, True)),
+                           pipe("shell pipe", ["cat", text], argv, ["cat"])]
+            for contestant in contestants:
+                contestant.answer = "bytes"
+            races[name] = race(place, contestants, rounds_of(options, 3), text)
+        return Result(f"{described(texts, text)}.\n\n{side_by_side(races)}", flattened("s", races))
