@@ -79,7 +79,7 @@ StatusOr<std::string> state_root(const Console& console) {
   const std::string home = console.environment("HOME").value_or("");
   if (home.starts_with('/')) return io::absolute_path(home + "/.local/state/rainstorm", "/");
   return make_error(ErrorId::kUsage, "cannot locate named states: neither XDG_STATE_HOME nor HOME is an absolute path",
-                    {{"next", "set HOME, or give the state as a directory: ./NAME"}});
+                    {{"next", "set HOME, or specify a directory: --state ./NAME"}});
 }
 
 StatusOr<std::string> state_folder(const Console& console, std::string_view name) {
