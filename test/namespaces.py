@@ -4,7 +4,6 @@ hang on a switch that lives in a namespace too, so nothing touches the host's ne
 from __future__ import annotations
 
 import contextlib
-import glob
 import json
 import os
 import re
@@ -130,18 +129,6 @@ class Machine:
 
     def unblock(self) -> None:
         self.network.configure("nft 'add table inet faults; delete table inet faults'")
-
-    def cpu_seconds(self) -> float:
-        """Of all processes that run, and of the children that they have waited for."""
-        ticks = 0
-        file_system = os.path.join("/proc", str(self.system.pid), "root")  # The kernel's link to the files that this host sees.
-        for path in glob.glob(f"{file_system}/proc/[0-9]*/stat"):
-            try:
-                with open(path, encoding="utf-8") as file:
-                    ticks += sum(map(int, file.read().rsplit(")", 1)[1].split()[11:15]))
-            except (FileNotFoundError, ProcessLookupError):
-                return self.cpu_seconds()
-        return ticks / os.sysconf("SC_CLK_TCK")
 
 
 class Lab:
