@@ -140,7 +140,7 @@ TEST_F(RealGrepTest, AFileThatCannotBeReadIsNamedAndTheOthersAreSearched) {
   for (auto piece = grep.next(0); piece.kind != Kind::kEnd; piece = grep.next(0)) matches += piece.lines.matches;
   EXPECT_EQ(matches, 2u);
   EXPECT_EQ(grep.result().exit, 2);
-  EXPECT_EQ(grep.result().problem, "open b: links are not followed");
+  EXPECT_EQ(grep.result().problem, "open b: symbolic links are not followed");
 }
 
 TEST_F(RealGrepTest, ALogThatIsRotatedMeanwhileIsReadOnce) {
