@@ -46,16 +46,17 @@ struct Shape {
 };
 
 Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uint32_t> group, uint32_t tasks) {
-  const auto refused = [](std::string_view why) {
-    return make_error(ErrorId::kBadParallel, std::string(why),
-                      {{"next",
-                        "list the stages with rainstorm tasks JOB; to give a chained stage its own tasks, submit it "
-                        "with a range: 1-16x grep"}});
+  const auto refused = [](std::string_view why, const char* next = "choose another stage from rainstorm tasks JOB") {
+    return make_error(ErrorId::kBadParallel, std::string(why), {{"next", next}});
   };
-  if (tasks == 0 || tasks > kMostTasks) return refused(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"));
-  if (!group) return refused("the job has no such stage");
+  const char* const unchain =
+      "list the stages with rainstorm tasks JOB; to give a chained stage its own tasks, submit it with a range: "
+      "1-16x grep";
+  if (tasks == 0 || tasks > kMostTasks)
+    return refused(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"), "specify a number in that range");
+  if (!group) return refused("the job has no such stage", unchain);
   const TaskSpec& task = job.graph.tasks[shape.groups[*group].first];
-  if (task.kind == TaskKind::kSource) return refused("source tasks cannot be rescaled");
+  if (task.kind == TaskKind::kSource) return refused("source tasks cannot be rescaled", unchain);
   if (task.kind == TaskKind::kSink) return refused("the task that orders the output cannot be rescaled");
   const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
   if (alone != nullptr) return refused(absl::StrCat(alone, " always runs as one task"));

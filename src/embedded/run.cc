@@ -408,9 +408,10 @@ class EmbeddedRun {
   // Which lines were refused depends on it.
   Status check_same_bound() const {
     if (site_.quarantine.empty() || record_.max_line_bytes == options_.max_line_bytes) return Ok();
-    return make_error(
-        ErrorId::kJobChanged, absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
-        {{"next", "use the --max-line that it was started with, or add --fresh to discard the state and its output"}});
+    return make_error(ErrorId::kJobChanged,
+                      absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
+                      {{"next", absl::StrCat("use --max-line ", record_.max_line_bytes,
+                                             "B, or add --fresh to discard the state and its output")}});
   }
 
   Status check_foreign_output() const {

@@ -67,7 +67,7 @@ Status RunSite::check_temp_folder() const {
   return make_error(
       ErrorId::kBadValue,
       absl::StrCat("--temp-dir ", options_.temp_folder, stat.ok() ? " is not a directory" : " does not exist"),
-      {{"next", "create the directory first with mkdir -p"}});
+      {{"next", stat.ok() ? "specify a directory" : "create the directory first with mkdir -p"}});
 }
 
 // A state reads the file itself, again after a crash; a compressed one is read so in any case.
@@ -154,6 +154,9 @@ Status RunSite::look_at_folder(const std::string& path) const {
   const std::string folder = io::folder_of(path);
   StatusOr<io::FileStat> stat = directory_.stat(folder);
   if (stat.ok() && stat->type == io::FileStat::Type::kDirectory) return Ok();
+  if (stat.ok() || absl::IsFailedPrecondition(stat.status()))
+    return make_error(ErrorId::kOutputPath, absl::StrCat(folder, " is not a directory, so it cannot hold the output"),
+                      {{"next", "choose another output"}});
   return make_error(ErrorId::kOutputPath, absl::StrCat("the output directory ", folder, " does not exist"),
                     {{"next", "create the directory first with mkdir -p"}});
 }

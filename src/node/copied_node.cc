@@ -52,7 +52,8 @@ void CopyCheck::stay_out(const membership::Member& original, std::vector<io::End
   RS_CHECK(self.id.generation <= original.id.generation, "the copy does not take the original's place");
   const std::string text = membership::Duplicates::Pair{.members = {original, self}}.text() + " have the same identity";
   const Status why = make_error(ErrorId::kNodeBusy, text + ": the copy cannot join the cluster",
-                                {{"next", "stop this node, remove " + paths.folder + ", and restart the node"}});
+                                {{"next", "stop this node, remove " + paths.folder +
+                                              ", and restart the node with a name that no other node has"}});
   log_event(LogLevel::kWarn, "duplicate", {{"node", original.name}, {"detail", text}});
   RefusingApi api(paths, why);
   if (tell) tell(why);

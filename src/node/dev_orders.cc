@@ -150,8 +150,10 @@ Status detach_dev_cluster(const ClusterFolder& cluster, const std::string& progr
   if (ready) return Ok();
   if (!decided) return slow("startup of the cluster");
   constexpr size_t kMostWords = 4096;
-  return make_error(ErrorId::kDevStart, "the cluster did not start",
-                    {{"stderr", read_whole(errors, kMostWords, directory.get()).value_or("")},
-                     {"next", "check whether the disk is full, or run the command without --detach to see the error"}});
+  const std::string words = read_whole(errors, kMostWords, directory.get()).value_or("");
+  const char* const next = words.empty()
+                               ? "check whether the disk is full, or run the command without --detach to see the error"
+                               : "fix the error above, and start the cluster again";
+  return make_error(ErrorId::kDevStart, "the cluster did not start", {{"stderr", words}, {"next", next}});
 }
 }  // namespace rs

@@ -64,10 +64,11 @@ Status MemberApi::join(const std::vector<std::string>& seeds) {
                         {{"next", "rainstorm help machines"}});
     endpoints.push_back(*seed);
   }
-  return refused(host_.join(seeds.empty() ? seeds_ : endpoints), "leave first: rainstorm node leave");
+  return refused(host_.join(seeds.empty() ? seeds_ : endpoints),
+                 "leave first: rainstorm node leave, with the same --node");
 }
 
-Status MemberApi::leave() { return refused(host_.leave(), "join first: rainstorm node join"); }
+Status MemberApi::leave() { return refused(host_.leave(), "to rejoin: rainstorm node join, with the same --node"); }
 
 MemberProtocol MemberApi::protocol() {
   const membership::Protocol now = host_.view()->protocol;
@@ -76,13 +77,14 @@ MemberProtocol MemberApi::protocol() {
 
 Status MemberApi::set_protocol(const MemberProtocol& protocol) {
   const Detector detector = protocol.mode == MemberMode::kGossip ? Detector::kGossip : Detector::kPing;
-  return refused(host_.switch_protocol({detector, protocol.suspicion}), "join first: rainstorm node join");
+  return refused(host_.switch_protocol({detector, protocol.suspicion}),
+                 "join first: rainstorm node join, with the same --node");
 }
 
 Status MemberApi::set_drop(double fraction, bool all_nodes) {
   const Status set = host_.set_drop(fraction, all_nodes);
   if (set.code() == absl::StatusCode::kInvalidArgument)
     return make_error(ErrorId::kApiRequest, std::string(set.message()));
-  return refused(set, "join first, or set it for this node alone");
+  return refused(set, "join first, or omit --all to change only this node");
 }
 }  // namespace rs

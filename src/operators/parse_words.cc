@@ -14,7 +14,8 @@ Status wrong_use(const std::string& verb, std::string_view what, std::string_vie
 }
 
 Status wrong_end(const std::string& verb) {
-  return wrong_use(verb, "NUL-terminated records are not supported", "tr '\\0' '\\n' | " + verb + " ...");
+  return wrong_use(verb, "NUL-terminated records are not supported",
+                   "tr '\\0' '\\n' < FILE | rainstorm run '" + verb + " ...'");
 }
 
 bool parse_column(std::string_view text, uint32_t* column) {
@@ -30,7 +31,7 @@ StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) 
     std::optional<JsonPath> path = parse_json_path(text.substr(5));
     if (!path)
       return wrong_use(verb, "`" + std::string(text) + "` is not a valid path",
-                       verb + " json:.user, " + verb + " json:.items[0].id, '" + verb + " json:.\"a name\"'");
+                       verb + " json:.user, " + verb + " json:.items[0].id, " + verb + " 'json:.\"a name\"'");
     return FieldSpec{.kind = FieldSpec::Kind::kJson, .path = *std::move(path)};
   }
   if (!parse_column(text.substr(field.kind == FieldSpec::Kind::kAwk ? 0 : 4), &field.column))

@@ -28,8 +28,8 @@ std::string TableColumns::similar_name(const std::string& name) const {
 
 Status TableColumns::no_column(const std::string& name) const {
   const std::string near = similar_name(name);
-  std::string next =
-      near.empty() ? "use --plan to see how the table is read" : "did you mean " + names_text({near}) + "?";
+  std::string next = near.empty() ? "run the source alone with --plan to see how the table is read"
+                                  : "did you mean " + names_text({near}) + "?";
   if (is_json) next += "   (json:." + name + " is used without checking)";
   return make_error(ErrorId::kNoColumn, "unknown column `" + name + "`",
                     {{"columns", names_text(names)}, {"next", next}});

@@ -146,7 +146,8 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
-  if (!near.empty()) next = "did you mean " + std::string(near) + ":   (" + next + ")";
+  const bool listed = !near.empty() && next.find(" " + std::string(near) + ":") != std::string::npos;
+  if (listed) next = "did you mean " + std::string(near) + ":   (" + next + ")";
   return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"), next);
 }
 
@@ -232,9 +233,11 @@ Status JobParser::add_path(const Token& word, const SourceConnector& connector) 
                 "a job reads only one kind of source, and this job's source starts with `" + head + "`",
                 "run a separate job for each kind");
   if (!word.text.starts_with(head)) {
-    return fail(
-        ErrorId::kBadSource, word, "`" + word.text + "` follows the source but does not start with `" + head + "`",
-        is_verb(word.text) ? "put a `|` before it" : "quote a path that contains a space; start a stage with `|`");
+    std::string next = "quote a path that contains a space; start a stage with `|`";
+    if (connector.names == SourceConnector::Names::kSeveral) next = "start every path with " + head + "; " + next;
+    return fail(ErrorId::kBadSource, word,
+                "`" + word.text + "` follows the source but does not start with `" + head + "`",
+                is_verb(word.text) ? "put a `|` before it" : next);
   }
   PathPattern path{word.glob ? word.pattern.substr(head.size()) : word.text.substr(head.size()), word.glob};
   if (connector.names == SourceConnector::Names::kNone) {
@@ -267,6 +270,9 @@ Status JobParser::sink(TokenSpan words, size_t into) {
       RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
       continue;
     }
+    const bool lacks_path = connector != nullptr && connector->location != Location::kStandardStream &&
+                            word.text.size() == scheme.size() + 1;
+    if (lacks_path) break;  // As in `> file: out`. It is reported below.
     const bool second = more.kind == Token::Kind::kInto;
     return fail(ErrorId::kBadSink, more, second ? "a job can have only one sink" : "nothing may follow the sink",
                 second ? "remove one of them" : "put the sink last; quote a path that contains a space");

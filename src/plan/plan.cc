@@ -333,7 +333,7 @@ class Planner {
   std::string meant_instead(const std::vector<std::string>& argv) const {
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
     const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
-    return reads_stdin ? "file:" + argv[0] + " as the source, if it is a file to read" : "";
+    return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
   }
 
   // All tasks send there what they refuse. Behind a program that is one process it is another part of the job, with a

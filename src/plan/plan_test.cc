@@ -317,7 +317,7 @@ TEST(Plan, TopHasNoChanges) {
 
 TEST(Plan, WhatWasPerhapsMeant) {
   EXPECT_EQ(plan("file:a | greb x")->programs[0].meant, "did you mean the verb grep?");
-  EXPECT_EQ(plan("wiki | count")->programs[0].meant, "file:wiki as the source, if it is a file to read");
+  EXPECT_EQ(plan("wiki | count")->programs[0].meant, "if it is a file to read, use file:wiki as the source");
   EXPECT_EQ(plan("file:a | tokenize")->programs[0].meant, "");
 }
 // A state that a newer version goes on with must make the same chunks again (docs/formats/state.md): other numbers here

@@ -168,7 +168,8 @@ Status ApiClient::choose_first(const std::vector<std::string>& names) {
       ErrorId::kUnreachable, "no node in " + cluster_.path + " is responding",
       {{"nodes", listed(names)},
        {"next",
-        "start them (rainstorm node start, or rainstorm dev cluster N), or specify another directory with --cluster"}});
+        "run rainstorm node start (for a dev cluster, rainstorm dev cluster N), or specify another directory with "
+        "--cluster"}});
 }
 
 Status ApiClient::use(const std::string& name) {
@@ -237,6 +238,9 @@ Status ApiClient::told(const Status& status) const {
         {{"next", "give --node the node's name or its API port, not the port that nodes use among themselves"}});
   if (absl::IsPermissionDenied(status)) return cluster_denied(cluster_, status);
   return make_error(ErrorId::kUnreachable, name_ + " cannot be reached",
-                    {{"where", reason}, {"next", "check its state from another node: rainstorm node ls --node NAME"}});
+                    {{"where", reason},
+                     {"next",
+                      "if it is stopped, run rainstorm node start on its machine (in a dev cluster, rainstorm dev "
+                      "start NAME); otherwise, choose another node with --node"}});
 }
 }  // namespace rs

@@ -22,8 +22,10 @@ StatusOr<SourceTable> recognize_in_hydfs(const JobSpec& job, ApiClient* client) 
   std::vector<TableSample> samples;
   for (const PathPattern& path : job.source.paths) {
     if (path.text.ends_with('/'))
-      return make_error(ErrorId::kBadSource, "a table cannot be read from a HyDFS directory",
-                        {{"next", "list its files: csv:hydfs:A csv:hydfs:B"}});
+      return make_error(
+          ErrorId::kBadSource, "a table cannot be read from a HyDFS directory",
+          {{"next", job.source.format == TableFormat::kCsv ? "list its files: csv:hydfs:A csv:hydfs:B"
+                                                           : "list its files: json:hydfs:A json:hydfs:B"}});
     TableSample sample{path.text};
     const auto add = [&sample](std::string_view bytes) {
       sample.text += bytes;

@@ -183,8 +183,10 @@ class Transfer {
       const StatusOr<bool> agreed = confirm("replace the local file " + target + "?");
       if (!agreed.ok() || *agreed) return agreed.status();
     }
-    return make_error(ErrorId::kOutputExists, target + " already exists and was not replaced",
-                      {{"next", "choose another local file, or use --overwrite"}});
+    return make_error(
+        ErrorId::kOutputExists, target + " already exists and was not replaced",
+        {{"next", command_.no_clobber ? "choose another local file, or use --overwrite instead of --no-clobber"
+                                      : "choose another local file, or use --overwrite"}});
   }
 
   Status get() {

@@ -114,7 +114,7 @@ class DlqCommand {
 
   Status damaged(uint64_t number, const char* what) const {
     return make_error(ErrorId::kQuarantineDamaged, absl::StrCat("line ", number, " of ", name_, " ", what),
-                      {{"next", "rainstorm explain RS3212"}});
+                      {{"next", "restore that line, or remove it if it was added by hand"}});
   }
 
   // The lines that the command names; if it names none, those that wait.
@@ -222,7 +222,8 @@ class DlqCommand {
                                            : " belongs to a job that is no longer known";
     return make_error(ErrorId::kReplayRefused, absl::StrCat("line ", entry.number, why),
                       {{"next", absl::StrCat("rainstorm dlq replay ", name_, " ", entry.number,
-                                             " --through 'STAGE | ...'; or drop it")}});
+                                             " --through 'STAGE | ...' prints the result without appending it to the "
+                                             "output; rainstorm dlq drop discards the line")}});
   }
 
   // The job's stages from this one on; 0: those of --through.

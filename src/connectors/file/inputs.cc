@@ -75,7 +75,8 @@ class Expansion {
 Status Expansion::add(const std::string& path, const io::FileStat& stat) {
   const auto without_size = [&](const char* what) {
     return make_error(ErrorId::kInputKind, quote_word(path) + what,
-                      {{"next", "omit the source and pipe it in: cat " + quote_word(path) + " | rainstorm run '...'"}});
+                      {{"next", "omit the source (for a table, use csv:- or json:-) and pipe it in: cat " +
+                                    quote_word(path) + " | rainstorm run '...'"}});
   };
   if (stat.type != Type::kRegular) return without_size(" is a pipe or a device, not a regular file");
   auto file = files_.open(path, io::OpenMode::kRead);
@@ -103,9 +104,12 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
 Status Expansion::file(const std::string& path) {
   const auto stat = files_.stat(path);
   if (!stat.ok()) return unread(stat.status(), path);
-  if (stat->type == Type::kDirectory)
-    return make_error(ErrorId::kInputKind, quote_word(path) + " is a directory",
-                      {{"next", "use dir:" + quote_word(path)}});
+  if (stat->type == Type::kDirectory) {
+    const std::string all = quote_word(path) + (path.ends_with('/') ? "*" : "/*");
+    const std::string next =
+        follows_ ? "use tail:" + all : "use dir:" + quote_word(path) + "; for tables, csv:" + all + " or json:" + all;
+    return make_error(ErrorId::kInputKind, quote_word(path) + " is a directory", {{"next", next}});
+  }
   return add(path, *stat);
 }
 

@@ -22,8 +22,9 @@ Status first_fatal(const std::vector<PeerProblem>& problems, const std::string& 
           "copy the file `key` from that machine's cluster directory again, and specify the node's port, not the API "
           "port";
     if (problem.kind == PeerProblem::Kind::kPort)
-      next = absl::StrCat("check the address, and allow traffic between the machines on TCP and UDP ",
-                          config.listen.port, ", and TCP ", config.first_task_port, "-", config.last_task_port);
+      next = absl::StrCat("check the address (use the node's port, not the API port), ",
+                          "and allow traffic between the machines on TCP and UDP ", config.listen.port, ", and TCP ",
+                          config.first_task_port, "-", config.last_task_port);
     return make_error(problem.error(), prefix + problem.text, {{"next", next}});
   }
   return Ok();

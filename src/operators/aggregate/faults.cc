@@ -24,6 +24,8 @@ Status not_a_number(std::string_view text, NumberFault fault, std::string_view l
   const char* next = "filter out such lines first with grep -v; the source csv:FILE skips a header automatically";
   if (of_table)
     next = "filter out such rows (where COLUMN!=TEXT), fix them (replace), or set decimal=point or decimal=comma";
+  if (text.empty() && !line.empty() && line.find('\t') == line.npos)  // Only top rejects a missing number.
+    next = "top ranks lines by the number after their last tab: aggregate first (count | top 10), or use sort -rn";
   if (text.substr(0, text.size() - 1).find('\r') != text.npos)
     next = "the input seems to use CR line endings; convert it: tr '\\r' '\\n' < FILE | rainstorm run '...'";
   if (fault == NumberFault::kAmbiguous) next = "specify it: csv:FILE decimal=point, or decimal=comma";

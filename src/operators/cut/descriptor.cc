@@ -94,7 +94,7 @@ StatusOr<ParsedVerb> parse_cut(const VerbCall& call) {
     return wrong_use("cut", std::string("-") + options.without_value + " requires a value", kForm);
   if (!options.operands.empty())
     return wrong_use("cut", "it reads from the previous stage, not from the file `" + options.operands.front() + "`",
-                     kForm);
+                     "file:PATH | cut -d, -f1,3");
   Cut cut;
   int lists = 0;
   bool delimited = false;

@@ -101,7 +101,7 @@ StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
   Options options = read_options(argv.subspan(1), "aivFEGwxe:");
   if (options.unknown == "-z" || options.unknown.starts_with("--null-")) return wrong_end("grep");
   if (options.unknown == "-r" || options.unknown == "-R" || options.unknown.ends_with("recursive"))
-    return wrong_use("grep", "it reads from the previous stage, not from a directory", "grep -i science");
+    return wrong_use("grep", "it reads from the previous stage, not from a directory", "dir:PATH | grep -i science");
   if (!options.unknown.empty()) return run_grep("grep " + options.unknown + " is not built in");
   if (options.without_value) return wrong_use("grep", "-e requires a pattern", "grep -i science");
   std::vector<std::string> texts;

@@ -70,7 +70,7 @@ StatusOr<ParsedVerb> parse_replace_pattern(const std::string& text, const std::s
   if ((text + replacement).find('\n') != std::string::npos)
     return wrong_use("replace", "the pattern and the replacement cannot contain a newline", kForm);
   const std::optional<Pattern> pattern = parse_pattern(text, Syntax::kExtended, false);
-  if (!pattern) RS_RETURN_IF_ERROR(check_pattern("replace", text, Dialect::kSedExtended, "replace without -E"));
+  if (!pattern) RS_RETURN_IF_ERROR(check_pattern("replace", text, Dialect::kSedExtended, "replace (omit -E)"));
   ReplacePattern replace;
   // The C library has answers of its own where word borders are replaced at or anchors repeated, and sed reads
   // escapes inside of brackets.

@@ -106,9 +106,10 @@ class ReadRowsOperator final : public Operator {
         absl::StrCat(only_checks_ ? "after replace or sed, " : "", "a row has ", cells, cells == 1 ? " cell" : " cells",
                      ", but the table has ", names_.size(), names_.size() == 1 ? " column" : " columns"),
         {{"tuple", shown_line(row)},
-         {"next",
-          absl::StrCat(cells > names_.size() ? "quote cells that contain the separator; " : "",
-                       "accept such rows with csv:FILE ragged=true, or set them aside with --on-error quarantine")}});
+         {"next", only_checks_ ? "change the replacement so that it does not add or remove an unquoted separator"
+                               : absl::StrCat(cells > names_.size() ? "quote cells that contain the separator; " : "",
+                                              "accept such rows with csv:FILE ragged=true, or set them aside with "
+                                              "--on-error quarantine")}});
   }
 
   const std::vector<std::string> names_;

@@ -59,9 +59,10 @@ class ColumnResolver {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? find_verb(name) : nullptr;
     if (!has_columns_) {
       if (lost_at_.empty() || verb == nullptr || !verb->takes_columns() || parse_verb(stage.argv).ok()) return Ok();
-      return make_error(
-          ErrorId::kNoColumn, "`" + stage.text + "`: after `" + lost_at_ + "` the columns have no names",
-          {{"next", "move it before that stage, or refer to a field of the line: csv:2, tsv:2, json:.user"}});
+      return make_error(ErrorId::kNoColumn, "`" + stage.text + "`: after `" + lost_at_ + "` the columns have no names",
+                        {{"next",
+                          "refer to a field of the line (csv:2, tsv:2, json:.user), or move it before that stage; keep "
+                          "`by` and its aggregate together, or the whole line becomes the key"}});
     }
     if (verb != nullptr && verb->parse_columns != nullptr) {
       RS_ASSIGN_OR_RETURN(resolved, verb->parse_columns({stage.argv, stage.text, former_text_rules_}, &rows_));
