@@ -22,10 +22,10 @@ StatusOr<int> read_count(const std::string& text) {
 
 std::string how_to_use(const ClusterFolder& cluster, int nodes, bool attached) {
   return count_of(static_cast<uint64_t>(nodes), "node", "nodes") + " running in " + cluster.path +
-         "\n\n  export RAINSTORM_CLUSTER=" + cluster.path +
+         "\n\nCommands to try:\n  export RAINSTORM_CLUSTER=" + cluster.path +
          "\n  rainstorm node ls\n  rainstorm node watch\n  rainstorm dev kill n1\n  rainstorm dev start n1\n" +
-         "  rainstorm grep join\n  rainstorm shell\n\n" +
-         (attached ? "Ctrl-C stops the cluster.\n" : "rainstorm dev stop stops the cluster.\n");
+         "  rainstorm status\n  rainstorm shell\n\n" +
+         (attached ? "To stop the cluster, press Ctrl-C.\n" : "To stop the cluster: rainstorm dev stop\n");
 }
 
 std::string cluster_json(const ClusterFolder& cluster, int nodes) {

@@ -41,7 +41,8 @@ rainstorm node init              set up a machine (rainstorm help machines)
                  With several nodes, join, leave, drop, logs and config need it
   --json         print JSON, one object per line
 
-A node's information about other nodes may be out of date.
+A node's information about other nodes may be out of date. REFUTATION is a
+counter that a node raises to refute a suspicion that it has failed.
 
   rainstorm node ls --cluster /tmp/ten
   rainstorm node protocol ping suspect
@@ -54,6 +55,10 @@ Shows the node, the members of its cluster, the meta store and any warnings. The
 section on files is collected from all nodes. It lists placement groups with too
 few replicas and what they are waiting for, the data left to copy, and each
 disk's free space, scrubbing progress and damaged records.
+
+A placement group is a set of files whose replicas are on the same nodes.
+Scrubbing reads the stored data in the background to detect damage. `protocol`
+and `drop` are settings of the failure detector (rainstorm help node).
 )"};
 
 inline constexpr HelpPage kConfigPage = {"config", "show the configuration of a running node",

@@ -14,6 +14,8 @@ are replaced, and each input line affects the output exactly once.
           file: dir: stdin:  local input, which is uploaded first
   stage   a verb or a program. A local program such as ./tokenize.py is
           uploaded; a name such as awk is looked up in PATH on the nodes.
+          Files named in a program's arguments are not uploaded, so write
+          ./fee.py rather than python3 fee.py.
           Programs run once per batch and must process lines independently
           4x count       four tasks
           2-16x count    two to sixteen tasks, depending on the load
@@ -59,8 +61,9 @@ JOB is a job id on a cluster (j12), or the quarantine file or state of a `run`.
 With --on-error quarantine, a job sets each bad line aside exactly once,
 continues, and exits with code 10. A line is bad if a verb rejects it, if it is
 too long (up to 16 MiB), or if a program fails on it. A batch that fails four
-times is bisected to find the bad lines. In `run` without --state, this requires
-1x PROGRAM; stages after a program without Nx use FILE.2, FILE.3 and so on.
+times is bisected to find the bad lines. In `run` without --state, give the
+program a task count (1x PROGRAM) so that it runs in batches. After a program
+without one, stages use further quarantine files, which end in .2, .3 and so on.
 
 replay runs the job's stages starting at the program that failed, and appends
 the result to the job's output exactly once. If any line fails again, nothing is
@@ -112,6 +115,7 @@ rainstorm logs JOB [-f]            print the task and leader logs in time order
   --json          print JSON, one object per line
 
 A WAITING job reports what it is waiting for, and resumes automatically.
+INCARNATION identifies one start of a task; it is not a count of restarts.
 
 top shows the jobs, their stages (stage 0 is the source), and the tasks of an
 expanded stage. BUSY, BLOCKED and IDLE show how the average task spent the last

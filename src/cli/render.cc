@@ -113,15 +113,14 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
   text += count_of(report.tuples_in, "tuple", "tuples") + " in, " + grouped(report.tuples_out) + " out";
   if (report.tuples_before > 0) text += " in total; this run";
   if (report.tuples_before > 0 && part.tuples == 0) {
-    text += report.end == RunEnd::kFinished ? " finished processing earlier input, " : " read no new input, ";
-    text += duration_text(report.seconds);
+    text += " read no new input, " + duration_text(report.seconds);
   } else {
     if (report.tuples_before > 0) text += ": " + grouped(part.tuples) + " in";
     text += ", " + duration_text(report.seconds) + ", " + count_text(part.rate) + " tuples/s, ";
     text += bytes_text(per_second(part.bytes, report.seconds)) + "/s";
   }
   for (const auto& [name, number] : {std::pair<const char*, uint64_t>{"retries", report.retries},
-                                     {"duplicates rejected", report.duplicates_rejected},
+                                     {"repeated batches discarded", report.duplicates_rejected},
                                      {"quarantined", report.quarantined}})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (report.spilled_bytes > 0) text += ", spilled to disk " + bytes_text(static_cast<double>(report.spilled_bytes));

@@ -56,7 +56,7 @@ RunReport report(RunEnd end) {
 TEST(Render, EndLine) {
   RunOptions options;
   const std::string numbers =
-      "12,345,678 tuples in, 1,234 out, 2.00 s, 6.17 M tuples/s, 500 MB/s, duplicates rejected 7\n";
+      "12,345,678 tuples in, 1,234 out, 2.00 s, 6.17 M tuples/s, 500 MB/s, repeated batches discarded 7\n";
   EXPECT_EQ(end_line(options, report(RunEnd::kFinished)), numbers);
   options.job.sink = {{"file", "x"}};
   EXPECT_EQ(end_line(options, report(RunEnd::kStopped)),
@@ -81,7 +81,7 @@ TEST(Render, EndLineSaysWhatIsOne) {
 
 TEST(Render, AResumedRunThatReadNothingHasNoRate) {
   RunReport resumed{.tuples_in = 5, .tuples_out = 2, .tuples_before = 5, .seconds = 0.056};
-  EXPECT_EQ(end_line({}, resumed), "5 tuples in, 2 out in total; this run finished processing earlier input, 56 ms\n");
+  EXPECT_EQ(end_line({}, resumed), "5 tuples in, 2 out in total; this run read no new input, 56 ms\n");
   resumed.end = RunEnd::kStopped;
   EXPECT_TRUE(end_line({}, resumed).ends_with("; this run read no new input, 56 ms\n"));
 }
@@ -94,7 +94,7 @@ TEST(Render, AResumedRunTellsItsOwnPart) {
   resumed.seconds = 0.056037;
   EXPECT_EQ(end_line(options, resumed),
             "12,345,678 tuples in, 1,234 out in total; this run: 600 in, 56 ms, 10.7 k tuples/s, "
-            "17.8 MB/s, duplicates rejected 7\n");
+            "17.8 MB/s, repeated batches discarded 7\n");
   const std::string json = end_json(options, resumed);
   EXPECT_NE(json.find(R"("tuples_in":12345678,)"), std::string::npos) << json;
   EXPECT_NE(json.find(R"("seconds":0.056,"rate":10707.)"), std::string::npos) << json;

@@ -168,8 +168,9 @@ Status BorderCheck::refusal() const {
   return make_error(
       ErrorId::kBeyondLine,
       absl::StrCat("`", program_.stage, "` depends on more than one line, so it cannot run in batches"),
-      {{"why", absl::StrCat("it was given the same ", count_newlines(sample_), " lines at once and in ", pieces_.size(),
-                            " batches, and line ", count_newlines(whole.substr(0, at)) + 1, " of its output differs")},
+      {{"why", absl::StrCat("it was given the same ", count_newlines(sample_), " lines whole and then cut into ",
+                            pieces_.size(), " batches, and line ", count_newlines(whole.substr(0, at)) + 1,
+                            " of its output differs")},
        {"whole", excerpt_at(whole, at)},
        {"cut", excerpt_at(cut, at)},
        {"next",

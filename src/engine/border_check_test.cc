@@ -64,7 +64,7 @@ class BorderCheckTest : public testing::Test {
 TEST_F(BorderCheckTest, TheRefusalShowsTheFirstDifference) {
   const ErrorDetails details = report_of(check("a\nb\n", counts_)).details;
   EXPECT_EQ(details.at(0).second,
-            "it was given the same 2 lines at once and in 2 batches, and line 2 of its output differs");
+            "it was given the same 2 lines whole and then cut into 2 batches, and line 2 of its output differs");
   EXPECT_EQ(details.at(1).second, "2");
   EXPECT_EQ(details.at(2).second, "1");
 }

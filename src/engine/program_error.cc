@@ -15,6 +15,15 @@ std::string quoted(const std::string& stage) {
   const char quote = stage.find('"') == std::string::npos ? '"' : '`';
   return absl::StrCat("stage ", std::string(1, quote), stage, std::string(1, quote));
 }
+
+std::string start_advice(const ProgramSpec& program, const Status& why) {
+  if (!program.meant.empty()) return program.meant;
+  if (absl::IsPermissionDenied(why))
+    return "make the file executable with chmod +x; a script also needs a first line such as #!/usr/bin/env python3";
+  if (absl::StrContains(program.argv[0], "/"))
+    return "check the path, and for a script, the interpreter in its #! line";
+  return "check the name and PATH; for a program in the current directory, write ./" + program.argv[0];
+}
 }  // namespace
 
 std::string left_unread(const ProgramSpec& program) { return quoted(program.stage) + " left part of its input unread"; }
@@ -51,11 +60,8 @@ Status program_failed(const ProgramSpec& program, const std::string& how, const 
 }
 
 Status program_not_started(const ProgramSpec& program, const Status& why) {
-  return make_error(
-      ErrorId::kProgramStart, absl::StrCat(quoted(program.stage), " could not be started: ", why.message()),
-      {{"program", absl::StrJoin(program.argv, " ")},
-       {"next", program.meant.empty()
-                    ? "use a program in PATH or a path with a slash (./prog), and make sure that it is executable"
-                    : program.meant}});
+  return make_error(ErrorId::kProgramStart,
+                    absl::StrCat(quoted(program.stage), " could not be started: ", why.message()),
+                    {{"program", absl::StrJoin(program.argv, " ")}, {"next", start_advice(program, why)}});
 }
 }  // namespace rs

@@ -243,9 +243,8 @@ TEST_F(ProgramWorkTest, AProgramThatIsNotThere) {
   struct Row {
     std::string meant, next;
   };
-  for (const Row& row :
-       {Row{"", "use a program in PATH or a path with a slash (./prog), and make sure that it is executable"},
-        Row{"did you mean the verb grep?", "did you mean the verb grep?"}}) {
+  for (const Row& row : {Row{"", "check the name and PATH; for a program in the current directory, write ./none"},
+                         Row{"did you mean the verb grep?", "did you mean the verb grep?"}}) {
     program({"none", "-x"});
     spec_.program->meant = row.meant;
     give(1, 0, "a\n");

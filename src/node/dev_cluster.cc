@@ -1,6 +1,7 @@
 #include "node/dev_cluster.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -22,6 +23,21 @@ constexpr int kLastWordsNaps = 50;
 
 std::string start_file(const ClusterFolder& cluster, const std::string& name) {
   return cluster.node(name).folder + "/start";
+}
+
+// Nodes run with --json, so they report errors in JSON. Any other output is returned unchanged.
+std::string error_as_text(const std::string& output) {
+  const nlohmann::json report = nlohmann::json::parse(output, nullptr, false);
+  if (!report.is_object() || !report.contains("error") || !report["error"].is_object()) return output;
+  const nlohmann::json& error = report["error"];
+  std::string text = absl::StrCat("error[", error.value("code", ""), "]: ", error.value("message", ""));
+  if (error.contains("details")) {
+    for (const auto& detail : error["details"].items())
+      if (detail.value().is_string())
+        absl::StrAppend(&text, "\n", detail.key(), ": ", detail.value().get<std::string>());
+  }
+  const std::string hint = error.value("hint", "");
+  return hint.empty() ? text : text + "\n" + hint;
 }
 }  // namespace
 
@@ -132,7 +148,7 @@ Status DevCluster::await_ready(Running* node) {
     const bool over = !got.ok() || got->kind == io::ReadResult::Kind::kEof || clock_->now_ns() > end_ns;
     if (over) {
       for (int i = 0; i < kLastWordsNaps && !node->child->exit().exited; ++i) io::nap_ns(kNapNs);
-      const std::string words = node->child->stderr_tail();
+      const std::string words = error_as_text(node->child->stderr_tail());
       node->child.reset();
       return make_error(
           ErrorId::kDevStart, absl::StrCat("node ", node->node.name, " did not start"),

@@ -90,7 +90,10 @@ Status order_dev_node(const ClusterFolder& cluster, const std::string& name, Dev
   const std::string lock = cluster.node(name).lock;
   const Status ordered = io::order_holder(lock, process_order(order), {"node", "run"});
   if (absl::IsFailedPrecondition(ordered)) return wrong_process(ordered, "node " + name + " of this cluster");
-  if (ordered.code() == absl::StatusCode::kNotFound) return wrong_state(name, "is not running");
+  if (absl::IsNotFound(ordered)) {
+    const bool exists = io::real_directory()->stat(cluster.node(name).folder).ok();
+    return wrong_state(name, exists ? "is not running" : "does not exist");
+  }
   RS_RETURN_IF_ERROR(ordered);
   if (order != DevOrder::kKill || eventually([&] { return !held(lock); })) return Ok();
   return slow("shutdown of " + name);

@@ -256,8 +256,9 @@ class Planner {
     if (own_key) spec = spec->with_key(key_);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
+      const char* const clash = job_.source.unbounded() ? "but this source never ends" : "so it cannot emit changes";
       return make_error(
-          ErrorId::kOptionClash, name + " produces its result only at the end of the input, so it cannot emit changes",
+          ErrorId::kOptionClash, name + " produces its result only at the end of the input, " + clash,
           {{"next", absl::StrCat("remove ", name, ", or ",
                                  job_.source.unbounded() ? bounded_input_advice() : "omit --emit changes")}});
     }
@@ -287,10 +288,12 @@ class Planner {
 
   // How to run a program that needs all of its input in one process.
   std::string whole_input_advice(const std::string& program) const {
-    const std::string how = cluster_ ? "pipe the result into the program: rainstorm submit '...' | " + program
-                                     : std::string("omit --state and Nx, so that one process reads the whole input");
-    if (!job_.source.unbounded()) return "use an equivalent verb (count, distinct, top), or " + how;
-    return absl::StrCat("use an equivalent verb (count, distinct), or ", bounded_input_advice(), " and ", how);
+    const std::string how =
+        cluster_
+            ? "pipe the result into the program: rainstorm submit '...' | " + program
+            : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
+    if (!job_.source.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
+    return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(), " and ", how);
   }
 
   Status program(const StageSpec& stage, const std::vector<std::string>& argv, const StandIn* stand_in) {
@@ -506,6 +509,10 @@ StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& fil
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options) {
   RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
+  const std::string& output = job.sink.path;
+  if (job.sink.scheme == "hydfs" && (output.starts_with(".streams/") || output.starts_with(".stream-data/")))
+    return make_error(ErrorId::kFileName, "the name " + output + " is reserved for streams",
+                      {{"next", "write to the stream instead: > stream:NAME"}});
   const PlanOptions common{.cores = options.tasks,
                            .state = true,
                            .emit_changes = options.emit_changes || options.classic,

@@ -230,7 +230,7 @@ TEST(Plan, ErrorsSayWhatToWriteInstead) {
   const Row rows[] = {
       {"file:a | sort > file:o", kState, ErrorId::kBeyondLine, "`sort` depends on more than one line",
        "one process reads the whole"},
-      {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and Nx"},
+      {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and any task count"},
       {"tail:a | count | top 1",
        {},
        ErrorId::kOptionClash,

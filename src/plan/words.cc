@@ -101,8 +101,12 @@ Status Splitter::into() {
     return error_at(ErrorId::kShellSyntax, line_, at_, "`>>` outside quotes: appending to an output is not supported",
                     "use > file:PATH; the file appears when the job is complete");
   const bool touches = !tokens_.empty() && tokens_.back().kind == Token::Kind::kWord && tokens_.back().end == at_;
-  if (touches && !tokens_.back().quoted &&
-      std::all_of(tokens_.back().text.begin(), tokens_.back().text.end(), [](char c) { return c >= '0' && c <= '9'; }))
+  const bool numbered =
+      touches && !tokens_.back().quoted && tokens_.back().text.find_first_not_of("0123456789") == std::string::npos;
+  if (numbered && in_comparison())
+    return error_at(ErrorId::kShellSyntax, line_, at_, "`>` outside quotes is not a comparison",
+                    "put a condition that contains > in quotes: where \"3 > 1000\"");
+  if (numbered)
     return error_at(
         ErrorId::kShellSyntax, line_, tokens_.back().begin, "a numbered file descriptor cannot be redirected",
         "remove it: a program's stderr is shown and logged; if the number is an argument, put a space after it");

@@ -57,7 +57,9 @@ Uuid journal_id(const Uuid& stream, uint64_t number) {
 }
 
 Status missing_stream(const std::string& name) {
-  return make_error(ErrorId::kStreamMissing, "stream " + name + " does not exist",
-                    {{"name", name}, {"next", "run `rainstorm stream ls` to list the streams"}});
+  return make_error(
+      ErrorId::kStreamMissing, "stream " + name + " does not exist",
+      {{"name", name},
+       {"next", "check the name with `rainstorm stream ls`, or run `rainstorm stream create " + name + "`"}});
 }
 }  // namespace rs::streams

@@ -99,9 +99,8 @@ StatusOr<Words> modern_multiappend(const Words& words, const std::function<bool(
 std::string whole_command(const std::string& word) {
   if (word == kRainStorm) return "rainstorm shell -c 'RainStorm ...'";
   Words words = modern_words({word});
-  for (const ClientForm& form : client_forms()) {
-    const bool yields = form.command == "stream" && words != Words{word};  // Its actions repeat those of fs.
-    if (!word.empty() && form.action == word && !yields) words = {std::string(form.command), word};
+  for (const ClientForm& form : client_forms()) {  // A classic name wins, then the first command with that action.
+    if (!word.empty() && form.action == word && words == Words{word}) words = {std::string(form.command), word};
   }
   if (words == Words{word}) return {};
   std::string whole = "rainstorm";

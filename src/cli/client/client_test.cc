@@ -281,6 +281,7 @@ TEST_F(ClientTest, WrongUse) {
   (*this)({"logs", "--folow"});
   EXPECT_NE(err.find("did you mean --follow?"), std::string::npos) << err;
   EXPECT_EQ(whole_command("watch"), "rainstorm node watch");
+  EXPECT_EQ(whole_command("ls"), "rainstorm fs ls");
   EXPECT_EQ(whole_command("switch"), "rainstorm node protocol");
   for (const char* word : {"run", "node", "what", ""}) EXPECT_EQ(whole_command(word), "") << word;
   for (const Words& words : {Words{"run", "node"}, Words{"node", "run"}, Words{"node", "--config", "f", "run"},

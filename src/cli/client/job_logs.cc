@@ -123,7 +123,7 @@ class JobLogs {
     if (summary->end || summary->problem.empty()) return;
     partial_ = true;
     if (!std::exchange(told_[summary->node], true) && !command_.json)
-      console_.err(summary->node + ": " + summary->problem + "; its lines are missing\n");
+      console_.err(summary->node + ": " + summary->problem + "; its log lines are not shown\n");
   }
 
   // NODE:jobs/ID/FILE:LINE

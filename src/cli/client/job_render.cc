@@ -115,7 +115,7 @@ std::string tasks_table(const Json& answer) {
   return table.size() == 1 ? "no task runs\n" : aligned(table);
 }
 
-std::string job_end_line(const Json& job) {
+std::string job_end_line(const Json& job, bool classic) {
   std::string state = text_in(job, "state");
   for (char& c : state) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
   if (state == "canceled")  // its tasks may have written more than they had reported
@@ -126,10 +126,14 @@ std::string job_end_line(const Json& job) {
   std::string text = text_in(job, "job") + " " + state + ": " + count_of(in, "tuple", "tuples") + " in, " +
                      count_in(job, "tuples_out") + " out, " + duration_text(seconds);
   if (seconds > 0) text += ", " + count_text(static_cast<double>(in) / seconds) + " tuples/s";
-  for (const auto& [name, number] : {std::pair("tasks started again", number_in(job, "retries")),
-                                     std::pair("duplicates rejected", number_in(job, "duplicates_rejected"))})
-    if (number > 0) text += std::string(", ") + name + " " + grouped(number);
+  if (const uint64_t restarts = number_in(job, "retries"); restarts > 0)
+    text += classic ? ", tasks started again " + grouped(restarts)
+                    : ", " + count_of(restarts, "task restart", "task restarts");
+  if (const uint64_t repeats = number_in(job, "duplicates_rejected"); repeats > 0)
+    text += classic ? ", duplicates rejected " + grouped(repeats)
+                    : ", " + count_of(repeats, "repeated batch", "repeated batches") + " discarded";
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
-  return missing_numbers_note(number_in(job, "missing_numbers")) + text + "; in " + output_text(job) + "\n";
+  text += classic ? "; in " : "; output: ";
+  return missing_numbers_note(number_in(job, "missing_numbers")) + text + output_text(job) + "\n";
 }
 }  // namespace rs

@@ -9,8 +9,9 @@ namespace rs {
 std::string jobs_table(const Json& answer);  // and what those that cannot go on wait for
 std::string job_text(const Json& job);       // all of it
 std::string tasks_table(const Json& answer);
-std::string job_end_line(const Json& job);  // "j12 finished: 1,234 tuples in, 56 out, ..."
-std::string output_text(const Json& job);   // With its scheme: "hydfs:out", "stream:errors".
+// "j12 finished: 1,234 tuples in, 56 out, ...". The classic RainStorm command has its own wording.
+std::string job_end_line(const Json& job, bool classic = false);
+std::string output_text(const Json& job);  // With its scheme: "hydfs:out", "stream:errors".
 bool has_ended(const Json& job);
 
 // The reason of a job that failed: the first line is the message, and each detail begins a line: "program: ./a.py".

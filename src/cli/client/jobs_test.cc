@@ -182,7 +182,7 @@ TEST_F(JobsCommandTest, ANodeWhoseLogsAreMissingIsNamed) {
   add("hydfs:a");
   node().grep_pieces = {{GrepPiece::Kind::kNode, "n3", "", 0, "refused"}, {GrepPiece::Kind::kEnd, "", "", 0, "", 11}};
   EXPECT_EQ((*this)({"logs", "j1"}), static_cast<int>(Exit::kPartial)) << err;
-  EXPECT_EQ(err, "n3: refused; its lines are missing\n");
+  EXPECT_EQ(err, "n3: refused; its log lines are not shown\n");
 }
 
 TEST(JobRender, WhatIsMissingShowsAsNothing) {
@@ -192,8 +192,12 @@ TEST(JobRender, WhatIsMissingShowsAsNothing) {
     EXPECT_TRUE(job_text(json).starts_with("job         \n")) << job_text(json);
     EXPECT_FALSE(has_ended(json));
   }
-  EXPECT_EQ(job_end_line(read_json(R"({"job":"j1","state":"FINISHED","tuples_in":1,"retries":2,"duplicates_rejected":3,
-      "delivery":"at-least-once","output":"o"})")),
+  const Json ended = read_json(R"({"job":"j1","state":"FINISHED","tuples_in":1,"retries":2,"duplicates_rejected":3,
+      "delivery":"at-least-once","output":"o"})");
+  EXPECT_EQ(job_end_line(ended),
+            "j1 finished: 1 tuple in, 0 out, 0 ms, 2 task restarts, 3 repeated batches discarded, at-least-once; "
+            "output: hydfs:o\n");
+  EXPECT_EQ(job_end_line(ended, true),
             "j1 finished: 1 tuple in, 0 out, 0 ms, tasks started again 2, duplicates rejected 3, at-least-once; in "
             "hydfs:o\n");
 }

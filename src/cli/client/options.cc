@@ -263,6 +263,8 @@ class Parser {
   }
 
   Status unknown(const std::string& name) const {
+    if (form_.kind == Kind::kSubmit && name == "--state")
+      return usage("unknown option " + name, "omit --state: the cluster keeps the job's state");
     std::vector<std::string_view> names = {"--json", "--cluster", "--node", "--quiet"};
     names.insert(names.end(), form_.options.begin(), form_.options.end());
     const std::string near(nearest(name, names));

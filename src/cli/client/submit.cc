@@ -54,6 +54,7 @@ class Submission {
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     if (job_.source.format != TableFormat::kNone) RS_RETURN_IF_ERROR(read_table());
+    if (!command_.json && !command_.quiet && !command_.classic) warn_of_local_arguments();
     const auto shipped = ship_job(command_.words[0], job_, &table_, console_, backend_, client_, moves(), cancelled_);
     if (!shipped.ok()) return shipped.status();
     const auto submitted = submit(*shipped);
@@ -102,6 +103,21 @@ class Submission {
   }
 
   Status check() const { return check_cluster_job(job_, command_.classic, !command_.emit.empty()); }
+
+  // With `python3 fee.py`, a node would fail to find the script, or run another file of that name.
+  void warn_of_local_arguments() const {
+    for (const StageSpec& stage : job_.stages) {
+      if (stage.kind != StageSpec::Kind::kProgram) continue;
+      for (size_t i = 1; i < stage.argv.size(); ++i) {
+        const std::string& name = stage.argv[i];
+        const auto stat =
+            backend_.directory->stat(name.starts_with('/') ? name : console_.working_directory + "/" + name);
+        if (!stat.ok() || stat->type != io::FileStat::Type::kRegular) continue;
+        console_.err("warning: local file " + name + " is not uploaded, because it is only an argument of " +
+                     stage.argv[0] + "; to upload a script, make it the stage's program, as in ./script.py\n");
+      }
+    }
+  }
 
   Status read_table() {
     if (command_.detach && job_.sink.csv && !job_.sink.on_cluster())
@@ -210,14 +226,19 @@ class Submission {
     return static_cast<int>(Exit::kOk);
   }
 
-  // Who submits a job a second time has both outputs in the file, one behind the other, and is told.
+  // A job that is submitted twice appends its output twice, so the line mentions what the file already holds.
   void announce(const Json& job) {
     if (job.contains("warning")) console_.err("warning: " + text_in(job, "warning") + "\n");
     const uint64_t begin = number_in(job, "output_begin");
-    const std::string behind =
-        begin == 0 || job_.sink.csv ? "" : ", behind the " + grouped(begin) + " bytes that it has already";
-    console_.err(text_in(job, "job") + " runs, " + text_in(job, "delivery") + ", into " + output_text(job) + behind +
-                 "\n");
+    const bool appends = begin > 0 && !job_.sink.csv;
+    const std::string id = text_in(job, "job"), delivery = text_in(job, "delivery");
+    if (command_.classic) {
+      const std::string behind = appends ? ", behind the " + grouped(begin) + " bytes that it has already" : "";
+      console_.err(id + " runs, " + delivery + ", into " + output_text(job) + behind + "\n");
+    } else {
+      const std::string after = appends ? " (appending to the existing " + count_of(begin, "byte", "bytes") + ")" : "";
+      console_.err("started " + id + " (" + delivery + "); output: " + output_text(job) + after + "\n");
+    }
     if (job_.source.unbounded() && output_text(job).starts_with("hydfs:"))
       console_.err(
           "note: a file only grows, and each append permanently uses some memory on its nodes; a job that runs for "
@@ -249,7 +270,7 @@ class Submission {
     if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, job);
     tuples_in_ = number_in(*end, "tuples_in");
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
-    if (notes) console_.err(job_end_line(*end));
+    if (notes) console_.err(job_end_line(*end, command_.classic));
     if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
     if (*quarantined == 0) return static_cast<int>(Exit::kOk);
     if (notes) console_.err("quarantined " + grouped(*quarantined) + ": rainstorm dlq ls " + id + "\n");

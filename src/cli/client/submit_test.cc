@@ -57,8 +57,8 @@ TEST_F(SubmitTest, TheOutputIsShownAsItIsCommitted) {
   EXPECT_TRUE(request().exactly_once);
   EXPECT_EQ(out, "one\ntwo\n");
   EXPECT_EQ(err,
-            "j1 runs, exactly-once, into hydfs:.jobs/j1/output\n"
-            "j1 finished: 7 tuples in, 3 out, 2.00 s, 4 tuples/s; in hydfs:.jobs/j1/output\n");
+            "started j1 (exactly-once); output: hydfs:.jobs/j1/output\n"
+            "j1 finished: 7 tuples in, 3 out, 2.00 s, 4 tuples/s; output: hydfs:.jobs/j1/output\n");
 }
 
 TEST_F(SubmitTest, AnOutputThatIsNamedIsNotShown) {
@@ -86,13 +86,16 @@ TEST_F(SubmitTest, WhatStoodInTheOutputBeforeIsNotShown) {
   jobs().output = "counts";
   steps = {finish};
   EXPECT_EQ((*this)({"submit", "hydfs:a | count > hydfs:counts"}), 0) << err;
-  EXPECT_NE(err.find("runs, exactly-once, into hydfs:counts, behind the 4 bytes that it has already\n"),
+  EXPECT_NE(err.find("started j1 (exactly-once); output: hydfs:counts (appending to the existing 4 bytes)\n"),
             std::string::npos)
       << err;
   jobs().orders.clear();
   steps = {commits("new\n"), finish};
   EXPECT_EQ((*this)({"shell", "-c", "RainStorm 1 2 grep x a counts true false 0"}), 0) << err;
   EXPECT_EQ(out, "new\n");
+  EXPECT_NE(err.find("runs, exactly-once, into hydfs:counts, behind the 4 bytes that it has already\n"),
+            std::string::npos)
+      << err;
   EXPECT_TRUE(request().classic);
 }
 
@@ -171,6 +174,22 @@ TEST_F(SubmitTest, ProgramsOfThisMachineAreSentOnce) {
   EXPECT_NE(err.find("could not read program ./nothing"), std::string::npos) << err;
 }
 
+TEST_F(SubmitTest, WarnsThatAFileInTheArgumentsIsNotUploaded) {
+  local("fee.py", "");
+  EXPECT_EQ((*this)({"submit", "--detach", "hydfs:a | python3 fee.py"}), 0) << err;
+  EXPECT_TRUE(err.starts_with("warning: local file fee.py is not uploaded")) << err;
+  EXPECT_EQ((*this)({"submit", "--detach", "hydfs:a | grep fee.py | python3 other.py bin"}), 0) << err;
+  EXPECT_EQ(err.find("warning"), std::string::npos) << err;
+}
+
+TEST_F(SubmitTest, RefusesToWriteTheFilesOfStreams) {
+  for (const char* line : {"hydfs:a > hydfs:.streams/b", "hydfs:a > hydfs:.stream-data/b"}) {
+    EXPECT_EQ((*this)({"submit", line}), static_cast<int>(Exit::kUsage)) << line;
+    EXPECT_NE(err.find("error[RS1300]"), std::string::npos) << err;
+  }
+  EXPECT_TRUE(jobs().orders.empty());
+}
+
 TEST_F(SubmitTest, AFailureIsTheExitCodeAndHasItsReason) {
   steps = {[this](JobInfo* job) {
     commits("so far\n")(job);
@@ -245,6 +264,8 @@ TEST_F(SubmitTest, WhatCannotRunOnACluster) {
   }
   EXPECT_EQ((*this)({"submit", "grep", "x"}), static_cast<int>(Exit::kUsage));
   EXPECT_NE(err.find("put the whole job in single quotes"), std::string::npos) << err;
+  EXPECT_EQ((*this)({"submit", "--state", "s", "hydfs:a"}), static_cast<int>(Exit::kUsage));
+  EXPECT_NE(err.find("omit --state"), std::string::npos) << err;
   EXPECT_EQ((*this)({"submit", "--rate", "10", "hydfs:a"}), static_cast<int>(Exit::kUsage));
   for (const char* marks : {"35", "50-35", "0-0", "35-50x"})
     EXPECT_EQ((*this)({"submit", "--autoscale", marks, "hydfs:a"}), static_cast<int>(Exit::kUsage)) << marks;

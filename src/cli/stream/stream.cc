@@ -80,7 +80,8 @@ Status create_or_set(StreamSession* session, const storage::Retention& retention
   if (creates) request = storage::Create{{.name = name, .id = session->new_id()}, retention};
   RS_ASSIGN_OR_RETURN(info, session->call<storage::Info>(std::move(request)));
   report_change(*session, name, info,
-                (creates ? "created " : "changed ") + name + ": keeps " + storage::retention_text(info.retention));
+                (creates ? "created stream " : "changed stream ") + name +
+                    " (retention: " + storage::retention_text(info.retention) + ")");
   return Ok();
 }
 

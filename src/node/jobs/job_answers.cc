@@ -201,8 +201,7 @@ JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
     JobInfo& info = answer.jobs.emplace_back(job_info(*record, facts.wall_ns));
     if (has_ended(record->state)) continue;
     info.state = "WAITING";
-    info.reason =
-        absl::StrCat("a node to lead the jobs", meta_remark(facts.obstacles), "; running tasks continue meanwhile");
+    info.reason = absl::StrCat("a new leader", meta_remark(facts.obstacles), "; running tasks continue meanwhile");
     if (2 * lost.size() > facts.nodes.size())
       info.reason = absl::StrCat("more nodes; down or unreachable: ", absl::StrJoin(lost, ", "),
                                  ". Its counts are unknown until then");

@@ -17,7 +17,9 @@ using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
 Status no_job(const std::string& id) {
-  return make_error(ErrorId::kNoJob, absl::StrCat("unknown job ", id), {{"next", "list the jobs with rainstorm jobs"}});
+  const bool number = !id.empty() && id.find_first_not_of("0123456789") == std::string::npos;
+  const std::string next = number ? "did you mean j" + id + "?" : "list the jobs with rainstorm jobs";
+  return make_error(ErrorId::kNoJob, absl::StrCat("unknown job ", id), {{"next", next}});
 }
 
 class Operation final : public JobOperation {

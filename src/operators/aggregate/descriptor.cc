@@ -125,24 +125,24 @@ VerbPtr aggregate_verb(AggregateSpec spec) { return make_verb<AggregateVerb>(std
 
 OperatorDescriptor describe_aggregate() {
   using enum AggregateSpec::Fold;
-  return {
-      .verbs = {describe_fold<kCount>("count"),
-                describe_fold<kDistinct>("distinct"),
-                describe_fold<kSum>("sum"),
-                describe_fold<kAverage>("avg"),
-                describe_fold<kMin>("min"),
-                describe_fold<kMax>("max"),
-                {.name = "top",
-                 .example = {"top", "3"},
-                 .traits = AggregateSpec::kTraits,
-                 .parse = parse_top,
-                 .columns = ColumnRule::kKeeps,
-                 .parse_columns = parse_top_columns}},
-      .help = {{"count", "the number of lines for each key"},
-               {"distinct", "each key once"},
-               {"sum|avg|min|max [F]",
-                "of the number in field F (as for `by`) or in the whole\nline; exact, and avg adds six decimal places"},
-               {"top N", "the N lines with the largest number after their last\ntab, largest first"}},
-      .decoders = {decoder_of<AggregateVerb>()}};
+  return {.verbs = {describe_fold<kCount>("count"),
+                    describe_fold<kDistinct>("distinct"),
+                    describe_fold<kSum>("sum"),
+                    describe_fold<kAverage>("avg"),
+                    describe_fold<kMin>("min"),
+                    describe_fold<kMax>("max"),
+                    {.name = "top",
+                     .example = {"top", "3"},
+                     .traits = AggregateSpec::kTraits,
+                     .parse = parse_top,
+                     .columns = ColumnRule::kKeeps,
+                     .parse_columns = parse_top_columns}},
+          .help = {{"count", "the number of lines for each key"},
+                   {"distinct", "each key once"},
+                   {"sum|avg|min|max [F]",
+                    "of the number in field F (as for `by`) or in the whole\nline. Arithmetic is exact; avg has up to "
+                    "six more decimal\nplaces than its input"},
+                   {"top N", "the N lines with the largest number after their last\ntab, largest first"}},
+          .decoders = {decoder_of<AggregateVerb>()}};
 }
 }  // namespace rs

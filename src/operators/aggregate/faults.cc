@@ -21,7 +21,8 @@ Status not_a_number(std::string_view text, NumberFault fault, std::string_view l
   RS_CHECK(fault != NumberFault::kNone, "only a fault is reported");
   std::string message = "\"" + shown(text) + "\" ";
   message.append(fault_text(fault)).append(", in the line \"").append(shown(line)).append("\"");
-  const char* next = "filter out such lines first with grep -v; the source csv:FILE skips a header automatically";
+  const char* next =
+      "check the field number, or filter out such lines first with grep -v; the source csv:FILE skips a header";
   if (of_table)
     next = "filter out such rows (where COLUMN!=TEXT), fix them (replace), or set decimal=point or decimal=comma";
   if (text.empty() && !line.empty() && line.find('\t') == line.npos)  // Only top rejects a missing number.

@@ -85,7 +85,7 @@ TEST_F(FailuresTest, OutputGoesOnWhileNobodyLeads) {
   depose_leader();
   for (int second = 0; second < 10; ++second) EXPECT_TRUE(flows_within(kSecond)) << second;
   EXPECT_FALSE(cluster.leader());
-  EXPECT_EQ(waits_for(), "a node to lead the jobs (the meta store is out of space); running tasks continue meanwhile");
+  EXPECT_EQ(waits_for(), "a new leader (the meta store is out of space); running tasks continue meanwhile");
   EXPECT_EQ(ask({.kind = JobOrder::Kind::kTasks}).value().tasks.size(), 6u);
   EXPECT_EQ(error_id(ask({.kind = JobOrder::Kind::kStop, .job = "j1"}).status()), ErrorId::kNoRoomToDecide);
   cluster.meta().faults.full = false;
