@@ -45,7 +45,7 @@ void Membership::request(int64_t now_ns, const Contacts::Contact& contact) {
 
 StatusOr<std::string> Membership::answer(int64_t now_ns, std::string_view request) {
   metrics_.exchange_bytes_in += request.size();
-  if (!member_ || leaving()) return absl::UnavailableError("this node is not a member");
+  if (!member_ || leaving()) return absl::UnavailableError("this node is no member");
   allow_for_absence(now_ns);
   const std::optional<Exchange> asked = codec_.open_exchange(request);
   if (!asked || std::holds_alternative<Same>(*asked)) {

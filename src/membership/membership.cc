@@ -121,7 +121,7 @@ void Membership::refute(int64_t now_ns, Refutation claimed) {
 }
 
 Status Membership::leave(int64_t now_ns) {
-  if (presence_ == Presence::kOut || leaving()) return absl::FailedPreconditionError("this node is not a member");
+  if (presence_ == Presence::kOut || leaving()) return absl::FailedPreconditionError("this node is no member");
   presence_ = Presence::kLeaving;
   leave_ns_ = now_ns + options_.timing.leave_ns;
   contacts_.stop();
@@ -156,7 +156,7 @@ Status Membership::set_drop(int64_t, double fraction, bool whole_cluster) {
   if (!(fraction >= 0 && fraction <= 1)) return absl::InvalidArgumentError("a fraction is from 0 to 1");
   const auto drop = static_cast<DropPartsPerMillion>(std::lround(fraction * kMillion));
   if (!whole_cluster) return use_drop(drop), Ok();
-  if (presence_ != Presence::kIn) return absl::FailedPreconditionError("only a member can change all nodes");
+  if (presence_ != Presence::kIn) return absl::FailedPreconditionError("only a member can tell the cluster");
   set_cluster_drop({settings_.drop.version + 1, options_.node, drop});
   return Ok();
 }

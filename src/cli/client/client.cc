@@ -43,7 +43,7 @@ StatusOr<double> read_fraction(std::string_view text) {
   const bool whole = read.ec == std::errc() && read.ptr == digits.data() + digits.size();
   if (percent) value /= 100;
   if (whole && value >= 0 && value <= 1) return value;
-  return bad_value("drop " + std::string(text) + ": expected a fraction from 0 to 1", "drop 0.3, or drop 30%");
+  return bad_value("drop " + std::string(text) + ": no fraction", "drop 0.3, or drop 30%");
 }
 
 class Client {

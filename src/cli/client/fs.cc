@@ -85,8 +85,8 @@ class Files {
     if (error_id(found) != ErrorId::kFileMissing) return found;
     const auto code = list("/api/v1/files" + prefix(), files_table);
     if (code.ok() && rows_ == 0 && problems_ == 0)
-      return make_error(ErrorId::kFileMissing, "no file has the name or prefix " + name,
-                        {{"next", "list all files with rainstorm fs ls"}});
+      return make_error(ErrorId::kFileMissing, "no file is called " + name + ", and no name begins so",
+                        {{"next", "rainstorm fs ls shows all of them"}});
     return code;
   }
 

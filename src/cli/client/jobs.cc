@@ -100,7 +100,7 @@ class JobCommands {
     int64_t pid = 0;
     const auto read = std::from_chars(word.data(), word.data() + word.size(), pid);
     if (read.ec != std::errc() || read.ptr != word.data() + word.size() || pid < 2)
-      return make_error(ErrorId::kBadValue, "`" + word + "` is not a process id",
+      return make_error(ErrorId::kBadValue, "`" + word + "` is no process id",
                         {{"next", "rainstorm tasks shows the node and the process id of each task"}});
     const auto killed = ask_json(
         {.method = "POST", .target = "/api/v1/tasks/kill", .body = dumped({{"node", node}, {"pid", pid}})}, client_);

@@ -78,7 +78,7 @@ class Download final : public FileDownload {
     if (!reply.ok()) return end(reply.status());
     if (reply->kind != hydfs::Reply::Kind::kFiles && node_)
       return end(make_error(ErrorId::kFileMissing, absl::StrCat(order_.replica, " stores no replica of ", order_.name),
-                            {{"next", absl::StrCat("list its replicas with rainstorm fs stat ", order_.name)}}));
+                            {{"next", absl::StrCat("rainstorm fs stat ", order_.name, " shows who does")}}));
     if (reply->kind != hydfs::Reply::Kind::kFiles) return end(missing(order_.name));
     const hydfs::FileFact& fact = reply->files.front();
     file_ = fact.id;

@@ -479,7 +479,7 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
   NodeAnswer answer{.id = question.id};
   if (question.kind == NodeQuestion::Kind::kKill) {
     const std::optional<ProcessOrder> killed = children_.kill(question.pid);
-    if (!killed) answer.trouble = absl::StrCat("process ", question.pid, " is not a task on ", options_.name);
+    if (!killed) answer.trouble = absl::StrCat("process ", question.pid, " is no task on ", options_.name);
     for (const ProcessReport& process : worker_.report(known_).processes)
       if (killed && process.incarnation == killed->incarnation && process.job == killed->job)
         answer.answer.tasks.push_back(task_of(process, options_.name));
