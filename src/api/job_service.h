@@ -19,6 +19,16 @@ struct JobProgram {   // an executable that the submitter has stored in HyDFS
   uint64_t hash = 0;  // XXH3 of its content
 };
 
+struct JobFile {     // A file that the submitter has stored in HyDFS for the job's programs.
+  std::string path;  // Relative to the directory in which the programs run.
+  std::string file;
+  uint64_t hash = 0;  // XXH3 of its content
+  bool executable = false;
+};
+
+constexpr uint64_t kRetryWithoutLimit = UINT64_MAX;
+
+// When a job is resumed or updated, an option that is left at its default keeps the job's current value.
 struct JobRequest {
   std::string text;      // SOURCE | STAGE | ... > SINK, over hydfs:
   std::string typed;     // what people are shown instead: the local files that were uploaded. Empty: `text`
@@ -34,6 +44,17 @@ struct JobRequest {
   std::vector<JobProgram> programs;
   bool quarantine = false;  // Bad lines are kept aside, and the job goes on.
   uint64_t max_line_bytes = 0, batch_timeout_ms = 0, program_memory_bytes = 0, program_processes = 0;  // 0: the default
+  std::vector<JobFile> files;
+  std::string requirements;                              // The content of a pip requirements file.
+  std::vector<std::pair<std::string, std::string>> env;  // The values are secrets: they are never shown or logged.
+  std::string name;                                      // Empty: the job has only an id.
+  std::string request_id;  // Chosen by the client. Submissions with the same one start at most one job.
+  bool fresh = false;      // Replace the job that has this name.
+  bool overwrite = false;  // With `fresh`: also replace an output that is not empty.
+  // How long a failing task is retried. Unset: without limit in an endless job, and four times in a finite one.
+  std::optional<uint64_t> retry_for_ms;
+  uint64_t keep_state_ms = 0;  // How long the job can be resumed after it has failed or was stopped. 0: the default
+  bool skip_missing = false;   // Continue after input that retention has removed.
 };
 
 struct JobInfo {
@@ -54,6 +75,10 @@ struct JobInfo {
   bool endless = false;
   // Of a stream or of followed files: input that is not yet processed, and the part that retention will delete soon.
   uint64_t lag_bytes = 0, expiring_bytes = 0;
+  std::string name;
+  bool partial = false;                 // A finite job that was drained before the end of its input.
+  int64_t resumable_until_wall_ns = 0;  // Of a failed or stopped job. 0: it cannot be resumed.
+  bool changing = false;                // A rescale or an update was accepted and has not taken effect yet.
 };
 
 struct JobTask {  // a process, as people see it
@@ -83,10 +108,13 @@ struct JobOrder {
     kKill,     // SIGKILL to the process `pid` on `node`, which must be a task: kNoTask. The answer is what ran in it
     kDrain,  // `node` gives its tasks away and gets no others; without `drain` that ends. The answer is the tasks that
              // it still has. kNoNode, kCannotDrain
+    kResume,  // Continues the failed or stopped `job` with the files and options of `request`. kNoJob, kNotResumable
+    kUpdate,  // Replaces the plan of `job` with `request` between two epochs. kNoJob, kJobEnded, kUpdateRefused
+    kRemove,  // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning
   };
   Kind kind = Kind::kList;
   JobRequest request;
-  std::string job;
+  std::string job;  // An id or a name.
   bool drain = false;
   std::vector<std::pair<uint32_t, uint32_t>> sizes;  // numbers of tasks, of stages
   std::string node;
@@ -96,6 +124,10 @@ struct JobOrder {
 struct JobAnswer {
   std::vector<JobInfo> jobs;
   std::vector<JobTask> tasks;
+  // What a submission did: "started", "attached", "resumed" or "finished" (the named job had already finished).
+  std::string outcome;
+  std::vector<std::string> changes;   // What an update changes, one line each.
+  std::vector<std::string> warnings;  // For example, that an identical job is already running.
 };
 
 class JobOperation {

@@ -19,6 +19,21 @@ struct ShippedProgram {
   Uuid id;            // of that file
 };
 
+struct ShippedFile {
+  std::string path;   // Relative to the directory in which the job's programs run.
+  std::string file;   // The HyDFS file with its content.
+  uint64_t hash = 0;  // XXH3 of the content.
+  Uuid id;            // The id of that HyDFS file.
+  bool executable = false;
+};
+
+// What the job's programs find on every node.
+struct ProgramEnvironment {
+  std::vector<ShippedFile> files;
+  std::string requirements;            // The content of a pip requirements file, or empty.
+  std::vector<std::string> variables;  // The names of those passed with --env. Their values are stored elsewhere.
+};
+
 struct JobOutput {
   std::string name;    // of the HyDFS file
   Uuid file;           // made at submission; a file that somebody made anew under the name stays untouched
@@ -42,6 +57,7 @@ struct SubmittedJob {
   // The sizes of its groups of tasks (layout.h) in the layout before this one. Empty: it is the first.
   std::vector<uint32_t> former;
   std::optional<JobOutput> quarantine = {};
+  ProgramEnvironment environment = {};
 };
 constexpr std::string_view kJobFolder = ".jobs/";
 constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that were uploaded for one job each

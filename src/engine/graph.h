@@ -43,6 +43,7 @@ struct ProgramSpec {
   std::string stage;    // as the person wrote it, for errors
   std::string meant;    // what was perhaps meant, if there is no such program
   bool spills = false;  // what it writes to disks is what its memory does not hold
+  bool framed = false;  // An operator: one long-lived process that speaks the framed protocol and may have state.
 };
 
 enum class SinkMode {
@@ -94,6 +95,7 @@ struct SourcePolicy {                      // E1
   int64_t live_min_ns = 1'000'000, live_max_ns = 20'000'000;
   uint64_t split_bytes = kSplitBytes;
   uint32_t combine_splits = 32;  // pre-combining flushes after so many splits of a task (E3); see formats/state.md
+  int64_t tick_ns = 0;           // An idle job closes an empty epoch this often, so that timers fire. 0: never.
 };
 
 // Lists the paths that the names and patterns of a `tail:` source stand for at this moment.
@@ -106,6 +108,7 @@ struct SourceBinding {
   std::string config = {};              // Only the connector reads it.
   bool packed = false;                  // Some of the files are compressed, so the pacer reads all of them in order.
   bool endless = false;
+  bool skip_missing = false;  // Input that retention has removed is skipped and reported instead of failing the job.
 };
 
 struct Graph {

@@ -28,6 +28,7 @@ struct ChildSpec {
   size_t stderr_tail_bytes = 1000;  // kept for stderr_tail()
   File* stdin_file = nullptr;       // not a pipe; from where the last child that had it stopped. Borrowed by start()
   std::optional<ChildLimits> limits = {};
+  std::string working_directory = {};  // Empty: that of this process.
 };
 
 struct ChildExit {
