@@ -55,8 +55,7 @@ bool JobFaults::in_recovery() {
   return true;
 }
 
-bool JobFaults::in_change() {
-  if (!rescale()) return false;
+bool JobFaults::in_update() {
   const uint64_t step = workload_.knob("change_step").draw(&random_);
   aimed_.emplace(static_cast<ChangeStep>(step),
                  static_cast<ChangeFault>(workload_.knob("change_fault").draw(&random_)));

@@ -1,12 +1,13 @@
 #include "sim/jobs/change_steps.h"
 
 #include "node/jobs/task_stores.h"
+#include "sim/nodes/node_cluster.h"
 #include "worker/node_message.h"
 
 namespace rs::sim {
 void ChangeSteps::look(const io::MetaTable& table) {
   if (std::exchange(looked_, table.revision()) == table.revision()) return;
-  for (const io::MetaEntry& entry : table.below(kJobKeys)) see(decode_record(entry.value).value());
+  for (const io::MetaEntry& entry : table.below(kRecordKeys)) see(decode_record(entry.value).value());
 }
 
 void ChangeSteps::see(const JobRecord& record) {

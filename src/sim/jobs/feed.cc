@@ -42,6 +42,12 @@ void Feed::begin() {
   if (!std::exchange(begun_, true)) append_piece();
 }
 
+void Feed::extend(const std::string& text) {
+  RS_CHECK(is_done(), "one append at a time");
+  plan_.text += text;
+  append_piece();
+}
+
 // A piece of a file may end inside a line.
 void Feed::append_piece() {
   if (is_done()) return;

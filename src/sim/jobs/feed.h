@@ -21,7 +21,8 @@ class Feed {
   Feed(FeedPlan plan, io::SimWorld* world, StreamPort* port, Verdict* verdict);
 
   bool is_prepared() const { return prepared_; }
-  void begin();  // Later calls do nothing.
+  void begin();                          // Later calls do nothing.
+  void extend(const std::string& text);  // Appends more lines. REQUIRES: is_done().
   bool is_done() const { return begun_ && sent_ == plan_.text.size(); }
 
  private:
@@ -29,7 +30,7 @@ class Feed {
   void append(const std::string& text, const std::function<void()>& next);
   void append_piece();
 
-  const FeedPlan plan_;
+  FeedPlan plan_;
   StreamPort& port_;
   Verdict& verdict_;
   io::SimRandom random_;

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "node/file_api.h"
 #include "sim/compare.h"
+#include "sim/jobs/job_owner.h"
 #include "sim/jobs/stream_download.h"
 
 namespace rs::sim {
@@ -154,10 +155,11 @@ void JobClients::look() {
   for (auto& [id, reader] : readers_) drain_if_complete(&reader);
   const io::MetaTable& table = cluster_.meta().table();
   if (std::exchange(looked_, table.revision()) == table.revision()) return;
-  for (const io::MetaEntry& entry : table.below(kJobKeys)) see(decode_record(entry.value).value());
+  for (const io::MetaEntry& entry : table.below(kRecordKeys)) see(decode_record(entry.value).value());
 }
 
 void JobClients::see(const JobRecord& record) {
+  if (is_owned(record)) return;
   const auto [at, fresh] = readers_.try_emplace(record.id);
   Reader& reader = at->second;
   if (fresh) {
@@ -173,6 +175,7 @@ void JobClients::see(const JobRecord& record) {
     reader.node = some_node();
   }
   if (!has_ended(record.state) || std::exchange(reader.ended, true)) return;
+  reader.resumable = record.state != JobState::kFinished;
   if (reader.expected->lies && names_nondeterminism(record.reason)) {
     reader.stopped = true;
     ++lies_found_;
@@ -271,5 +274,7 @@ void JobClients::look_for_files(Reader* reader, NodeCore& core) {
   reader->listing.reset();
   reader->again_ns = world_.clock.now_ns() + kAgainNs;
   reader->done = !reader->keeps;
+  if (reader->keeps && reader->resumable)
+    requests_.push_back({reader->node, {.kind = JobOrder::Kind::kRemove, .job = reader->id}, nullptr, nullptr});
 }
 }  // namespace rs::sim

@@ -1,6 +1,6 @@
 // People who use a simulated cluster: they store inputs, submit jobs, read each output while it grows, and once more
-// when its job has finished. When nothing is left of the job but its output they are done. Whoever loses his node goes
-// to another one, and submits again: so a job may run twice, and each writes a file of its own.
+// when its job has ended. They remove a job that has failed or was stopped, and are done when only its output is left.
+// A client that loses its node submits again at another one, so a job may run twice, each time with its own output.
 #pragma once
 #include <deque>
 #include <list>
@@ -61,6 +61,7 @@ class JobClients {
     std::unique_ptr<FileDownload> download;
     std::unique_ptr<FileOperation> listing;  // of what the job keeps
     bool keeps = false, in_stream = false;
+    bool resumable = false;     // The job keeps its state until it is removed.
     std::string seen, content;  // while the job ran; by the present download
     int64_t again_ns = 0, drain_ns = 0;
   };

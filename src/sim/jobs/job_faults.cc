@@ -32,6 +32,7 @@ const std::map<std::string, JobFaults::Deed>& JobFaults::deeds() {
                                                      {"storm", &F::storm},
                                                      {"in_recovery", &F::in_recovery},
                                                      {"in_change", &F::in_change},
+                                                     {"in_update", &F::in_update},
                                                      {"lag", &F::lag},
                                                      {"cut_off", &F::cut_off},
                                                      {"estrange", &F::estrange},

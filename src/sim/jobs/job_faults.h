@@ -25,6 +25,7 @@
 //   storm          eight times within a second and a half
 //   in_recovery    just when a task has been killed
 //   in_change      and a ChangeFault hits the next change that reaches a certain ChangeStep
+//   in_update      the same without a rescale, so that it hits an update
 //
 // and so it goes with what they rely on:
 //
@@ -121,7 +122,8 @@ class JobFaults final : public TaskObserver {
   bool rescale();
   bool storm();
   bool in_recovery();
-  bool in_change();
+  bool in_change() { return rescale() && in_update(); }
+  bool in_update();
   bool lag();
   bool cut_off();
   bool estrange();

@@ -38,12 +38,12 @@ void JobWatch::check_writers() {
   const auto just_written = [&](std::string_view key) {
     return table.find(std::string(key)).value_or(io::MetaEntry()).modified == checked_;
   };
-  for (const io::MetaEntry& entry : table.below(kJobKeys)) {
+  for (const io::MetaEntry& entry : table.below(kRecordKeys)) {
     if (entry.modified != checked_) continue;
     const JobRecord record = decode_record(entry.value).value();
-    const uint64_t before = std::exchange(minted_[record.id], record.minted);
-    const bool decided = (before > 0 && record.minted > before) || record.state == JobState::kFinished;
-    if (!decided || just_written(kFaultKey)) continue;
+    const JobRecord before = std::exchange(records_[record.id], record);
+    const bool decided = (before.minted > 0 && record.minted > before.minted) || record.state == JobState::kFinished;
+    if (!decided || has_ended(before.state) || just_written(kFaultKey)) continue;  // Any node may resume a job.
     const std::optional<io::MetaEntry> key = table.find(std::string(kLeaderKey));
     if (!key || !just_written(io::meta_session_key(jobs_client_of(uuid_of(key->value)))))
       verdict_.breach(Invariant::kLeaderDecides, absl::StrCat(record.id, " at revision ", checked_.value));
@@ -127,7 +127,7 @@ void JobWatch::leaves(const TaskLife& life, const Status& why) {
   ++counts_["tasks that failed"];
   if (is_lying(life.begun_with().text) && error_id(why) == ErrorId::kNondeterminism) return;
   if (may_be_overtaken(life.begun_with().text) && error_id(why) == ErrorId::kStreamExpired) return;
-  if (is_current(life))
+  if (is_current(life) && !may_fail(life.begun_with(), why))
     verdict_.breach(absl::IsDataLoss(why) ? Invariant::kNoLoss : Invariant::kReason,
                     absl::StrCat("process ", life.number().value, " of ", life.job(), ": ", why.ToString()));
 }

@@ -1,6 +1,7 @@
 // Watches the task processes of all jobs at their networks: invariants 5, 6, 7, 10 and 11, as far as they can be seen
 // there.
 #pragma once
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -24,6 +25,8 @@ class JobWatch final : public TaskObserver {
   void check_writers();                         // of the records, after each event
   bool is_current(const TaskLife& life) const;  // the job's record names it
   const std::map<std::string, uint64_t>& counts() const { return counts_; }
+  // Returns true for a further reason for which a task of this job may exit.
+  std::function<bool(const JobRecord&, const Status&)> may_fail = [](const JobRecord&, const Status&) { return false; };
 
  private:
   struct Job {
@@ -53,7 +56,7 @@ class JobWatch final : public TaskObserver {
   std::map<std::pair<std::string, uint32_t>, Job> jobs_;  // by layout
   std::map<std::pair<std::string, Incarnation>, Process> processes_;
   std::map<std::string, uint64_t> counts_;
-  std::map<std::string, uint64_t> minted_;  // by job
+  std::map<std::string, JobRecord> records_;  // By job, as last checked.
   io::Revision checked_;
 };
 }  // namespace rs::sim

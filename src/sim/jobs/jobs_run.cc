@@ -9,6 +9,7 @@
 #include "sim/faulty_operators.h"
 #include "sim/jobs/job_clients.h"
 #include "sim/jobs/job_faults.h"
+#include "sim/jobs/job_owner.h"
 #include "sim/jobs/job_watch.h"
 
 namespace rs::sim {
@@ -37,10 +38,12 @@ class JobsRun {
     if (!run(kFormsNs, [this] { return formed() && clients_.stored(); }) && !over())
       verdict_.breach(Invariant::kEnds, "the cluster does not form");
     prepare_feeds();
+    prepare_owner();
     if (over()) return outcome();
     const auto weather_ns = static_cast<int64_t>(knob("weather_s")) * kSecond;
     for (RandomJob& job : jobs_)
       clients_.submit(std::move(job), static_cast<int64_t>(knobs_.below(static_cast<uint64_t>(weather_ns / 2))));
+    if (owner_) owner_->begin();
     make_weather();
     faults_.begin(weather_ns);
     run(weather_ns, [] { return false; });
@@ -51,7 +54,7 @@ class JobsRun {
       verdict_.breach(Invariant::kConverges, "a node does not list all as alive");
     if (!run(kEndsNs, [this] { return all_ended(); }) && !over())
       verdict_.breach(Invariant::kEnds,
-                      absl::StrCat(clients_.waits_for(), "; ", cluster_.tasks().living().size(), " tasks are left"));
+                      absl::StrCat(waits_for(), "; ", cluster_.tasks().living().size(), " tasks are left"));
     finished_ = !over();
     return outcome();
   }
@@ -66,6 +69,7 @@ class JobsRun {
     out.counts["jobs that never end"] = feeds_.size();
     out.counts["jobs that retention overtook"] = clients_.overtaken();
     out.counts["lines quarantined"] = clients_.quarantined();
+    if (owner_) out.counts.insert(owner_->counts().begin(), owner_->counts().end());
     return out;
   }
   Verdict& verdict() { return verdict_; }
@@ -105,7 +109,8 @@ class JobsRun {
     cluster_.meta().faults.late = static_cast<double>(knob("meta_late")) / 100;
   }
 
-  bool all_ended() { return cluster_.tasks().living().empty() && clients_.waits_for().empty(); }
+  std::string waits_for() const { return clients_.waits_for() + (owner_ ? owner_->waits_for() : ""); }
+  bool all_ended() { return cluster_.tasks().living().empty() && waits_for().empty(); }
 
   bool all_alive() {
     const auto alive = [](const ClusterNode& node) { return node.state == ClusterNode::State::kAlive; };
@@ -189,6 +194,16 @@ class JobsRun {
       verdict_.breach(Invariant::kEnds, "the inputs can't be created");
   }
 
+  void prepare_owner() {
+    if (workload_.knob("owners").high == 0 || over()) return;
+    JobOwner& owner = owner_.emplace(workload_, &world_, &cluster_, &verdict_);
+    watch_.may_fail = [&owner](const JobRecord& job, const Status& why) {
+      return is_owned(job) && owner.may_fail(why);
+    };
+    if (!run(kFormsNs, [&owner] { return owner.is_prepared(); }) && !over())
+      verdict_.breach(Invariant::kEnds, "the inputs can't be created");
+  }
+
   const Weather workload_;
   io::SimWorld world_;
   io::SimRandom knobs_;
@@ -201,6 +216,7 @@ class JobsRun {
   std::map<size_t, FeedPlan> feed_plans_;  // By the job's index.
   std::optional<StreamPort> port_;
   std::deque<Feed> feeds_;
+  std::optional<JobOwner> owner_;
   bool finished_ = false;
 
   // true: it came about in time.
@@ -215,6 +231,7 @@ class JobsRun {
       if (world_.clock.now_ns() < next_look_ns) continue;
       next_look_ns = world_.clock.now_ns() + kLookNs;
       clients_.look();
+      if (owner_) owner_->look();
       if (until()) return true;
     }
     return false;

@@ -32,6 +32,16 @@ const WeatherTable& table() {
           {"breaks", {0, 3}},      // of 1,000 pieces of a stream
           {"delay_us", {100, 3000}},
           {"meta_late", {0, 5}},  // percent that arrive long after their time
+          // With `owners` = 1, a JobOwner runs one more job. It also uses `lines`, `seconds`, `live` and `outage_ms`.
+          {"owners", {0, 0}},
+          {"stops", {0, 0}},
+          {"updates", {0, 0}},
+          {"outages", {0, 0}},          // Of the database that its programs need.
+          {"operators", {0, 0}},        // Percent of the jobs that end in an operator with state.
+          {"bad_lines", {0, 0}},        // Percent whose input has a bad line.
+          {"brief_retention", {0, 0}},  // Percent of the endless ones whose stream keeps too little.
+          {"drains", {0, 0}},           // Percent of the finite ones that are drained early.
+          {"abandons", {0, 0}},         // Percent whose state is removed or expires while they are being resumed.
       },
       JobFaults::names()};
   return kTable;

@@ -3,11 +3,14 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "sim/nodes/node_life.h"
 
 namespace rs::sim {
+constexpr std::string_view kRecordKeys = "jobs/j";  // The keys below kJobKeys that hold a JobRecord begin with this.
+
 class NodeCluster {
  public:
   explicit NodeCluster(io::SimWorld* world);

@@ -52,6 +52,28 @@ class ObservedNetwork final : public io::Network {
   const TaskLife& life_;
   const std::vector<TaskObserver*>& observers_;
 };
+
+// A simulated program cannot open a file, so an argument `@NAME` is replaced by the content of that file in its
+// working directory.
+class ChildrenWithFiles final : public io::Children {
+ public:
+  ChildrenWithFiles(io::Children* children, const io::SimDisk* disk) : children_(*children), disk_(*disk) {}
+
+  StatusOr<std::unique_ptr<io::Child>> start(const io::ChildSpec& spec) override {
+    io::ChildSpec expanded = spec;
+    for (std::string& argument : expanded.argv) {
+      if (!argument.starts_with('@')) continue;
+      const std::string path = absl::StrCat(spec.working_directory, "/", argument.substr(1));
+      if (!disk_.exists(path)) return absl::NotFoundError(path + " does not exist");
+      argument = disk_.contents(path);
+    }
+    return children_.start(expanded);
+  }
+
+ private:
+  io::Children& children_;
+  const io::SimDisk& disk_;
+};
 }  // namespace
 
 // ------------------------------------------------------------------------------------------------ a process
@@ -64,15 +86,15 @@ TaskLife::TaskLife(io::SimWire* wire, io::HostId host, const SubmittedJob& job, 
       number_(start.process),
       incarnation_(start.incarnation),
       ended_(std::move(ended)),
-      process_(wire->world().boot()) {
+      process_(wire->world().boot()),
+      children_(std::make_unique<ChildrenWithFiles>(process_.children.get(), &wire->world().disk)) {
   io::NetworkOptions options = task_network(job, start);
   options.wake = [this] { process_.runner->wake(this); };
   network_ = std::make_unique<ObservedNetwork>(wire->attach(host, process_.id, std::move(options), &process_.random),
                                                wire->world().processes, *this, observers);
   RS_CHECK(network_->listen(start.listen).ok(), "each incarnation has an endpoint of its own");
   StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(
-      start,
-      {&wire->world().clock, &process_.random, network_.get(), process_.children.get(), io::pid_of(process_.id)});
+      start, {&wire->world().clock, &process_.random, network_.get(), children_.get(), io::pid_of(process_.id)});
   RS_CHECK(task.ok(), "a node starts what the record names");
   task_ = *std::move(task);
   process_.runner->start(this, absl::StrCat("task ", job_, ".", incarnation_.value));

@@ -48,6 +48,7 @@ class TaskLife final : public io::Loop {
   const Incarnation incarnation_;
   const std::function<void()> ended_;
   io::SimProcess process_;
+  const std::unique_ptr<io::Children> children_;
   std::unique_ptr<io::Network> network_;
   std::unique_ptr<TaskProcess> task_;
 };
