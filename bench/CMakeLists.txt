@@ -31,6 +31,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_streams_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/streams.py --short -k latency,backlog,silence,soak
           --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_python_short TIMEOUT 300 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/python_operators.py --short --binary $<TARGET_FILE:rainstorm>
+          --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_short TIMEOUT 300 LABEL bench ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/run --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_queries_short TIMEOUT 300 LABEL bench LONG ALONE

@@ -16,18 +16,20 @@ class PythonEngine:
     name: str
     package: str
     script: str
-    is_streaming: bool = False  # It runs in a JVM, reads a directory of files and writes checkpoints.
+    is_streaming: bool = False  # It reads a directory of files, writes checkpoints, and has no warm-up.
+    distribution: str = ""      # Its name on PyPI, if that differs from the package's.
 
     def python(self):
         return f"peers/{self.package}/bin/python"
 
     def install(self):
         return (f"{sys.executable} -m venv peers/{self.package} && "
-                f"{self.python()} -m pip install -q {self.package}")
+                f"{self.python()} -m pip install -q {self.distribution or self.package}")
 
     def version(self, place):
         return output_of(place.path(self.python()), "-c",
-                         f"import {self.package}, importlib.metadata as m; print(m.version('{self.package}'))")
+                         f"import {self.package}, importlib.metadata as m; "
+                         f"print(m.version('{self.distribution or self.package}'))")
 
     def argv(self, place, arguments):
         return [self.python(), place.source("peers", self.script), *arguments]
@@ -59,6 +61,8 @@ ENGINES = [
     PythonEngine("Polars", "polars", "polars_lazy.py"),
     PythonEngine("Spark", "pyspark", "spark_stream.py", is_streaming=True),
     FlinkEngine(),
+    PythonEngine("Bytewax", "bytewax", "bytewax_dataflow.py", is_streaming=True),
+    PythonEngine("PyFlink", "pyflink", "pyflink_stream.py", is_streaming=True, distribution="apache-flink"),
 ]
 
 

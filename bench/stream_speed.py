@@ -142,12 +142,8 @@ def nats_ends(url: str, new_name: Callable[[], str], filters: bool) -> Iterator[
             producer.request(f"$JS.API.STREAM.DELETE.{name}", b"")
 
 
-def delays_ms(ends: Ends, lines: list[bytes], rate: int, filters: bool) -> list[float]:
-    """Line i is due at i / rate, whether or not the producer can send it then. Its delay counts from that moment."""
-    append, pieces = ends
-    passing = [i for i, line in enumerate(lines) if not filters or PASSES in line]
-    wanted = b"".join(lines[i] for i in passing)
-    received = in_thread(lambda: receive(pieces, len(wanted)))
+def produce(append: Append, lines: list[bytes], rate: int) -> float:
+    """Appends the lines as they become due, and returns the time at which the first one was."""
     begun, sent = time.monotonic(), 0
     while sent < len(lines):
         now = time.monotonic()
@@ -156,6 +152,16 @@ def delays_ms(ends: Ends, lines: list[bytes], rate: int, filters: bool) -> list[
             append(b"".join(lines[sent:due]))
         sent = due
         time.sleep(max(0, now + TICK_S - time.monotonic()))
+    return begun
+
+
+def delays_ms(ends: Ends, lines: list[bytes], rate: int, filters: bool) -> list[float]:
+    """Line i is due at i / rate, whether or not the producer can send it then. Its delay counts from that moment."""
+    append, pieces = ends
+    passing = [i for i, line in enumerate(lines) if not filters or PASSES in line]
+    wanted = b"".join(lines[i] for i in passing)
+    received = in_thread(lambda: receive(pieces, len(wanted)))
+    begun = produce(append, lines, rate)
     arrivals = received.result()
     check(b"".join(piece for _, piece in arrivals) == wanted, "the output is wrong")
     piece_ends = list(itertools.accumulate(len(piece) for _, piece in arrivals))

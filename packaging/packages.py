@@ -98,6 +98,8 @@ def pack_wheel(tree: Path, folder: Path) -> Path:
     tag, info = "py3-none-manylinux2014_x86_64", f"{NAME}.dist-info"
     package, program = folder / f"{NAME}-{tag}.whl", f"{NAME}.data/scripts/rainstorm"
     files = {f"{NAME}.data/data/share/{name}": path.read_bytes() for name, path in files_of(tree / "share").items()}
+    files |= {f"rainstorm/{path.name}": path.read_bytes() for path in sorted((ROOT / "python/rainstorm").iterdir())
+              if path.suffix in (".py", ".typed")}
     files[program] = (tree / "bin/rainstorm").read_bytes()
     files[f"{info}/METADATA"] = METADATA.encode()
     files[f"{info}/WHEEL"] = f"Wheel-Version: 1.0\nGenerator: rainstorm\nRoot-Is-Purelib: false\nTag: {tag}\n".encode()

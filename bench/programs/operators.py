@@ -1,0 +1,31 @@
+#!/usr/bin/env python3
+"""The operators of python_operators.py: operators.py map|count|mark."""
+import sys
+
+from rainstorm import Batch, Context, Output, operator, run
+
+
+@operator
+def upper(batch: Batch, ctx: Context[None]) -> Output:
+    for line in batch.lines:
+        yield line.upper()
+
+
+@operator
+def count(batch: Batch, ctx: Context[int]) -> Output:
+    state = ctx.state
+    for key in batch.keys:
+        state[key] = total = state.get(key, 0) + 1
+        yield f"{key}\t{total}"
+
+
+@operator
+def mark(batch: Batch, ctx: Context[int]) -> Output:
+    """Counts by key, but emits the line itself, so that the benchmark can tell when each one arrives."""
+    for key, line in batch:
+        ctx.state[key] = ctx.state.get(key, 0) + 1
+        yield line.upper()
+
+
+if __name__ == "__main__":
+    run({"map": upper, "count": count, "mark": mark}[sys.argv[1]])

@@ -1,0 +1,137 @@
+#!/usr/bin/env python3
+"""Compares Python operators with Bytewax, PyFlink and a plain loop, and measures their latency (about seven minutes).
+
+The first run also installs Bytewax and PyFlink, which needs Java. --short installs nothing, but uses them if they are there.
+"""
+from __future__ import annotations
+
+import argparse
+import collections
+import itertools
+import os
+import shlex
+import sys
+from pathlib import Path
+from statistics import median
+
+sys.dont_write_bytecode = True
+import engines  # noqa: E402
+from contest import Contestant, race  # noqa: E402
+from job_times import RunningCluster, scratch  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT, Place, say  # noqa: E402
+from live_chain import AccessLog  # noqa: E402
+from real_cluster import check  # noqa: E402
+from report import flattened, number, percentile, spread, table  # noqa: E402
+from stream_speed import WARM_UP_S, follower, in_thread, poster, produce, receive  # noqa: E402
+from throughput import embedded  # noqa: E402
+
+PEERS = ("bytewax", "pyflink")
+OPERATORS = [sys.executable, os.path.join(ROOT, "bench", "programs", "operators.py")]
+LINES, SHORT_LINES = 2_000_000, 20_000
+RATE, SHORT_RATE = 10_000, 1000
+ROUNDS = 3
+
+
+def write_input(place: Place, name: str, lines: int) -> int:
+    """Writes the same lines to NAME.log and, in two halves for the peers, to NAME/. Returns the number of distinct keys."""
+    log, keys = AccessLog("shop", products=10_000), set()
+    os.makedirs(place.path(name))
+    with open(place.path(f"{name}.log"), "wb") as whole:
+        for part in ("part1", "part2"):
+            half = log.lines(lines // 2)
+            keys |= {line.split(None, 7)[6] for line in half}
+            Path(place.path(name, part)).write_bytes(b"".join(half))
+            whole.writelines(half)
+    os.sync()
+    return len(keys)
+
+
+def contestants(place: Place, task: str, name: str) -> list[Contestant]:
+    ours = []
+    for tasks, label in ((2, "RainStorm, 2 tasks"), (1, "RainStorm, 1 task")):
+        stages = f"{'by 7 | ' if task == 'count' else ''}{tasks}x {shlex.join([*OPERATORS, task])}"
+        ours.append(embedded(place, stages, f"{name}.log", state=True))
+        ours[-1].name = label
+    loop = [sys.executable, place.source("programs", "loops.py"), task, f"{name}.log", "scratch/loop"]
+    everyone = [*ours, Contestant("plain loop, no recovery", [loop], "scratch/loop"), *engines.contestants(place, [task], "", name)]
+    for contestant in everyone:
+        contestant.warms_up = False
+    return everyone
+
+
+def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
+    lines, rounds = (SHORT_LINES, 1) if options.short else (LINES, ROUNDS)
+    with scratch(options) as place:
+        if not options.short:
+            engines.install(place, PEERS)
+        place.engines = engines.find(place, PEERS)
+        write_input(place, "scratch/tiny", 2)
+        keys = write_input(place, "scratch/input", lines)
+        size = os.path.getsize(place.path("scratch/input.log"))
+        starts = race(place, contestants(place, task, "scratch/tiny"), rounds, "scratch/tiny.log")
+        seconds = race(place, contestants(place, task, "scratch/input"), rounds, "scratch/input.log")
+        missing = engines.missing(place, PEERS)
+    # On a short input, noise can exceed the work.
+    working = {name: max(median(seconds[name]) - median(starts[name]), 0.001) for name in seconds}
+    ours = next(iter(working.values()))
+    rows = [[name, str(rounds), spread(seconds[name]), spread(starts[name]), number(lines / working[name]),
+             number(working[name] / ours)] for name in seconds]
+    return Result(f"{work.format(keys=keys)} The input is {lines:,} lines of an access log ({size / 1e6:.0f} MB). RainStorm runs "
+                  "with `--state`. Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. "
+                  "*Start* is the same job on two lines; it is subtracted in the last two columns. There is no other warm-up.\n\n" +
+                  table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows),
+                  flattened("s", {"whole": seconds, "start": starts}), missing)
+
+
+def map(options: argparse.Namespace) -> Result:
+    """A map"""
+    return throughput(options, "map", "Each line is converted with `line.upper()`, so nearly all of the time is overhead.")
+
+
+def count(options: argparse.Namespace) -> Result:
+    """A keyed count"""
+    return throughput(options, "count", "Each line yields the running count of its path, which is one of {keys:,}. RainStorm "
+                      "extracts the key with `by 7`, and the others do it in Python.")
+
+
+def delays_ms(cluster: RunningCluster, stages: str, lines: list[bytes], rate: int) -> list[float]:
+    """Line i is due at i / rate. All lines differ, so they may arrive in any order."""
+    source, sink = cluster.new_name(), cluster.new_name()
+    for name in (source, sink):
+        cluster.run("stream", "create", name)
+    job = cluster.submit(f"stream:{source} | {stages} > stream:{sink}")
+    with poster(cluster, source) as append, follower(cluster, sink) as pieces:
+        append(lines[0])
+        receive(pieces, len(lines[0]))  # The job is running once a line has passed through it.
+        received = in_thread(lambda: receive(pieces, sum(len(line) for line in lines)))
+        begun = produce(append, lines, rate)
+        arrivals = received.result()
+    cluster.run("stop", job)
+    cluster.run("stream", "rm", source, sink)
+    output = b"".join(piece for _, piece in arrivals).splitlines(keepends=True)
+    check(sorted(output) == sorted(line.upper() for line in lines), "the output is wrong")
+    arrived = dict(zip(output, (time for time, piece in arrivals for _ in range(piece.count(b"\n")))))
+    return [(arrived[line.upper()] - begun - i / rate) * 1000 for i, line in enumerate(lines) if i >= WARM_UP_S * rate]
+
+
+def latency(options: argparse.Namespace) -> Result:
+    """Latency through Python"""
+    seconds, rate, rounds = (1, SHORT_RATE, 1) if options.short else (5, RATE, ROUNDS)
+    lines = AccessLog("shop", products=10_000).lines((WARM_UP_S + seconds) * rate)
+    jobs = {"a map": f"3x {shlex.join([*OPERATORS, 'map'])}", "a keyed count": f"by 7 | 3x {shlex.join([*OPERATORS, 'mark'])}"}
+    found: dict[str, dict[str, list[float]]] = collections.defaultdict(lambda: {"p50": [], "p99": []})
+    with RunningCluster(options.binary, 3) as cluster:
+        for _, (name, stages) in itertools.product(range(rounds), jobs.items()):
+            delays = delays_ms(cluster, stages, lines, rate)
+            found[name]["p50"].append(median(delays))
+            found[name]["p99"].append(percentile(delays, 0.99))
+            say(f"  {name:<28} p50 {median(delays):7.1f} ms")
+    rows = [[name, str(rounds), spread(runs["p50"]), spread(runs["p99"])] for name, runs in found.items()]
+    return Result(f"{rate:,} lines/s for {seconds} s on three nodes, from a stream through three Python tasks to another stream: "
+                  "the time from when a line is due at the producer until a follower has its committed result.\n\n" +
+                  table(["", "runs", "p50, ms", "p99, ms"], rows), flattened("ms", found))
+
+
+if __name__ == "__main__":
+    sys.exit(measure_parts("python", command_line("python", __doc__, (map, count, latency)).parse_args()))

@@ -1,0 +1,21 @@
+"""Operators for RainStorm: Python stages with exactly-once state and timers.
+
+    #!/usr/bin/env python3
+    from rainstorm import operator, run
+
+    @operator
+    def count(batch, ctx):
+        for key, line in batch:
+            ctx.state[key] = ctx.state.get(key, 0) + 1
+            yield f"{key}\\t{ctx.state[key]}"
+
+    if __name__ == "__main__":
+        run(count)
+
+Use it as a stage: `rainstorm run 'file:access.log | by 7 | ./count.py'`. `rainstorm.testing` runs it without the engine.
+`rainstorm help operators` has an overview.
+"""
+from ._api import Batch, Context, Operator, OperatorError, Output, operator
+from ._process import run
+
+__all__ = ["Batch", "Context", "Operator", "OperatorError", "Output", "operator", "run"]

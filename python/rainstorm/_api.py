@@ -1,0 +1,164 @@
+"""The types that an operator's code sees."""
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Set
+from typing import Callable, Final, Generic, NoReturn, Optional, TypeVar, Union, overload
+
+State = TypeVar("State")
+
+# What an operator's functions return or yield: lines without their line ends. Of a (key, line) pair, only the line is emitted.
+Output = Optional[Iterable[Union[str, bytes, tuple[str, str]]]]
+
+
+class OperatorError(Exception):
+    """The operator has used this package incorrectly, or has called `Context.fail`."""
+
+
+class BatchError(OperatorError):
+    """`index` is the line of the batch that caused it. None means that the loop's position says nothing about the cause."""
+
+    def __init__(self, reason: str, index: int | None = None) -> None:
+        super().__init__(reason)
+        self.index = index
+
+
+class TrackedList(list[str]):
+    """Remembers its latest iterator, so that an exception can be traced to a line at no cost for each line."""
+    __slots__ = ("_iterator",)
+
+    def __iter__(self) -> Iterator[str]:
+        self._iterator = super().__iter__()
+        return self._iterator
+
+    def position(self) -> int | None:
+        """The index of the item that the latest loop is working on, or None if no loop is under way."""
+        # A list iterator exposes its position only to pickle, and omits it once the iterator is exhausted.
+        reduced = self._iterator.__reduce__() if hasattr(self, "_iterator") else ()
+        return int(reduced[2]) - 1 if len(reduced) > 2 and reduced[2] else None
+
+
+class Batch:
+    """Consecutive lines of input, as a sequence of (key, line) pairs.
+
+    `lines` and `keys` are the same data as two lists. Lines have no line end. Bytes that are not valid UTF-8 appear as
+    surrogate escapes (PEP 383), and turn back into the same bytes in the output.
+    """
+    __slots__ = ("keys", "lines", "_tracked")
+
+    def __init__(self, lines: Iterable[str], keys: list[str] | None = None) -> None:
+        self._tracked = TrackedList(lines)
+        self.lines: Final[list[str]] = self._tracked
+        self.keys: Final[list[str]] = self._tracked.copy() if keys is None else keys
+
+    def __len__(self) -> int:
+        return len(self.lines)
+
+    def __getitem__(self, index: int) -> tuple[str, str]:
+        return self.keys[index], self.lines[index]
+
+    def __iter__(self) -> Iterator[tuple[str, str]]:
+        # The spare key makes zip() run off the end of the lines, which marks the loop as finished.
+        return zip([*self.keys, ""], self.lines)
+
+    def _current_line(self) -> str | None:
+        index = 0 if len(self) == 1 else self._tracked.position()
+        return self.lines[index] if index is not None and index < len(self) else None
+
+
+class Context(Generic[State]):
+    """An operator's state, timers and clock. The type parameter is the type of each key's state.
+
+    `state` is a dict that holds the state of the keys that the call has received; in `on_end` it holds all keys of the task.
+    Values can be anything that pickle can store, and may be changed in place. Changes commit together with the output.
+
+    `epoch_time` is the time of the current epoch, in seconds since 1970. Timers and the expiry use this clock.
+    """
+    __slots__ = ("state", "epoch_time", "_keys", "_timers")
+
+    def __init__(self, epoch_time: float, keys: Set[str], timers: dict[str, int | None] | None) -> None:
+        self.state: Final[dict[str, State]] = {}
+        self.epoch_time: Final = epoch_time
+        self._keys = keys
+        self._timers = timers
+
+    def set_timer(self, key: str, *, after: float | None = None, at: float | None = None) -> None:
+        """Schedules `on_timer` for this key, `after` a number of seconds or `at` a time. This replaces the key's timer."""
+        if after is not None and at is None:
+            at = self.epoch_time + after
+        elif after is not None or at is None:
+            raise TypeError("set_timer() takes exactly one of `after` and `at`")
+        self._change_timer(key, max(0, round(at * 1000)))
+
+    def cancel_timer(self, key: str) -> None:
+        """Cancels the key's timer, if it has one."""
+        self._change_timer(key, None)
+
+    def fail(self, index: int, reason: str) -> NoReturn:
+        """Fails the batch and names its line number `index` as the cause. Useful when there is no loop over the batch."""
+        raise BatchError(reason, index)
+
+    def _change_timer(self, key: str, time_ms: int | None) -> None:
+        if self._timers is None:
+            raise OperatorError("this operator has no function for timers; define one with @NAME.on_timer")
+        if key not in self._keys:
+            raise foreign_key("timer", key, self._keys)
+        self._timers[key] = time_ms
+
+
+def foreign_key(what: str, key: object, received: Set[str]) -> OperatorError:
+    if not received:
+        return OperatorError(f"cannot change the {what} of {key!r}: this stage has no keys. "
+                             "Put `by FIELD` before it in the job, or use Harness(..., by=FIELD) in a test")
+    return OperatorError(f"cannot change the {what} of {key!r}, which is not the key of a line or timer in this call. "
+                         "Use the keys of the batch, and choose them with `by` in the job")
+
+
+BatchFunction = Callable[[Batch, Context[State]], Output]
+TimerFunction = Callable[[str, Context[State]], Output]
+EndFunction = Callable[[Context[State]], Output]
+
+
+class Operator(Generic[State]):
+    """A function for batches, and optionally functions for timers and for the end of the input. `@operator` creates one."""
+
+    def __init__(self, function: BatchFunction[State], expire: float | None = None) -> None:
+        if expire is not None and not expire >= 0.001:
+            raise ValueError(f"expire must be a positive number of seconds, not {expire!r}")
+        self.batch_function = function
+        self.timer_function: TimerFunction[State] | None = None
+        self.end_function: EndFunction[State] | None = None
+        self.expire_ms = None if expire is None else round(expire * 1000)
+        self.__doc__ = function.__doc__
+
+    def on_timer(self, function: TimerFunction[State]) -> TimerFunction[State]:
+        """Decorates `function(key, ctx)`, which is called when a key's timer fires. All timers fire at the end of the input."""
+        self.timer_function = function
+        return function
+
+    def on_end(self, function: EndFunction[State]) -> EndFunction[State]:
+        """Decorates `function(ctx)`, which each task calls at the end of the input, with the state of all its keys."""
+        self.end_function = function
+        return function
+
+
+@overload
+def operator(function: BatchFunction[State]) -> Operator[State]:
+    ...
+
+
+@overload
+def operator(*, expire: float | None = None) -> Callable[[BatchFunction[State]], Operator[State]]:
+    ...
+
+
+def operator(function: BatchFunction[State] | None = None, *,
+             expire: float | None = None) -> Operator[State] | Callable[[BatchFunction[State]], Operator[State]]:
+    """Decorates `function(batch, ctx)`, which returns or yields any number of lines.
+
+    With `@operator(expire=SECONDS)`, a key's state is deleted when it has had no line and no timer for that long.
+    """
+    if function is None:
+        return lambda decorated: Operator(decorated, expire)
+    if not callable(function):
+        raise TypeError("operator() takes a function; for an expiry, write @operator(expire=SECONDS)")
+    return Operator(function, expire)

@@ -1,0 +1,149 @@
+"""One step of an operator: calls its functions, and collects its output and changes. The engine and the tests share this."""
+from __future__ import annotations
+
+import pickle
+from binascii import a2b_base64, b2a_base64
+from collections.abc import Mapping
+from itertools import islice
+from typing import Any, Callable
+
+from ._api import Batch, BatchError, Context, Operator, OperatorError, Output, foreign_key
+
+FRAME_LINES = 4096  # Output is passed on in pieces of this many lines, so a generator can be of any length.
+PICKLED = "p:"
+LARGEST_DECIMAL = 1 << 64  # Python limits the number of digits that it converts.
+
+
+def encode_state(value: object) -> str:
+    """One line: the digits of an integer, or else a pickle in Base64."""
+    if type(value) is int and -LARGEST_DECIMAL < value < LARGEST_DECIMAL:
+        return str(value)
+    return PICKLED + b2a_base64(pickle.dumps(value, 4), newline=False).decode()
+
+
+def decode_state(text: str) -> Any:
+    return pickle.loads(a2b_base64(text[len(PICKLED):])) if text.startswith(PICKLED) else int(text)
+
+
+def decode_lines(block: bytes) -> list[str]:
+    """Every line of `block` must end with a newline."""
+    lines = block.decode("utf-8", "surrogateescape").split("\n")
+    lines.pop()
+    return lines
+
+
+def encode_lines(lines: list[str]) -> bytes:
+    return "\n".join([*lines, ""]).encode("utf-8", "surrogateescape")
+
+
+def output_line(item: object) -> str:
+    line = item[1] if isinstance(item, tuple) and len(item) == 2 else item
+    if isinstance(line, str):
+        return line
+    if isinstance(line, bytes):
+        return line.decode("utf-8", "surrogateescape")
+    raise BatchError(f"an operator emits lines of text, not {item!r:.200}. Format it, for example with an f-string")
+
+
+def encode_output(items: list[Any]) -> bytes:
+    try:
+        try:
+            return encode_lines(items)
+        except TypeError:
+            pass  # Not all items are strings.
+        return encode_lines([output_line(item) for item in items])
+    except UnicodeEncodeError as error:
+        line = error.object.split("\n")[error.object.count("\n", 0, error.start)]
+        raise BatchError(f"this output is not valid Unicode: {line!r:.200}") from None
+
+
+class Step:
+    """Works on decoded copies of the stored state, which it never changes. A failed step is simply dropped.
+
+    Each step decodes the state of its keys anew, so an operator sees the same values whether or not it was restarted. At the
+    end it encodes them all again, which is how it notices values that were changed in place.
+    """
+
+    def __init__(self, operator: Operator[Any], stored: Mapping[str, str], time_ms: int, emit: Callable[[bytes], object]) -> None:
+        self.operator = operator
+        self.stored = stored
+        self.emit = emit
+        self.keys: set[str] = set()               # The keys that this step may change.
+        self.timers: dict[str, int | None] = {}   # Changed timers; None cancels one.
+        self.context: Context[Any] = Context(time_ms / 1000, self.keys, self.timers if operator.timer_function else None)
+        self.record: str | None = None            # After an exception: the line or key that caused it, if that is known.
+        self.ended = False
+
+    def process(self, batch: Batch, keyed: bool) -> None:
+        if keyed:
+            self.load(set(batch.keys) - self.keys)
+        try:
+            self.send(self.operator.batch_function(batch, self.context))
+        except BatchError as error:
+            self.record = None if error.index is None else batch.lines[error.index]
+            raise
+        except Exception:
+            self.record = batch._current_line()
+            raise
+
+    def fire(self, keys: list[str]) -> None:
+        function = self.operator.timer_function
+        if function is None:  # The timers were set by an earlier version of the operator.
+            return
+        self.load(set(keys) - self.keys)
+        for key in keys:
+            self.record = key
+            self.send(function(key, self.context))
+        self.record = None
+
+    def end(self) -> None:
+        self.check_keys()
+        self.ended = True
+        if self.operator.end_function is None:
+            return
+        self.load(self.stored.keys() - self.keys)
+        state = self.context.state
+        for key in sorted(state):  # This makes the order of the dict independent of batches and restarts.
+            state[key] = state.pop(key)
+        self.send(self.operator.end_function(self.context))
+
+    def changes(self) -> tuple[dict[str, str], list[str]]:
+        """Returns the encoded values that have changed, and the keys whose state was deleted."""
+        if self.ended:
+            return {}, []
+        self.check_keys()
+        state, stored, changed = self.context.state, self.stored, {}
+        for key, value in state.items():
+            try:
+                text = encode_state(value)
+            except Exception as error:
+                raise OperatorError(f"the state of {key!r} cannot be pickled: {error}") from None
+            if text != stored.get(key):
+                changed[key] = text
+        return changed, [key for key in self.keys - state.keys() if key in stored]
+
+    def check_keys(self) -> None:
+        for key in self.context.state.keys() - self.keys:
+            raise foreign_key("state", key, self.keys)
+
+    def load(self, keys: set[str]) -> None:
+        state, stored = self.context.state, self.stored
+        if not state.keys().isdisjoint(keys):
+            self.check_keys()
+        self.keys |= keys
+        for key in keys:
+            text = stored.get(key)
+            if text is not None:
+                try:
+                    state[key] = decode_state(text)
+                except Exception as error:
+                    raise OperatorError(f"the stored state of {key!r} cannot be loaded: {error}") from None
+
+    def send(self, output: Output) -> None:
+        if output is None:
+            return
+        if isinstance(output, (str, bytes)):
+            raise BatchError("an operator returns a list of lines or yields them, but this one returned a single string")
+        items = iter(output)
+        while lines := list(islice(items, FRAME_LINES)):
+            self.emit(encode_output(lines))
