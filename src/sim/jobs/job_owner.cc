@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/time.h"
+#include "control/job_life.h"
 
 namespace rs::sim {
 namespace {
@@ -75,9 +76,12 @@ void JobOwner::draw_job() {
   if (random_.coin()) request_.name = "mine";
   if (flaw_ == kLongKey) request_.max_line_bytes = kLineLimitBytes;
   request_.quarantine = random_.below(4) == 0;
-  // A job that retries without limit would wait at a bad line for good.
-  if (random_.coin() || (endless_ && !flaw_.empty())) request_.retry_for_ms = random_.between(1, 2'000);
-  if (flaw_.empty() && random_.below(4) == 0) request_.retry_for_ms = kRetryWithoutLimit;
+  if (random_.coin()) request_.retry_for_ms = random_.between(1, 2'000);
+  const bool quarantines = request_.quarantine || (!flaw_.empty() && !corrects_);
+  if ((flaw_.empty() || !quarantines) && random_.below(4) == 0) request_.retry_for_ms = kRetryWithoutLimit;
+  // Until a program has passed some line, only time can tell an outage from a bad line.
+  if (quarantines && !database_.needed_at_start && workload_.knob("outages").high > 0)
+    request_.retry_for_ms = 2 * workload_.knob("outage_ms").high;
   if (chance("abandons")) {
     removes_ = random_.coin();
     if (!removes_) request_.keep_state_ms = random_.between(1, kLongestStopNs / kMillisecond);
@@ -115,11 +119,16 @@ JobRequest JobOwner::submission(const std::string& request_id) const {
   return request;
 }
 
+bool JobOwner::needs_remedy() const {
+  const bool is_stuck = record_->state == JobState::kFailed || is_retrying(*record_);
+  return is_stuck && !flaw_.empty() && !remedied_ && !request_.quarantine;
+}
+
 // The options of a resume. Once they have been accepted, they must stay in force without being repeated.
 JobRequest JobOwner::remedy() const {
   JobRequest request;
   request.skip_missing = overtaken_;
-  if (flaw_.empty() || remedied_ || record_->state != JobState::kFailed) return request;
+  if (!needs_remedy()) return request;
   request.quarantine = !corrects_;
   if (corrects_ && flaw_ == kBadKey) request.files = {rules_file(kLenientRules)};
   if (corrects_ && flaw_ == kLongKey) request.max_line_bytes = 4 * kLineLimitBytes;
@@ -208,13 +217,18 @@ void JobOwner::look() {
   } else if (record_->state == JobState::kFinished) {
     ask_after_end();
   } else {
-    has_ended(record_->state) ? tend_stopped() : tend_running();
+    has_ended(record_->state) || needs_remedy() ? tend_stopped() : tend_running();
   }
 }
 
 void JobOwner::tend_running() {
   if (!actions_.empty()) return act(actions_.front());
-  if (endless_ && feeds_.front().is_done() && !record_->next && record_->state == JobState::kRunning) finish_endless();
+  if (record_->next || record_->state != JobState::kRunning) return;
+  if (amended_ && record_->text != job_.text(version_)) {  // A resume with changes has discarded the update.
+    --version_;
+    return actions_.push_back(Action::kUpdate);
+  }
+  if (endless_ && feeds_.front().is_done()) finish_endless();
 }
 
 // An action stays at the front of the queue until its outcome is known.
@@ -271,8 +285,9 @@ void JobOwner::finish_endless() {
 // A resume races with a copy of itself, with `jobs rm`, or with the expiry of the state.
 void JobOwner::tend_stopped() {
   const JobOrder resume{.kind = Kind::kResume, .request = remedy(), .job = record_->id};
-  const bool remedies = !flaw_.empty() && !remedied_ && record_->state == JobState::kFailed;
-  const bool plain = !remedies && !remedied_ && !overtaken_ && version_ == 1 && !removes_ && !request_.keep_state_ms;
+  const bool remedies = needs_remedy();
+  amended_ |= remedies || overtaken_;
+  const bool plain = !amended_ && !removes_ && request_.keep_state_ms == 0;
   if (plain && !request_.name.empty() && job_.versions.size() == 1 && random_.coin())
     return order({.kind = Kind::kSubmit, .request = submission(absl::StrCat("again ", random_.next()))},
                  [this](const StatusOr<JobAnswer>& answer) {

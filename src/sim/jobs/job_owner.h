@@ -44,6 +44,7 @@ class JobOwner {
   void draw_actions();
   void store_input();
   JobRequest submission(const std::string& request_id) const;
+  bool needs_remedy() const;
   JobRequest remedy() const;
 
   void submit(const std::string& request_id);
@@ -92,6 +93,7 @@ class JobOwner {
   io::Revision looked_;
   size_t submitters_ = 2, version_ = 1;
   bool busy_ = false, removed_ = false, stop_sent_ = false, drain_sent_ = false, outage_begun_ = false;
+  bool amended_ = false;  // A resume with changes was sent.
   bool remedied_ = false, overtaken_ = false, last_line_sent_ = false, partial_ = false;
   int64_t next_ns_ = 0;
   std::string last_answer_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "meta/client.h"
 #include "sim/jobs/random_job.h"
@@ -29,6 +30,16 @@ JobWatch::Job::Job(const SubmittedJob& submitted, Epoch begins_behind, const Job
   std::set<ChannelId> all;
   for (uint32_t channel = 0; channel < job.graph.channels.size(); ++channel) all.insert(ChannelId(channel));
   if (is_lying(job.text)) channels.lying(all);
+}
+
+// A resume keeps all channels and their history, and may add those to a quarantine.
+void JobWatch::Job::amend(const SubmittedJob& amended, uint64_t amended_minted) {
+  RS_CHECK(amended.graph.channels.size() >= job.graph.channels.size(), "an amendment removes no channel");
+  for (size_t channel = job.graph.channels.size(); channel < amended.graph.channels.size(); ++channel)
+    channels.ignore(ChannelId(static_cast<uint32_t>(channel)));
+  job = amended;
+  minted = amended_minted;
+  if (job.graph.source.skip_missing) channels.state_was_damaged();  // A replay lacks the lines that it skips.
 }
 
 // Each transaction also writes the session key of its client, which tells who made it.
@@ -66,6 +77,7 @@ void JobWatch::boots(const TaskLife& life, const SubmittedJob& job) {
   const JobRecord& record = life.begun_with();
   Job& known =
       jobs_.try_emplace({life.job(), record.layout}, job, record.begins_behind, *this, &verdict_).first->second;
+  if (record.minted > known.minted) known.amend(job, record.minted);
   if (!processes_.try_emplace({life.job(), life.incarnation()}, Process{.job = &known}).second)
     verdict_.breach(Invariant::kStartedOnce, absl::StrCat(life.job(), ".", life.incarnation().value));
   ++counts_["task processes"];

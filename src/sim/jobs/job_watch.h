@@ -31,8 +31,10 @@ class JobWatch final : public TaskObserver {
  private:
   struct Job {
     Job(const SubmittedJob& submitted, Epoch begins_behind, const JobWatch& watch, Verdict* verdict);
-    const SubmittedJob job;
+    void amend(const SubmittedJob& amended, uint64_t amended_minted);
+    SubmittedJob job;
     ChannelWatch channels;
+    uint64_t minted = 0;  // Of the newest record with which a process has started.
   };
   struct Dial {  // of a channel, over one connection
     std::optional<ChannelOpening> opening;
