@@ -29,6 +29,7 @@ struct FileStat {
   Type type = Type::kOther;
   uint64_t device = 0, inode = 0, size = 0;
   int64_t mtime_ns = 0;
+  bool executable = false;  // By anybody.
 };
 
 class File {
@@ -79,6 +80,9 @@ class Directory {
   virtual Status rename(const std::string& from, const std::string& to) = 0;  // replaces `to`
   virtual Status remove(const std::string& path) = 0;                         // a file or an empty directory
   virtual Status sync(const std::string& path) = 0;                           // fsync of the directory `path`
+
+  // The path with all symbolic links resolved. A file system without links returns `path` itself.
+  virtual StatusOr<std::string> real_path(const std::string& path) { return path; }
 };
 
 // kNotFound; kDataLoss: it has more than `most` bytes, or ends before its size.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/check.h"
+#include "base/error.h"
 #include "base/hash.h"
 #include "hydfs/writer.h"
 #include "plan/plan.h"
@@ -22,34 +24,78 @@ void put(TestHydfs* fs, const std::string& name, const Uuid& file, const std::st
   ASSERT_TRUE(fs->run([&] { return written; })) << name;
 }
 
-TEST(JobFiles, AJobIsHereWhenAllItsProgramsAre) {
-  TestHydfs fs(1);
-  const std::vector<std::string> contents = {"#!/bin/sh\ncat\n", "#!/bin/sh\ntac\n"};
-  auto plan = plan_cluster_job(*parse_job("hydfs:a | ./one | ./two > hydfs:b"), {{.path = "a"}}, {.output = "b"});
-  ASSERT_TRUE(plan.ok()) << plan.status();
-  SubmittedJob job{.id = "j1", .text = "", .key = "secret", .graph = std::move(plan->graph), .inputs = {Uuid{1, 1}}};
-  job.processes = std::move(plan->processes);
-  job.outputs = {{"b", Uuid{1, 2}, 0}};
-  for (uint64_t i = 0; i < contents.size(); ++i) {
-    const std::string file = ".jobs/programs/" + std::to_string(i);
-    job.programs.push_back({i == 0 ? "./one" : "./two", file, hash64(contents[i]), Uuid{2, i + 1}});
-    put(&fs, file, job.programs[i].id, contents[i]);
+class JobFilesTest : public testing::Test {
+ protected:
+  JobFilesTest() {
+    auto plan = plan_cluster_job(*parse_job("hydfs:a | 1x ./op > hydfs:b"), {{.path = "a"}}, {.output = "b"});
+    RS_CHECK(plan.ok(), "the job of the test can be planned");
+    job_ = {.id = "j1", .text = "", .key = "secret", .graph = std::move(plan->graph), .inputs = {Uuid{1, 1}}};
+    job_.processes = std::move(plan->processes);
+    job_.outputs = {{"b", Uuid{1, 2}, 0}};
+    const ShippedFile op = stored("op", "#!/bin/sh\ncat\n");
+    job_.programs = {{"./op", op.file, op.hash, op.id}};
+    fs_.world.disk.put("/node/rainstorm", "");
   }
-  const JobRecord record{.id = "j1", .spec = Uuid{3, 1}};
-  put(&fs, spec_name("j1"), record.spec, encode_job(job));
 
-  const std::unique_ptr<io::Directory> disk = fs.world.disk.view(fs.world.processes.start());
-  fs.world.disk.put("/node/rainstorm", "");
-  JobFiles files({*fs.deps, *disk, "/node/programs", "/node/rainstorm"});
-  std::shared_ptr<const SubmittedJob> found;
-  Status trouble;
-  ASSERT_TRUE(fs.run([&] {
-    fs.order([&] { found = files.find(record, &trouble); });
-    return found || !trouble.ok();
-  })) << "it is fetched in time";
-  ASSERT_TRUE(found) << trouble;
-  for (size_t i = 0; i < contents.size(); ++i)
-    EXPECT_EQ(fs.world.disk.contents(program_path("/node/programs", job.programs[i])), contents[i]);
+  ShippedFile stored(const std::string& path, const std::string& content) {
+    ++last_id_;
+    ShippedFile file{path, ".jobs/programs/" + std::to_string(last_id_), hash64(content), Uuid{2, last_id_}};
+    put(&fs_, file.file, file.id, content);
+    return file;
+  }
+
+  // Stores the job as the plan of a new layout, and waits for what the process of its program needs.
+  JobFiles::Found find() {
+    const JobRecord record{.id = "j1", .spec = Uuid{3, ++last_id_}, .text = "", .layout = ++layout_};
+    put(&fs_, spec_name(record), record.spec, encode_job(job_));
+    ProcessId process(0);
+    while (!runs_program(job_, process)) ++process.value;
+    JobFiles::Found found;
+    const bool answered = fs_.run([&] {
+      fs_.order([&] { found = files_.find(record, process); });
+      return found.job || !found.trouble.ok();
+    });
+    RS_CHECK(answered, "the files are fetched in time");
+    return found;
+  }
+
+  TestHydfs fs_{1};
+  io::SimProcess node_ = fs_.world.boot();
+  JobFiles files_{{*fs_.deps, *node_.directory, *node_.children, "/node", "/node/rainstorm"}};
+  SubmittedJob job_;
+  uint64_t last_id_ = 0;
+  uint32_t layout_ = 0;
+};
+
+TEST_F(JobFilesTest, AJobOfAnEarlierReleaseGetsItsPrograms) {
+  const JobFiles::Found found = find();
+  ASSERT_TRUE(found.job) << found.trouble;
+  EXPECT_EQ(fs_.world.disk.contents(program_path(found.directory, job_.programs[0])), "#!/bin/sh\ncat\n");
+}
+
+TEST_F(JobFilesTest, OnlyAPlanWithOtherFilesGetsAnotherDirectory) {
+  for (int i = 0; i < 20; ++i) job_.environment.files.push_back(stored("lib/" + std::to_string(i), "old"));
+  const std::string first = find().directory;
+  for (const ShippedFile& file : job_.environment.files)
+    EXPECT_EQ(fs_.world.disk.contents(first + "/files/" + file.path), "old");
+  EXPECT_EQ(find().directory, first);
+  job_.environment.files[0] = stored("lib/0", "new");
+  EXPECT_EQ(fs_.world.disk.contents(find().directory + "/files/lib/0"), "new");
+  EXPECT_EQ(fs_.world.disk.contents(first + "/files/lib/0"), "old") << "a task of the old plan may still run";
+}
+
+TEST_F(JobFilesTest, WhatACrashLeftIsNotUsedAndGoesWithTheJob) {
+  fs_.world.disk.put("/node/work/j1.1/files/table", "ha");
+  job_.environment.files = {stored("table", "half and the rest")};
+  EXPECT_EQ(fs_.world.disk.contents(find().directory + "/files/table"), "half and the rest");
+  fs_.order([&] { files_.step(KnownJobs(), JobChildren(node_.children.get(), "rainstorm")); });
+  EXPECT_EQ(*node_.directory->list("/node/work"), std::vector<std::string>());
+}
+
+TEST_F(JobFilesTest, AFileWithOtherContentIsRefused) {
+  job_.environment.files = {stored("table", "a")};
+  job_.environment.files[0].hash = hash64("b");
+  EXPECT_EQ(error_id(find().trouble), ErrorId::kStateDamaged);
 }
 }  // namespace
 }  // namespace rs::sim

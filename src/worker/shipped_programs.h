@@ -1,34 +1,46 @@
-// Starts the copies of programs that came with a job where its words name them; all others are looked up as ever.
+// Starts the programs of a job on a node: in the job's directory, with the copies of its files and with its variables.
 #pragma once
-#include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "control/submitted_job.h"
 #include "io/child.h"
+#include "worker/task_process.h"
 
 namespace rs {
-// Where a node keeps its copy of a shipped program. People meet the path in messages of the program, so it has its
-// name.
+// Where a node keeps its copy of a program of a job without a directory of its own. The path appears in the program's
+// messages, so it ends with the program's name.
 std::string program_path(const std::string& folder, const ShippedProgram& program);
+
+// Where the files of a job lie below `root`. The working directory is nested deeply enough that no path with ".."
+// leaves `root`, and absolute paths are mirrored in a tree of their own.
+struct JobTree {
+  std::string working_directory;              // Empty: the job has no directory of its own.
+  std::map<std::string, ShippedFile> copies;  // By their path on the node.
+};
+StatusOr<JobTree> job_tree(const SubmittedJob& job, const std::string& root);  // kStateDamaged: a malformed path
+
+bool runs_program(const SubmittedJob& job, ProcessId process);
 
 class ShippedPrograms final : public io::Children {
  public:
-  ShippedPrograms(const std::vector<ShippedProgram>& programs, std::string folder, io::Children* children)
-      : programs_(programs), folder_(std::move(folder)), children_(children) {}
+  ShippedPrograms(const SubmittedJob& job, const TaskStart& start, io::Children* children);  // All are borrowed.
 
-  StatusOr<std::unique_ptr<io::Child>> start(const io::ChildSpec& spec) override {
-    io::ChildSpec copied = spec;
-    const auto shipped = std::find_if(programs_.begin(), programs_.end(),
-                                      [&](const ShippedProgram& program) { return program.argv0 == spec.argv[0]; });
-    if (shipped != programs_.end()) copied.argv[0] = program_path(folder_, *shipped);
-    return children_->start(copied);
-  }
+  StatusOr<std::unique_ptr<io::Child>> start(const io::ChildSpec& spec) override;
+  std::string redact(std::string text) const override;  // Replaces the values of the job's variables.
 
  private:
-  const std::vector<ShippedProgram>& programs_;
-  const std::string folder_;
+  Status prepare();
+  std::string program_on_node(const std::string& argv0) const;
+  std::string argument_on_node(const std::string& word) const;
+
+  const SubmittedJob& job_;
+  const TaskStart& start_;
   io::Children* const children_;
+  JobTree tree_;
+  std::vector<std::string> environment_, secrets_;
+  Status status_;  // If it is not OK, no program can start.
 };
 }  // namespace rs

@@ -13,6 +13,7 @@
 #include "io/real/network.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "worker/shipped_programs.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -30,14 +31,6 @@ StatusOr<TaskStart> read_start() {
     if (read->kind == io::ReadResult::Kind::kWait) io::nap_ns(kMillisecond);
     bytes.append(piece, 0, read->size);
   }
-}
-
-bool runs_program(const SubmittedJob& job, ProcessId process) {
-  if (process.value >= job.processes.size()) return false;
-  for (const TaskId task : job.processes[process.value]) {
-    if (job.graph.tasks[task.value].program) return true;
-  }
-  return false;
 }
 
 // The order of the members is that of their ends, backwards: what wakes the loop ends before the runner.

@@ -6,6 +6,7 @@
 #pragma once
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "control/job_record.h"
 #include "control/submitted_job.h"
@@ -29,6 +30,9 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   std::string key_file;                     // of the cluster, for TLS
   uint64_t log_bytes = uint64_t{16} << 20;  // The log rotates like the node's (LogTarget).
   uint32_t log_files = 4;
+  // Where the node has put the job's programs and files (shipped_programs.h). Older nodes use `programs` instead.
+  std::string directory = {};
+  std::vector<std::string> environment = {};  // "NAME=value" for its programs, to select the virtual environment.
 };
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);

@@ -8,7 +8,6 @@
 #include "base/fields.h"
 #include "worker/channel_message.h"
 #include "worker/node_message.h"
-#include "worker/shipped_programs.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -25,7 +24,7 @@ template <class Fields>
 void fields_of(StartBytes& bytes, Fields& f) {
   TaskStart& start = bytes.start;
   f(start.job, start.record, start.process, start.incarnation, bytes.node, bytes.listen, start.log, start.programs,
-    start.name, start.last_port, start.key_file, start.log_bytes, start.log_files);
+    start.name, start.last_port, start.key_file, start.log_bytes, start.log_files, start.directory, start.environment);
 }
 }  // namespace
 
@@ -36,13 +35,15 @@ std::string encode_start(const TaskStart& start) {
 
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
   StartBytes read;
-  // During an upgrade an older node starts this binary. It sends no limits of the log, and perhaps neither last_port
-  // nor key_file.
+  // During an upgrade an older node starts this binary. It sends no directory and environment, perhaps no limits
+  // of the log, and perhaps neither last_port nor key_file.
   std::string limits;
   put_varint(&limits, read.start.log_bytes);
   put_varint(&limits, read.start.log_files);
   const auto reads_with = [&](const std::string& missing) { return read_fields(std::string(bytes) + missing, &read); };
-  const bool whole = reads_with("") || reads_with(limits) || reads_with(std::string(2, '\0') + limits);
+  const std::string two_empty(2, '\0');
+  const bool whole = reads_with("") || reads_with(two_empty) || reads_with(limits + two_empty) ||
+                     reads_with(two_empty + limits + two_empty);
   const StatusOr<io::Endpoint> node = io::parse_endpoint(read.node), listen = io::parse_endpoint(read.listen);
   if (!whole || !node.ok() || !listen.ok())
     return make_error(ErrorId::kStateDamaged, "could not decode the start message of a task");
@@ -70,11 +71,5 @@ io::NetworkOptions job_network(const SubmittedJob& job, const Uuid& self, const 
 io::NetworkOptions task_network(const SubmittedJob& job, const TaskStart& start) {
   const std::string self = absl::StrCat(job.id, ".", start.incarnation.value);
   return job_network(job, derived_uuid(self), self, "task");
-}
-
-std::string program_path(const std::string& folder, const ShippedProgram& program) {
-  constexpr size_t kMostName = 100;
-  const std::string name = program.argv0.substr(program.argv0.rfind('/') + 1);
-  return absl::StrCat(folder, "/", absl::Hex(program.hash, absl::kZeroPad16), "-", name.substr(0, kMostName));
 }
 }  // namespace rs

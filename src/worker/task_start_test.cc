@@ -17,5 +17,12 @@ TEST(TaskStart, WithoutLimitsOfTheLogHasTheUsualOnes) {
   EXPECT_EQ(start->key_file, "key");
   EXPECT_EQ(start->log_bytes, TaskStart().log_bytes);
 }
+
+TEST(TaskStart, OfANodeWithoutJobDirectoriesHasNone) {
+  const auto start = decode_start("\3job\6record\1\2\7unix:/n\7unix:/t\3log\1p\2n1\7\3key\5\6");
+  ASSERT_TRUE(start.ok()) << start.status();
+  EXPECT_EQ(start->log_files, 6u);
+  EXPECT_EQ(start->directory, "");
+}
 }  // namespace
 }  // namespace rs

@@ -2,21 +2,23 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 
+#include "absl/strings/str_join.h"
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "cli/client/bundle.h"
 #include "cli/client/local_file.h"
 #include "cli/client/meter.h"
 #include "cli/client/upload.h"
 #include "connectors/file/inputs.h"
+#include "control/shipment.h"
 #include "plan/job_text.h"
 
 namespace rs {
 namespace {
-constexpr size_t kMostProgramBytes = size_t{256} << 20;
-
 std::string hex_text(uint64_t number) {
   char text[20];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
@@ -36,19 +38,23 @@ std::string name_of(const std::string& path) {
 
 class Shipping {
  public:
-  Shipping(const Console& console, const ClientBackend& backend, ApiClient* client, bool shows_progress,
+  Shipping(const ShipOptions& options, const Console& console, const ClientBackend& backend, ApiClient* client,
            const std::function<bool()>& cancelled)
-      : console_(console),
+      : options_(options),
+        console_(console),
         backend_(backend),
         client_(client),
         cancelled_(cancelled),
-        meter_(console, backend, shows_progress) {}
+        meter_(console, backend, options.progress),
+        bundle_(console.working_directory, console.environment("PATH").value_or(""), backend.directory) {}
 
   Status ship(const std::string& line, const JobSpec& job, SubmittedTable* table) {
-    shipped_.text = line;
-    for (const StageSpec& stage : job.stages)
-      if (stage.kind == StageSpec::Kind::kProgram) RS_RETURN_IF_ERROR(program(stage.argv[0]));
-    if (job.source.on_cluster() && !job.source.table) return Ok();
+    JobSpec there = job;
+    for (StageSpec& stage : there.stages) RS_RETURN_IF_ERROR(bundle_.add_stage(&stage));
+    RS_RETURN_IF_ERROR(send_bundle());
+    const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
+    shipped_.text = same && !job.source.table ? line : one_line(there);
+    if (!options_.inputs || (job.source.on_cluster() && !job.source.table)) return Ok();
     if (job.source.unbounded())
       return make_error(ErrorId::kNotYet, "a cluster job cannot follow a local file",
                         {{"next",
@@ -65,7 +71,6 @@ class Shipping {
       RS_RETURN_IF_ERROR(made);
       shipped_.uploads.push_back(job.sink.path);
     }
-    JobSpec there = job;
     if (!job.source.on_cluster()) {
       const StatusOr<std::string> name = upload_source(job.source, table);
       if (!name.ok()) return name.status();
@@ -75,6 +80,12 @@ class Shipping {
     shipped_.text = one_line(there);
     return Ok();
   }
+
+  Status ship_options(const JobSpec& job) {
+    for (const StageSpec& stage : job.stages) bundle_.allow_replacing(stage);
+    return send_bundle();
+  }
+
   const ShippedJob& shipped() const { return shipped_; }
 
  private:
@@ -116,60 +127,105 @@ class Shipping {
     return Ok();
   }
 
-  // One with a slash is meant on this machine; so is one that no folder of PATH has and the working directory does.
-  Status program(const std::string& argv0) {
-    const bool path = argv0.find('/') != std::string::npos;
-    if (!path && (in_path(argv0) || !is_file(console_.working_directory + "/" + argv0))) return Ok();
-    for (const JobProgram& each : shipped_.programs)
-      if (each.argv0 == argv0) return Ok();
-    const std::string local = argv0.starts_with('/') ? argv0 : console_.working_directory + "/" + argv0;
-    auto content = io::read_whole(local, kMostProgramBytes, backend_.directory);
-    if (!content.ok())
-      return make_error(
-          ErrorId::kNoInput, "could not read program " + argv0 + ": " + std::string(content.status().message()),
-          {{"next", "check the path; to run a program from the PATH of the nodes, give its name without a slash"}});
-    const uint64_t hash = hash64(*content);
-    const std::string file = ".jobs/programs/" + hex_text(hash);
-    LocalInput input = LocalInput::of(*std::move(content));
-    const Status sent = send(file, &input);
-    if (!sent.ok() && error_id(sent) != ErrorId::kFileExists) return sent;  // the same bytes are there already
-    shipped_.programs.push_back({argv0, file, hash});
+  // A word that is not a name may contain the value, so it is not quoted.
+  Status read_variables() {
+    for (const std::string& name : options_.env) {
+      if (!is_variable_name(name))
+        return make_error(ErrorId::kBadValue, "--env takes the name of a variable, without a value",
+                          {{"next", "export TOKEN=..., then use --env TOKEN"}});
+      const std::optional<std::string> value = console_.environment(name);
+      if (!value)
+        return make_error(ErrorId::kBadValue, "--env " + name + ": the variable is not set",
+                          {{"next", "export " + name + " in the shell that runs this command"}});
+      if (std::ranges::count(shipped_.env, name, &Variables::value_type::first) == 0)
+        shipped_.env.emplace_back(name, *value);
+    }
+    return check_shipment({.variables = shipped_.env});
+  }
+
+  Status send_bundle() {
+    RS_RETURN_IF_ERROR(read_variables());
+    for (const std::string& path : options_.files) RS_RETURN_IF_ERROR(bundle_.add_option(path));
+    if (!options_.requirements.empty()) {
+      RS_ASSIGN_OR_RETURN(content, bundle_.add_requirements(options_.requirements));
+      shipped_.requirements = content + "\n";
+    }
+    total_ = bundle_.bytes();
+    std::map<std::string, uint64_t> hashes;  // By the local path.
+    for (const auto& [path, file] : bundle_.files()) {
+      if (!hashes.contains(file.local)) {
+        RS_ASSIGN_OR_RETURN(hash, send_content(file));
+        hashes[file.local] = hash;
+      }
+      add_to_request(path, file, hashes[file.local]);
+    }
+    RS_CHECK(shipped_.programs.size() == bundle_.programs().size(), "each program is a file of the bundle");
+    std::ranges::sort(shipped_.programs, {}, [this](const JobProgram& program) {
+      return std::ranges::find(bundle_.programs(), program.argv0);
+    });
+    shipped_.notes = bundle_.notes();
+    if (!options_.requirements.empty())
+      shipped_.notes.push_back("sending requirements: " + options_.requirements + "\n");
+    if (!options_.env.empty())
+      shipped_.notes.push_back("sending variables: " + absl::StrJoin(options_.env, ", ") + "\n");
     return Ok();
   }
 
-  bool is_file(const std::string& path) const {
-    const auto stat = backend_.directory->stat(path);
-    return stat.ok() && stat->type == io::FileStat::Type::kRegular;
+  // A file is named by its content, so all jobs share it and it is uploaded only once.
+  static std::string content_name(uint64_t hash) { return ".jobs/programs/" + hex_text(hash); }
+
+  StatusOr<uint64_t> send_content(const BundleFile& file) {
+    StatusOr<std::string> content = io::read_whole(file.local, kMostBundleBytes, backend_.directory);
+    if (!content.ok())
+      return make_error(ErrorId::kNoInput,
+                        "could not read " + file.local + ": " + std::string(content.status().message()),
+                        {{"next", "check the file's permissions"}});
+    const uint64_t hash = hash64(*content);
+    LocalInput input = LocalInput::of(*std::move(content));
+    const Status sent = send(content_name(hash), &input);
+    if (!sent.ok() && error_id(sent) != ErrorId::kFileExists) return sent;
+    return hash;
   }
 
-  bool in_path(const std::string& name) const {
-    std::string folders = console_.environment("PATH").value_or("");
-    while (!folders.empty()) {
-      const size_t end = std::min(folders.find(':'), folders.size());
-      if (end > 0 && is_file(folders.substr(0, end) + "/" + name)) return true;
-      folders.erase(0, end + 1);
-    }
-    return false;
+  void add_to_request(const std::string& path, const BundleFile& file, uint64_t hash) {
+    const size_t programs = shipped_.programs.size();
+    for (const std::string& argv0 : bundle_.programs())
+      if (normal_path(argv0) == path) shipped_.programs.push_back({argv0, content_name(hash), hash});
+    if (shipped_.programs.size() == programs)
+      shipped_.files.push_back({path, content_name(hash), hash, file.executable});
+    // Nodes cache an environment by this text, so it has to change with a local wheel.
+    if (file.for_pip) shipped_.requirements += "# " + hex_text(hash) + "\n";
   }
 
+  const ShipOptions& options_;
   const Console& console_;
   const ClientBackend& backend_;
   ApiClient* const client_;
   const std::function<bool()>& cancelled_;
   Meter meter_;
+  Bundle bundle_;
   uint64_t sent_ = 0, total_ = 0;  // bytes; total: 0 if it is not known
   ShippedJob shipped_;
 };
 }  // namespace
 
 StatusOr<ShippedJob> ship_job(const std::string& line, const JobSpec& job, SubmittedTable* table,
-                              const Console& console, const ClientBackend& backend, ApiClient* client,
-                              bool shows_progress, const std::function<bool()>& cancelled) {
-  Shipping shipping(console, backend, client, shows_progress, cancelled);
+                              const ShipOptions& options, const Console& console, const ClientBackend& backend,
+                              ApiClient* client, const std::function<bool()>& cancelled) {
+  Shipping shipping(options, console, backend, client, cancelled);
   const Status done = shipping.ship(line, job, table);
   if (done.ok()) return shipping.shipped();
   remove_uploads(shipping.shipped(), client);
   return done;
+}
+
+StatusOr<ShippedJob> ship_for_resume(const JobSpec& job, const ShipOptions& options, const Console& console,
+                                     const ClientBackend& backend, ApiClient* client,
+                                     const std::function<bool()>& cancelled) {
+  Shipping shipping(options, console, backend, client, cancelled);
+  RS_RETURN_IF_ERROR(shipping.ship_options(job));
+  RS_CHECK(shipping.shipped().uploads.empty(), "a resume sends no input");
+  return shipping.shipped();
 }
 
 void remove_uploads(const ShippedJob& job, ApiClient* client) {

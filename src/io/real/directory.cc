@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstdio>
+#include <cstdlib>
 
 #include "base/check.h"
 #include "io/real/open_file.h"
@@ -90,6 +92,12 @@ class SystemDirectory final : public Directory {
     struct stat info {};
     if (::stat(path.c_str(), &info) != 0) return os_error(errno, "stat", path);
     return file_stat(info);
+  }
+
+  StatusOr<std::string> real_path(const std::string& path) override {
+    char resolved[PATH_MAX];
+    if (::realpath(path.c_str(), resolved) == nullptr) return os_error(errno, "resolve", path);
+    return std::string(resolved);
   }
 
   Status make(const std::string& path) override {

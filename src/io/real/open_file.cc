@@ -41,8 +41,12 @@ FileStat::Type file_type(mode_t mode) {
 }
 
 FileStat file_stat(const struct stat& info) {
-  return {file_type(info.st_mode), info.st_dev, info.st_ino, static_cast<uint64_t>(info.st_size),
-          int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec};
+  return {file_type(info.st_mode),
+          info.st_dev,
+          info.st_ino,
+          static_cast<uint64_t>(info.st_size),
+          int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec,
+          (info.st_mode & 0111) != 0};
 }
 
 OpenFile::OpenFile(Descriptor fd, std::string path, Access access, uint64_t end)

@@ -13,7 +13,7 @@ Status JobChildren::start(const ProcessOrder& order, const TaskStart& start, std
   io::ChildSpec spec{.argv = {own_path_, "task"}, .stderr_path = start.log};
   StatusOr<std::unique_ptr<io::Child>> child = children_.start(spec);
   if (!child.ok()) return child.status();
-  running_.push_back({order, *std::move(child), encode_start(start), std::move(log)});
+  running_.push_back({order, *std::move(child), encode_start(start), std::move(log), start.directory});
   return Ok();
 }
 
@@ -33,6 +33,10 @@ std::optional<ProcessOrder> JobChildren::kill(int64_t pid) {
 
 bool JobChildren::runs(const std::string& job) const {
   return std::any_of(running_.begin(), running_.end(), [&](const Running& each) { return each.order.job == job; });
+}
+
+bool JobChildren::uses(const std::string& directory) const {
+  return std::ranges::any_of(running_, [&](const Running& each) { return each.directory == directory; });
 }
 
 std::string JobChildren::hear(const ProcessOrder& order, int64_t pid) {

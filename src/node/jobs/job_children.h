@@ -27,7 +27,8 @@ class JobChildren {
   };
   std::vector<Ended> step();
   size_t size() const { return running_.size(); }
-  bool runs(const std::string& job) const;  // a process of it
+  bool runs(const std::string& job) const;        // a process of it
+  bool uses(const std::string& directory) const;  // Whether it is the TaskStart::directory of a process.
 
  private:
   struct Running {
@@ -35,6 +36,7 @@ class JobChildren {
     std::unique_ptr<io::Child> child;
     std::string start;  // what it has not read of it
     std::string log;
+    std::string directory;
     int64_t pid = 0;  // as it said
   };
   std::optional<ProcessEnd> look_at(Running* running);

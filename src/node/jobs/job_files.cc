@@ -1,14 +1,14 @@
 #include "node/jobs/job_files.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/hash.h"
+#include "base/time.h"
 #include "hydfs/name.h"
-#include "io/durable_file.h"
-#include "worker/shipped_programs.h"
+#include "node/jobs/job_directory.h"
 
 namespace rs {
 std::string spec_name(const std::string& job, uint32_t layout, const Uuid& spec) {
@@ -33,61 +33,90 @@ void WholeFile::read() {
   });
 }
 
-std::shared_ptr<const SubmittedJob> JobFiles::find(const JobRecord& record, Status* trouble) {
-  if (const auto known = jobs_.find(record.id); known != jobs_.end() && known->second.spec != record.spec)
-    jobs_.erase(known);  // of another layout
-  const auto [found, is_new] = jobs_.try_emplace(record.id);
-  Entry& entry = found->second;
-  if (is_new) {
-    entry.spec = record.spec;
-    const auto read = [this, id = record.id](StatusOr<std::string> bytes) {
-      Entry& it = jobs_.at(id);
-      it.is_reading = false;
-      StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
-      it.trouble = job.status();
-      if (job.ok()) it.job = std::make_shared<const SubmittedJob>(*std::move(job));
-      deps_.files.news();
-    };
-    entry.reading = std::make_unique<WholeFile>(deps_.files, spec_name(record), record.spec, read);
-  }
-  *trouble = entry.trouble;
-  if (!entry.job || !entry.trouble.ok()) return nullptr;
-  if (entry.programs == entry.job->programs.size()) return entry.job;
-  fetch_program(record.id, &entry);
-  return entry.programs == entry.job->programs.size() ? entry.job : nullptr;
+JobFiles::JobFiles(Deps deps) : deps_(std::move(deps)) {
+  deps_.folder = deps_.directory.real_path(deps_.folder).value_or(deps_.folder);  // Programs need it absolute.
 }
+JobFiles::~JobFiles() = default;
 
-// A copy has the name of its content, so one serves all jobs, and a whole one is right.
-void JobFiles::fetch_program(const std::string& id, Entry* entry) {
-  RS_CHECK(entry->job && entry->programs < entry->job->programs.size(), "the job says which programs are missing");
-  while (entry->programs < entry->job->programs.size() &&
-         deps_.directory.stat(program_path(deps_.programs, entry->job->programs[entry->programs])).ok())
-    ++entry->programs;
-  if (entry->programs == entry->job->programs.size() || entry->is_reading) return;
-  const ShippedProgram& program = entry->job->programs[entry->programs];
-  const auto read = [this, id, program](const StatusOr<std::string>& content) {
-    jobs_.at(id).is_reading = false;
-    jobs_.at(id).trouble.Update(content.ok() ? keep_program(program, *content) : content.status());
+JobFiles::Found JobFiles::find(const JobRecord& record, ProcessId process) {
+  RS_CHECK(record.spec != Uuid(), "a record names its plan");
+  Entry& entry = jobs_[record.id];
+  if (entry.spec != record.spec) read_plan(record, &entry);
+  entry.failed |= !entry.trouble.ok();
+  if (!entry.job || !runs_program(*entry.job, process)) return {.trouble = entry.trouble, .job = entry.job};
+  if (!entry.directory) {
+    entry.directory = std::make_unique<JobDirectory>(deps_, new_root(record.id), *entry.job, record.secret);
     deps_.files.news();
-  };
-  entry->is_reading = true;
-  entry->reading = std::make_unique<WholeFile>(deps_.files, program.file, program.id, read);
+  }
+  JobDirectory& directory = *entry.directory;
+  directory.step();
+  entry.failed |= !directory.status().ok();
+  if (!directory.ready()) return {.trouble = directory.status(), .waits_for = directory.waits_for()};
+  return {.job = entry.job, .directory = directory.root(), .environment = directory.environment()};
 }
 
-Status JobFiles::keep_program(const ShippedProgram& program, const std::string& content) {
-  if (hash64(content) != program.hash)
-    return make_error(ErrorId::kStateDamaged,
-                      absl::StrCat("program ", program.argv0, " differs from the one that was submitted"));
-  RS_RETURN_IF_ERROR(make_durably(deps_.programs, &deps_.directory));
-  const std::string path = program_path(deps_.programs, program), temporary = path + ".new";
-  RS_CHECK(!deps_.own_path.empty(), "a copy gets the mode of a program");
-  deps_.directory.remove(temporary).IgnoreError();  // of an earlier life
-  StatusOr<std::unique_ptr<io::File>> file =
-      deps_.directory.open_like(temporary, io::OpenMode::kCreateNew, deps_.own_path);
-  if (!file.ok()) return file.status();
-  RS_RETURN_IF_ERROR((*file)->append(content));
-  RS_RETURN_IF_ERROR((*file)->fdatasync());
-  file->reset();  // a program that is open for writing can't be started
-  return deps_.directory.rename(temporary, path);
+// A rescale keeps the directory. After a change of files, tasks of the old plan keep theirs until they exit.
+void JobFiles::read_plan(const JobRecord& record, Entry* entry) {
+  entry->spec = record.spec;
+  entry->job = nullptr;
+  entry->trouble = Ok();
+  const auto read = [this, entry](StatusOr<std::string> bytes) {
+    StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
+    entry->trouble = job.status();
+    if (!job.ok()) return;
+    entry->job = std::make_shared<const SubmittedJob>(*std::move(job));
+    const std::string former = std::exchange(entry->fingerprint, JobDirectory::fingerprint(*entry->job));
+    if (former == entry->fingerprint || !entry->directory) return;
+    entry->directory.reset();
+    remove_ns_ = 0;
+  };
+  entry->reading = std::make_unique<WholeFile>(deps_.files, spec_name(record), record.spec, read);
+}
+
+std::string JobFiles::new_root(const std::string& job) {
+  for (;;) {
+    std::string root = absl::StrCat(deps_.folder, "/work/", job, ".", ++last_root_);
+    if (!deps_.directory.stat(root).ok()) return root;
+  }
+}
+
+int64_t JobFiles::step(const KnownJobs& jobs, const JobChildren& children) {
+  constexpr int64_t kBuilderPollNs = 20 * kMillisecond;
+  const int64_t now_ns = deps_.files.clock.now_ns();
+  int64_t next_ns = kNever;
+  for (auto at = jobs_.begin(); at != jobs_.end();) {
+    const KnownJob* known = jobs.find(at->first);
+    JobDirectory* const directory = at->second.directory.get();
+    if (known == nullptr || has_ended(known->record.state) || at->second.failed) {
+      if (directory != nullptr) remove_ns_ = 0;
+      at = jobs_.erase(at);
+      continue;
+    }
+    if (directory != nullptr) directory->step();
+    if (directory != nullptr && directory->polls()) next_ns = now_ns + kBuilderPollNs;
+    ++at;
+  }
+  if (now_ns >= remove_ns_) remove_ns_ = remove_unused(children);
+  return std::min(next_ns, remove_ns_);
+}
+
+// Programs may have created any number of files, so one step removes only some. Returns when to continue.
+int64_t JobFiles::remove_unused(const JobChildren& children) {
+  constexpr size_t kRemovalsPerStep = 256;
+  const int64_t now_ns = deps_.files.clock.now_ns();
+  const std::string work = deps_.folder + "/work";
+  size_t budget = kRemovalsPerStep;
+  int64_t next_ns = kNever;
+  for (const std::string& name : deps_.directory.list(work).value_or(std::vector<std::string>())) {
+    const std::string root = absl::StrCat(work, "/", name);
+    const auto has_it = [&](const auto& job) { return job.second.directory && job.second.directory->root() == root; };
+    if (std::ranges::any_of(jobs_, has_it)) continue;
+    const std::string real = absl::StrCat(deps_.directory.real_path(work).value_or(work), "/", name);
+    if (children.uses(root))
+      next_ns = now_ns + kSecond;
+    else if (!remove_tree(real, &deps_.directory, &budget))
+      return now_ns + 10 * kMillisecond;
+  }
+  return next_ns;
 }
 }  // namespace rs

@@ -1,20 +1,29 @@
-// What a job keeps in HyDFS besides its logs: what was submitted, and the programs that came with it. A node reads the
-// former when a process of the job is assigned to it, and keeps one copy of each program. Belongs to the node's loop.
+// What a job keeps in HyDFS besides its logs: its plan, and the programs and files that came with it. A node reads the
+// plan when a process of the job is assigned to it, and copies the files if that process runs a program. Belongs to the
+// node's loop.
 #pragma once
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "control/job_record.h"
+#include "control/known_jobs.h"
 #include "control/submitted_job.h"
+#include "io/child.h"
 #include "node/files/deps.h"
+#include "node/jobs/job_children.h"
 
 namespace rs {
 // The HyDFS file with the job as a layout has it. The first one has the name of the job alone.
 std::string spec_name(const std::string& job, uint32_t layout = 1, const Uuid& spec = {});
-inline std::string spec_name(const JobRecord& record) { return spec_name(record.id, record.layout, record.spec); }
+// A resume can replace the plan of the first layout, whose file is then named by its id too.
+inline std::string spec_name(const JobRecord& record, uint32_t layout, const Uuid& spec) {
+  return spec_name(record.id, record.first_spec_amended ? 0 : layout, spec);
+}
+inline std::string spec_name(const JobRecord& record) { return spec_name(record, record.layout, record.spec); }
 
 // Reads a whole file, piece by piece. `done` is called once, unless this ends before.
 class WholeFile {
@@ -32,34 +41,50 @@ class WholeFile {
   std::optional<hydfs::LogIndex> token_;
 };
 
+class JobDirectory;
+
 class JobFiles {
  public:
   struct Deps {  // borrowed
     const files::Deps& files;
     io::Directory& directory;
-    std::string programs;  // the folder of this node's copies
-    std::string own_path;  // of this executable: copies get its mode
+    io::Children& children;
+    std::string folder;    // Jobs have their directories in work/, and virtual environments are in venvs/.
+    std::string own_path;  // Of this executable, whose mode the copies of programs get.
   };
-  explicit JobFiles(Deps deps) : deps_(std::move(deps)) {}
+  explicit JobFiles(Deps deps);
+  ~JobFiles();
 
-  // The job as its present layout has it, when it and all its programs are here. nullptr: it is fetched,
-  // deps.files.news() tells when to ask again; or *trouble says why it can't be had.
-  std::shared_ptr<const SubmittedJob> find(const JobRecord& record, Status* trouble);
-  void forget(const std::string& job) { jobs_.erase(job); }
+  struct Found {
+    Status trouble;                           // The next call after step() tries again.
+    std::shared_ptr<const SubmittedJob> job;  // Null until all that the process needs is on this node.
+    std::string waits_for;                    // Meanwhile, for people. It is empty while the plan is read.
+    std::string directory;                    // These two are for TaskStart.
+    std::vector<std::string> environment;
+  };
+  // Finds the plan that `record` names. Deps::files.news() or step() tells when to ask again.
+  Found find(const JobRecord& record, ProcessId process);
+
+  // Forgets jobs that have ended, and removes the directories that no task uses. Returns when it is due again.
+  int64_t step(const KnownJobs& jobs, const JobChildren& children);
 
  private:
   struct Entry {
     Uuid spec;
+    std::unique_ptr<WholeFile> reading;
     std::shared_ptr<const SubmittedJob> job;
-    std::unique_ptr<WholeFile> reading;  // the job, then its programs one by one
-    bool is_reading = true;
-    size_t programs = 0;  // that are here
-    Status trouble;
+    Status trouble;           // Of reading the plan.
+    std::string fingerprint;  // Of the plan that the directory was made for.
+    std::unique_ptr<JobDirectory> directory;
+    bool failed = false;  // find() has reported trouble.
   };
-  void fetch_program(const std::string& id, Entry* entry);
-  Status keep_program(const ShippedProgram& program, const std::string& content);
+  void read_plan(const JobRecord& record, Entry* entry);
+  std::string new_root(const std::string& job);
+  int64_t remove_unused(const JobChildren& children);
 
-  const Deps deps_;
+  Deps deps_;
   std::map<std::string, Entry> jobs_;
+  uint64_t last_root_ = 0;
+  int64_t remove_ns_ = 0;  // When work/ is searched for unused directories, which an earlier life may have left too.
 };
 }  // namespace rs
