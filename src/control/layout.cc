@@ -1,12 +1,15 @@
 #include "control/layout.h"
 
 #include <algorithm>
+#include <numeric>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
+#include "engine/added_quarantine.h"
 #include "engine/graph_fields.h"
 
 namespace rs {
@@ -83,7 +86,7 @@ void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
 
 // Sink i writes output i. A part file that no sink had is looked up anew, since it may have been removed meanwhile.
 void add_part_files(const Shape::Group& sinks, uint32_t before, std::string_view folder, SubmittedJob* job) {
-  RS_CHECK(job->graph.tasks[sinks.first].sink, "the last group of a job are its sinks");
+  RS_CHECK(job->graph.tasks[sinks.first].sink, "the group are the sinks of the result");
   job->outputs.resize(std::max<size_t>(job->outputs.size(), sinks.size));
   for (uint32_t i = before; i < sinks.size; ++i) {
     job->outputs[i] = {.name = absl::StrCat(std::string(folder), "part-", absl::Dec(i + 1, absl::kZeroPad5))};
@@ -109,6 +112,12 @@ void connect(const SubmittedJob& before, const Shape& old, const Shape& now, Gra
     }
   }
 }
+
+uint32_t first_former_id(const SubmittedJob& job, uint32_t origin) {
+  RS_CHECK(origin < job.former.size(), "an origin is a group of the previous layout");
+  return std::accumulate(job.former.begin(), job.former.begin() + origin,
+                         static_cast<uint32_t>(job.graph.tasks.size()));
+}
 }  // namespace
 
 std::vector<uint32_t> group_sizes(const Graph& graph) {
@@ -125,11 +134,13 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   const std::optional<uint32_t> changed = old.of_stage(stage);
   RS_RETURN_IF_ERROR(can_change(job, old, changed, tasks));
   // One last task shares its process with the sink. Behind several, the sink moves out and keeps the file in order.
-  Shape::Group& sinks = old.groups.back();
+  const auto last = static_cast<uint32_t>(old.groups.size() - (has_added_quarantine(job.graph) ? 2 : 1));
+  Shape::Group& sinks = old.groups[last];
   if (sinks.host == *changed && sinks.size == 1 && tasks > 1 && !job.classic && !output.ends_with('/'))
-    sinks.host = static_cast<uint32_t>(old.groups.size() - 1);
+    sinks.host = last;
   SubmittedJob next = job;
   next.former = group_sizes(job.graph);
+  next.origins.clear();
   next.graph.tasks.clear();
   next.graph.channels.clear();
   next.processes.clear();
@@ -150,7 +161,7 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   const Shape now(next);
   connect(job, old, now, &next.graph);
   if (tasks > 1) spread_over(now, *changed, &next);
-  if (output.ends_with('/')) add_part_files(now.groups.back(), sinks.size, output, &next);
+  if (output.ends_with('/')) add_part_files(now.groups[last], sinks.size, output, &next);
   RS_CHECK(is_sound(next.graph) && next.graph.sources == job.graph.sources, "a layout is a job that can run");
   return next;
 }
@@ -169,15 +180,73 @@ Status check_layout_size(const SubmittedJob& next, const SubmittedJob& before, s
                nodes * kMostChannelsPerNode);
 }
 
+StatusOr<std::vector<Scaling::Range>> plan_ranges(const SubmittedJob& job, const std::vector<StageSpec>& stages,
+                                                  const std::vector<PlannedStage>& planned, std::string_view output,
+                                                  size_t nodes) {
+  RS_CHECK(stages.size() == planned.size(), "each stage was planned");
+  std::vector<Scaling::Range> ranges;
+  uint32_t number = 0;  // The sources, and the stages that are chained to them, are stage 0.
+  for (size_t i = 0; i < stages.size(); ++i) {
+    if (!planned[i].chained) ++number;
+    if (stages[i].parallel_most == 0) continue;
+    const Status possible = with_tasks(job, number, stages[i].parallel_most, output).status();
+    if (!possible.ok() && !job.classic) return possible;
+    if (possible.ok()) ranges.push_back({number, job.classic ? 1 : stages[i].parallel, stages[i].parallel_most});
+  }
+  for (;;) {
+    SubmittedJob largest = job;
+    for (const Scaling::Range& range : ranges) largest = with_tasks(largest, range.stage, range.most, output).value();
+    const Status fits = check_layout_size(largest, job, nodes);
+    if (fits.ok()) return ranges;
+    if (!job.classic) return fits;
+    for (Scaling::Range& range : ranges) range.most = (range.most + 1) / 2;
+  }
+}
+
+uint32_t origin_of(const SubmittedJob& job, uint32_t group) {
+  if (job.origins.empty() || broken(Variant::kUpdateMapsByPosition))
+    return group < job.former.size() ? group : kNewGroup;
+  RS_CHECK(group < job.origins.size(), "each group has an origin");
+  return job.origins[group];
+}
+
+void insert_new_group(SubmittedJob* job, uint32_t group) {
+  if (job->former.empty()) return;
+  if (job->origins.empty()) {
+    job->origins.resize(job->former.size());
+    std::iota(job->origins.begin(), job->origins.end(), 0U);
+  }
+  RS_CHECK(group > 0 && group <= job->origins.size(), "a new group follows the sources");
+  job->origins.insert(job->origins.begin() + group, kNewGroup);
+}
+
 FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behind) {
   if (begins_behind.value == 0) return {};
   const Shape shape(job);
-  const uint32_t group = shape.group_of[task.value];
+  const uint32_t group = shape.group_of[task.value], origin = origin_of(job, group);
   FormerStage former{
       .last = begins_behind, .number = task.value - shape.groups[group].first, .tasks = shape.groups[group].size};
-  auto first = static_cast<uint32_t>(job.graph.tasks.size());
-  for (uint32_t before = 0; before < group; ++before) first += job.former[before];
-  for (uint32_t i = 0; i < job.former[group]; ++i) former.logs.emplace_back(first + i);
+  if (origin == kNewGroup) return former;
+  const uint32_t first = first_former_id(job, origin);
+  for (uint32_t i = 0; i < job.former[origin]; ++i) former.logs.emplace_back(first + i);
   return former;
+}
+
+// The kind of a group that no present one continues is not stored, so it is assumed to have had logs.
+std::vector<FormerTask> former_tasks(const SubmittedJob& job) {
+  const Shape shape(job);
+  std::vector<const TaskSpec*> successors(job.former.size());
+  for (uint32_t group = 0; group < shape.groups.size(); ++group)
+    if (const uint32_t origin = origin_of(job, group); origin != kNewGroup)
+      successors[origin] = &job.graph.tasks[shape.groups[group].first];
+  std::vector<FormerTask> tasks;
+  for (uint32_t origin = 1; origin < job.former.size(); ++origin) {
+    const TaskSpec* const successor = successors[origin];
+    if (successor != nullptr && successor->kind == TaskKind::kTransparent) continue;
+    const TaskSpec* const sink = successor != nullptr && successor->sink ? successor : nullptr;
+    const uint32_t first = first_former_id(job, origin);
+    for (uint32_t i = 0; i < job.former[origin]; ++i) tasks.push_back({TaskId(first + i), i, sink});
+  }
+  return tasks;
 }
 }  // namespace rs

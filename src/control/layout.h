@@ -1,11 +1,16 @@
-// Layouts of a job: the same stages with other numbers of tasks (docs/design/0026-layouts.md). Pure.
+// The layouts of a job. A rescale changes the numbers of tasks (docs/design/0026-layouts.md), and an update may also
+// add and remove groups of tasks (docs/design/0041-update.md). Pure.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
+#include "control/scaling.h"
 #include "control/submitted_job.h"
 #include "engine/former_state.h"
+#include "plan/job.h"
+#include "plan/planned_stage.h"
 
 namespace rs {
 // Of the groups of tasks that do the same (begins_group), in their order.
@@ -20,7 +25,31 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
 // nodes can be expected to start. What is no larger than the layout `before` always passes.
 Status check_layout_size(const SubmittedJob& next, const SubmittedJob& before, size_t nodes);
 
-// Where a task of this layout begins that has no log yet. The ids of former logs are those that the tasks had, behind
-// all ids of the present ones.
+constexpr uint32_t kMostClassicTasks = 64;  // Of a stage whose size the classic command leaves to the job.
+// The size of a stage that names none.
+inline uint32_t default_stage_tasks(size_t nodes) { return static_cast<uint32_t>(std::clamp<size_t>(nodes, 1, 4)); }
+
+// The stages of `job` that the leader may rescale. `stages` and `planned` are those that it was planned from and into.
+// Fails with kBadParallel if a stage with a range cannot change, or if the largest layout would not fit. Nobody typed
+// the ranges of the classic command, so those are left out or halved instead.
+StatusOr<std::vector<Scaling::Range>> plan_ranges(const SubmittedJob& job, const std::vector<StageSpec>& stages,
+                                                  const std::vector<PlannedStage>& planned, std::string_view output,
+                                                  size_t nodes);
+
+// The index in SubmittedJob::former of the group that `group` continues, or kNewGroup.
+uint32_t origin_of(const SubmittedJob& job, uint32_t group);
+// Keeps SubmittedJob::origins valid. Call it before a group of tasks is inserted into the graph at index `group`.
+void insert_new_group(SubmittedJob* job, uint32_t group);
+
+// Where a task of this layout starts if it has no log yet. The id of a former log is the id that its task had, plus the
+// number of tasks in this layout.
 FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behind);
+
+struct FormerTask {
+  TaskId id;                       // As in former_stage().
+  uint32_t number = 0;             // Its place in its group, from 0.
+  const TaskSpec* sink = nullptr;  // If it was a sink: a sink of this layout with the same role.
+};
+// The tasks of the previous layout that may have left a log, except for the sources, which keep theirs.
+std::vector<FormerTask> former_tasks(const SubmittedJob& job);
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "connectors/job_connectors.h"
 #include "control/layout.h"
+#include "engine/added_quarantine.h"
 #include "engine/graph_fields.h"
 #include "operators/stored_form.h"
 
@@ -17,6 +18,7 @@ constexpr char kFormat = 1, kLaterLayout = 2;  // the second one ends with Submi
 constexpr char kWithPolicy = 3;                // ends with that, the quarantine and the limits of programs
 
 constexpr char kWithConnectors = 4;  // ends with those, and what its source and sinks have resolved
+constexpr char kWithUpdates = 5;     // Adds the programs' environment, operators, and the origins of groups.
 
 bool has_hydfs_files_only(const Graph& graph) {
   const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
@@ -25,6 +27,7 @@ bool has_hydfs_files_only(const Graph& graph) {
 
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
+  if (needs_format_5(job)) return kWithUpdates;
   if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
   if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
       job.graph.program_limits != ProgramLimits())
@@ -54,6 +57,14 @@ void fields_of(ShippedProgram& program, Fields& f) {
   f(program.argv0, program.file, program.hash, program.id);
 }
 template <class Fields>
+void fields_of(ShippedFile& file, Fields& f) {
+  f(file.path, file.file, file.hash, file.id, file.executable);
+}
+template <class Fields>
+void fields_of(ProgramEnvironment& environment, Fields& f) {
+  f(environment.files, environment.requirements, environment.variables, environment.sealed_values);
+}
+template <class Fields>
 void fields_of(JobOutput& output, Fields& f) {
   f(output.name, output.file, output.begin);
 }
@@ -76,6 +87,17 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
   f(source.connector, source.names, source.config, source.endless, job.graph.sink_keeps_logs);
   for (TaskSpec& task : job.graph.tasks)
     if (task.sink) f(task.sink->connector, task.sink->config);
+  if (format < kWithUpdates) return;
+  f(job.environment, job.origins, job.graph.policy.tick_ns, source.skip_missing);
+  for (TaskSpec& task : job.graph.tasks)
+    if (task.program) f(task.program->framed);
+}
+
+bool needs_format_5(const SubmittedJob& job) {
+  const auto is_operator = [](const TaskSpec& task) { return task.program && task.program->framed; };
+  return job.environment != ProgramEnvironment() || !job.origins.empty() || job.graph.policy.tick_ns != 0 ||
+         job.graph.source.skip_missing || (!job.graph.tasks.empty() && has_added_quarantine(job.graph)) ||
+         std::ranges::any_of(job.graph.tasks, is_operator);
 }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
@@ -99,9 +121,13 @@ static bool is_whole(const SubmittedJob& job) {
     return false;
   for (uint32_t task = 0; task < job.graph.tasks.size(); ++task)
     if (writes_file(job.graph.tasks[task]) && output_of(job, TaskId(task)) == nullptr) return false;
+  if (job.environment.sealed_values.size() != job.environment.variables.size()) return false;
   const bool has_tasks = std::all_of(job.former.begin(), job.former.end(),
                                      [](uint32_t tasks) { return tasks > 0 && tasks <= kKeyGroups; });
-  return job.former.empty() || (has_tasks && job.former.size() == group_sizes(job.graph).size());
+  const size_t groups = group_sizes(job.graph).size();
+  if (job.origins.empty()) return job.former.empty() || (has_tasks && job.former.size() == groups);
+  const auto is_known = [&](uint32_t origin) { return origin == kNewGroup || origin < job.former.size(); };
+  return has_tasks && job.origins.size() == groups && job.origins[0] == 0 && std::ranges::all_of(job.origins, is_known);
 }
 
 std::string encode_job(const SubmittedJob& job) {
@@ -114,7 +140,7 @@ std::string encode_job(const SubmittedJob& job) {
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithConnectors) return of_newer_version();
+  if (!bytes.empty() && bytes.front() > kWithUpdates) return of_newer_version();
   SubmittedJob job;
   ByteReader in(bytes);
   const char format = in.fixed<char>();

@@ -25,13 +25,16 @@ struct ShippedFile {
   uint64_t hash = 0;  // XXH3 of the content.
   Uuid id;            // The id of that HyDFS file.
   bool executable = false;
+  bool operator==(const ShippedFile&) const = default;
 };
 
 // What the job's programs find on every node.
 struct ProgramEnvironment {
   std::vector<ShippedFile> files;
-  std::string requirements;            // The content of a pip requirements file, or empty.
-  std::vector<std::string> variables;  // The names of those passed with --env. Their values are stored elsewhere.
+  std::string requirements;                // The content of a pip requirements file, or empty.
+  std::vector<std::string> variables;      // The names of those passed with --env.
+  std::vector<std::string> sealed_values;  // For each of `variables`, its value encrypted with JobRecord::secret.
+  bool operator==(const ProgramEnvironment&) const = default;
 };
 
 struct JobOutput {
@@ -58,7 +61,11 @@ struct SubmittedJob {
   std::vector<uint32_t> former;
   std::optional<JobOutput> quarantine = {};
   ProgramEnvironment environment = {};
+  // For each of its groups, the index in `former` of the group that it continues, or kNewGroup. Empty: each group
+  // continues the one with the same index, as after a rescale.
+  std::vector<uint32_t> origins = {};
 };
+constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";
 constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that were uploaded for one job each
 inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
@@ -70,6 +77,8 @@ const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // Null unles
 // The id under which a sink of this layout writes, in all its incarnations.
 Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task);
 
+// True if the plan uses a feature that nodes of earlier releases cannot read (docs/formats/job.md).
+bool needs_format_5(const SubmittedJob& job);
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version
 }  // namespace rs

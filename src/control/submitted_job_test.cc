@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "control/added_quarantine.h"
 #include "operators/grep/grep.h"
 #include "plan/plan.h"
 
@@ -69,6 +70,26 @@ TEST(SubmittedJob, OtherConnectorsNeedTheFourthFormat) {
   EXPECT_EQ(error_id(decode_job(encode_job(job)).status()), ErrorId::kJournalFormat);
 }
 
+TEST(SubmittedJob, EachRecentFeatureNeedsTheFifthFormat) {
+  std::vector<SubmittedJob> jobs(6, submitted_job());
+  jobs[0].environment = {{{"lib/x.py", ".jobs/programs/2e", 46, Uuid{7, 8}, true}}, "six\n", {"TOKEN"}, {"sealed"}};
+  jobs[1].graph.policy.tick_ns = 5;
+  jobs[2].graph.source.skip_missing = true;
+  for (TaskSpec& task : jobs[3].graph.tasks)
+    if (task.program) task.program->framed = true;
+  jobs[4].former = {2, 1};
+  jobs[4].origins = {0, kNewGroup, kNewGroup, 1};
+  jobs[5] = with_quarantine(jobs[5]);
+  for (const SubmittedJob& job : jobs) {
+    const std::string bytes = encode_job(job);
+    EXPECT_EQ(bytes[0], 5);
+    const StatusOr<SubmittedJob> read = decode_job(bytes);
+    ASSERT_TRUE(read.ok()) << read.status();
+    EXPECT_EQ(encode_job(*read), bytes);
+    EXPECT_EQ(read->environment, job.environment);
+  }
+}
+
 TEST(SubmittedJob, AnotherVersionIsNamed) {
   std::string bytes = encode_job(submitted_job());
   bytes[0] = 9;
@@ -77,10 +98,13 @@ TEST(SubmittedJob, AnotherVersionIsNamed) {
 }
 
 TEST(SubmittedJob, AnyBytesAreRefusedOrGiveAJobThatCanRun) {
-  const std::string whole = encode_job(submitted_job());
+  SubmittedJob updated = submitted_job();
+  updated.former = {2, 1};
+  updated.origins = {0, kNewGroup, kNewGroup, 1};
+  const std::vector<std::string> wholes = {encode_job(submitted_job()), encode_job(updated)};
   std::mt19937 dice(1);
   for (int round = 0; round < 5'000; ++round) {
-    std::string bytes = whole;
+    std::string bytes = wholes[round % 2];
     for (int changes = 0; changes < 3; ++changes) bytes[1 + dice() % (bytes.size() - 1)] = static_cast<char>(dice());
     if (const StatusOr<SubmittedJob> read = decode_job(bytes); read.ok()) {
       EXPECT_FALSE(encode_job(*read).empty());  // which checks what it writes

@@ -96,6 +96,7 @@ Status EmbeddedJob::start() {
                          .events = segments_[i].get(),
                          .sinks = &segments_[i]->connectors,
                          .connectors = &segments_[i]->connectors};
+    task_world.retry = world_.retry;
     task_world.stream_in = i == 0 ? world_.stream_in : programs_[i - 1]->output();
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, self_, world_.runner);

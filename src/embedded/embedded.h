@@ -30,6 +30,7 @@ struct EmbeddedWorld {
   std::function<int()> signals;    // how many INT or TERM came so far
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
   ClusterAccess cluster = {};
+  RetryTime retry = {};
   std::function<void()> report_outage = nullptr;  // Called now and then on the thread that may write notes.
 };
 

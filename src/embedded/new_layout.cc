@@ -5,22 +5,22 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/added_quarantine.h"
 #include "engine/former_state.h"
+#include "engine/framed/operator_work.h"
 #include "engine/task_log.h"
 
 namespace rs {
 namespace {
 constexpr uint32_t kLayoutBits = 12, kTaskBits = 32 - kLayoutBits;  // of a log's number in the journal
+constexpr uint32_t kAddedQuarantineLog = (1U << kTaskBits) - 1;
 
 uint32_t layout_of(TaskId in_journal) { return in_journal.value >> kTaskBits; }
 
-// The tasks with logs of each stage behind the sources, and of each sink.
-std::vector<std::vector<TaskId>> logged_groups(const Graph& graph) {
+std::vector<std::vector<TaskId>> task_groups(const Graph& graph) {
   std::vector<std::vector<TaskId>> groups;
   for (uint32_t id = 0; id < graph.tasks.size(); ++id) {
-    const TaskSpec& task = graph.tasks[id];
-    if (task.kind != TaskKind::kDurable && task.kind != TaskKind::kSink) continue;
-    if (begins_group(task)) groups.emplace_back();
+    if (id == 0 || begins_group(graph.tasks[id])) groups.emplace_back();
     groups.back().emplace_back(id);
   }
   return groups;
@@ -38,15 +38,14 @@ class LayoutWriter {
       : move_(move),
         journal_(*journal),
         last_(last),
-        old_logs_(journal, move.layout, static_cast<uint32_t>(move.before.sources.size())),
-        new_logs_(journal, next, static_cast<uint32_t>(move.now.sources.size())) {}
+        old_logs_(journal, move.layout, move.before),
+        new_logs_(journal, next, move.now) {}
 
   Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now) {
     FormerStage former{.last = last_, .tasks = static_cast<uint32_t>(now.size())};
     for (const TaskId task : before) former.logs.push_back(old_logs_.in_journal(task));
     for (; former.number < now.size(); ++former.number) {
-      const TaskSpec& spec = move_.now.tasks[now[former.number].value];
-      const std::unique_ptr<AggregateState> state = spec.fold ? spec.fold->make_state() : nullptr;
+      const std::unique_ptr<AggregateState> state = make_task_state(move_.now, now[former.number]);
       if (state) {
         FormerState former_state(former, &journal_, reader(), [] {});
         Status folded;
@@ -100,8 +99,18 @@ class LayoutWriter {
 };
 }  // namespace
 
+bool is_added_quarantine_log(TaskId in_journal) {
+  return (in_journal.value & kAddedQuarantineLog) == kAddedQuarantineLog;
+}
+
+LayoutLogs::LayoutLogs(Journal* journal, uint32_t layout, const Graph& graph)
+    : journal_(*journal), layout_(layout), sources_(static_cast<uint32_t>(graph.sources.size())) {
+  if (has_added_quarantine(graph)) added_quarantine_ = TaskId(static_cast<uint32_t>(graph.tasks.size() - 1));
+}
+
 TaskId LayoutLogs::in_journal(TaskId task) const {
-  RS_CHECK(task.value >> kTaskBits == 0, "a job has fewer tasks");
+  RS_CHECK(task.value < kAddedQuarantineLog, "a job has fewer tasks");
+  if (task == added_quarantine_) task = TaskId(kAddedQuarantineLog);
   return task.value < sources_ ? task : TaskId(layout_ << kTaskBits | task.value);
 }
 
@@ -121,19 +130,23 @@ StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal) {
   for (const TaskId task : journal->tasks())
     next = std::max(next, layout_of(task));  // of a change that was cut off too
   if (++next >> kLayoutBits != 0)
-    return make_error(ErrorId::kJobChanged, "this state has been rescaled too many times",
-                      {{"next", "run it with its current numbers of tasks, or start over with --fresh"}});
+    return make_error(ErrorId::kJobChanged, "this state has been rescaled or updated too many times",
+                      {{"next", "run its current job, or start over with --fresh"}});
   RS_CHECK(move.before.sources == move.now.sources, "the sources keep their logs");
   const StatusOr<TaskHistory> pacer = history_of(move.before.sources[0], move.writer, journal);
   if (!pacer.ok()) return pacer.status();
   if (pacer->sources.empty()) return next;  // nothing was committed yet
-  const auto before = logged_groups(move.before), now = logged_groups(move.now);
-  RS_CHECK(before.size() == now.size(), "the stages are the same");
+  const auto before = task_groups(move.before), now = task_groups(move.now);
+  RS_CHECK(move.origins.size() == now.size(), "each group was compared");
   LayoutWriter writer(move, journal, pacer->sources.back().record.epoch, next);
   for (size_t group = 0; group < now.size(); ++group) {
-    const bool is_sink = move.now.tasks[now[group][0].value].sink.has_value();
-    RS_RETURN_IF_ERROR(is_sink ? writer.sink(before[group][0], now[group][0])
-                               : writer.stage(before[group], now[group]));
+    const std::optional<uint32_t> origin = move.origins[group];
+    const TaskKind kind = move.now.tasks[now[group][0].value].kind;
+    if (kind == TaskKind::kDurable)
+      RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group]));
+    if (kind != TaskKind::kSink) continue;
+    RS_CHECK(origin.has_value(), "a state keeps its outputs");
+    RS_RETURN_IF_ERROR(writer.sink(before[*origin][0], now[group][0]));
   }
   return next;
 }

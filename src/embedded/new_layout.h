@@ -1,19 +1,22 @@
-// A state whose job got other numbers of tasks (E14): what its tasks have committed moves to logs for the new ones. The
-// tasks of each layout have logs of their own, but for the sources, whose number stays.
+// Moves a state to other numbers of tasks or to an updated job (E14): what its tasks have committed is written to logs
+// for the new ones. Each layout has its own logs, except for the sources, whose number never changes.
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "embedded/journal/journal.h"
 #include "engine/graph.h"
 
 namespace rs {
+// The log of an added quarantine has a reserved number, so that the highest of the others is always the result's sink.
+bool is_added_quarantine_log(TaskId in_journal);
+
 class LayoutLogs final : public LogStore {
  public:
-  // `layout`: 0 is that of the first start. `journal` must outlive this.
-  LayoutLogs(Journal* journal, uint32_t layout, uint32_t sources)
-      : journal_(*journal), layout_(layout), sources_(sources) {}
+  // Layout 0 is that of the first start. `journal` must outlive this.
+  LayoutLogs(Journal* journal, uint32_t layout, const Graph& graph);
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
                                       std::function<void()> woken) override {
     return journal_.open(in_journal(task), writer, contents, std::move(woken));
@@ -25,12 +28,14 @@ class LayoutLogs final : public LogStore {
  private:
   Journal& journal_;
   const uint32_t layout_, sources_;
+  std::optional<TaskId> added_quarantine_;
 };
 
 struct LayoutMove {
   const Graph& before;
-  const Graph& now;  // the same stages and sources
-  uint32_t layout;   // the present one
+  const Graph& now;                                     // It has the same sources.
+  const std::vector<std::optional<uint32_t>>& origins;  // JobChange::groups
+  uint32_t layout;                                      // the present one
   Incarnation writer;
   uint64_t tuples_out = 0;  // That the job has written so far.
 };

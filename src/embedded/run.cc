@@ -15,15 +15,17 @@
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
 #include "embedded/new_layout.h"
-#include "embedded/output_lock.h"
 #include "embedded/own_output.h"
+#include "embedded/run_advice.h"
+#include "embedded/run_outputs.h"
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
+#include "embedded/state_update.h"
+#include "engine/added_quarantine.h"
 #include "engine/program_error.h"
 #include "format/file_view.h"
 #include "format/packed_file.h"
 #include "format/table/record_view.h"
-#include "io/path.h"
 #include "io/real/cgroup.h"
 #include "io/real/find_program.h"
 #include "io/real/guardian.h"
@@ -39,8 +41,6 @@
 
 namespace rs {
 namespace {
-constexpr int kOutputTries = 200;  // 10 ms apart
-
 RunOptions with_memory(RunOptions options) {
   if (options.memory_bytes == 0) options.memory_bytes = io::memory_size() / 4;
   return options;
@@ -87,13 +87,17 @@ class EmbeddedRun {
         stdin_(as_text(io::std_in(), "standard input")),
         stdout_(io::std_out()),
         site_(options_, directory_.get()),
-        cluster_(options_, watch, clock_.get(), random_.get()) {}
+        cluster_(options_, watch, clock_.get(), random_.get()),
+        outputs_(options_, watch, &site_, directory_.get(), random_.get()) {}
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(site_.look());
     RS_RETURN_IF_ERROR(recognize_stream());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
+    if (finished_ && updates_)
+      return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
+                        {{"next", "replace --update with --fresh to run the new job on all of the input"}});
     if (finished_ && !site_.output_exists && site_.job.sink.is_local_file())
       return finished_without_output(site_.job.sink.path);
     if (finished_) {
@@ -109,17 +113,21 @@ class EmbeddedRun {
       return make_error(ErrorId::kJobChanged,
                         "an earlier version ignored `words` in this job, so its state holds wrong results",
                         {{"next", "add --fresh to discard the state and its output"}});
-    if (watch_.note) std::ranges::for_each(plan_.notes, watch_.note);
+    if (next_job_) RS_RETURN_IF_ERROR(plan_change());
+    if (watch_.note) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.note);
     note_line_ends();
     note_limits();
     quarantines_ = plan_.quarantines();
-    RS_RETURN_IF_ERROR(take_further_quarantines());
+    RS_RETURN_IF_ERROR(outputs_.lock_further_quarantines(quarantines_));
     RS_RETURN_IF_ERROR(keep_earlier_quarantines());
+    if (adds_quarantine_) RS_RETURN_IF_ERROR(outputs_.claim_quarantine());
+    if (adds_quarantine_) RS_RETURN_IF_ERROR(state_->save_job(record_));
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
       const Graph before = plan_.segments[0];
-      StatusOr<RunReport> report = execute();
+      StatusOr<RunReport> report = drain();
+      if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
       if (!report.ok() || !settled_) return report;
       RS_RETURN_IF_ERROR(change_layout(before, report->tuples_out));
     }
@@ -131,30 +139,18 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(recognize_stream());
     RS_RETURN_IF_ERROR(plan_as_new());
     Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
-    plan.delivery = options_.state     ? absl::StrCat("exactly once, state in ", *options_.state)
-                    : !replaces_file() ? "as in a pipe: output already written remains if the job fails"
-                                       : "all or nothing";
+    plan.delivery = options_.state           ? absl::StrCat("exactly once, state in ", *options_.state)
+                    : !site_.replaces_file() ? "as in a pipe: output already written remains if the job fails"
+                                             : "all or nothing";
     if (table_) plan.table = table_->description;
     return plan;
   }
 
-  // What the system reports, in the project's words.
-  Status explain(const Status& status) const {
-    if (absl::IsCancelled(status)) return status;
-    if (error_id(status)) return with_append_warning(with_way_out(status));
-    const std::string next = rerun_advice();
-    if (status.code() == absl::StatusCode::kResourceExhausted) {
-      return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", status.message()),
-                        {{"next", absl::StrCat("free some disk space, then ", next)}});
-    }
-    if (status.code() == absl::StatusCode::kDataLoss)
-      return make_error(ErrorId::kStateDamaged, absl::StrCat(status.message()));
-    return make_error(ErrorId::kIo, absl::StrCat(status.message()), {{"next", next}});
+  Status explain(const Status& failure) const {
+    return with_advice(failure, {options_, site_, resumed_, draining_ && updates_});
   }
 
  private:
-  // True if the output is a regular file of this machine.
-  bool replaces_file() const { return site_.job.sink.is_local_file() && !site_.sink_is_stream; }
   bool reads_local_files() const { return !site_.job.source.on_cluster(); }
 
   // The output is created last, when nothing else can refuse the job any more.
@@ -176,65 +172,6 @@ class EmbeddedRun {
     return check_programs_exist(plan_);
   }
 
-  // How to run the job again after a failure without writing any line twice.
-  const char* rerun_advice() const {
-    if (options_.state) return "run the same command again to resume";
-    if (site_.job.sink.on_cluster())
-      return "run the job again with a new output; the same output would get its lines twice";
-    return replaces_file() ? "run the same command again to start over; the output is unchanged"
-                           : "run the same command again to start over; output already written remains";
-  }
-
-  static bool is_tuple_error(ErrorId id) {
-    return id == ErrorId::kNotANumber || id == ErrorId::kBrokenCsv || id == ErrorId::kBrokenJson ||
-           id == ErrorId::kLineTooLong || id == ErrorId::kRowWidth;
-  }
-
-  // The advice of these errors starts the job over, and a sink on the cluster keeps what it was sent before.
-  Status with_append_warning(const Status& status) const {
-    ErrorReport report = report_of(status);
-    const ErrorId id = report.row->id;
-    const bool starts_over = is_tuple_error(id) || id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
-                             (id == ErrorId::kMemory && !options_.state);
-    if (!starts_over || !site_.job.sink.on_cluster()) return status;
-    report.details.emplace_back(
-        "warning", "lines already written to the cluster remain, even with --fresh; to start over, use a new output");
-    return make_error(id, report.message, report.details);
-  }
-
-  // Completes the advice of an error with what depends on this run. The job of an existing state cannot be changed,
-  // so the usual remedies for a bad line require starting over.
-  Status with_way_out(const Status& status) const {
-    const ErrorReport report = report_of(status);
-    if (report.row->id == ErrorId::kProgramFailed && !report.details.empty()) {
-      ErrorDetails details = report.details;
-      absl::StrAppend(&details.back().second, ", then ", rerun_advice());
-      if (!options_.quarantine.empty() && status.GetPayload(kWholeStreamPayload).has_value())
-        details.back().second += "; or put 1x before the program to quarantine the lines on which it fails";
-      return make_error(report.row->id, report.message, details);
-    }
-    const bool of_tuple = is_tuple_error(report.row->id);
-    const bool of_stream =
-        resumed_ && (report.row->id == ErrorId::kStreamMissing || report.row->id == ErrorId::kStreamExpired);
-    if (!of_stream && (!options_.state || !of_tuple || !options_.quarantine.empty())) return status;
-    ErrorDetails details = report.details;
-    std::erase_if(details, [](const auto& detail) { return detail.first == "next"; });
-    if (report.row->id == ErrorId::kStreamMissing)
-      details.emplace_back(
-          "note",
-          "the state belongs to a stream that was removed; a new stream with the same name does not replace it");
-    if (of_stream) {
-      details.emplace_back("next", "add --fresh to discard the state and read the source again from the beginning");
-      return make_error(report.row->id, report.message, details);
-    }
-    if (report.row->id == ErrorId::kLineTooLong && options_.max_line_bytes < kLargestLineLimitBytes)
-      details.emplace_back("note", "the same state can resume with a higher limit, up to --max-line 16MiB");
-    details.emplace_back("next",
-                         "a state's job cannot be changed: start over with --fresh, and add --on-error quarantine:FILE "
-                         "or a filter before this stage");
-    return make_error(report.row->id, report.message, details);
-  }
-
   // Of the parts of the job behind programs: files of their own, which the plan names.
   Status check_further_quarantines() const {
     for (const std::string& path : plan_.quarantines()) {
@@ -242,32 +179,8 @@ class EmbeddedRun {
     }
     return Ok();
   }
-  Status take_further_quarantines() {
-    for (const std::string& path : plan_.quarantines()) {
-      if (path != site_.quarantine) RS_RETURN_IF_ERROR(take_output(path, &further_locks_.emplace_back()));
-    }
-    return Ok();
-  }
-
-  // The holder may be dying, as that of a state may. Nobody holds what is streamed into.
-  Status take_output(const std::string& path, std::unique_ptr<OutputLock>* held) {
-    for (int i = 0; i < kOutputTries; ++i) {
-      StatusOr<std::unique_ptr<OutputLock>> lock = OutputLock::take(path, random_->next(), directory_.get());
-      if (lock.ok()) return *held = *std::move(lock), Ok();
-      if (error_id(lock.status()) != ErrorId::kOutputBusy || i + 1 == kOutputTries) return lock.status();
-      io::nap_ns(10'000'000);
-    }
-    RS_CHECK(false, "the last try returns");
-  }
-  Status take_output() {
-    if (!site_.quarantine.empty()) RS_RETURN_IF_ERROR(take_output(site_.quarantine, &quarantine_lock_));
-    if (replaces_file()) RS_RETURN_IF_ERROR(take_output(site_.job.sink.path, &output_lock_));
-    site_.look_again();
-    return Ok();
-  }
-
   Status take_output_alone() {
-    RS_RETURN_IF_ERROR(take_output());
+    RS_RETURN_IF_ERROR(outputs_.lock());
     record_.files = site_.files;
     record_.packed = site_.packed;
     record_.quarantine = site_.quarantine;
@@ -298,11 +211,11 @@ class EmbeddedRun {
   }
 
   Status resume_or_record_job() {
-    RS_RETURN_IF_ERROR(take_output());
-    if (options_.fresh) RS_RETURN_IF_ERROR(give_up());
+    RS_RETURN_IF_ERROR(outputs_.lock());
+    if (options_.fresh) RS_RETURN_IF_ERROR(outputs_.give_up(state_.get()));
     StatusOr<std::optional<StateJob>> record = state_->job();
     if (!record.ok()) return record.status();
-    if (!*record) RS_RETURN_IF_ERROR(discard());
+    if (!*record) RS_RETURN_IF_ERROR(outputs_.discard(state_.get()));
     std::optional<JobIdentity> recorded;
     if (*record) {
       StatusOr<JobIdentity> parsed = parse_identity((*record)->identity);
@@ -312,28 +225,15 @@ class EmbeddedRun {
     fix_parallelism_for_plan(recorded ? &*recorded : nullptr);
     JobIdentity now = identity_of(fixed_, options_.working_directory);
     if (recorded) {
-      const bool is_stream = site_.job.source.is_stdin() && (*record)->files.empty();
-      const bool has_next = !is_stream && has_other_parallelism(*recorded, now);  // a stream can't be read twice
-      if (!has_next) RS_RETURN_IF_ERROR(check_same_job(*recorded, now));
       record_ = **std::move(record);
-      resumed_ = true;
-      if (has_next) next_ = fixed_;
-      plan_as_recorded(*recorded);
-      RS_RETURN_IF_ERROR(check_same_options());
-      if (reads_local_files() && !site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
-      RS_RETURN_IF_ERROR(check_same_stdin());
-      if (reads_local_files()) note_growth();
-      StatusOr<std::optional<FinishedRecord>> finished = state_->finished();
-      if (!finished.ok()) return finished.status();
-      finished_ = *finished;
-      return Ok();
+      return resume(*recorded, now);
     }
-    RS_RETURN_IF_ERROR(check_foreign_output());
+    RS_RETURN_IF_ERROR(outputs_.check_foreign());
     RS_RETURN_IF_ERROR(site_.missing);
     record_ = {.job_id = random_->next(),
                .identity = now.text(),
                .line = options_.line,
-               .sink_path = replaces_file() ? site_.job.sink.path : "",
+               .sink_path = site_.replaces_file() ? site_.job.sink.path : "",
                .quarantine = site_.quarantine,
                .max_line_bytes = options_.max_line_bytes,
                .cores = io::core_count(),
@@ -348,8 +248,38 @@ class EmbeddedRun {
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
     if (reads_local_files() && !site_.job.source.unbounded())
       RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
-    RS_RETURN_IF_ERROR(remove_foreign_output());
+    RS_RETURN_IF_ERROR(outputs_.remove_foreign());
     return state_->save_job(record_);
+  }
+
+  // Leaves in fixed_ the job that the state last ran, and in next_job_ the one that it is to get.
+  Status resume(const JobIdentity& recorded, const JobIdentity& now) {
+    const bool is_stream = site_.job.source.is_stdin() && record_.files.empty();  // It cannot be read twice.
+    const bool rescales = !is_stream && has_other_parallelism(recorded, now);
+    updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound().ok());
+    if (updates_) {
+      RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_.line, site_.job, options_.working_directory));
+      if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
+      fixed_ = std::move(old);
+    } else {
+      if (!rescales) RS_RETURN_IF_ERROR(check_same_job(recorded, now));
+      plan_as_recorded(recorded);
+    }
+    if (updates_ || rescales) next_job_ = site_.job;
+    resumed_ = true;
+    adds_quarantine_ = record_.quarantine.empty() && !site_.quarantine.empty();
+    if (adds_quarantine_) {
+      record_.quarantine = site_.quarantine;
+      record_.max_line_bytes = options_.max_line_bytes;
+      record_.quarantine_added = true;
+    }
+    RS_RETURN_IF_ERROR(check_same_options());
+    if (reads_local_files() && !site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
+    RS_RETURN_IF_ERROR(check_same_stdin());
+    if (reads_local_files()) note_growth();
+    RS_ASSIGN_OR_RETURN(finished, state_->finished());
+    finished_ = finished;
+    return Ok();
   }
 
   // The plan of a state depends on which numbers of tasks were typed, and not only on the numbers.
@@ -362,76 +292,112 @@ class EmbeddedRun {
     }
   }
 
-  // What the state holds moves to the tasks that the job has now (new_layout.h). A crash before the job's record is
-  // written leaves the state as it was.
-  Status change_layout(const Graph& before, uint64_t tuples_out) {
-    const uint32_t layout = record_.layout;
-    fixed_ = *std::exchange(next_, std::nullopt);
-    record_.identity = identity_of(fixed_, options_.working_directory).text();
+  // Plans next_job_ and checks that it can continue plan_. Nothing is written yet.
+  Status plan_change() {
+    RS_CHECK(next_job_ && state_, "only the job of a state changes");
+    JobSpec& job = *next_job_;
+    if (table_) {
+      RS_ASSIGN_OR_RETURN(table, recognize_files(job));
+      job.source.table = std::move(table);
+    }
+    PlanOptions options = plan_options();
+    options.sources = static_cast<uint32_t>(plan_.segments[0].sources.size());
+    options.max_line_bytes = options_.max_line_bytes;
+    const JobIdentity before = identity_of(fixed_, options_.working_directory);
+    RS_ASSIGN_OR_RETURN(next,
+                        plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory,
+                                          [&](const JobSpec& fixed) { return plan_with(fixed, options); }));
+    if (next.plan.keys_of_words && record_.former_text_rules)
+      return update_refused("`words` cannot directly precede this aggregate in a state of an earlier version");
+    if (updates_) RS_RETURN_IF_ERROR(check_programs_exist(next.plan));
+    for (const std::string& line : next.change.lines)
+      if (updates_) note("update: " + line);
+    next_ = std::move(next);
+    return Ok();
+  }
+
+  // Finishes the recorded epochs under the old plan, and reads no new input.
+  StatusOr<RunReport> drain() {
+    RS_CHECK(next_.has_value(), "a drain prepares a change");
+    draining_ = true;
+    StatusOr<RunReport> report = execute();
+    if (is_program_failure(report.status()) && next_->fallback) {
+      note(report_of(report.status()).message + "; the new job takes over the input that the old one did not finish");
+      plan_ = {.segments = {*next_->fallback}};
+      next_->fallback.reset();
+      report = execute();
+    }
+    draining_ = !report.ok();
+    return report;
+  }
+
+  Status record_next_job() {
+    RS_CHECK(next_.has_value(), "the next job was planned");
+    record_.identity = next_->identity.text();
     record_.line = options_.line;
-    record_.sources = static_cast<uint32_t>(before.sources.size());
-    RS_RETURN_IF_ERROR(plan());
+    record_.keys_of_words = next_->plan.keys_of_words;
+    record_.max_line_bytes = options_.max_line_bytes;
+    return state_->save_job(record_);
+  }
+
+  // A finished state is never planned again, so it needs no new logs. Naming the new job lets the command be repeated.
+  Status finish_update_at_end() {
+    note("the old job had already recorded the end of the input, so the update affected no lines");
+    return record_next_job();
+  }
+
+  // Moves the state to the tasks of the next plan (new_layout.h). A crash before the job's record is written leaves
+  // the state with its old job and its old logs.
+  Status change_layout(const Graph& before, uint64_t tuples_out) {
+    RS_CHECK(next_ && settled_, "all recorded epochs are in the output");
+    failpoint("layout.drained");
     const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     StatusOr<std::unique_ptr<Journal>> journal =
         Journal::recover({directory_.get(), random_.get(), runner.get(), state_->path()});
     if (!journal.ok()) return journal.status();
     runner->start(journal->get(), "journal");
     const Incarnation writer((*journal)->start_number() << 20);
-    const StatusOr<uint32_t> next =
-        write_next_layout({before, plan_.segments[0], layout, writer, tuples_out}, journal->get());
+    const StatusOr<uint32_t> next = write_next_layout(
+        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, tuples_out}, journal->get());
     (*journal)->close();
     runner->join();
     if (!next.ok()) return next.status();
     RS_RETURN_IF_ERROR((*journal)->status());
     record_.layout = *next;
+    record_.sources = static_cast<uint32_t>(before.sources.size());
     failpoint("layout.written");
-    RS_RETURN_IF_ERROR(state_->save_job(record_));
+    RS_RETURN_IF_ERROR(record_next_job());
     failpoint("layout.recorded");
-    if (watch_.note) watch_.note("the state has been rescaled to the new numbers of tasks");
+    note(updates_ ? "the update has taken effect" : "the state has been rescaled to the new numbers of tasks");
+    plan_ = std::move(next_->plan);
+    next_.reset();
     return Ok();
   }
 
+  void note(const std::string& text) const {
+    if (watch_.note) watch_.note(text);
+  }
+
   Status check_same_options() const {
-    const auto differs = [](bool recorded, const std::string& option) {
-      return make_error(ErrorId::kJobChanged,
+    const auto differs = [this](bool recorded, const std::string& option) {
+      return make_error(options_.update ? ErrorId::kUpdateRefused : ErrorId::kJobChanged,
                         absl::StrCat("this state was started ", recorded ? "with " : "without ", option),
                         {{"next", absl::StrCat(recorded ? "add " : "omit ", option,
                                                ", or add --fresh to discard the state and its output")}});
     };
     if (record_.emit_changes != options_.emit_changes) return differs(record_.emit_changes, "--emit changes");
     if (record_.no_chain != options_.no_chain) return differs(record_.no_chain, "--no-chain");
-    if (record_.quarantine == site_.quarantine) return check_same_bound();
+    if (record_.quarantine == site_.quarantine) return updates_ ? Ok() : check_same_bound();
     return differs(!record_.quarantine.empty(),
                    "--on-error quarantine:" + (record_.quarantine.empty() ? site_.quarantine : record_.quarantine));
   }
 
   // Which lines were refused depends on it.
   Status check_same_bound() const {
-    if (site_.quarantine.empty() || record_.max_line_bytes == options_.max_line_bytes) return Ok();
-    return make_error(ErrorId::kJobChanged,
-                      absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
-                      {{"next", absl::StrCat("use --max-line ", record_.max_line_bytes,
-                                             "B, or add --fresh to discard the state and its output")}});
-  }
-
-  Status check_foreign_output() const {
-    if (options_.overwrite || (!site_.output_exists && !site_.quarantine_exists)) return Ok();
-    const std::string foreign = !site_.quarantine_exists ? site_.job.sink.path
-                                : !site_.output_exists   ? site_.quarantine
-                                                         : site_.job.sink.path + " and " + site_.quarantine;
-    return make_error(ErrorId::kOutputExists, foreign + " already exists and was not written by this state",
-                      {{"next", "choose another output, or add --overwrite"}});
-  }
-
-  Status remove_foreign_output() {
-    if (site_.quarantine_exists) RS_RETURN_IF_ERROR(remove_durably(site_.quarantine));
-    return site_.output_exists ? remove_durably(site_.job.sink.path) : Ok();
-  }
-
-  // A removed output that comes back with the power would look like bytes that no record explains.
-  Status remove_durably(const std::string& path) {
-    RS_RETURN_IF_ERROR(directory_->remove(path));
-    return directory_->sync(io::folder_of(path));
+    if (record_.quarantine.empty() || record_.max_line_bytes == options_.max_line_bytes) return Ok();
+    return make_error(
+        ErrorId::kJobChanged, absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
+        {{"next", absl::StrCat("use --max-line ", record_.max_line_bytes, "B, or add --update to change the limit")}});
   }
 
   // Another file on standard input is another job: what is committed came from the first one.
@@ -443,48 +409,6 @@ class EmbeddedRun {
         ErrorId::kJobChanged, "standard input is not the file that this state was started with",
         {{"where", record_.files[0].path},
          {"next", "redirect that file again, choose another --state and output, or start over with --fresh"}});
-  }
-
-  bool wrote_output(const StateJob& record) const { return rs::wrote_output(record, state_.get(), directory_.get()); }
-
-  // --fresh discards the state and the output it wrote.
-  Status give_up() {
-    StatusOr<std::optional<StateJob>> record = state_->job();
-    if (record.ok() && !*record) record = state_->discarded();  // of a --fresh that did not come to its end
-    const bool known = record.ok() && *record;
-    if (known && (*record)->quarantine == site_.quarantine &&
-        wrote_quarantine(**record, state_.get(), directory_.get()))
-      site_.quarantine_exists = false;  // discard() removes it
-    if (known && (*record)->sink_path == site_.job.sink.path && wrote_output(**record)) site_.output_exists = false;
-    RS_RETURN_IF_ERROR(check_foreign_output());
-    if (known && !(*record)->sink_config.empty() && watch_.note)
-      watch_.note("the output of the discarded state remains on the cluster, and this job appends to it");
-    return state_->give_up();
-  }
-
-  // What an earlier start or this one gave up goes, or what is left of a state without a job. If the record is damaged
-  // nobody knows what the state wrote.
-  Status discard() {
-    StatusOr<std::optional<StateJob>> record = state_->discarded();
-    if (record.ok() && *record) {
-      RS_RETURN_IF_ERROR(directory_->sync(state_->path()));  // the rename, if who gave up died before its sync
-      remove_kept_result(**record, directory_.get());
-    }
-    if (record.ok() && *record && wrote_quarantine(**record, state_.get(), directory_.get())) {
-      const std::string& path = (*record)->quarantine;
-      std::unique_ptr<OutputLock> lock;
-      if (path != site_.quarantine) RS_RETURN_IF_ERROR(take_output(path, &lock));
-      RS_RETURN_IF_ERROR(remove_durably(path));
-      if (path == site_.quarantine) site_.quarantine_exists = false;
-    }
-    if (record.ok() && *record && wrote_output(**record)) {
-      const std::string& path = (*record)->sink_path;
-      std::unique_ptr<OutputLock> lock;
-      if (path != site_.job.sink.path) RS_RETURN_IF_ERROR(take_output(path, &lock));
-      RS_RETURN_IF_ERROR(remove_durably(path));
-      if (path == site_.job.sink.path) site_.output_exists = false;
-    }
-    return state_->clear();
   }
 
   // Progress bars write a CR without LF too, so it does not end a line. Only the first file is looked at.
@@ -505,8 +429,8 @@ class EmbeddedRun {
       if (limits.timeout_ms > 0 && !program.spills)
         watch_.note("--batch-timeout does not apply to `" + program.stage + "`; put 1x before it to run it in batches");
     }
-    const std::string note = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
-    if (!note.empty()) watch_.note(note);
+    const std::string caveat = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
+    if (!caveat.empty()) watch_.note(caveat);
   }
 
   // A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name,
@@ -527,7 +451,7 @@ class EmbeddedRun {
                .line = options_.line,
                .folder = options_.working_directory,
                .state = options_.state.value_or("")};
-    if (replaces_file()) job.output = site_.job.sink.path;
+    if (site_.replaces_file()) job.output = site_.job.sink.path;
     if (finished && !job.output.empty()) {
       job.output_bytes = directory_->stat(job.output).value_or(io::FileStat{}).size;
       job.output_identity = output_fingerprint(job, directory_.get());
@@ -575,20 +499,26 @@ class EmbeddedRun {
   }
 
   // Files are looked at up to the sizes that they had at the first start, so each start finds the same.
-  Status recognize_files() {
-    if (site_.job.source.format == TableFormat::kNone || table_) return Ok();
-    StatusOr<SourceTable> table = recognize_table(site_.job, record_.files.size(), [&](size_t file) {
+  StatusOr<SourceTable> recognize_files(const JobSpec& job) const {
+    return recognize_table(job, record_.files.size(), [&](size_t file) {
       return sample_file(record_.files[file].path, record_.files[file].at_start.size, *directory_);
     });
-    if (table.ok()) table_ = *table;
-    return table.status();
   }
 
   Status plan() {
-    RS_RETURN_IF_ERROR(recognize_files());
+    if (site_.job.source.format != TableFormat::kNone && !table_) {
+      RS_ASSIGN_OR_RETURN(table, recognize_files(updates_ ? fixed_ : site_.job));
+      table_ = std::move(table);
+    }
     fixed_.source.table = site_.job.source.table = table_;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
+    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ ? fixed_ : site_.job, plan_options()));
+    plan_ = std::move(planned);
+    return check_further_quarantines();
+  }
+
+  PlanOptions plan_options() const {
     PlanOptions options{.cores = state_ ? record_.cores : io::core_count(),
                         .state = options_.state.has_value(),
                         .emit_changes = options_.emit_changes,
@@ -598,7 +528,7 @@ class EmbeddedRun {
                         .memory_bytes = options_.memory_bytes,
                         .temp_folder = sort_folder_,
                         .max_line_bytes = options_.max_line_bytes,
-                        .quarantine = record_.quarantine,
+                        .quarantine = record_.quarantine_added ? "" : record_.quarantine,
                         .packed = record_.packed,
                         .overwrite = options_.overwrite};
     options.former_text_rules = record_.former_text_rules;
@@ -607,11 +537,18 @@ class EmbeddedRun {
     options.source_config = record_.source_config;
     options.sink_config = record_.sink_config;
     options.sink_is_stream = site_.sink_is_stream;
-    StatusOr<JobPlan> plan = plan_job(state_ ? fixed_ : site_.job, record_.files, options);
-    if (!plan.ok()) return plan.status();
-    plan_ = *std::move(plan);
-    plan_.segments[0].find_logs = site_.log_finder();
-    return check_further_quarantines();
+    if (updates_ && !record_.quarantine.empty()) options.max_line_bytes = record_.max_line_bytes;
+    return options;
+  }
+
+  StatusOr<JobPlan> plan_with(const JobSpec& job, const PlanOptions& options) const {
+    StatusOr<JobPlan> plan = plan_job(job, record_.files, options);
+    if (!plan.ok()) return plan;
+    plan->segments[0].find_logs = site_.log_finder();
+    plan->segments[0].source.skip_missing = options_.skip_missing;
+    if (record_.quarantine_added)
+      add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan->segments.front());
+    return plan;
   }
 
   // Returns null unless the output is a device or a named pipe.
@@ -655,6 +592,8 @@ class EmbeddedRun {
                         .signals = io::caught_signals};
     world.stream_in = stdin_.get();
     world.stream_out = stdout_.get();
+    // An old program is not waited for if the new one can take over.
+    if (!draining_ || !next_ || !next_->fallback) world.retry = {options_.retry_for_ms, site_.job.source.unbounded()};
     set_up_live_programs(&world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {
@@ -670,10 +609,10 @@ class EmbeddedRun {
       StatusOr<std::unique_ptr<Journal>> opened = Journal::recover(deps);
       if (!opened.ok()) return opened.status();
       journal = *std::move(opened);
-      logs = std::make_unique<LayoutLogs>(journal.get(), record_.layout, record_.sources);
+      logs = std::make_unique<LayoutLogs>(journal.get(), record_.layout, plan_.segments[0]);
       world.logs = logs.get();
       world.start_number = journal->start_number();
-      world.drains = next_.has_value();
+      world.drains = draining_;
       world.close_logs = [&journal] { journal->close(); };
       runner->start(journal.get(), "journal");
       if (Status status = logs->forget_others(Incarnation(world.start_number << 20)); !status.ok()) {
@@ -682,7 +621,7 @@ class EmbeddedRun {
         return status;
       }
     }
-    sink_ = plan_.segments.back().tasks.back().sink.value();
+    sink_ = result_sink(plan_.segments.back()).sink.value();
     EmbeddedJob job(std::move(plan_), world, options_, watch_);
     if (Status status = job.start(); !status.ok()) {
       if (journal) journal->close();
@@ -744,20 +683,23 @@ class EmbeddedRun {
   std::unique_ptr<io::File> stdin_, stdout_;
   RunSite site_;
   ClusterEnds cluster_;
-  JobSpec fixed_;                // its job, with the number of tasks of each stage
-  std::optional<JobSpec> next_;  // the same with the numbers that its state is to get first
-  bool settled_ = false;         // the last run of tasks drained for that
+  JobSpec fixed_;                    // The job that the state last ran, with the number of tasks of each stage.
+  std::optional<JobSpec> next_job_;  // The job as typed, if the state must change to it first.
+  std::optional<StateUpdate> next_;  // That change, once it is planned.
+  bool updates_ = false;             // It is an update, and not only a rescale.
+  bool draining_ = false;            // The old plan runs without new input.
+  bool settled_ = false;             // The drain is complete.
   std::optional<SourceTable> table_;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;
   std::unique_ptr<StateFolder> state_;
-  std::unique_ptr<OutputLock> output_lock_, quarantine_lock_;
-  std::vector<std::unique_ptr<OutputLock>> further_locks_;
+  RunOutputs outputs_;
   StateJob record_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
-  bool resumed_ = false;   // The state was made by an earlier run.
-  SinkSpecPhysical sink_;  // Of the plan that ran last.
+  bool adds_quarantine_ = false;  // The state has none yet, and this run gives it one.
+  bool resumed_ = false;          // The state was made by an earlier run.
+  SinkSpecPhysical sink_;         // Of the plan that ran last.
 };
 }  // namespace
 

@@ -40,7 +40,10 @@ struct RunOptions {
   std::string temp_folder;    // where sorting spills, in a folder of its own; empty: /tmp
   std::string picture;        // a file that the caller writes when all is done: it must be nobody's else
   ProgramLimits program_limits = {};
-  ConnectCluster connect = nullptr;  // Needed if the source or the sink lies in a cluster.
+  ConnectCluster connect = nullptr;           // Needed if the source or the sink lies in a cluster.
+  bool update = false;                        // The job replaces the one that the state was started with.
+  bool skip_missing = false;                  // Continue after input that retention has removed.
+  std::optional<uint64_t> retry_for_ms = {};  // How long a failing program is retried. UINT64_MAX: without limit.
 };
 
 struct Progress {

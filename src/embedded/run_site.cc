@@ -12,6 +12,7 @@
 #include "io/real/real.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
+#include "plan/recognize_operators.h"
 
 namespace rs {
 std::string RunSite::absolute(const std::string& path) const {
@@ -26,6 +27,7 @@ Status RunSite::look() {
   RS_RETURN_IF_ERROR(check_streams());
   RS_RETURN_IF_ERROR(check_temp_folder());
   RS_RETURN_IF_ERROR(take_in_patterns(&directory_, &job));
+  recognize_operators(&job, &directory_);
   RS_RETURN_IF_ERROR(look_at_inputs());
   if (job.source.is_stdin() && stdin_path_) RS_RETURN_IF_ERROR(look_at_stdin());
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());

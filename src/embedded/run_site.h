@@ -17,6 +17,8 @@ class RunSite {
   void look_again();                                       // at what may have come until the locks were taken
   Status check_quarantine(const std::string& path) const;  // can it hold refused lines?
   std::string absolute(const std::string& path) const;
+  // True if the output is a regular file of this machine.
+  bool replaces_file() const { return job.sink.is_local_file() && !sink_is_stream; }
   LogFinder log_finder() const;  // Null unless the job follows a pattern.
 
   // Filled by look(); who removes an output notes it here.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "embedded/journal/segment_reader.h"
+#include "embedded/new_layout.h"
 
 namespace rs {
 namespace {
@@ -39,6 +40,7 @@ std::optional<TaskHistory> sink_history(const std::string& folder, io::Directory
   for (const std::string& name : *names) {
     if (const auto number = journal::segment_number(name)) add_segment(folder, *number, directory, &tasks);
   }
+  std::erase_if(tasks, [](const auto& task) { return is_added_quarantine_log(task.first); });
   if (tasks.empty()) return std::nullopt;
   LogContents sink;  // planned last
   auto& [by_position, before] = tasks.rbegin()->second;

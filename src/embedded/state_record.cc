@@ -8,6 +8,7 @@ namespace {
 constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
+constexpr char kQuarantineAdded = 1;  // A second byte of options, which ends the record.
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
@@ -59,11 +60,12 @@ std::string encode(const StateJob& record) {
     put_varint(&body, file.head_bytes);
     put_fixed<uint32_t>(&body, file.head_crc);
   }
-  if (uses_cluster(record)) {
+  if (uses_cluster(record) || record.quarantine_added) {
     put_string(&body, record.source_config);
     put_string(&body, record.sink_config);
     for (const InputFile& file : record.files) put_uuid(&body, file.id);
   }
+  if (record.quarantine_added) body.push_back(kQuarantineAdded);
   return sealed(body);
 }
 
@@ -130,7 +132,10 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
     record.source_config = in.string();
     record.sink_config = in.string();
     for (InputFile& file : record.files) file.id = take_uuid(&in);
-    if (!uses_cluster(record)) return std::nullopt;
+    record.quarantine_added = in.ok() && !in.done();
+    if (record.quarantine_added && (in.fixed<char>() != kQuarantineAdded || record.quarantine.empty()))
+      return std::nullopt;
+    if (!uses_cluster(record) && !record.quarantine_added) return std::nullopt;
   }
   if (!in.ok() || !in.done()) return std::nullopt;
   return record;

@@ -9,7 +9,7 @@
 #include "engine/split.h"
 
 namespace rs {
-// Fixed at the first start of a state, but for what its stages are with other numbers of tasks.
+// Written at the first start of a state, and again when its job is rescaled or updated, or gains a quarantine.
 struct StateJob {
   uint64_t job_id = 0;
   std::string identity;                         // plan/identity.h
@@ -23,10 +23,11 @@ struct StateJob {
   bool packed = false;                          // some input is compressed (PlanOptions)
   bool former_text_rules = false;               // an earlier version began it (Graph)
   bool keys_of_words = false;                   // JobPlan
-  // How often its stages got other numbers of tasks. From the first time on the number of sources stays.
+  // The layout rises with each rescale or update. From the first one on, the number of sources is fixed.
   uint32_t layout = 0, sources = 0;
   std::vector<InputFile> files;
   std::string source_config = {}, sink_config = {};  // What connectors in a cluster resolved at the first start.
+  bool quarantine_added = false;  // The state was started without its quarantine (engine/added_quarantine.h).
 };
 
 struct FinishedRecord {

@@ -24,6 +24,7 @@ std::vector<StateJob> jobs() {
           {.final_values = true},
           {.packed = true},
           {.quarantine = "/d/q"},
+          {.quarantine = "/d/q", .quarantine_added = true},
           {.layout = 1, .sources = 2},
           {.quarantine = "/d/q", .layout = UINT32_MAX, .sources = UINT32_MAX},
           large};

@@ -24,7 +24,7 @@ uint64_t put_groups(AggregateState* state, SectionWriter* writer) {
   state->snapshot([&](KeyGroup group, std::string_view payload) {
     bytes += payload.size();
     while (!payload.empty()) {  // a large group is cut between entries
-      const size_t size = aggregate::first_entries(payload, kGroupBytes).bytes;
+      const size_t size = state->first_entries(payload, kGroupBytes);
       writer->group(group, payload.substr(0, size));
       payload.remove_prefix(size);
     }
@@ -36,6 +36,7 @@ FormerState::FormerState(const FormerStage& stage, LogStore* logs, Incarnation r
                          const std::function<void()>& woken)
     : stage_(stage), woken_(woken) {
   RS_CHECK(stage.last.value > 0 && stage.number < stage.tasks, "a place in a stage that has something to take over");
+  if (stage.logs.empty()) return;  // An update has added the stage.
   std::set<uint32_t> holders;
   for (uint16_t group = 0; group < kKeyGroups; ++group)
     if (owner_of(KeyGroup(group), stage.tasks) == stage.number)
@@ -64,11 +65,11 @@ Status FormerState::read(LogContents contents) {
   return known == stage_.last ? Ok() : damaged("a log of the previous layout does not end where this layout starts");
 }
 
-StatusOr<std::string> FormerState::own_entries(std::string_view payload) const {
+StatusOr<std::string> FormerState::own_entries(const AggregateState& state, std::string_view payload) const {
   std::string own;
   own.reserve(payload.size());
   while (!payload.empty()) {
-    const size_t bytes = aggregate::entry_bytes(payload);
+    const size_t bytes = state.entry_bytes(payload);
     if (bytes == 0) return damaged("could not read the state in a log of the previous layout");
     const KeyGroup group = key_group(hash64(aggregate::entry_key(payload)));
     if (owner_of(group, stage_.tasks) == stage_.number) own.append(payload.substr(0, bytes));
@@ -89,7 +90,7 @@ Status FormerState::fold_into(AggregateState* state) {
   for (size_t bytes = 0; !payloads_.empty() && bytes < kStepBytes; payloads_.pop_front()) {
     bytes += payloads_.front().size();
     if (stage_.tasks > 1) {
-      StatusOr<std::string> own = own_entries(payloads_.front());
+      StatusOr<std::string> own = own_entries(*state, payloads_.front());
       if (!own.ok()) return own.status();
       payloads_.front() = *std::move(own);
     }

@@ -19,7 +19,7 @@ class SectionWriter;
 
 struct FormerStage {
   Epoch last;                      // the last epoch of the layout before; 0: there is nothing to take over
-  std::vector<TaskId> logs;        // of the stage's tasks in that layout, in their order; LogStore::open() reads them
+  std::vector<TaskId> logs;        // Of the stage's tasks in that layout, in order. Empty if the stage is new.
   uint32_t number = 0, tasks = 1;  // the place of this task in its stage, from 0; the stage's size now
 };
 
@@ -40,7 +40,7 @@ class FormerState {
     StatusOr<std::unique_ptr<Log>> log;
   };
   Status read(LogContents contents);
-  StatusOr<std::string> own_entries(std::string_view payload) const;
+  StatusOr<std::string> own_entries(const AggregateState& state, std::string_view payload) const;
 
   const FormerStage stage_;
   const std::function<void()> woken_;

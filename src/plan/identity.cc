@@ -73,10 +73,13 @@ bool decode(std::string_view line, std::vector<std::string>* fields) {
   return true;
 }
 
-std::string_view kind_name(StageSpec::Kind kind) { return kind == StageSpec::Kind::kVerb ? "verb" : "program"; }
+std::string_view kind_name(const StageIdentity& stage) {
+  if (stage.framed) return "operator";
+  return stage.kind == StageSpec::Kind::kVerb ? "verb" : "program";
+}
 
 std::string line_of(const StageIdentity& stage) {
-  std::string line = "stage " + encode(stage.name) + " " + std::string(kind_name(stage.kind)) + " " +
+  std::string line = "stage " + encode(stage.name) + " " + std::string(kind_name(stage)) + " " +
                      std::to_string(stage.parallel) + "x key " + encode(stage.key) + " run";
   for (const std::string& word : stage.argv) line += " " + encode(word);
   return line;
@@ -90,16 +93,17 @@ std::vector<std::string> lines_of(const JobIdentity& job) {
   return lines;
 }
 
-// stage NAME verb|program Nx key KEY run WORD...
+// stage NAME verb|program|operator Nx key KEY run WORD...
 bool read_stage(const std::vector<std::string>& fields, StageIdentity* stage) {
   constexpr size_t kFixed = 7;
   if (fields.size() <= kFixed || fields[4] != "key" || fields[6] != "run") return false;
-  if (fields[2] != "verb" && fields[2] != "program") return false;
+  if (fields[2] != "verb" && fields[2] != "program" && fields[2] != "operator") return false;
   const std::string& count = fields[3];
   const auto read = std::from_chars(count.data(), count.data() + count.size(), stage->parallel);
   if (read.ec != std::errc() || read.ptr + 1 != count.data() + count.size() || count.back() != 'x') return false;
   stage->name = fields[1];
   stage->kind = fields[2] == "verb" ? StageSpec::Kind::kVerb : StageSpec::Kind::kProgram;
+  stage->framed = fields[2] == "operator";
   stage->key = fields[5];
   stage->argv.assign(fields.begin() + kFixed, fields.end());
   return true;
@@ -207,6 +211,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     id.name = std::to_string(identity.stages.size() + 1) + "-" + program_name(stage.argv[0]);
     if (!stage.name.empty()) id.name = stage.name;
     id.kind = stage.kind;
+    id.framed = stage.framed;
     id.parallel = stage.parallel;
     id.key = key;
     id.argv = stage.argv;
@@ -261,7 +266,7 @@ Status check_same_job(const JobIdentity& recorded, const JobIdentity& now) {
   return make_error(ErrorId::kJobChanged, "this state belongs to another job",
                     {{"changed", changed},
                      {"next",
-                      "run the original job to resume it, choose another --state and output, or discard the state and "
-                      "its output with --fresh"}});
+                      "run the original job to resume it, add --update to continue with the new job, choose another "
+                      "--state and output, or discard the state and its output with --fresh"}});
 }
 }  // namespace rs

@@ -17,6 +17,7 @@ struct StageIdentity {
   uint32_t parallel = 1;
   std::string key;  // what the last `by` or `words` before it made, else "line"
   std::vector<std::string> argv;
+  bool framed = false;  // The program is an operator.
   bool operator==(const StageIdentity&) const = default;
 };
 

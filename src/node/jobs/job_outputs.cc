@@ -31,6 +31,7 @@ JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
   }
   for (JobOutput& output : job->outputs)
     if (output.file == Uuid()) look_up(&output);
+  if (job->quarantine && job->quarantine->file == Uuid()) look_up(&*job->quarantine);
   found();
 }
 

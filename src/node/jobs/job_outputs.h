@@ -15,8 +15,8 @@ namespace rs {
 class JobOutputs {
  public:
   using Done = std::function<void(const Status&)>;
-  // Fills in the id and the size of each output of *job that has no id yet. `done` is called once, perhaps before the
-  // constructor returns. `files` and `job` must outlive this.
+  // Fills in the id and the size of each output of *job that has no id yet, including the quarantine. `done` is called
+  // once, perhaps before the constructor returns. `files` and `job` must outlive this.
   JobOutputs(const files::Deps& files, SubmittedJob* job, Done done);
 
  private:

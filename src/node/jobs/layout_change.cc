@@ -34,8 +34,11 @@ void LayoutChange::begin() {
     return finish(make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " has already ended or is stopping")));
   seen_ = known->record;
   const bool goes_on = seen_.next.has_value();
+  if (goes_on && seen_.next->update)  // The update may give the stages other numbers.
+    return finish(make_error(ErrorId::kBadParallel, absl::StrCat("job ", job_, " is being updated"),
+                             {{"next", "repeat the command when the update has taken effect"}}));
   const Uuid spec = goes_on ? seen_.next->spec : seen_.spec;
-  const std::string name = spec_name(seen_.id, seen_.layout + (goes_on ? 1 : 0), spec);
+  const std::string name = goes_on ? spec_name(seen_.id, seen_.layout + 1, spec) : spec_name(seen_);
   reading_ = std::make_unique<WholeFile>(host_.deps().files, name, spec, [this](auto bytes) {
     const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
     if (const Status status = job.ok() ? plan(*job) : job.status(); !status.ok()) return finish(status);
@@ -54,6 +57,7 @@ Status LayoutChange::plan(const SubmittedJob& job) {
     planned_ = *std::move(next);
   }
   planned_.former = seen_.next ? job.former : group_sizes(job.graph);  // a layout that never ran has no logs
+  planned_.origins.clear();
   return check_layout_size(planned_, job, host_.living().size());
 }
 

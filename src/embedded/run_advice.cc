@@ -1,0 +1,104 @@
+#include "embedded/run_advice.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/program_error.h"
+
+namespace rs {
+namespace {
+// How to run the job again after a failure without writing any line twice.
+const char* rerun_advice(const RunFacts& run) {
+  if (run.options.state) return "run the same command again to resume";
+  if (run.site.job.sink.on_cluster())
+    return "run the job again with a new output; the same output would get its lines twice";
+  return run.site.replaces_file() ? "run the same command again to start over; the output is unchanged"
+                                  : "run the same command again to start over; output already written remains";
+}
+
+bool is_tuple_error(ErrorId id) {
+  return id == ErrorId::kNotANumber || id == ErrorId::kBrokenCsv || id == ErrorId::kBrokenJson ||
+         id == ErrorId::kLineTooLong || id == ErrorId::kRowWidth;
+}
+
+// The advice of these errors starts the job over, and a sink on the cluster keeps what it was sent before.
+Status with_append_warning(const Status& status, const RunFacts& run) {
+  ErrorReport report = report_of(status);
+  const ErrorId id = report.row->id;
+  const bool starts_over = id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
+                           ((is_tuple_error(id) || id == ErrorId::kMemory) && !run.options.state);
+  if (!starts_over || !run.site.job.sink.on_cluster()) return status;
+  report.details.emplace_back(
+      "warning", "lines already written to the cluster remain, even with --fresh; to start over, use a new output");
+  return make_error(id, report.message, report.details);
+}
+
+Status with_drain_note(const Status& status, const RunFacts& run) {
+  if (!run.draining) return status;
+  ErrorReport report = report_of(status);
+  report.details.emplace_back(
+      "note", absl::StrCat("the update has not taken effect, because the old job must first finish the input that it "
+                           "had recorded",
+                           is_program_failure(status)
+                               ? "; an update that only replaces or removes the failing program gets past it"
+                               : ""));
+  return make_error(report.row->id, report.message, report.details);
+}
+
+// Completes the advice of an error with what depends on this run. A recorded epoch replays under the job that recorded
+// it, so only a quarantine gets a state past a bad line, and a new filter does not.
+Status with_way_out(const Status& status, const RunFacts& run) {
+  const RunOptions& options = run.options;
+  const ErrorReport report = report_of(status);
+  if (report.row->id == ErrorId::kProgramFailed && !report.details.empty()) {
+    ErrorDetails details = report.details;
+    absl::StrAppend(&details.back().second, ", then ", rerun_advice(run));
+    const bool whole_stream = status.GetPayload(kWholeStreamPayload).has_value();
+    if (!options.quarantine.empty() && whole_stream)
+      details.back().second += "; or put 1x before the program to quarantine the lines on which it fails";
+    if (options.quarantine.empty() && options.state)
+      details.back().second += "; or add --on-error quarantine to set aside the lines on which it fails";
+    return make_error(report.row->id, report.message, details);
+  }
+  const bool of_tuple = is_tuple_error(report.row->id);
+  const bool of_stream =
+      run.resumed && (report.row->id == ErrorId::kStreamMissing || report.row->id == ErrorId::kStreamExpired);
+  if (!of_stream && (!options.state || !of_tuple || !options.quarantine.empty())) return status;
+  ErrorDetails details = report.details;
+  std::erase_if(details, [](const auto& detail) { return detail.first == "next"; });
+  if (report.row->id == ErrorId::kStreamMissing)
+    details.emplace_back(
+        "note", "the state belongs to a stream that was removed; a new stream with the same name does not replace it");
+  if (of_stream) {
+    details.emplace_back(
+        "next",
+        absl::StrCat(report.row->id == ErrorId::kStreamExpired ? "add --skip-missing to continue without it, or " : "",
+                     "add --fresh to discard the state and read the source again from the beginning"));
+    return make_error(report.row->id, report.message, details);
+  }
+  if (report.row->id == ErrorId::kLineTooLong && options.max_line_bytes < kLargestLineLimitBytes)
+    details.emplace_back("note", "the same state can resume with a higher limit, up to --max-line 16MiB");
+  details.emplace_back("next", "run the same command with --on-error quarantine to set such lines aside and continue");
+  return make_error(report.row->id, report.message, details);
+}
+}  // namespace
+
+bool is_program_failure(const Status& failure) {
+  const std::optional<ErrorId> id = error_id(failure);
+  return id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart || id == ErrorId::kOperatorProtocol;
+}
+
+Status with_advice(const Status& failure, const RunFacts& run) {
+  RS_CHECK(!failure.ok(), "only a failure needs advice");
+  if (absl::IsCancelled(failure)) return failure;
+  if (error_id(failure)) return with_drain_note(with_append_warning(with_way_out(failure, run), run), run);
+  const std::string next = rerun_advice(run);
+  if (failure.code() == absl::StatusCode::kResourceExhausted) {
+    return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", failure.message()),
+                      {{"next", absl::StrCat("free some disk space, then ", next)}});
+  }
+  if (failure.code() == absl::StatusCode::kDataLoss)
+    return make_error(ErrorId::kStateDamaged, absl::StrCat(failure.message()));
+  return make_error(ErrorId::kIo, absl::StrCat(failure.message()), {{"next", next}});
+}
+}  // namespace rs

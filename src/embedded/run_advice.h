@@ -1,0 +1,18 @@
+// Turns the failure of a `rainstorm run` into the error that the user sees, with advice that fits this run.
+#pragma once
+#include "embedded/run.h"
+#include "embedded/run_site.h"
+
+namespace rs {
+struct RunFacts {
+  const RunOptions& options;
+  const RunSite& site;
+  bool resumed = false;   // An earlier run created the state.
+  bool draining = false;  // The failure came while the old job was finishing its recorded epochs for --update.
+};
+
+Status with_advice(const Status& failure, const RunFacts& run);
+
+// True if the program of a stage is at fault, rather than a line or the machine.
+bool is_program_failure(const Status& failure);
+}  // namespace rs

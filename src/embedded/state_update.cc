@@ -1,0 +1,68 @@
+#include "embedded/state_update.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "operators/registry.h"
+
+namespace rs {
+namespace {
+// The identity has the words that the stage ran with, which include the content of small pattern files. For a large
+// one, its digest follows as an extra word.
+Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
+  stage->by_default = stage->parallel == 0;
+  stage->parallel = recorded.parallel;
+  stage->name = recorded.name;
+  stage->kind = recorded.kind;
+  stage->framed = recorded.framed;
+  std::vector<std::string> argv = recorded.argv;
+  if (std::equal(stage->argv.begin(), stage->argv.end(), argv.begin(), argv.end() - 1)) {
+    stage->reads = argv.back();
+    return Ok();
+  }
+  if (argv == stage->argv) return Ok();
+  stage->argv = std::move(argv);
+  if (stage->kind != StageSpec::Kind::kVerb) return Ok();
+  RS_ASSIGN_OR_RETURN(verb, parse_verb(stage->argv));
+  stage->stands_in = std::holds_alternative<StandIn>(verb);
+  return Ok();
+}
+
+StatusOr<StateUpdate> compare_with(const JobVersion& before, JobSpec job, uint32_t cores,
+                                   const std::string& working_directory, const PlanJob& plan) {
+  fix_parallelism(nullptr, cores, &job);
+  RS_ASSIGN_OR_RETURN(planned, plan(job));
+  RS_CHECK(planned.segments.size() == 1, "a job with a state has one segment");
+  JobIdentity identity = identity_of(job, working_directory);
+  const JobVersion after{identity, planned.segments[0]};
+  RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
+  std::optional<Graph> fallback = with_replaced_program(before, after);
+  return StateUpdate{std::move(job), std::move(identity), std::move(planned), std::move(change), std::move(fallback)};
+}
+}  // namespace
+
+StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
+                               const std::string& working_directory) {
+  JobSpec job{.source = next.source, .sink = next.sink};
+  RS_RETURN_IF_ERROR(check_same_ends(recorded, identity_of(job, working_directory)));
+  StatusOr<JobSpec> typed = parse_job(line);
+  if (!typed.ok() || typed->stages.size() != recorded.stages.size())
+    return update_refused("this version cannot read the job that the state was started with: " + line);
+  job.stages = std::move(typed->stages);
+  for (size_t i = 0; i < job.stages.size(); ++i) RS_RETURN_IF_ERROR(restore_stage(recorded.stages[i], &job.stages[i]));
+  return job;
+}
+
+// Which stage continues which is known only from a plan, so the job is planned twice.
+StatusOr<StateUpdate> plan_state_update(const JobVersion& before, const JobSpec& next, uint32_t cores,
+                                        const std::string& working_directory, const PlanJob& plan) {
+  RS_ASSIGN_OR_RETURN(draft, compare_with(before, next, cores, working_directory, plan));
+  RS_CHECK(draft.change.stages.size() == next.stages.size(), "each stage was compared");
+  for (size_t i = 0; i < next.stages.size(); ++i) {
+    const std::optional<size_t> old = draft.change.stages[i];
+    if (old && next.stages[i].parallel == 0) draft.job.stages[i].parallel = before.identity.stages[*old].parallel;
+  }
+  return compare_with(before, std::move(draft.job), cores, working_directory, plan);
+}
+}  // namespace rs

@@ -1,0 +1,30 @@
+// Plans the change of a state's job: other numbers of tasks, or with `run --update` other stages
+// (docs/design/0041-update.md). Nothing here writes to the state.
+#pragma once
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "plan/identity.h"
+#include "plan/job_change.h"
+#include "plan/plan.h"
+
+namespace rs {
+// Rebuilds the job that a state was last run with from its identity and its typed line. `next` supplies the source and
+// the sink. Fails with kUpdateRefused if they differ from the recorded ones.
+StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
+                               const std::string& working_directory);
+
+struct StateUpdate {
+  JobSpec job;  // Each stage has its number of tasks.
+  JobIdentity identity;
+  JobPlan plan;
+  JobChange change;
+  std::optional<Graph> fallback;  // See with_replaced_program().
+};
+using PlanJob = std::function<StatusOr<JobPlan>(const JobSpec&)>;
+
+// A stage of `next` that names no number of tasks keeps that of the stage it continues; a new one gets `cores`.
+StatusOr<StateUpdate> plan_state_update(const JobVersion& before, const JobSpec& next, uint32_t cores,
+                                        const std::string& working_directory, const PlanJob& plan);
+}  // namespace rs

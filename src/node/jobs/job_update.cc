@@ -1,0 +1,222 @@
+#include "node/jobs/job_update.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/time.h"
+#include "base/variants.h"
+#include "control/job_life.h"
+#include "control/layout.h"
+#include "node/jobs/job_answers.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kPatienceNs = 20 * kSecond;  // For an earlier rescale or update to take effect.
+
+Status check_updatable(const JobRecord& record) {
+  if (has_ended(record.state) && !is_resumable(record))
+    return make_error(ErrorId::kJobEnded, absl::StrCat("job ", record.id, " has ended and has no state to update"),
+                      {{"next", "submit the new job"}});
+  if (record.state == JobState::kDraining || (record.kept && record.kept->draining))
+    return make_error(ErrorId::kJobEnded,
+                      absl::StrCat("job ", record.id, " was told to drain, so it reads no new input"),
+                      {{"next", "submit the new job"}});
+  return Ok();
+}
+
+// True if the current plan is unlikely to finish its recorded epochs. A job that was stopped in the middle of a drain
+// may have a program that hangs.
+bool cannot_drain(const JobRecord& record) {
+  return record.state == JobState::kFailed || is_retrying(record) || (has_ended(record.state) && record.next);
+}
+
+Uuid new_uuid(io::Random& random) {
+  const uint64_t high = random.next();
+  return random_uuid(high, random.next());
+}
+}  // namespace
+
+PlanUpdate::PlanUpdate(JobHost* host, std::string job, JobRequest request, Done done)
+    : host_(*host),
+      job_(std::move(job)),
+      request_(std::move(request)),
+      done_(std::move(done)),
+      begun_ns_(host->deps().clock.now_ns()),
+      lookup_(host->deps().files, request_) {
+  lookup_.start([this](StatusOr<Shipment> shipment) {
+    if (!shipment.ok()) return finish(shipment.status());
+    shipment_ = *std::move(shipment);
+    host_.deps().files.news();
+  });
+}
+
+PlanUpdate::~PlanUpdate() { host_.forget(committing_); }
+
+void PlanUpdate::finish(StatusOr<JobAnswer> answer) {
+  if (std::exchange(finished_, true)) return;
+  done_(std::move(answer));
+  host_.deps().files.news();
+}
+
+// An update waits for a pending change of a healthy job, so it is always planned from the plan that runs.
+void PlanUpdate::step() {
+  if (finished_ || !shipment_ || (attempt_ && !attempt_->overtaken)) return;
+  attempt_.reset();
+  const KnownJob* known = host_.jobs().find(job_);
+  if (known == nullptr) return finish(make_error(ErrorId::kNoJob, absl::StrCat("job ", job_, " was removed")));
+  if (const Status possible = check_updatable(known->record); !possible.ok()) return finish(possible);
+  const Status releases = host_.check_releases("update");
+  if (releases.ok() && (!known->record.next || cannot_drain(known->record))) return begin(known->record);
+  const int64_t waited_ns = host_.deps().clock.now_ns() - begun_ns_;
+  if (!releases.ok() && waited_ns >= 3 * kSecond) return finish(releases);  // A new node announces its release late.
+  if (waited_ns < kPatienceNs) return;
+  finish(make_error(
+      ErrorId::kTimedOut, absl::StrCat("an earlier change of job ", job_, " has not taken effect yet"),
+      {{"next", absl::StrCat("repeat the command later; if a program hangs, first run rainstorm stop ", job_)}}));
+}
+
+void PlanUpdate::begin(const JobRecord& record) {
+  attempt_ = std::make_unique<Attempt>();
+  attempt_->seen = record;
+  attempt_->secret = record.secret;
+  attempt_->reading = std::make_unique<WholeFile>(
+      host_.deps().files, spec_name(record), record.spec, [this](const StatusOr<std::string>& bytes) {
+        const KnownJob* known = host_.jobs().find(job_);
+        attempt_->overtaken = known == nullptr || known->record.spec != attempt_->seen.spec;
+        if (attempt_->overtaken) return host_.deps().files.news();
+        const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
+        if (const Status status = job.ok() ? plan(*job) : job.status(); !status.ok()) return finish(status);
+        store_amended();
+      });
+}
+
+Status PlanUpdate::plan(const SubmittedJob& job) {
+  RS_CHECK(shipment_.has_value(), "the request's files were looked up");
+  const size_t nodes = host_.living().size();
+  if (nodes == 0) return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster");
+  Attempt& attempt = *attempt_;
+  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes));
+  attempt.plan = std::move(planned);
+  if (cannot_drain(attempt.seen)) RS_RETURN_IF_ERROR(amend(job));
+  if (broken(Variant::kUpdateWithoutDrain) && attempt.plan.job.processes == job.processes) {
+    attempt.amended = job;
+    attempt.amended->graph = attempt.plan.job.graph;
+  }
+  RS_ASSIGN_OR_RETURN(shipped, add_shipment(*shipment_, &attempt.plan.job, &attempt.secret, &host_.deps().random));
+  attempt.plan.changes.insert(attempt.plan.changes.end(), shipped.begin(), shipped.end());
+  return Ok();
+}
+
+// The recorded epochs keep the old stages. They get the new programs only if the result is the new job.
+Status PlanUpdate::amend(const SubmittedJob& job) {
+  Attempt& attempt = *attempt_;
+  SubmittedJob amended = job;
+  const std::optional<Graph>& fallback = attempt.plan.fallback;
+  if (fallback) amended.graph = *fallback;
+  RS_RETURN_IF_ERROR(
+      amend_plan(request_, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
+          .status());
+  attempt.warnings.emplace_back(
+      fallback ? "the new job takes over the input that the old one did not finish"
+               : "the old job must first finish the input that it had recorded; if it fails again, use an update that "
+                 "changes only the failing program, or add --on-error quarantine to get past a bad line");
+  if (attempt.seen.next) attempt.warnings.emplace_back("this replaces a change that had not taken effect");
+  if (group_sizes(amended.graph) != group_sizes(job.graph)) {  // It has gained a quarantine.
+    RS_ASSIGN_OR_RETURN(again, plan_update(amended, attempt.seen, request_, host_.living().size()));
+    attempt.plan.job.former = again.job.former;
+    attempt.plan.job.origins = again.job.origins;
+  }
+  attempt.amended = std::move(amended);
+  return Ok();
+}
+
+// An earlier attempt may have left a failing job with the new programs but with its old text.
+bool PlanUpdate::needs_layout() const {
+  const std::optional<NextLayout>& pending = attempt_->seen.next;
+  return !attempt_->plan.changes.empty() || (pending && pending->update);
+}
+
+void PlanUpdate::store_amended() {
+  if (!attempt_->amended) return store_next();
+  attempt_->amended_outputs.emplace(host_.deps().files, &*attempt_->amended, [this](const Status& found) {
+    if (!found.ok()) return finish(found);
+    Attempt& attempt = *attempt_;
+    RS_CHECK(attempt.amended.has_value(), "the plan outlives the search for its outputs");
+    attempt.plan.job.quarantine = attempt.amended->quarantine;
+    attempt.amended_spec = new_uuid(host_.deps().random);
+    attempt.amended_writer.emplace(host_.deps().files, spec_name(job_, 0, attempt.amended_spec), attempt.amended_spec,
+                                   *attempt.amended, [this](const Status& stored) {
+                                     if (!stored.ok()) return finish(stored);
+                                     store_next();
+                                   });
+  });
+}
+
+void PlanUpdate::store_next() {
+  if (!needs_layout()) return swap();
+  attempt_->next_outputs.emplace(host_.deps().files, &attempt_->plan.job, [this](const Status& found) {
+    if (!found.ok()) return finish(found);
+    Attempt& attempt = *attempt_;
+    attempt.next_spec = new_uuid(host_.deps().random);
+    attempt.next_writer.emplace(host_.deps().files, spec_name(job_, attempt.seen.layout + 1, attempt.next_spec),
+                                attempt.next_spec, attempt.plan.job, [this](const Status& stored) {
+                                  if (!stored.ok()) return finish(stored);
+                                  swap();
+                                });
+  });
+}
+
+StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
+  const Attempt& attempt = *attempt_;
+  record.secret = attempt.secret;
+  apply_options(request_, attempt.plan.job, &record);
+  if (broken(Variant::kUpdateWithoutDrain) && attempt.amended) record.reason = "updated";
+  if (is_resumable(record) || attempt.amended) {
+    const std::vector<Uuid> usable = usable_nodes(host_.nodes(), record);
+    if (usable.empty()) return make_error(ErrorId::kNoQuorum, "no node can run the job's tasks");
+    std::optional<AmendedPlan> amended;
+    if (attempt.amended) amended = {attempt.amended_spec, static_cast<uint32_t>(attempt.amended->processes.size())};
+    resume_job(&record, amended, usable, host_.process_counts(job_));
+  }
+  if (!needs_layout()) return record;
+  const bool accepted = change_layout(
+      &record, {.spec = attempt.next_spec,
+                .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
+                .update = PlanChange{attempt.plan.job.text.substr(0, kMostRecordText), attempt.plan.scaling}});
+  RS_CHECK(accepted, "a job that can be updated runs, or has just been resumed");
+  return record;
+}
+
+// The record also changes when a process is replaced, which does not matter here. Plans that no record names are
+// deleted with the job.
+void PlanUpdate::swap() {
+  const JobRecord& seen = attempt_->seen;
+  const KnownJob* known = host_.jobs().find(job_);
+  attempt_->overtaken = known == nullptr || !check_updatable(known->record).ok() || known->record.spec != seen.spec ||
+                        known->record.next != seen.next || known->record.secret != seen.secret ||
+                        cannot_drain(known->record) != cannot_drain(seen);
+  if (attempt_->overtaken) return host_.deps().files.news();
+  const StatusOr<JobRecord> record = updated_record(known->record);
+  if (!record.ok()) return finish(record.status());
+  JobAnswer answer;
+  answer.changes = attempt_->plan.changes;
+  if (record->retry_for_ms != known->record.retry_for_ms) answer.changes.emplace_back("change --retry-for");
+  if (record->keep_state_ms != known->record.keep_state_ms) answer.changes.emplace_back("change --keep-state");
+  if (has_ended(known->record.state)) answer.changes.emplace_back("resume the job");
+  answer.warnings = attempt_->warnings;
+  answer.jobs = {
+      job_info(answer.changes.empty() && !attempt_->amended ? known->record : *record, host_.deps().clock.wall_ns())};
+  if (answer.changes.empty() && !attempt_->amended) return finish(std::move(answer));
+  committing_ = host_.commit_and_watch(swap_record(*record, known->revision), [this, answer](
+                                                                                  const StatusOr<io::Revision>& at) {
+    if (is_conflict(at.status())) return swap();
+    if (absl::IsUnavailable(at.status()))
+      return finish(make_error(ErrorId::kTimedOut, absl::StrCat("the meta store did not confirm the update of ", job_),
+                               {{"next", "repeat the command; an update that has taken effect is not applied twice"}}));
+    if (!at.ok()) return finish(at.status());
+    finish(answer);
+  });
+}
+}  // namespace rs

@@ -1,0 +1,64 @@
+// Replaces the plan of a job between two epochs (docs/design/0041-update.md). The new plan is stored, and then one
+// compare-and-swap names it as the next layout, which starts when the old plan has drained. The same swap resumes a job
+// that is stopped or failing. Belongs to the node's loop.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/job_service.h"
+#include "node/jobs/job_host.h"
+#include "node/jobs/job_outputs.h"
+#include "node/jobs/plan_amendment.h"
+#include "node/jobs/shipment_lookup.h"
+#include "node/jobs/updated_plan.h"
+
+namespace rs {
+class PlanUpdate {
+ public:
+  using Done = std::function<void(StatusOr<JobAnswer>)>;
+  PlanUpdate(JobHost* host, std::string job, JobRequest request, Done done);
+  ~PlanUpdate();  // A swap that was sent may still happen.
+  PlanUpdate(const PlanUpdate&) = delete;
+  PlanUpdate& operator=(const PlanUpdate&) = delete;
+  void step();  // Called after the loop was woken.
+
+ private:
+  // Everything that is derived from one version of the record. It is discarded if another change comes first.
+  struct Attempt {
+    JobRecord seen;
+    Uuid secret;
+    UpdatedPlan plan;
+    std::optional<SubmittedJob> amended;  // Replaces the current plan, so that a failing job can drain.
+    Uuid next_spec, amended_spec;         // Zero until they are stored.
+    std::vector<std::string> warnings;
+    std::unique_ptr<WholeFile> reading;
+    std::optional<JobOutputs> amended_outputs, next_outputs;
+    std::optional<SpecWriter> amended_writer, next_writer;
+    bool overtaken = false;
+  };
+
+  void begin(const JobRecord& record);
+  Status plan(const SubmittedJob& job);
+  Status amend(const SubmittedJob& job);
+  void store_amended();
+  void store_next();
+  void swap();
+  bool needs_layout() const;
+  StatusOr<JobRecord> updated_record(JobRecord record) const;
+  void finish(StatusOr<JobAnswer> answer);
+
+  JobHost& host_;
+  const std::string job_;
+  const JobRequest request_;
+  const Done done_;
+  const int64_t begun_ns_;
+  ShipmentLookup lookup_;
+  std::optional<Shipment> shipment_;
+  std::unique_ptr<Attempt> attempt_;
+  io::MetaCall committing_;
+  bool finished_ = false;
+};
+}  // namespace rs

@@ -1,0 +1,236 @@
+#include "node/jobs/updated_plan.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "control/layout.h"
+#include "plan/job_change.h"
+#include "plan/job_text.h"
+#include "plan/plan.h"
+#include "plan/table/columns.h"
+
+namespace rs {
+namespace {
+// The source and the sink are compared as they were typed, because the client renames the files that it uploads.
+JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>& stages) {
+  JobSpec job{.source = typed.source, .stages = stages, .sink = typed.sink};
+  fix_parallelism(nullptr, 1, &job);
+  return identity_of(job, "/");
+}
+
+// Every release has stored the typed job, and in the graph the text of each stage as it was planned.
+StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
+  StatusOr<JobSpec> typed = parse_job(job.text);
+  if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
+  std::string line = one_line({.source = typed->source});
+  size_t stages = 0;
+  for (const TaskSpec& task : job.graph.tasks) {
+    if (!begins_group(task)) continue;
+    for (const std::string& stage : task.stages) absl::StrAppend(&line, " | ", stage);
+    stages += task.stages.size();
+  }
+  StatusOr<JobSpec> planned = parse_job(line);
+  if (!planned.ok() || planned->stages.size() != stages)
+    return update_refused("this version cannot read the stages of the job: " + line);
+  typed->stages = std::move(planned->stages);
+  return typed;
+}
+
+bool emits_changes(const Graph& graph) { return std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes); }
+
+std::vector<const TaskSpec*> result_sinks(const Graph& graph) {
+  std::vector<const TaskSpec*> sinks;
+  for (const TaskSpec& task : graph.tasks)
+    if (task.sink && !task.sink->refused) sinks.push_back(&task);
+  RS_CHECK(!sinks.empty(), "a job has a result");
+  return sinks;
+}
+
+std::string scaling_text(const std::optional<Scaling>& scaling) {
+  if (!scaling) return "none";
+  std::string text;
+  for (const Scaling::Range& range : scaling->ranges)
+    absl::StrAppend(&text, text.empty() ? "" : ", ", range.least, "-", range.most, " tasks in stage ", range.stage);
+  if (scaling->policy == Scaling::Policy::kMarks)
+    absl::StrAppend(&text, " at ", scaling->low, "-", scaling->high, " tuples/s");
+  return scaling->dry_run ? text + " (dry run)" : text;
+}
+
+class UpdatePlanner {
+ public:
+  UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request, size_t nodes)
+      : old_(job), record_(record), request_(request), nodes_(nodes) {}
+
+  // Which stage continues which is known only from a plan, so the job is planned twice.
+  StatusOr<UpdatedPlan> plan() {
+    RS_RETURN_IF_ERROR(check_options());
+    RS_RETURN_IF_ERROR(parse());
+    RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_));
+    RS_ASSIGN_OR_RETURN(matched, compare_jobs({old_identity_, old_.graph}, {identity_, draft.graph}));
+    RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages)));
+    const JobVersion before{old_identity_, old_.graph}, after{identity_, planned.graph};
+    RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
+    UpdatedPlan update{
+        .job = next_layout(planned, change), .changes = change.lines, .fallback = fallback(before, after)};
+    RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
+    RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
+    return update;
+  }
+
+ private:
+  Status check_options() const {
+    if (request_.classic && !old_.classic) return update_refused("the job was not started by the classic command");
+    if (!request_.exactly_once && old_.exactly_once)
+      return update_refused("the delivery cannot change from exactly once to --at-least-once");
+    if (request_.max_line_bytes > kLargestLineLimitBytes)
+      return make_error(ErrorId::kBadValue, "max_line_bytes: the maximum is 16 MiB");
+    return Ok();
+  }
+
+  Status parse() {
+    RS_ASSIGN_OR_RETURN(old, stored_job(old_));
+    RS_ASSIGN_OR_RETURN(job, parse_job(request_.text));
+    RS_ASSIGN_OR_RETURN(typed, parse_job(typed_text()));
+    old_identity_ = identity_as_typed(old, old.stages);
+    identity_ = identity_as_typed(typed, job.stages);
+    RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
+    old_stages_ = old.stages;
+    parsed_ = std::move(job);
+    parsed_.sink = typed.sink;
+    // Local input was uploaded at submission. The plan keeps the resolved source in any case.
+    parsed_.source.scheme = old_.graph.source.connector;
+    parsed_.source.settings = old.source.settings;
+    if (old_.classic && base_scaling().policy == Scaling::Policy::kMarks)
+      for (StageSpec& stage : parsed_.stages)
+        if (stage.parallel > 0) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
+    if (parsed_.source.format == TableFormat::kNone) return Ok();
+    RS_ASSIGN_OR_RETURN(table, table_of(parsed_.source.format, parsed_.source.options));
+    old.source.table = parsed_.source.table = table;
+    // The header of the output is not stored, because the client has written it.
+    RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
+    RS_ASSIGN_OR_RETURN(new_columns, resolve_columns(parsed_));
+    if (columns.header == new_columns.header) return Ok();
+    return update_refused("the columns of the output cannot change, because it has only one header");
+  }
+
+  const std::string& typed_text() const { return request_.typed.empty() ? request_.text : request_.typed; }
+  double rate() const { return request_.rate == 0 ? old_.graph.policy.rate : std::max(request_.rate, 0.0); }
+
+  StatusOr<ClusterPlan> plan_graph(const JobSpec& job) const {
+    const auto or_else = [](uint64_t given, uint64_t present) { return given > 0 ? given : present; };
+    const Graph& old = old_.graph;
+    const ProgramLimits& limits = old.program_limits;
+    ClusterOptions options;
+    options.tasks = default_stage_tasks(nodes_);
+    options.classic = old_.classic;
+    options.emit_changes = request_.emit_changes || emits_changes(old);
+    options.rate = rate();
+    options.output = record_.output;
+    options.quarantine = old_.quarantine || request_.quarantine ? quarantine_name(old_.id) : "";
+    options.max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes);
+    options.program_limits = {or_else(request_.batch_timeout_ms, limits.timeout_ms),
+                              or_else(request_.program_memory_bytes, limits.memory_bytes),
+                              or_else(request_.program_processes, limits.processes)};
+    options.input_bytes = record_.input_bytes;
+    options.sources = static_cast<uint32_t>(old.sources.size());
+    StatusOr<ClusterPlan> plan = plan_cluster_job(job, old.files, options);
+    if (!plan.ok()) return plan;
+    plan->graph.job_id = old.job_id;
+    plan->graph.source = old.source;
+    plan->graph.source.skip_missing |= request_.skip_missing;
+    return plan;
+  }
+
+  // A stage keeps the size that a rescale gave it, unless the update names another one or a range that excludes it.
+  // A filter without a number follows the stage before it.
+  JobSpec with_kept_sizes(const JobChange& change, const std::vector<PlannedStage>& draft) const {
+    const std::vector<uint32_t> sizes = stage_sizes(old_.graph);
+    RS_CHECK(sizes.size() == old_stages_.size() && change.stages.size() == parsed_.stages.size(), "all were compared");
+    JobSpec job = parsed_;
+    for (size_t i = 0; i < job.stages.size(); ++i) {
+      const std::optional<size_t> old = change.stages[i];
+      if (!old) continue;
+      StageSpec& stage = job.stages[i];
+      const bool same_number = stage.parallel == 0 || stage.parallel == old_stages_[*old].parallel;
+      if (stage.parallel_most > 0 && !old_.classic) {
+        stage.parallel = std::clamp(sizes[*old], stage.parallel, stage.parallel_most);
+      } else if (same_number && (stage.parallel > 0 || draft[i].durable)) {
+        stage.parallel = sizes[*old];
+      }
+    }
+    return job;
+  }
+
+  SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
+    SubmittedJob job = old_;
+    job.text = typed_text();
+    job.graph = plan.graph;
+    job.processes = plan.processes;
+    job.former = group_sizes(old_.graph);
+    job.origins.clear();
+    for (const std::optional<uint32_t> origin : change.groups) job.origins.push_back(origin.value_or(kNewGroup));
+    if (request_.quarantine && !job.quarantine) job.quarantine = JobOutput{.name = quarantine_name(job.id)};
+    const std::vector<const TaskSpec*> old_sinks = result_sinks(old_.graph);
+    const std::string config = old_sinks[0]->sink.value_or(SinkSpecPhysical()).config;
+    size_t number = 0;
+    for (TaskSpec& task : job.graph.tasks) {
+      if (task.kind == TaskKind::kSource && parsed_.source.table) task.chain[0] = old_.graph.tasks[0].chain[0];
+      if (!task.sink || task.sink->refused) continue;
+      task.sink->config = config;
+      // A part file that no sink was writing is looked up again, because it may have been removed.
+      if (++number <= old_sinks.size() || !record_.output.ends_with('/')) continue;
+      job.outputs.resize(std::max(job.outputs.size(), number));
+      job.outputs[number - 1] = {.name = task.sink->path};
+    }
+    return job;
+  }
+
+  std::optional<Graph> fallback(const JobVersion& before, const JobVersion& after) const {
+    const auto same = [](const StageIdentity& a, const StageIdentity& b) {
+      return a.kind == b.kind && a.framed == b.framed && a.argv == b.argv;
+    };
+    if (std::ranges::equal(old_identity_.stages, identity_.stages, same)) return old_.graph;
+    return with_replaced_program(before, after);
+  }
+
+  Scaling base_scaling() const {
+    Scaling scaling = record_.scaling.value_or(Scaling());
+    scaling.rate = rate();
+    scaling.dry_run |= request_.dry_run;
+    if (request_.marks) {
+      scaling.policy = Scaling::Policy::kMarks;
+      std::tie(scaling.low, scaling.high) = *request_.marks;
+    }
+    return scaling;
+  }
+
+  Status plan_scaling(const std::vector<PlannedStage>& stages, UpdatedPlan* update) const {
+    Scaling scaling = base_scaling();
+    RS_ASSIGN_OR_RETURN(ranges, plan_ranges(update->job, parsed_.stages, stages, record_.output, nodes_));
+    scaling.ranges = std::move(ranges);
+    if (!scaling.ranges.empty()) update->scaling = std::move(scaling);
+    const std::string from = scaling_text(record_.scaling), to = scaling_text(update->scaling);
+    if (from != to) update->changes.push_back(absl::StrCat("change autoscaling from ", from, " to ", to));
+    return Ok();
+  }
+
+  const SubmittedJob& old_;
+  const JobRecord& record_;
+  const JobRequest& request_;
+  const size_t nodes_;
+  JobIdentity old_identity_, identity_;
+  std::vector<StageSpec> old_stages_;
+  JobSpec parsed_;
+};
+}  // namespace
+
+StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                  size_t nodes) {
+  RS_CHECK(job.id == record.id && nodes > 0, "the plan is this job's, and the node is a member of the cluster");
+  return UpdatePlanner(job, record, request, nodes).plan();
+}
+}  // namespace rs

@@ -1,0 +1,27 @@
+// Plans the job that is to replace a stored one (docs/design/0041-update.md). Pure.
+#pragma once
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/job_service.h"
+#include "control/job_record.h"
+#include "control/submitted_job.h"
+
+namespace rs {
+struct UpdatedPlan {
+  // The next layout. It still has the old job's programs and files, and a new output has no id yet.
+  SubmittedJob job;
+  std::optional<Scaling> scaling;
+  std::vector<std::string> changes;  // For people. Empty if the request changes nothing in the plan.
+  // A graph with the tasks of the old plan that treats each line as the new job does, if there is one. It can finish
+  // the recorded epochs on which the old job fails.
+  std::optional<Graph> fallback;
+};
+
+// `job` is the plan that `record` names, and `nodes` counts the live nodes. An option that the request leaves at its
+// default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
+StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                  size_t nodes);
+}  // namespace rs
