@@ -592,8 +592,10 @@ class EmbeddedRun {
                         .signals = io::caught_signals};
     world.stream_in = stdin_.get();
     world.stream_out = stdout_.get();
-    // An old program is not waited for if the new one can take over.
-    if (!draining_ || !next_ || !next_->fallback) world.retry = {options_.retry_for_ms, site_.job.source.unbounded()};
+    world.retry = {options_.retry_for_ms, site_.job.source.unbounded()};
+    // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
+    if (draining_ && updates_)
+      world.retry = {.for_ms = next_ && next_->fallback ? std::nullopt : options_.retry_for_ms};
     set_up_live_programs(&world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {

@@ -115,8 +115,11 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   SubmittedJob amended = job;
   const std::optional<Graph>& fallback = attempt.plan.fallback;
   if (fallback) amended.graph = *fallback;
+  JobRequest options = request_;
+  // Such a line limit would change what recorded epochs contain, so it applies only to the next plan.
+  if (job.quarantine || options.max_line_bytes < job.graph.max_line_bytes) options.max_line_bytes = 0;
   RS_RETURN_IF_ERROR(
-      amend_plan(request_, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
+      amend_plan(options, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
           .status());
   attempt.warnings.emplace_back(
       fallback ? "the new job takes over the input that the old one did not finish"
