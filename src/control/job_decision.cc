@@ -6,8 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/time.h"
 #include "base/variants.h"
-#include "engine/bisection.h"
+#include "control/job_life.h"
 
 namespace rs {
 namespace {
@@ -53,19 +54,25 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   for (const Assignment& process : std::exchange(next.processes, {})) --others[process.node];
   assign_processes(&next, next.next->processes, facts.usable, std::move(others));
   if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
+  if (const std::optional<PlanChange>& update = next.next->update) {
+    next.text = update->text;
+    next.scaling = update->scaling;
+  }
+  next.reason.clear();
   next.next.reset();
   return next;
 }
 
-// Connections between processes that both seem well and do not come about. A process that is still starting can't be
-// reached yet.
+// Returns the failed connections between processes that both seem healthy. A process that is starting, or waiting for a
+// retry, is not expected to be reachable.
 std::vector<std::pair<size_t, size_t>> broken_links(const JobFacts& facts, const std::vector<ReplacedProcess>& gone) {
   std::map<Incarnation, size_t> there;
   for (size_t i = 0; i < facts.reports.size(); ++i) {
     const bool is_gone =
         std::any_of(gone.begin(), gone.end(), [&](const auto& process) { return process.process.value == i; });
-    const bool starts = facts.reports[i] != nullptr && facts.reports[i]->state == State::kStarting;
-    if (!is_gone && !starts) there[facts.record.processes[i].incarnation] = i;
+    const ProcessReport* report = facts.reports[i];
+    const bool is_down = report != nullptr && (report->state == State::kStarting || report->state == State::kExited);
+    if (!is_gone && !is_down) there[facts.record.processes[i].incarnation] = i;
   }
   std::vector<std::pair<size_t, size_t>> links;
   for (const auto& [incarnation, process] : there) {
@@ -94,20 +101,53 @@ void replace_unreachable(const JobFacts& facts, std::vector<ReplacedProcess>* re
   }
 }
 
-// Counts a failure of the process' own. True: there were too many.
-bool fails_for_good(const ProcessReport& report, Assignment* process) {
-  RS_CHECK(report.state == State::kExited && report.own_failure, "lost nodes and kills do not count");
-  // Each successor of a program that fails on all lines quarantines some more of them, which is no progress.
-  const bool got_on = report.epoch > process->epoch && report.failure.find(kFailsOnAllLines) == std::string::npos;
-  process->failures = got_on ? 1 : process->failures + 1;
-  process->epoch = std::max(process->epoch, report.epoch);
-  return process->failures >= kMostFailures;
+int64_t state_age_ns(const JobFacts& facts, size_t process) {
+  return facts.state_ages_ns.empty() ? kNever : facts.state_ages_ns[process];
+}
+
+// The first line stays first, because lists show only that.
+std::string with_task(const ProcessReport& report, std::string_view remark) {
+  const size_t line = std::min(report.failure.find('\n'), report.failure.size());
+  return absl::StrCat(report.failure.substr(0, line), "\ntask: ", process_name(&report, report.process), remark,
+                      report.failure.substr(line));
+}
+
+JobRecord failed(const JobFacts& facts, JobRecord next, const ProcessReport& report, uint32_t failures) {
+  const std::string count = failures == 1 ? "once" : absl::StrCat(failures, " times");
+  next.totals = totals_of(facts.record, facts.reports);
+  end_job(&next, JobState::kFailed, with_task(report, absl::StrCat(", which failed ", count, " without progress")),
+          facts.wall_ns);
+  keep_state(facts.record, !facts.older.empty(), &next);
+  return next;
+}
+
+// Sources count each byte of their input once, across restarts, so the total tells whether a drain cut the input short.
+JobRecord finished(const JobFacts& facts) {
+  JobRecord next = facts.record;
+  next.totals = totals_of(facts.record, facts.reports);
+  const bool partial = next.state == JobState::kDraining && !next.endless && next.totals.bytes_in < next.input_bytes;
+  end_job(&next, JobState::kFinished, partial ? "it was drained before the end of its input" : "", facts.wall_ns);
+  return next;
+}
+
+// Forgets the failures of each process that has recovered. The job stops waiting when all have.
+void note_recoveries(const JobFacts& facts, JobRecord* next) {
+  if (!is_retrying(*next)) return;
+  for (size_t i = 0; i < next->processes.size(); ++i) {
+    Assignment& process = next->processes[i];
+    if (process.failures == 0 || !has_recovered(facts.record, facts.reports, i, state_age_ns(facts, i))) continue;
+    process.failures = 0;
+    process.failing_since_wall_ns = 0;
+  }
+  const auto is_well = [](const Assignment& process) { return process.failures == 0; };
+  if (std::ranges::all_of(next->processes, is_well)) next->reason.clear();
 }
 
 // Why a process that has not exited must leave its node; empty: it may stay.
 std::string reason_to_move(const JobFacts& facts, const Uuid& node, const ProcessReport* report) {
   if (facts.lost.contains(node)) return "its node is lost";
   if (std::ranges::count(facts.usable, node) > 0) return "";
+  if (facts.older.contains(node) && needs_current_release(facts.record)) return "its node runs an older release";
   if (facts.drained.contains(node)) return "its node is drained";
   const bool unstarted = report != nullptr && report->pid == 0;
   return unstarted && facts.full.contains(node) ? "the disk of its node is full" : "";
@@ -186,41 +226,34 @@ bool has_loaded(const JobRecord& record, const std::vector<const ProcessReport*>
 std::optional<JobDecision> decide(const JobFacts& facts) {
   const JobRecord& record = facts.record;
   RS_CHECK(!has_ended(record.state) && facts.reports.size() == record.processes.size(), "a job that runs");
+  if (all_finished(facts)) return JobDecision{finished(facts), {}};
+  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty())
+    return JobDecision{next_layout(facts, *last), {}};
   JobDecision decision{record, {}};
-  if (all_finished(facts)) {
-    decision.next.totals = totals_of(record, facts.reports);
-    end_job(&decision.next, JobState::kFinished, "", facts.wall_ns);
-    return decision;
-  }
-  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty()) {
-    decision.next = next_layout(facts, *last);
-    return decision;
-  }
+  note_recoveries(facts, &decision.next);
   for (size_t i = 0; i < record.processes.size(); ++i) {
     const ProcessId process(static_cast<uint32_t>(i));
     const ProcessReport* report = facts.reports[i];
-    if (report != nullptr && report->state == State::kExited) {
-      if (report->own_failure && fails_for_good(*report, &decision.next.processes[i])) {
-        const std::string name = process_name(report, process);
-        decision.next.totals = totals_of(record, facts.reports);
-        const size_t line = std::min(report->failure.find('\n'), report->failure.size());
-        end_job(&decision.next, JobState::kFailed,
-                absl::StrCat(report->failure.substr(0, line), "\ntask: ", name, ", which failed ", kMostFailures,
-                             " times without progress", report->failure.substr(line)),
-                facts.wall_ns);
-        return decision;
-      }
-      decision.replaced.push_back({process, report->failure});
-    } else if (std::string why = reason_to_move(facts, record.processes[i].node, report); !why.empty()) {
-      decision.replaced.push_back({process, std::move(why)});
+    if (report == nullptr || report->state != State::kExited) {
+      if (std::string why = reason_to_move(facts, record.processes[i].node, report); !why.empty())
+        decision.replaced.push_back({process, std::move(why)});
+      continue;
     }
+    if (report->own_failure) {
+      const Retry retry = retry_after(record, record.processes[i], *report, facts.wall_ns);
+      if (retry.gives_up) return JobDecision{failed(facts, decision.next, *report, retry.counted.failures), {}};
+      if (state_age_ns(facts, i) < retry.pause_ns) continue;
+      decision.next.processes[i] = retry.counted;
+      if (retry.waits) decision.next.reason = with_task(*report, "").substr(0, kMostRecordText);
+    }
+    decision.replaced.push_back({process, report->failure});
   }
   replace_unreachable(facts, &decision.replaced);
   if (facts.usable.empty()) return std::nullopt;
   if (decision.replaced.empty() && facts.balances) decision.replaced = surplus_processes(facts);
-  if (decision.replaced.empty()) return std::nullopt;
+  if (decision.replaced.empty() && decision.next == record) return std::nullopt;
   assign_anew(facts, &decision);
-  RS_CHECK(decision.next.minted == record.minted + decision.replaced.size(), "who is replaced fences its earlier life");
+  RS_CHECK(decision.next.minted == record.minted + decision.replaced.size(), "each replacement has a new incarnation");
   return decision;
 }
 }  // namespace rs

@@ -10,10 +10,9 @@
 #include "control/job_record.h"
 #include "control/placement.h"
 #include "control/process_report.h"
+#include "control/retries.h"
 
 namespace rs {
-constexpr uint32_t kMostFailures = 4;  // of a process' own without a new epoch in between; then its job fails
-
 struct JobFacts {
   const JobRecord& record;
   std::vector<const ProcessReport*> reports;  // by ProcessId, of the incarnations in the record; nullptr: none came
@@ -23,6 +22,9 @@ struct JobFacts {
   int64_t wall_ns = 0;
   std::set<Uuid> drained = {}, full = {};  // nodes, which are usable only if there is no better one
   bool balances = false;                   // processes move until no usable node has two more than another
+  std::set<Uuid> older = {};               // Nodes of older releases that are not lost.
+  // By ProcessId: for how long each report has had its present state. Empty: all have had it for long.
+  std::vector<int64_t> state_ages_ns = {};
 };
 
 struct ReplacedProcess {
@@ -38,7 +40,7 @@ struct JobDecision {
 // nullopt: the record stays. A process is replaced if its node is lost or drained, if it exited, if a full disk keeps
 // it from starting, or if its peers can't reach it. A node from which nothing is heard is not lost. A job that pauses
 // gets its next layout, and all its processes new incarnations, once everything that it has taken in is in its output.
-// REQUIRES: the job has not ended.
+// A process that keeps failing is replaced after a pause (retries.h). REQUIRES: the job has not ended.
 std::optional<JobDecision> decide(const JobFacts& facts);
 
 // Have all processes of this layout what they need of the logs of the one before? Then these can be deleted, and after

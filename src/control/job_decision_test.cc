@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "base/broken.h"
+#include "base/check.h"
+#include "control/job_life.h"
+
 namespace rs {
 namespace {
 using State = ProcessReport::State;
@@ -26,7 +30,7 @@ class JobDecisionTest : public testing::Test {
     for (const ProcessReport& report : reports_) reports.push_back(report.incarnation.value == 0 ? nullptr : &report);
     ProcessCounts running;
     count_processes(record_, &running);
-    return decide({record_, reports, living_, lost_, running, 77, {}, full_, balances_});
+    return decide({record_, reports, living_, lost_, running, wall_ns_, {}, full_, balances_, older_, ages_ns_});
   }
   std::vector<uint32_t> replaced() {
     std::vector<uint32_t> all;
@@ -35,18 +39,21 @@ class JobDecisionTest : public testing::Test {
     return all;
   }
   // Process 0 fails by itself; the record is the next one. False: the job has failed.
-  bool fail(uint64_t epoch) {
+  bool fail(uint64_t epoch, FailureKind kind = FailureKind::kTransient) {
     ProcessReport& failed = report(0, State::kExited, epoch);
     failed.failure = "no such column\nwhere: epoch 2";
     failed.own_failure = true;
-    record_ = decision()->next;
+    failed.failure_kind = kind;
+    record_ = decode_record(encode_record(decision()->next)).value();  // All that a new leader has.
     return !has_ended(record_.state);
   }
 
   JobRecord record_{.id = "j1"};
   ProcessReport reports_[3];
   std::vector<Uuid> living_ = kNodes;
-  std::set<Uuid> lost_, full_;
+  std::set<Uuid> lost_, full_, older_;
+  std::vector<int64_t> ages_ns_;
+  int64_t wall_ns_ = 77;
   bool balances_ = false;
 };
 
@@ -215,6 +222,126 @@ TEST(StopJob, EndsAtOnceOrWhenWhatWasTakenInIsWritten) {
   EXPECT_EQ(record.state, JobState::kCanceled);
   EXPECT_EQ(record.ended_wall_ns, 7);
   EXPECT_FALSE(stop_job(&record, false, 8));
+}
+
+TEST_F(JobDecisionTest, AnEndlessJobRetriesWithoutLimitInAFormatThatOlderNodesRead) {
+  record_.endless = true;
+  for (int attempt = 0; attempt < 100; ++attempt, wall_ns_ += 3600 * kSecond) ASSERT_TRUE(fail(3));
+  EXPECT_TRUE(is_retrying(record_));
+  EXPECT_EQ(record_.reason, "no such column\ntask: process 0\nwhere: epoch 2");
+  EXPECT_FALSE(needs_current_release(record_));
+}
+
+TEST_F(JobDecisionTest, ThePauseBeforeARetryDoublesUpToFiveSeconds) {
+  record_.endless = true;
+  ASSERT_TRUE(fail(0));
+  for (const int64_t pause_ms : {200, 400, 800, 1600, 3200, 5000, 5000}) {
+    report(0, State::kExited).own_failure = true;
+    report(1, State::kRunning).unreachable = {record_.processes[0].incarnation};
+    ages_ns_.assign(3, pause_ms * kMillisecond - 1);
+    EXPECT_EQ(decision(), std::nullopt) << pause_ms;
+    ages_ns_.assign(3, pause_ms * kMillisecond);
+    ASSERT_TRUE(fail(0));
+  }
+}
+
+TEST_F(JobDecisionTest, RetriesEndAfterTheirTimeWhichProgressRestarts) {
+  record_.retry_for_ms = 60'000;
+  for (const uint64_t epoch : {5U, 5U, 6U, 6U}) {
+    ASSERT_TRUE(fail(epoch));
+    wall_ns_ += 40 * kSecond;
+  }
+  EXPECT_FALSE(fail(6));
+  EXPECT_TRUE(is_resumable(record_));
+}
+
+TEST_F(JobDecisionTest, WhatNoRetryCuresEndsAnEndlessJobToo) {
+  const JobRecord start = record_;
+  for (const FailureKind kind : {FailureKind::kPermanent, FailureKind::kEveryLine}) {
+    record_ = start;
+    record_.endless = true;
+    const auto epoch = [kind](uint64_t attempt) { return kind == FailureKind::kEveryLine ? attempt : 0; };
+    for (uint64_t attempt = 1; attempt < kMostFailures; ++attempt) ASSERT_TRUE(fail(epoch(attempt), kind));
+    EXPECT_FALSE(is_retrying(record_));
+    EXPECT_FALSE(fail(epoch(kMostFailures), kind));
+  }
+}
+
+TEST_F(JobDecisionTest, AJobWaitsUntilTheFailedProcessCommitsAnEpoch) {
+  record_.retry_for_ms = 60'000;
+  ASSERT_TRUE(fail(5));
+  report(0, State::kRunning, 5);
+  EXPECT_EQ(decision(), std::nullopt);
+  report(0, State::kRunning, 6);
+  record_ = decision()->next;
+  EXPECT_FALSE(is_retrying(record_));
+  EXPECT_EQ(record_.processes[0].failures, 0U);
+  EXPECT_EQ(decision(), std::nullopt);
+}
+
+TEST_F(JobDecisionTest, AProcessWithoutWorkRecoversByStayingUp) {
+  record_.endless = true;
+  ASSERT_TRUE(fail(5));
+  report(0, State::kRunning, 5);
+  ages_ns_.assign(3, kIdleRecoveryNs - 1);
+  EXPECT_EQ(decision(), std::nullopt);
+  ages_ns_.assign(3, kIdleRecoveryNs);
+  report(1, State::kRunning, 5).lag_bytes = 10;
+  EXPECT_EQ(decision(), std::nullopt) << "input is waiting, so the program may be hanging";
+  report(1, State::kRunning, 5);
+  EXPECT_FALSE(is_retrying(decision()->next));
+}
+
+TEST_F(JobDecisionTest, AJobThatOlderNodesCanSeeFailsForGood) {
+  older_ = {kNodes[2]};
+  while (fail(0)) EXPECT_FALSE(needs_current_release(record_));
+  EXPECT_FALSE(is_resumable(record_));
+  EXPECT_FALSE(needs_current_release(record_));
+}
+
+TEST_F(JobDecisionTest, OnlyAJobInANewFormatLeavesAnOlderNode) {
+  older_ = {kNodes[2]};
+  EXPECT_EQ(decision(), std::nullopt);
+  record_.recent_plan = true;
+  living_.pop_back();
+  EXPECT_EQ(replaced(), std::vector<uint32_t>{2});
+}
+
+class DrainedJobTest : public JobDecisionTest {
+ protected:
+  DrainedJobTest() {
+    record_.input_bytes = 100;
+    RS_CHECK(stop_job(&record_, true, 1), "the job was running");
+  }
+  bool is_partial_after(uint64_t bytes) {
+    for (uint32_t i = 0; i < 3; ++i) report(i, State::kFinished);
+    reports_[0].tasks = {{.bytes_in = bytes}};
+    return is_partial(decision()->next);
+  }
+  void stop_and_resume() {
+    const JobRecord running = record_;
+    RS_CHECK(stop_job(&record_, false, 2), "a drain can be cut short");
+    keep_state(running, false, &record_);
+    resume_job(&record_, std::nullopt, kNodes, {});
+  }
+};
+
+TEST_F(DrainedJobTest, ItIsPartialOnlyIfFiniteInputWasLeft) {
+  EXPECT_TRUE(is_partial_after(99));
+  EXPECT_FALSE(is_partial_after(100));
+  record_.endless = true;
+  EXPECT_FALSE(is_partial_after(99));
+}
+
+TEST_F(DrainedJobTest, ItIsStillPartialAfterAResume) {
+  stop_and_resume();
+  EXPECT_TRUE(is_partial_after(99));
+}
+
+TEST_F(DrainedJobTest, TheVariantThatForgetsTheDrainCallsItComplete) {
+  const ScopedVariant broken(Variant::kResumeForgetsDrain);
+  stop_and_resume();
+  EXPECT_FALSE(is_partial_after(99));
 }
 }  // namespace
 }  // namespace rs

@@ -8,14 +8,27 @@
 
 namespace rs {
 namespace {
-constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3;  // Each has more fields than the one before.
+// Each format has more fields than the one before.
+constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (needs_current_release(record)) return kResumeFormat;
   if (record.endless || record.sink != JobRecord().sink) return kLiveFormat;
   const bool first = record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) &&
                      !record.scaling && record.totals.missing_numbers == 0;
   return first ? kFirstFormat : kLayoutFormat;
+}
+
+bool can_keep_state(const JobRecord& record) {
+  return record.state == JobState::kFailed || record.state == JobState::kCanceled;
+}
+
+bool has_sound_sizes(const JobRecord& record) {
+  if (record.scaling && !is_sound(*record.scaling)) return false;
+  if (!record.next) return true;
+  const std::optional<PlanChange>& update = record.next->update;
+  return record.next->processes > 0 && (!update || !update->scaling || is_sound(*update->scaling));
 }
 
 // Does every process have an incarnation of its own, out of those that were minted?
@@ -50,6 +63,14 @@ void fields_of(Scaling& scaling, Fields& f) {
     scaling.ranges);
 }
 template <class Fields>
+void fields_of(PlanChange& change, Fields& f) {
+  f(change.text, change.scaling);
+}
+template <class Fields>
+void fields_of(KeptState& kept, Fields& f) {
+  f(kept.until_wall_ns, kept.draining, kept.former_tuples_out);
+}
+template <class Fields>
 void fields_of(JobRecord& record, Fields& f) {
   f(record.id, record.spec, record.text, choice(record.state, JobState::kCanceled), record.reason, record.exactly_once,
     record.layout, record.minted, record.submitted_wall_ns, record.ended_wall_ns, record.output, record.output_begin,
@@ -62,11 +83,23 @@ void record_fields(char format, JobRecord& record, Fields& f) {
     f(record.begins_behind, record.loads_from, record.next, record.former_processes, record.scaling,
       record.totals.missing_numbers);
   if (format >= kLiveFormat) f(record.sink, record.endless);
+  if (format < kResumeFormat) return;
+  f(record.retry_for_ms, record.keep_state_ms, record.kept, record.first_spec_amended, record.recent_plan,
+    record.secret);
+  if (record.next) f(record.next->update);
+  for (Assignment& process : record.processes) f(process.failing_since_wall_ns);
+}
+
+bool needs_current_release(const JobRecord& record) {
+  const auto is_timed = [](const Assignment& process) { return process.failing_since_wall_ns != 0; };
+  return record.retry_for_ms || record.keep_state_ms != 0 || record.kept || record.first_spec_amended ||
+         record.recent_plan || record.secret != Uuid() || (record.next && record.next->update) ||
+         std::ranges::any_of(record.processes, is_timed);
 }
 
 void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t wall_ns) {
   RS_CHECK(!has_ended(record->state) && has_ended(state), "a job ends once");
-  RS_CHECK((state == JobState::kFailed) == !reason.empty(), "a job that failed says why, and no other does");
+  RS_CHECK(state != JobState::kFailed || !reason.empty(), "a job that failed says why");
   record->state = state;
   record->reason = reason.substr(0, kMostRecordText);
   record->ended_wall_ns = wall_ns;
@@ -97,6 +130,7 @@ bool is_changing(const JobRecord& record) { return record.next || record.loads_f
 
 std::string encode_record(const JobRecord& record) {
   RS_CHECK(!record.id.empty() && incarnations_fit(record), "each process has an incarnation that was minted for it");
+  RS_CHECK(can_keep_state(record) || !record.kept, "only a failed or stopped job keeps its state");
   std::string bytes(1, record_format(record));
   JobRecord fields = record;
   StructWriter writer(&bytes);
@@ -112,8 +146,7 @@ StatusOr<JobRecord> decode_record(std::string_view bytes) {
   record_fields(format, record, reader);
   const bool known = format == record_format(record);
   const bool whole = known && reader.ok() && in.done() && !record.id.empty() && incarnations_fit(record);
-  const bool has_sizes = (!record.next || record.next->processes > 0) && (!record.scaling || is_sound(*record.scaling));
-  if (whole && has_sizes) return record;
+  if (whole && has_sound_sizes(record) && (can_keep_state(record) || !record.kept)) return record;
   return make_error(ErrorId::kStateDamaged, "a job record is damaged or was written by another version");
 }
 }  // namespace rs

@@ -26,6 +26,7 @@ struct Assignment {  // of one process
   // the last one. Lost nodes, kill_task and starts of a node do not count.
   uint32_t failures = 0;
   Epoch epoch;
+  int64_t failing_since_wall_ns = 0;  // The first of those failures. Set only if the job's retries have a time limit.
   bool operator==(const Assignment&) const = default;
 };
 
@@ -34,12 +35,27 @@ struct JobTotals {  // of all lives of its tasks
   bool operator==(const JobTotals&) const = default;
 };
 
+struct PlanChange {  // What an update changes in the record when it takes effect.
+  std::string text;
+  std::optional<Scaling> scaling;
+  bool operator==(const PlanChange&) const = default;
+};
+
 // A layout is how many tasks each stage has: a SubmittedJob of its own, with the inputs, sources and outputs of the
 // job.
 struct NextLayout {
   Uuid spec;
   uint32_t processes = 0;  // that it has; at least 1
+  std::optional<PlanChange> update = {};
   bool operator==(const NextLayout&) const = default;
+};
+
+// Present while a failed or stopped job can be resumed. Nothing of the job is deleted before it is gone (L9).
+struct KeptState {
+  int64_t until_wall_ns = 0;
+  bool draining = false;           // The job was draining when it ended, so its input may have been cut short.
+  uint64_t former_tuples_out = 0;  // Written by earlier layouts, whose sinks no longer report.
+  bool operator==(const KeptState&) const = default;
 };
 
 struct JobRecord {
@@ -47,11 +63,12 @@ struct JobRecord {
   Uuid spec;         // the HyDFS file that holds the SubmittedJob of the present layout
   std::string text;  // as it was typed, at most kMostRecordText bytes, for lists
   JobState state = JobState::kRunning;
-  std::string reason;  // kFailed: the error as people read it
+  // kFailed: the error. kFinished: why the result is partial, if it is. Before the end: the failure being retried.
+  std::string reason;
   bool exactly_once = true;
-  uint32_t layout = 1;  // rises with each change
-  uint64_t minted = 0;  // the last incarnation that was given to a process of this job
-  int64_t submitted_wall_ns = 0, ended_wall_ns = 0;
+  uint32_t layout = 1;                               // rises with each change
+  uint64_t minted = 0;                               // the last incarnation that was given to a process of this job
+  int64_t submitted_wall_ns = 0, ended_wall_ns = 0;  // A resumed job keeps the time of its previous end.
   std::vector<Assignment> processes;
   std::string output;  // the HyDFS file; what the job writes stands behind output_begin. Or a folder: "out/"
   uint64_t output_begin = 0;
@@ -65,6 +82,12 @@ struct JobRecord {
   std::optional<Scaling> scaling;  // how the leader chooses layouts; nullopt: people do
   std::string sink = "hydfs";      // The connector that `output` is a name of.
   bool endless = false;            // Its source has no end.
+  std::optional<uint64_t> retry_for_ms = {};  // As submitted; see retry_limit_ms().
+  uint64_t keep_state_ms = 0;                 // 0: the default.
+  std::optional<KeptState> kept = {};
+  bool first_spec_amended = false;  // A resume replaced the plan of layout 1, so its file is named by its id.
+  bool recent_plan = false;         // A plan of the job has a format that older nodes cannot read.
+  Uuid secret = {};  // The key of the job's variables (shipment.h), or zero. It is never shown or logged.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;
@@ -82,6 +105,9 @@ bool change_layout(JobRecord* record, const NextLayout& next);
 bool pauses(const JobRecord& record);
 // Is a change asked for or not over yet? Then its next step waits for reports of what each process has committed.
 bool is_changing(const JobRecord& record);
+
+// True if nodes of older releases cannot read the record, and therefore cannot run, list or clean up the job.
+bool needs_current_release(const JobRecord& record);
 
 std::string encode_record(const JobRecord& record);
 StatusOr<JobRecord> decode_record(std::string_view bytes);  // kStateDamaged

@@ -6,11 +6,13 @@
 
 #include "base/check.h"
 #include "base/variants.h"
+#include "control/job_life.h"
 
 namespace rs {
 void KnownJobs::take(const io::MetaSnapshot& snapshot) {
   if (snapshot.prefix != kJobKeys) return;
   std::set<std::string> there;
+  aliases_.clear();
   for (const io::MetaEntry& entry : snapshot.entries) {
     there.insert(entry.key.substr(kJobKeys.size()));
     take(entry);
@@ -25,12 +27,19 @@ void KnownJobs::take(const io::MetaSnapshot& snapshot) {
 void KnownJobs::take(const io::MetaChange& change) {
   if (change.prefix != kJobKeys) return;
   for (const io::MetaEntry& entry : change.set) take(entry);
-  for (const std::string& key : change.gone) jobs_.erase(key.substr(kJobKeys.size()));
+  for (const std::string& key : change.gone) {
+    jobs_.erase(key.substr(kJobKeys.size()));
+    aliases_.erase(key);
+  }
   watched_ = change.at;
 }
 
 // A record that this version can't read leaves the node with the last one that it could.
 void KnownJobs::take(const io::MetaEntry& entry) {
+  if (entry.key.starts_with(kNameKeys) || entry.key.starts_with(kRequestKeys)) {
+    aliases_[entry.key] = {entry.value, entry.modified};
+    return;
+  }
   StatusOr<JobRecord> record = decode_record(entry.value);
   if (record.ok() && entry.key == job_key(record->id)) take(*std::move(record), entry.modified);
 }
@@ -70,6 +79,24 @@ const Assignment* KnownJobs::find(const std::string& id, ProcessId process, Inca
   if (job == nullptr || has_ended(job->record.state) || process.value >= job->record.processes.size()) return nullptr;
   const Assignment& assignment = job->record.processes[process.value];
   return assignment.incarnation == incarnation ? &assignment : nullptr;
+}
+
+JobAlias KnownJobs::alias(const std::string& key) const {
+  const auto found = aliases_.find(key);
+  return found == aliases_.end() ? JobAlias() : found->second;
+}
+
+const KnownJob* KnownJobs::resolve(const std::string& id_or_name) const {
+  const KnownJob* job = find(id_or_name);
+  if (job == nullptr) job = find(alias(name_key(id_or_name)).job);
+  return job == nullptr || is_removed(job->record) ? nullptr : job;
+}
+
+std::map<std::string, std::string> KnownJobs::names() const {
+  std::map<std::string, std::string> names;
+  for (const auto& [key, alias] : aliases_)
+    if (key.starts_with(kNameKeys)) names[alias.job] = key.substr(kNameKeys.size());
+  return names;
 }
 
 bool runs_on(const JobRecord& record, const Uuid& node) {

@@ -17,6 +17,17 @@ struct KnownJob {
   std::vector<std::string> endpoints;  // by ProcessId, of the incarnations in `record`; empty: not known
 };
 
+// A name or a request id that stands for a job. Aliases are separate keys, which older releases ignore (L10).
+struct JobAlias {
+  std::string job;
+  io::Revision revision;  // 0: the key does not exist.
+};
+constexpr std::string_view kNameKeys = "jobs/name/", kRequestKeys = "jobs/request/";
+inline std::string name_key(const std::string& name) { return std::string(kNameKeys) + name; }
+inline std::string request_key(const std::string& id) { return std::string(kRequestKeys) + id; }
+// A node writes this key and waits for its own watch to show it. It has then seen every earlier change of a job.
+constexpr std::string_view kSyncKey = "jobs/sync";
+
 class KnownJobs {
  public:
   // Of the watch of kJobKeys; what it says of other prefixes is ignored.
@@ -31,12 +42,19 @@ class KnownJobs {
   const KnownJob* find(const std::string& id) const;
   // The process that has this incarnation in a job that has not ended; nullptr: none.
   const Assignment* find(const std::string& id, ProcessId process, Incarnation incarnation) const;
+  io::Revision watched() const { return watched_; }
+
+  const std::map<std::string, JobAlias>& aliases() const { return aliases_; }  // By key.
+  JobAlias alias(const std::string& key) const;
+  const KnownJob* resolve(const std::string& id_or_name) const;  // Null if there is no such job, or it was removed.
+  std::map<std::string, std::string> names() const;              // By job id.
 
  private:
   void take(const io::MetaEntry& entry);
   void take(JobRecord record, io::Revision revision);
 
   std::map<std::string, KnownJob> jobs_;
+  std::map<std::string, JobAlias> aliases_;
   io::Revision watched_;  // the watch has shown everything up to here
   bool complete_ = false;
 };

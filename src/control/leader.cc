@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "control/job_life.h"
 
 namespace rs {
 namespace {
@@ -15,7 +16,8 @@ constexpr int64_t kUpdatePauseNs = 10 * kMillisecond;  // a job that starts has 
 constexpr int64_t kProbationNs = 10 * kSecond;         // until running processes move to a node that has returned
 constexpr int64_t kSilentNs = 3 * kSecond;
 constexpr int64_t kStepNs = 1 * kSecond;
-constexpr int64_t kPaceNs = 900 * kMillisecond;  // reports come once a second, or more often
+constexpr int64_t kRetryStepNs = 100 * kMillisecond;  // Between steps while a failed process waits for its retry.
+constexpr int64_t kPaceNs = 900 * kMillisecond;       // reports come once a second, or more often
 using State = ProcessReport::State;
 
 std::string name_of(const Uuid& node, const std::vector<ClusterNode>& nodes) {
@@ -27,6 +29,12 @@ const char* happened(JobState state) {
   constexpr const char* kWords[] = {"job runs", "job drains", "job has finished", "job has failed", "job is canceled"};
   RS_CHECK(static_cast<size_t>(state) < std::size(kWords), "each state has its words");
   return kWords[static_cast<size_t>(state)];
+}
+
+const char* purpose_of(const JobRecord& record, const JobDecision& decision) {
+  if (has_ended(decision.next.state)) return "end the job";
+  if (decision.next.layout > record.layout) return "rescale the job";
+  return decision.replaced.empty() ? "record that a task has recovered" : "replace a task";
 }
 
 Leader::Rates rates(const Leader::Pace::Sums& from, const Leader::Pace::Sums& to) {
@@ -74,6 +82,8 @@ void Leader::hear(const Uuid& node, NodeReport report, int64_t now_ns) {
     const bool late = process.incarnation < last.incarnation ||
                       (process.incarnation == last.incarnation && last.state == State::kExited);
     if (late) continue;
+    if (process.incarnation != last.incarnation || process.state != last.state)
+      jobs_[process.job].state_since_ns[process.process] = now_ns;
     last = std::move(process);
     measure(last, now_ns, &jobs_[last.job].paces[last.process]);
   }
@@ -125,8 +135,8 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
     if (node.state == ClusterNode::State::kLost) around.lost.insert(node.node);
     if (node.drained) around.drained.insert(node.node);
     if (node.full) around.full.insert(node.node);
+    if (node.older && node.state != ClusterNode::State::kLost) around.older.insert(node.node);
   }
-  around.usable = usable_nodes(facts.nodes);
   for (const auto& [id, job] : facts.jobs.all()) count_processes(job.record, &around.running);
   std::erase_if(missing_ns_, [&](const auto& node) { return listed.count(node.first) > 0; });
   for (const auto& [node, processes] : around.running) {
@@ -176,8 +186,12 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
   RS_CHECK(job.decided < known.revision || job.retry_ns > 0,
            "a record is followed by one decision, until it is refused");
   const bool balances = (facts.now_ns >= job.balance_ns || broken(Variant::kAlwaysBalanced)) && !is_changing(record);
-  const JobFacts about{record,        reports(record), around.usable, around.lost, around.running,
-                       facts.wall_ns, around.drained,  around.full,   balances};
+  const std::vector<Uuid> usable = usable_nodes(facts.nodes, record);
+  JobFacts about{record,        reports(record), usable,      around.lost, around.running,
+                 facts.wall_ns, around.drained,  around.full, balances,    around.older};
+  for (uint32_t i = 0; i < record.processes.size(); ++i)
+    about.state_ages_ns.push_back(facts.now_ns - job.state_since_ns[ProcessId(i)]);
+  if (is_retrying(record)) orders->next_ns = std::min(orders->next_ns, facts.now_ns + kRetryStepNs);
   std::optional<JobDecision> decision = decide(about);
   if (!decision) {
     if (balances) job.balance_ns = kNever;
@@ -185,10 +199,10 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
     return;
   }
   job.deciding_ns = std::min(job.deciding_ns, facts.now_ns);
-  job.purpose = has_ended(decision->next.state) ? "end the job"
-                : decision->replaced.empty()    ? "rescale the job"
-                                                : "replace a task";
+  job.purpose = purpose_of(record, *decision);
   job.events.clear();
+  if (is_retrying(record) && decision->next.reason.empty() && !has_ended(decision->next.state))
+    job.events.push_back({"job has recovered", {{"job", record.id}}});
   for (const auto& [process, why] : decision->replaced) {
     const ProcessReport* last = about.reports[process.value];
     job.events.push_back({"task is replaced",

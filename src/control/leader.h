@@ -73,12 +73,12 @@ class Leader {
 
  private:
   struct Around {  // the cluster, as step() finds it
-    std::set<Uuid> lost, drained, full;
-    std::vector<Uuid> usable;
+    std::set<Uuid> lost, drained, full, older;
     ProcessCounts running;
   };
   struct Job {
     std::map<ProcessId, ProcessReport> reports;
+    std::map<ProcessId, int64_t> state_since_ns;  // When each report got its present incarnation and state.
     std::map<ProcessId, Pace> paces;
     // The last decision: what it made of which record, and what to log if that happens.
     std::optional<JobRecord> next;  // nullopt: it is settled

@@ -34,11 +34,18 @@ void NodeWorker::hear(int64_t now_ns, ProcessReport report) {
   process->second.heard_ns = now_ns;
   if (report.state == State::kExited) {  // its end comes from who started it
     process->second.failure = std::move(report.failure);
+    process->second.report.failure_kind = report.failure_kind;
     return;
   }
   changed_ |= tells_news(process->second.report, report);
   process->second.advanced |= report.epoch > process->second.report.epoch;
   process->second.report = std::move(report);
+}
+
+void NodeWorker::preparing(const ProcessOrder& order, const std::string& what) {
+  const auto found = processes_.find({order.job, order.incarnation});
+  RS_CHECK(found != processes_.end() && found->second.report.state == State::kStarting, "it has not started yet");
+  changed_ |= std::exchange(found->second.report.failure, what) != what;
 }
 
 void NodeWorker::exited(const ProcessOrder& order, const ProcessEnd& end) {

@@ -47,6 +47,8 @@ class NodeWorker {
   // A sign of life of a process that was ordered to start: what it says, with what its node adds. Also at its start.
   // kExited is its last: it tells why it fails.
   void hear(int64_t now_ns, ProcessReport report);
+  // The node is still fetching or building what the process needs. `what` completes "waiting for", or is empty.
+  void preparing(const ProcessOrder& process, const std::string& what);
   // Each order to start ends with this, however far it got.
   void exited(const ProcessOrder& process, const ProcessEnd& end);
   WorkerOrders step(int64_t now_ns, const KnownJobs& jobs);

@@ -21,6 +21,18 @@ std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes) {
   return ranks.empty() ? std::vector<Uuid>() : ranks.begin()->second;
 }
 
+std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& record) {
+  if (needs_current_release(record)) std::erase_if(nodes, [](const ClusterNode& node) { return node.older; });
+  return usable_nodes(nodes);
+}
+
+std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes) {
+  std::vector<std::string> names;
+  for (const ClusterNode& node : nodes)
+    if (node.older && node.state != ClusterNode::State::kLost) names.push_back(node.name);
+  return names;
+}
+
 void count_processes(const JobRecord& record, ProcessCounts* counts) {
   if (has_ended(record.state)) return;
   for (const Assignment& process : record.processes) ++(*counts)[process.node];

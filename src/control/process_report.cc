@@ -1,13 +1,23 @@
 #include "control/process_report.h"
 
+#include "base/check.h"
+#include "base/error.h"
 #include "base/fields.h"
 
 namespace rs {
 namespace {
-constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3;  // Each has more fields than the one before.
+// Each format has more fields than the one before.
+constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4;
+
+// The first three formats have no field for the kind. They encode kEveryLine as these words in the failure's text.
+FailureKind implied_kind(const ProcessReport& report) {
+  constexpr std::string_view kEveryLineMarker = " lines in a row, so no line is to blame";
+  return report.failure.find(kEveryLineMarker) == std::string::npos ? FailureKind::kTransient : FailureKind::kEveryLine;
+}
 
 // A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
 char report_format(const ProcessReport& report) {
+  if (report.failure_kind != implied_kind(report)) return kFailureFormat;
   if (report.lag_bytes > 0 || report.expiring_bytes > 0) return kLagFormat;
   return report.stopped_behind || report.at_ns != 0 || report.missing_numbers > 0 ? kLongFormat : kReportFormat;
 }
@@ -17,6 +27,10 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   f(report);
   if (format >= kLongFormat) f(report.stopped_behind, report.at_ns, report.missing_numbers);
   if (format >= kLagFormat) f(report.lag_bytes, report.expiring_bytes);
+  if (format >= kFailureFormat)
+    f(choice(report.failure_kind, FailureKind::kPermanent));
+  else
+    report.failure_kind = implied_kind(report);
 }
 }  // namespace
 
@@ -31,6 +45,18 @@ void fields_of(ProcessReport& report, Fields& f) {
     report.endpoint, report.log, report.stage, report.number, report.operation, report.writes_output, report.epoch,
     report.failure, report.own_failure, report.unreachable, report.waits_for_files, report.tasks);
 }
+
+FailureKind failure_kind_of(const Status& error) {
+  RS_CHECK(!error.ok(), "only an error has a kind");
+  const std::optional<ErrorId> id = error_id(error);
+  const bool permanent = absl::IsInvalidArgument(error) || absl::IsDataLoss(error) || absl::IsNotFound(error) ||
+                         absl::IsFailedPrecondition(error) || absl::IsOutOfRange(error) ||
+                         absl::IsUnimplemented(error) || id == ErrorId::kLineGrows || id == ErrorId::kMemory ||
+                         id == ErrorId::kOperatorProtocol;
+  return permanent ? FailureKind::kPermanent : FailureKind::kTransient;
+}
+
+void drop_recent_fields(ProcessReport* report) { report->failure_kind = implied_kind(*report); }
 
 void encode_report(const ProcessReport& report, std::string* out) {
   out->push_back(report_format(report));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/status.h"
 #include "control/job_record.h"
 
 namespace rs {
@@ -18,6 +19,13 @@ struct TaskFacts {  // since its incarnation started
   int64_t busy_ns = 0, blocked_ns = 0;
   bool operator==(const TaskFacts&) const = default;
 };
+
+enum class FailureKind : uint8_t {
+  kTransient,  // A retry may succeed, as after an outage.
+  kEveryLine,  // The program fails on all lines. Epochs that only quarantine them do not count as progress.
+  kPermanent,  // The same input and plan will fail again, so the job ends after a few immediate attempts.
+};
+FailureKind failure_kind_of(const Status& error);  // Returns kTransient or kPermanent.
 
 struct ProcessReport {
   enum class State : uint8_t {
@@ -44,7 +52,8 @@ struct ProcessReport {
   std::optional<Epoch> stopped_behind;
   int64_t at_ns = 0;  // when the tasks counted, by the clock of the process; 0: the job does not scale by itself
   // kExited: why, as people read it: "killed", "its node restarted", or the error with the last words of the task
-  // and its program.
+  // and its program. kStarting: what its node is preparing, if that takes long. kRunning: a failure that the task
+  // itself is waiting out.
   std::string failure;
   bool own_failure = false;  // it is to blame itself: counts towards the four after which a job fails
   // Incarnations of its peers that it knows and could not reach for 10 s since then. They are numbers of the whole job,
@@ -55,8 +64,11 @@ struct ProcessReport {
   uint64_t missing_numbers = 0;  // Lines that its aggregate has left out since the job began.
   // Of the pacer: input that is not yet acknowledged, and the part of it that retention will delete soon.
   uint64_t lag_bytes = 0, expiring_bytes = 0;
+  FailureKind failure_kind = FailureKind::kTransient;  // Of an own failure.
   bool operator==(const ProcessReport&) const = default;
 };
+
+void drop_recent_fields(ProcessReport* report);  // Makes the report readable by a leader of an older release.
 
 void encode_report(const ProcessReport& report, std::string* out);  // docs/formats/job.md
 bool decode_report(class ByteReader* in, ProcessReport* report);    // false: malformed

@@ -1,14 +1,17 @@
 #include "node/jobs/job_answers.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "base/time_text.h"
+#include "control/job_life.h"
 #include "node/jobs/job_host.h"
 
 namespace rs {
@@ -70,6 +73,7 @@ std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
     if (const std::string node = name_of(facts, process.node); facts.leader.is_silent(process.node))
       return absl::StrCat("a report from ", node, ", which cannot reach the leader; repair its connection, or stop ",
                           node);
+  if (is_retrying(record)) return "a failed task to succeed on a retry: " + record.reason;
   const std::string files = file_obstacles(facts.obstacles);
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = facts.leader.report(record, ProcessId(i));
@@ -77,6 +81,8 @@ std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
     if (report == nullptr) return absl::StrCat("node ", node, " to start a task");
     if (report->state == State::kExited) return absl::StrCat("a task that exited on ", node, " to be replaced");
     const bool starts = report->state == State::kStarting;
+    if (starts && !report->failure.empty()) return absl::StrCat(report->failure, " on ", node);
+    if (!report->failure.empty()) return "a failing task to succeed: " + report->failure;
     if ((starts || report->waits_for_files) && !files.empty()) return files;
     if (starts) return absl::StrCat("the log or the output of a task on ", node, " to open");
     if (report->waits_for_files) return absl::StrCat("HyDFS to respond to a task on ", node, "; see rainstorm status");
@@ -114,14 +120,18 @@ uint64_t sum_of(const ProcessReport& report, uint64_t TaskFacts::*fact) {
 }  // namespace
 
 JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
-  JobInfo info{.id = record.id, .text = record.text, .state = state_text(record.state), .reason = record.reason};
+  JobInfo info{.id = record.id, .text = record.text, .state = state_text(record.state)};
+  if (record.state == JobState::kFailed) info.reason = record.reason;
+  info.partial = is_partial(record);
+  info.resumable_until_wall_ns = record.kept ? record.kept->until_wall_ns : 0;
+  info.changing = record.next.has_value();
   info.delivery = record.exactly_once ? "exactly-once" : "at-least-once";
   info.output = record.output;
   info.sink = record.sink;
   info.endless = record.endless;
   info.output_begin = record.output_begin;
   info.submitted_wall_ns = record.submitted_wall_ns;
-  info.ended_wall_ns = record.ended_wall_ns;
+  info.ended_wall_ns = has_ended(record.state) ? record.ended_wall_ns : 0;
   const int64_t until_ns = has_ended(record.state) ? record.ended_wall_ns : wall_ns;
   info.seconds = static_cast<double>(std::max<int64_t>(0, until_ns - record.submitted_wall_ns)) / kSecond;
   info.tasks = record.processes.size();
@@ -134,6 +144,12 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.duplicates_rejected = record.totals.duplicates_rejected;
   info.missing_numbers = record.totals.missing_numbers;
   return info;
+}
+
+Status no_job(const std::string& id) {
+  const bool number = !id.empty() && id.find_first_not_of("0123456789") == std::string::npos;
+  const std::string next = number ? "did you mean j" + id + "?" : "list the jobs with rainstorm jobs";
+  return make_error(ErrorId::kNoJob, absl::StrCat("unknown job ", id), {{"next", next}});
 }
 
 JobTask task_of(const ProcessReport& report, const std::string& node) {
@@ -152,7 +168,8 @@ JobTask task_of(const ProcessReport& report, const std::string& node) {
 
 std::vector<const JobRecord*> by_age(const KnownJobs& jobs) {
   std::vector<const JobRecord*> records;
-  for (const auto& [id, job] : jobs.all()) records.push_back(&job.record);
+  for (const auto& [id, job] : jobs.all())
+    if (!is_removed(job.record)) records.push_back(&job.record);
   std::sort(records.begin(), records.end(), [](const JobRecord* a, const JobRecord* b) {
     return std::pair(a->id.size(), a->id) < std::pair(b->id.size(), b->id);  // j9 is older than j10
   });
@@ -170,6 +187,31 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job) {
     if (!info.reason.empty() && record->state == JobState::kRunning) info.state = "WAITING";
   }
   return answer;
+}
+
+void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older_leader, int64_t wall_ns,
+                       JobAnswer* answer) {
+  std::set<std::string> listed;
+  std::erase_if(answer->jobs, [&jobs](const JobInfo& info) {
+    return jobs.find(info.id) != nullptr && is_removed(jobs.find(info.id)->record);
+  });
+  for (JobInfo& info : answer->jobs) {
+    listed.insert(info.id);
+    const KnownJob* own = jobs.find(info.id);
+    if (own == nullptr) continue;
+    // If both know the same end, this node also knows whether the job was resumed since.
+    if (info.ended_wall_ns != 0 && info.ended_wall_ns == own->record.ended_wall_ns)
+      info = job_info(own->record, wall_ns);
+    info.changing |= own->record.next.has_value();
+  }
+  for (const JobRecord* record : by_age(jobs)) {
+    const bool unreadable = older_leader && needs_current_release(*record);
+    if (listed.contains(record->id) || (job.empty() ? !unreadable : record->id != job)) continue;
+    JobInfo& info = answer->jobs.emplace_back(job_info(*record, wall_ns));
+    if (!unreadable || has_ended(record->state)) continue;
+    info.state = "WAITING";
+    info.reason = "the leader to be upgraded; it runs an older release, which cannot manage this job";
+  }
 }
 
 JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job) {

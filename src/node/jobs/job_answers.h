@@ -29,8 +29,13 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job);
 JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job);
 // What the record alone says, for who has no reports.
 JobInfo job_info(const JobRecord& record, int64_t wall_ns);
+Status no_job(const std::string& id);  // kNoJob
 JobTask task_of(const ProcessReport& report, const std::string& node);
-std::vector<const JobRecord*> by_age(const KnownJobs& jobs);
+std::vector<const JobRecord*> by_age(const KnownJobs& jobs);  // Without those that were removed.
+// Corrects the leader's list with the records that this node has, which may be newer, and adds the jobs that the leader
+// does not know. `job` is as in jobs_answer().
+void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older_leader, int64_t wall_ns,
+                       JobAnswer* answer);
 
 JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job);  // Jobs and tasks while no leader answers.
 

@@ -41,6 +41,27 @@ TEST_F(JobAnswersTest, WhatAJobWaitsForHasItsName) {
   EXPECT_EQ(told(report), "WAITING: a task that exited on n1 to be replaced");
 }
 
+TEST_F(JobAnswersTest, ALaggingLeaderDoesNotShowAResumedJobAsFailed) {
+  record.ended_wall_ns = 5;
+  ASSERT_TRUE(jobs.take(JobUpdate{.record = encode_record(record), .revision = io::Revision(2), .endpoints = {""}}));
+  const auto merged_state = [this](int64_t ended_wall_ns) {
+    JobAnswer answer{.jobs = {{.id = "j1", .state = "FAILED", .ended_wall_ns = ended_wall_ns}}};
+    merge_own_records(jobs, "j1", false, 9, &answer);
+    return answer.jobs.at(0).state;
+  };
+  EXPECT_EQ(merged_state(5), "RUNNING");
+  EXPECT_EQ(merged_state(8), "FAILED") << "it has failed again, which only the leader knows";
+}
+
+TEST_F(JobAnswersTest, AJobThatAnOlderLeaderCannotReadIsStillListed) {
+  record.recent_plan = true;
+  ASSERT_TRUE(jobs.take(JobUpdate{.record = encode_record(record), .revision = io::Revision(2), .endpoints = {""}}));
+  JobAnswer answer;
+  merge_own_records(jobs, "", true, 9, &answer);
+  ASSERT_EQ(answer.jobs.size(), 1U);
+  EXPECT_EQ(answer.jobs[0].state, "WAITING");
+}
+
 // `jobs`, `tasks` and `top` show the same numbers.
 TEST_F(JobAnswersTest, TheRateOfAJobIsThatOfItsSources) {
   ProcessReport report{.job = "j1", .incarnation = Incarnation(1), .state = ProcessReport::State::kRunning};

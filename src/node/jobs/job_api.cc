@@ -1,5 +1,7 @@
 #include "node/jobs/job_api.h"
 
+#include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -7,36 +9,59 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "control/job_life.h"
+#include "node/jobs/admission.h"
 #include "node/jobs/job_answers.h"
+#include "node/jobs/job_removal.h"
+#include "node/jobs/job_update.h"
 #include "node/jobs/layout_change.h"
-#include "node/jobs/submission.h"
+#include "node/jobs/resumption.h"
 
 namespace rs {
 namespace {
 using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
-Status no_job(const std::string& id) {
-  const bool number = !id.empty() && id.find_first_not_of("0123456789") == std::string::npos;
-  const std::string next = number ? "did you mean j" + id + "?" : "list the jobs with rainstorm jobs";
-  return make_error(ErrorId::kNoJob, absl::StrCat("unknown job ", id), {{"next", next}});
-}
-
+// Adds the names of the jobs to an answer. Only the node that was asked needs to know them.
 class Operation final : public JobOperation {
  public:
-  explicit Operation(Answer answer, std::unique_ptr<Submission> submission = nullptr,
-                     std::unique_ptr<LayoutChange> change = nullptr)
-      : answer_(std::move(answer)), submission_(std::move(submission)), change_(std::move(change)) {}
+  // `step` owns whatever does the work.
+  Operation(const JobHost& host, Answer answer, std::function<void()> step)
+      : host_(host), answer_(std::move(answer)), step_(std::move(step)) {}
   std::optional<StatusOr<JobAnswer>> poll() override {
-    if (submission_) submission_->step();
+    if (!*answer_) step_();
+    if (!*answer_ || !(*answer_)->ok()) return *answer_;
+    const std::map<std::string, std::string> names = host_.jobs().names();
+    for (JobInfo& job : (**answer_)->jobs)
+      if (const auto name = names.find(job.id); name != names.end()) job.name = name->second;
     return *answer_;
   }
 
  private:
+  const JobHost& host_;
   const Answer answer_;
-  const std::unique_ptr<Submission> submission_;
-  const std::unique_ptr<LayoutChange> change_;
+  const std::function<void()> step_;
 };
+
+template <class Work>
+std::unique_ptr<JobOperation> stepped(const JobHost& host, const Answer& answer, const std::shared_ptr<Work>& work) {
+  return std::make_unique<Operation>(host, answer, [work] { work->step(); });
+}
+
+// Starts the work once this node has every earlier change of a job, so that `stop` and `resume` can go to different
+// nodes. The callback holds the work weakly, because the operation may end first.
+template <class Work, class... Arguments>
+std::unique_ptr<JobOperation> after_catching_up(JobHost* host, const Answer& answer, Arguments... arguments) {
+  const auto work = std::make_shared<std::optional<Work>>();
+  host->catch_up([host, answer, weak = std::weak_ptr(work), arguments...](const Status& status) {
+    const auto done = [answer](StatusOr<JobAnswer> given) { answer->emplace(std::move(given)); };
+    if (!status.ok()) return done(status);
+    if (const auto wanted = weak.lock()) wanted->emplace(host, arguments..., done);
+  });
+  return std::make_unique<Operation>(*host, answer, [work] {
+    if (*work) (*work)->step();
+  });
+}
 
 // Of a job that this node does not know. Its record may be on its way here: whoever has just submitted it asks at once.
 class NewsOfJob final : public JobOperation {
@@ -44,7 +69,7 @@ class NewsOfJob final : public JobOperation {
   NewsOfJob(JobApi* api, JobHost* host, JobOrder order)
       : api_(*api), host_(*host), order_(std::move(order)), until_ns_(host->deps().clock.now_ns() + kSecond) {}
   std::optional<StatusOr<JobAnswer>> poll() override {
-    if (!known_ && host_.jobs().find(order_.job) != nullptr) known_ = api_.begin(order_);
+    if (!known_ && host_.jobs().resolve(order_.job) != nullptr) known_ = api_.begin(order_);
     if (known_) return known_->poll();
     if (host_.deps().clock.now_ns() < until_ns_) return std::nullopt;
     return no_job(order_.job);
@@ -71,11 +96,18 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
         make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has already ended or is stopping")));
     return;
   }
-  if (!order.drain) next.totals = so_far;
-  host->commit(swap_record(next, known->revision), [host, order, so_far, answer, next](const Status& status) {
+  JobAnswer stopped;
+  if (!order.drain) {
+    next.totals = so_far;
+    keep_state(known->record, !older_nodes(host->nodes()).empty(), &next);
+    if (!is_resumable(next))
+      stopped.warnings.push_back(order.job + " cannot be resumed, because some nodes run an older release");
+  }
+  stopped.jobs = {job_info(next, host->deps().clock.wall_ns())};
+  host->commit(swap_record(next, known->revision), [host, order, so_far, answer, stopped](const Status& status) {
     if (absl::IsFailedPrecondition(status)) return stop(host, order, so_far, answer);  // its record changed meanwhile
     if (status.ok()) {
-      answer->emplace(JobAnswer{.jobs = {job_info(next, host->deps().clock.wall_ns())}});
+      answer->emplace(stopped);
     } else {
       answer->emplace(status);
     }
@@ -122,14 +154,22 @@ void drain_node(JobHost* host, const JobOrder& order, const JobHost::Answered& d
 }
 }  // namespace
 
-std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
-  if (!order.job.empty() && host_.jobs().find(order.job) == nullptr)
-    return std::make_unique<NewsOfJob>(this, &host_, order);
+std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
+  const KnownJob* const known = host_.jobs().resolve(asked.job);
+  if (!asked.job.empty() && known == nullptr) return std::make_unique<NewsOfJob>(this, &host_, asked);
+  JobOrder order = asked;
+  if (known != nullptr) order.job = known->record.id;
   const Answer answer = std::make_shared<std::optional<StatusOr<JobAnswer>>>();
   const auto done = [answer](StatusOr<JobAnswer> given) { answer->emplace(std::move(given)); };
   switch (order.kind) {
     case JobOrder::Kind::kSubmit:
-      return std::make_unique<Operation>(answer, std::make_unique<Submission>(&host_, order.request, done));
+      return stepped(host_, answer, std::make_shared<Admission>(&host_, order.request, done));
+    case JobOrder::Kind::kResume:
+      return after_catching_up<Resumption>(&host_, answer, order.job, order.request);
+    case JobOrder::Kind::kUpdate:
+      return after_catching_up<PlanUpdate>(&host_, answer, order.job, order.request);
+    case JobOrder::Kind::kRemove:
+      return after_catching_up<JobRemoval>(&host_, answer, order.job);
     case JobOrder::Kind::kStop:
       if (order.drain) {  // whoever sees the end of it writes the totals
         stop(&host_, order, {}, answer);
@@ -145,9 +185,10 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
                   stop(&host, order, so_far, answer);
                 });
       break;
-    case JobOrder::Kind::kRescale:
-      return std::make_unique<Operation>(answer, nullptr,
-                                         std::make_unique<LayoutChange>(&host_, order.job, order.sizes, done));
+    case JobOrder::Kind::kRescale: {
+      const auto change = std::make_shared<LayoutChange>(&host_, order.job, order.sizes, done);
+      return std::make_unique<Operation>(host_, answer, [change] {});
+    }
     case JobOrder::Kind::kDrain:
       drain_node(&host_, order, done);
       break;
@@ -158,15 +199,15 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& order) {
     case JobOrder::Kind::kTasks: {
       const bool lists = order.kind == JobOrder::Kind::kList;
       const auto listed = [answer, &host = host_, order, lists](StatusOr<JobAnswer> given) {
-        const KnownJob* known = host.jobs().find(order.job);
-        if (lists && given.ok() && given->jobs.empty() && known != nullptr)  // it is news to the leader
-          given->jobs.push_back(job_info(known->record, host.deps().clock.wall_ns()));
+        if (lists && given.ok())
+          merge_own_records(host.jobs(), order.job, host.has_older_leader(), host.deps().clock.wall_ns(), &*given);
+        if (lists && given.ok() && given->jobs.empty() && !order.job.empty()) given = no_job(order.job);
         answer->emplace(std::move(given));
       };
       host_.ask({.kind = lists ? NodeQuestion::Kind::kList : NodeQuestion::Kind::kTasks, .job = order.job}, "", listed);
     }
   }
-  return std::make_unique<Operation>(answer);
+  return std::make_unique<Operation>(host_, answer, [] {});
 }
 
 bool JobApi::has_live_jobs() const {

@@ -8,7 +8,7 @@ namespace rs {
 class JobApi final : public JobService {
  public:
   explicit JobApi(JobHost& host) : host_(host) {}
-  std::unique_ptr<JobOperation> begin(const JobOrder& order) override;
+  std::unique_ptr<JobOperation> begin(const JobOrder& asked) override;
   bool has_live_jobs() const override;
 
  private:

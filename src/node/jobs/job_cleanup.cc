@@ -10,6 +10,8 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "connectors/connector.h"
+#include "control/job_claim.h"
+#include "control/job_life.h"
 #include "control/layout.h"
 #include "control/submitted_job.h"
 #include "hydfs/name.h"
@@ -20,20 +22,21 @@
 namespace rs {
 namespace {
 constexpr int64_t kRecordNs = 7 * 24 * 3600 * kSecond;
+constexpr int64_t kRecommitNs = 5 * kSecond;
 constexpr size_t kMostAtOnce = 8;  // a new leader looks at a week of jobs, beside those that run
 }  // namespace
 
 class JobCleanup::Removal {
  public:
-  // Of a job that has ended; of one that runs, of its former layout.
-  Removal(const files::Deps& files, storage::Service* storage, const JobRecord& record, bool with_output)
+  Removal(const files::Deps& files, storage::Service* storage, const JobRecord& record, Work work)
       : files_(files),
         storage_(*storage),
         record_(record),
-        with_output_(with_output),
-        last_(record.minted + 1),
+        work_(work),
+        last_(fence_incarnation(record)),
         calls_(files, files::kJobPatienceMs) {
-    RS_CHECK(has_ended(record.state) || record.loads_from != Uuid(), "something is not needed any more");
+    RS_CHECK(work == Work::kFormerLayout ? record.loads_from != Uuid() : has_ended(record.state),
+             "a running job loses only its previous layout");
     look(spec_name(record), [this](const hydfs::FileFact* spec) {
       if (spec == nullptr) return remove_output();  // an earlier leader has done all else
       reading_ = std::make_unique<WholeFile>(files_, spec->name, record_.spec, [this](auto bytes) { begin(bytes); });
@@ -53,7 +56,6 @@ class JobCleanup::Removal {
   }
   enum class Phase { kWorks, kDone, kGaveUp };  // given up: the next leader tries again
   Phase phase() const { return phase_; }
-  bool with_output() const { return with_output_; }  // then nothing of the job is left but its record
 
  private:
   // nullptr: there is no such file.
@@ -85,17 +87,18 @@ class JobCleanup::Removal {
       return;
     }
     left_ = 1;  // this function
-    if (record_.loads_from != Uuid()) remove_former(*job);
+    const bool deletes = work_ != Work::kFence;
+    if (deletes && record_.loads_from != Uuid()) remove_former(*job);
     for (uint32_t id = 0; id < job->graph.tasks.size() && has_ended(record_.state); ++id) {
       const TaskKind kind = job->graph.tasks[id].kind;
-      if (kind != TaskKind::kTransparent) remove_log(*job, TaskId(id));
+      if (deletes && kind != TaskKind::kTransparent) remove_log(*job, TaskId(id));
       if (kind != TaskKind::kSink || broken(Variant::kCleanedWithoutFence)) continue;
       if (writes_file(job->graph.tasks[id]))
         end_session(*job, *output_of(*job, TaskId(id)), TaskId(id));
       else
         close_writer(*job, *job->graph.tasks[id].sink, TaskId(id));
     }
-    for (size_t i = 0; i < job->inputs.size() && has_ended(record_.state); ++i) {
+    for (size_t i = 0; i < job->inputs.size() && deletes && has_ended(record_.state); ++i) {
       const std::string& name = job->graph.files[i].path;
       if (!name.starts_with(kUploadFolder)) continue;
       ++left_;
@@ -104,26 +107,19 @@ class JobCleanup::Removal {
     one_less();
   }
 
-  // The sources go on with their logs. A stage has the kind that it had. Sinks share one output, or have one each.
+  // The sources keep their logs. Sinks share one output, or have one each.
   void remove_former(const SubmittedJob& job) {
-    uint32_t first = 0;
-    for (const uint32_t size : group_sizes(job.graph)) {
-      const TaskKind kind = job.graph.tasks[first].kind;
-      const std::vector<TaskId> tasks = former_stage(job, TaskId(first), Epoch(1)).logs;
-      for (size_t i = 0; i < tasks.size(); ++i) {
-        if (kind == TaskKind::kDurable || kind == TaskKind::kSink) remove_log(job, tasks[i]);
-        if (kind != TaskKind::kSink) continue;
-        if (!writes_file(job.graph.tasks[first])) {
-          close_writer(job, *job.graph.tasks[first].sink, tasks[i]);
-          continue;
-        }
-        const bool is_quarantine = job.graph.tasks[first].sink->refused;
-        end_session(job, is_quarantine ? *job.quarantine : job.outputs[i % job.outputs.size()], tasks[i]);
-      }
-      first += size;
+    for (const FormerTask& task : former_tasks(job)) {
+      remove_log(job, task.id);
+      if (task.sink == nullptr) continue;
+      const SinkSpecPhysical& sink = *task.sink->sink;
+      if (!writes_file(*task.sink))
+        close_writer(job, sink, task.id);
+      else
+        end_session(job, sink.refused ? *job.quarantine : job.outputs[task.number % job.outputs.size()], task.id);
     }
     ++left_;
-    remove(spec_name(record_.id, record_.layout - 1, record_.loads_from), record_.loads_from, [this] { one_less(); });
+    remove(spec_name(record_, record_.layout - 1, record_.loads_from), record_.loads_from, [this] { one_less(); });
   }
 
   // A log that can't be made anew is gone: an earlier leader has begun this.
@@ -143,6 +139,8 @@ class JobCleanup::Removal {
     logs_.back()->remove([this] { one_less(); });
   }
 
+  bool keeps_tokens() const { return work_ == Work::kFence && !broken(Variant::kStopForgetsTokens); }
+
   // Of an output that stays. One that was removed meanwhile has no sessions any more.
   void end_session(const SubmittedJob& job, const JobOutput& output, TaskId task) {
     ++left_;
@@ -153,7 +151,7 @@ class JobCleanup::Removal {
     options.patience_ns = hydfs::kAsLongAsItTakes;
     sessions_.push_back(std::make_unique<hydfs::Writer>(&files_.fs.caller(), options, [] {}));
     sessions_.back()->open([this, options](const StatusOr<hydfs::Opened>& opened) {
-      if (!opened.ok()) return one_less();
+      if (!opened.ok() || keeps_tokens()) return one_less();
       hydfs::EntryHead end = hydfs::expiry_of(options.file, options.writer, options.epoch);
       calls_.call({0, hydfs::group_of(options.name), hydfs::SubmitAsk{std::move(end), nullptr}},
                   [this](const auto&) { one_less(); });
@@ -164,7 +162,10 @@ class JobCleanup::Removal {
   // disk the writer stays open, because the deletions that would make room must not wait for it.
   void close_writer(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
     ++left_;
-    send_close(find_sink(sink.connector)->close(sink, {sink_writer(job, record_.layout, task), UINT64_MAX}), task);
+    const Uuid writer = sink_writer(job, record_.layout, task);
+    const storage::Request close = find_sink(sink.connector)->close(sink, {writer, UINT64_MAX});
+    if (!keeps_tokens()) return send_close(close, task);
+    send_close(storage::OpenWriter{*storage::target_of(close), {writer, last_.value}, job.id}, task);
   }
   void send_close(const storage::Request& request, TaskId task) {
     closing_[task] = storage_.call(request, [this, request, task](const StatusOr<storage::Reply>& reply) {
@@ -174,7 +175,7 @@ class JobCleanup::Removal {
     });
   }
 
-  // Who asked for a layout that was never reached has left its spec.
+  // Finds the plans that a resume replaced, and those of layouts that were never reached.
   void list_specs() {
     ++left_;
     is_whole_ = true;
@@ -191,7 +192,7 @@ class JobCleanup::Removal {
   void one_less() {
     RS_CHECK(left_ > 0, "each part ends once");
     if (--left_ > 0) return;
-    if (!has_ended(record_.state)) {
+    if (work_ == Work::kFormerLayout || work_ == Work::kFence) {
       phase_ = Phase::kDone;
     } else if (!std::exchange(listed_, true)) {
       list_specs();
@@ -202,7 +203,7 @@ class JobCleanup::Removal {
 
   void remove_output() {
     const std::string own = std::string(kJobFolder) + record_.id + "/";
-    if (!with_output_ || !record_.output.starts_with(own)) {
+    if (work_ != Work::kEverything || !record_.output.starts_with(own)) {
       phase_ = Phase::kDone;
       return;
     }
@@ -217,7 +218,7 @@ class JobCleanup::Removal {
   const files::Deps& files_;
   storage::Service& storage_;
   const JobRecord record_;
-  const bool with_output_;
+  const Work work_;
   const Incarnation last_;
   files::Calls calls_;
   std::unique_ptr<WholeFile> reading_;
@@ -236,23 +237,30 @@ JobCleanup::JobCleanup(const files::Deps& files, storage::Service* storage,
 JobCleanup::~JobCleanup() = default;
 
 void JobCleanup::stop() {
-  under_way_.clear();
   former_.clear();
-  clean_.clear();
-  over_.clear();
+  ended_.clear();
 }
 
 void JobCleanup::step(const KnownJobs& jobs, const Leader& leader) {
-  for (std::set<std::string>* ids : {&clean_, &over_})
-    std::erase_if(*ids, [&jobs](const std::string& id) { return jobs.find(id) == nullptr; });
+  std::erase_if(former_, [&jobs](const auto& entry) {
+    return jobs.find(entry.first) == nullptr || has_ended(jobs.find(entry.first)->record.state);
+  });
+  std::erase_if(ended_, [&jobs](const auto& entry) {
+    return jobs.find(entry.first) == nullptr || !has_ended(jobs.find(entry.first)->record.state);
+  });
+  fencing_ = deleting_ = 0;
+  for (const auto& [id, ended] : ended_)
+    if (ended.removal) ++(ended.work == Work::kFence ? fencing_ : deleting_);
+  const std::map<std::string, std::string> names = jobs.names();
   for (const auto& [id, job] : jobs.all()) {
-    if (has_ended(job.record.state)) {
-      former_.erase(id);
-      remove_ended(job);
-    } else {
+    if (has_ended(job.record.state))
+      remove_ended(job, names.contains(id));
+    else
       remove_former(job, leader);
-    }
   }
+  if (files_.clock.now_ns() < aliases_ns_) return;
+  aliases_ns_ = files_.clock.now_ns() + kSecond;
+  for (io::MetaTransaction& removal : remove_stale_aliases(jobs)) commit_(std::move(removal));
 }
 
 // First the files go and then the record says so: else nobody would know of what a leader that dies leaves behind.
@@ -266,7 +274,7 @@ void JobCleanup::remove_former(const KnownJob& job, const Leader& leader) {
   // A node that lags may see the next change without ever seeing the end of this one.
   if (former.layout != record.layout) former = {.layout = record.layout};
   if (!former.removal && has_loaded(record, leader.reports(record)))
-    former.removal = std::make_unique<Removal>(files_, &storage_, record, false);
+    former.removal = std::make_unique<Removal>(files_, &storage_, record, Work::kFormerLayout);
   if (!former.removal || former.removal->phase() == Removal::Phase::kWorks) return;
   if (former.told == job.revision && files_.clock.now_ns() < former.retry_ns) return;
   former.told = job.revision;
@@ -276,22 +284,44 @@ void JobCleanup::remove_former(const KnownJob& job, const Leader& leader) {
   commit_(swap_record(next, job.revision));
 }
 
-void JobCleanup::remove_ended(const KnownJob& job) {
-  const std::string& id = job.record.id;
-  if (over_.contains(id)) return;
-  const bool old = files_.clock.wall_ns() - job.record.ended_wall_ns >= kRecordNs;
-  if (clean_.contains(id) && !old) return;
-  const auto found = under_way_.find(id);
-  if (found == under_way_.end()) {
-    if (under_way_.size() < kMostAtOnce) under_way_[id] = std::make_unique<Removal>(files_, &storage_, job.record, old);
-  } else if (found->second->phase() == Removal::Phase::kWorks) {
-    found->second->step();
-  } else {
-    const bool is_whole = found->second->with_output() && found->second->phase() == Removal::Phase::kDone;
-    const bool is_over = is_whole || found->second->phase() == Removal::Phase::kGaveUp;
-    under_way_.erase(found);
-    (is_over ? over_ : clean_).insert(id);
-    if (is_whole) commit_({{{job_key(id), job.revision}}, {{job_key(id), std::nullopt, {}}}});
+JobCleanup::Work JobCleanup::work_for(const JobRecord& record, bool named) const {
+  const int64_t wall_ns = files_.clock.wall_ns();
+  if (record.kept)
+    return broken(Variant::kCleanedWhileResumable) && wall_ns >= record.kept->until_wall_ns ? Work::kState
+                                                                                            : Work::kFence;
+  const bool is_old = !named && wall_ns - record.ended_wall_ns >= kRecordNs;
+  return is_old || is_removed(record) ? Work::kEverything : Work::kState;
+}
+
+void JobCleanup::remove_ended(const KnownJob& job, bool named) {
+  const JobRecord& record = job.record;
+  const Work work = work_for(record, named);
+  Ended& ended = ended_[record.id];
+  if (ended.work != work || ended.minted != record.minted) ended = {.work = work, .minted = record.minted};
+  if (!ended.done && !ended.gave_up) advance(record, &ended);
+
+  const bool expired = work == Work::kFence && files_.clock.wall_ns() >= record.kept->until_wall_ns;
+  const bool is_empty = work == Work::kEverything && ended.done;
+  if ((!expired && !is_empty) || files_.clock.now_ns() < ended.commit_ns) return;
+  ended.commit_ns = files_.clock.now_ns() + kRecommitNs;
+  if (is_empty) return commit_({{{job_key(record.id), job.revision}}, {{job_key(record.id), std::nullopt, {}}}});
+  JobRecord last = record;
+  last.kept.reset();
+  commit_(swap_record(last, job.revision));
+}
+
+// Fences have their own limit: on a full disk they wait, and must not hold up the deletions that make room.
+void JobCleanup::advance(const JobRecord& record, Ended* ended) {
+  RS_CHECK(ended->work != Work::kFormerLayout, "the job has ended");
+  size_t& under_way = ended->work == Work::kFence ? fencing_ : deleting_;
+  if (!ended->removal && under_way >= kMostAtOnce) return;
+  if (!ended->removal) {
+    ended->removal = std::make_unique<Removal>(files_, &storage_, record, ended->work);
+    ++under_way;
   }
+  ended->removal->step();
+  ended->done = ended->removal->phase() == Removal::Phase::kDone;
+  ended->gave_up = ended->removal->phase() == Removal::Phase::kGaveUp;
+  if (ended->done || ended->gave_up) ended->removal.reset();
 }
 }  // namespace rs

@@ -1,14 +1,15 @@
-// What a job that has ended leaves in HyDFS: the logs of its tasks, the sessions of its sinks, inputs that were
-// uploaded for it alone, and what was submitted. Whoever leads opens each log and session with a last, new incarnation
-// before it deletes them, so that no process that still lives writes behind the deletion. The spec goes last: while it
-// is there, something is left to do. The record, and an output that only the submitter was shown, stay for a week.
+// Deletes what a job leaves in HyDFS: the logs of its tasks, the sessions of its sinks, inputs that were uploaded for
+// it alone, and its plans. The leader opens each log and session with a last, new incarnation before deleting it, so
+// that no surviving process writes afterwards. The current plan goes last: while it exists, something is left to do.
 //
-// The same of a layout that a running job has left behind, once all tasks have their state out of its logs.
+// While a job can be resumed, its sinks are only fenced. Its record is made final before anything is deleted (L9). The
+// record, and an output that only the submitter was shown, stay for a week, or for as long as the job has a name.
+//
+// A running job's previous layout is deleted in the same way, once all tasks have loaded their state from its logs.
 #pragma once
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "control/leader.h"
@@ -27,22 +28,37 @@ class JobCleanup {
   void stop();                                             // gives up what is under way: the next leader begins anew
 
  private:
+  enum class Work {
+    kFormerLayout,  // Deletes the previous layout of a running job.
+    kFence,         // Fences the sinks of a resumable job, and keeps their tokens.
+    kState,         // Deletes the state of a job that is final.
+    kEverything,    // Also deletes the job's own output, after which the record can go.
+  };
   class Removal;
-  void remove_former(const KnownJob& job, const Leader& leader);
-  void remove_ended(const KnownJob& job);
-
-  const files::Deps& files_;
-  storage::Service& storage_;
-  const std::function<void(io::MetaTransaction)> commit_;
-  std::map<std::string, std::unique_ptr<Removal>> under_way_;  // of ended jobs
   struct Former {
     std::unique_ptr<Removal> removal;
     uint32_t layout = 0;   // the one that took over
     io::Revision told;     // of the record that was last asked to drop JobRecord::loads_from
     int64_t retry_ns = 0;  // when to ask again, should the meta store have lost that
   };
+  struct Ended {
+    Work work = Work::kFence;
+    uint64_t minted = 0;               // Of the record for which the work is done. A resume increases it.
+    std::unique_ptr<Removal> removal;  // Null before the work and after it.
+    bool done = false, gave_up = false;
+    int64_t commit_ns = 0;  // When the record may be written again, should the meta store have lost the last write.
+  };
+  void remove_former(const KnownJob& job, const Leader& leader);
+  void remove_ended(const KnownJob& job, bool named);
+  Work work_for(const JobRecord& record, bool named) const;
+  void advance(const JobRecord& record, Ended* ended);
+
+  const files::Deps& files_;
+  storage::Service& storage_;
+  const std::function<void(io::MetaTransaction)> commit_;
   std::map<std::string, Former> former_;  // layouts of running jobs
-  // Jobs of which the record stays for now, and those with which this leader has nothing more to do.
-  std::set<std::string> clean_, over_;
+  std::map<std::string, Ended> ended_;
+  size_t fencing_ = 0, deleting_ = 0;  // The removals in ended_, as counted in this step.
+  int64_t aliases_ns_ = 0;             // When stale aliases are next looked for.
 };
 }  // namespace rs

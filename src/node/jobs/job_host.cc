@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -19,6 +20,7 @@ namespace {
 enum : uint16_t { kReportFrame = io::kFirstFrameType + 80, kUpdateFrame, kQuestionFrame, kAnswerFrame };
 constexpr int64_t kChildPollNs = 10 * kMillisecond;
 constexpr int64_t kQuestionPatienceNs = 5 * kSecond;
+constexpr int64_t kWatchPatienceNs = 2 * kSecond;
 
 // The outcome of a transaction as people read it. Its code stays.
 Status explained_outcome(const Status& outcome) {
@@ -54,14 +56,14 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
       worker_(options_.node),
       drained_(options_.node),
       leadership_(options_.node),
-      files_({deps.files, deps.directory, options_.folder + "/programs", options_.own_path}),
+      files_({deps.files, deps.directory, deps.children, options_.folder, options_.own_path}),
       task_links_({deps.files, deps.storage, deps.job_network, options_.log_segment_bytes}),
       children_(&deps.children, options_.own_path),
       cleanup_(deps.files, &deps.storage, [this](io::MetaTransaction next) {
         commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
       }) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");
-  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys})
+  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys, kReleaseKeys})
     deps_.meta.watch(std::string(prefix));
 }
 
@@ -87,6 +89,7 @@ int64_t JobHost::step() {
   links_.writable();
   take_meta();
   see_drains_and_disks(now_ns);
+  see_releases(now_ns);
   for (const auto& [from, frame] : std::exchange(received_, {})) receive(from, frame);
   run_processes(now_ns);
   keep_lease(now_ns);
@@ -103,10 +106,43 @@ int64_t JobHost::step() {
 // ------------------------------------------------------------------------------------------------ the meta store
 
 io::MetaCall JobHost::commit(io::MetaTransaction transaction, Committed done) {
+  const io::MetaCall call = commit_and_watch(
+      std::move(transaction), [done = std::move(done)](const StatusOr<io::Revision>& at) { done(at.status()); });
+  commits_.at(call).watched = false;
+  return call;
+}
+
+io::MetaCall JobHost::commit_and_watch(io::MetaTransaction transaction, Watched done) {
   const io::MetaCall call = deps_.meta.commit(std::move(transaction));
-  RS_CHECK(commits_.emplace(call, std::move(done)).second, "a call has one number and one answer");
+  RS_CHECK(commits_.emplace(call, Commit{std::move(done), true}).second, "a call has one number and one answer");
   has_news_ = true;
   return call;
+}
+
+// A full store takes no write. The caller's own compare-and-swap is safe without this, so it may go on.
+io::MetaCall JobHost::catch_up(Committed done) {
+  io::MetaTransaction sync{{}, {{std::string(kSyncKey), "1", {}}}};
+  return commit_and_watch(std::move(sync), [done = std::move(done)](const StatusOr<io::Revision>& at) {
+    done(absl::IsResourceExhausted(at.status()) ? Ok() : at.status());
+  });
+}
+
+void JobHost::forget(io::MetaCall call) {
+  commits_.erase(call);
+  unseen_.erase(call);
+}
+
+// A callback may forget other calls, so the search starts over after each.
+void JobHost::finish_watched() {
+  const auto is_due = [this](const auto& entry) {
+    return entry.second.revision <= known_.watched() || entry.second.until_ns <= now_ns();
+  };
+  for (auto due = std::ranges::find_if(unseen_, is_due); due != unseen_.end();
+       due = std::ranges::find_if(unseen_, is_due)) {
+    const Unseen seen = std::move(unseen_.extract(due).mapped());
+    seen.done(seen.revision);
+    deps_.files.news();
+  }
 }
 
 void JobHost::note_outcome(const Status& status) {
@@ -122,6 +158,7 @@ bool JobHost::take_meta() {
     if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) known_.take(*snapshot);
     if (const auto* change = std::get_if<io::MetaChange>(&event)) known_.take(*change);
     drained_.take(event);
+    releases_.take(event);
     last_job_ = last_job_of(event, last_job_);
     if (const auto* lease = std::get_if<io::MetaLease>(&event); lease && granting_ == lease->call) {
       granting_.reset();
@@ -132,11 +169,16 @@ bool JobHost::take_meta() {
     const auto* committed = std::get_if<io::MetaCommitted>(&event);
     const auto done = committed == nullptr ? commits_.end() : commits_.find(committed->call);
     if (done == commits_.end()) continue;
-    const Committed callback = std::move(done->second);
-    commits_.erase(done);
+    Commit call = std::move(commits_.extract(done).mapped());
     note_outcome(committed->revision.status());
-    callback(explained_outcome(committed->revision.status()));
+    if (!committed->revision.ok())
+      call.done(explained_outcome(committed->revision.status()));
+    else if (call.watched)
+      unseen_[committed->call] = {*committed->revision, std::move(call.done), now_ns() + kWatchPatienceNs};
+    else
+      call.done(committed->revision);
   }
+  finish_watched();
   return !events.empty();
 }
 
@@ -179,6 +221,41 @@ void JobHost::see_drains_and_disks(int64_t now_ns) {
   if (!end) return;
   undrain_ns_ = kNever;
   commit(*std::move(end), [this](const Status&) { undrain_ns_ = this->now_ns() + kSecond; });
+}
+
+void JobHost::see_releases(int64_t now_ns) {
+  for (ClusterNode& node : nodes_) {
+    const bool is_self = node.node == options_.node;
+    node.older = !is_self && releases_.is_older(node, now_ns);
+    if (!is_self || now_ns < announce_ns_) continue;
+    std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
+    if (!announcement) continue;
+    announce_ns_ = kNever;
+    commit(*std::move(announcement), [this](const Status&) { announce_ns_ = this->now_ns() + kSecond; });
+  }
+}
+
+bool JobHost::is_older(const Uuid& node) const {
+  return std::ranges::any_of(nodes_, [&](const ClusterNode& each) { return each.node == node && each.older; });
+}
+
+bool JobHost::has_older_leader() const {
+  return leadership_.key() && leadership_.key()->holder && is_older(*leadership_.key()->holder);
+}
+
+Status JobHost::check_releases(std::string_view feature) const {
+  const std::vector<std::string> older = older_nodes(nodes_);
+  if (older.empty()) return Ok();
+  return make_error(ErrorId::kPeerVersion, absl::StrCat(std::string(feature), " needs the same release on all nodes"),
+                    {{"why", absl::StrCat("an older release runs on ", absl::StrJoin(older, ", "))},
+                     {"next", "upgrade or stop those nodes, and repeat the command"}});
+}
+
+ProcessCounts JobHost::process_counts(const std::string& except_job) const {
+  ProcessCounts counts;
+  for (const auto& [id, job] : known_.all())
+    if (id != except_job) count_processes(job.record, &counts);
+  return counts;
 }
 
 // A new machine may have the name of a lost one.
@@ -303,6 +380,7 @@ void JobHost::run_processes(int64_t now_ns) {
     if (waits) worker_.exited(order, {"it was not started", false});
     children_.kill(order);
   }
+  next_ns_ = std::min(next_ns_, files_.step(known_, children_));
   std::erase_if(starting_, [this](const ProcessOrder& order) { return start(order); });
   if (orders.report) report(now_ns);
   // Nothing wakes the loop for a child that reads its start or exits, but it has no connection at these times.
@@ -318,31 +396,32 @@ bool JobHost::start(const ProcessOrder& order) {
     return true;
   }
   if ((is_full(options_.node) || now_ns() < start_ns_) && !broken(Variant::kFullDiskCounts)) return false;
-  Status trouble;
-  const std::shared_ptr<const SubmittedJob> job = files_.find(known->record, &trouble);
-  if (trouble.ok() && !job) return false;
-  if (trouble.ok()) trouble = spawn(order, job, *known);
+  const JobFiles::Found found = files_.find(known->record, order.process);
+  if (found.trouble.ok() && !found.job) {
+    worker_.preparing(order, found.waits_for);
+    return false;
+  }
+  const Status trouble = found.trouble.ok() ? spawn(order, found, *known) : found.trouble;
   if (trouble.ok()) {  // from now on it has to speak
     worker_.hear(now_ns(), {.job = order.job, .process = order.process, .incarnation = order.incarnation});
   } else {
-    files_.forget(order.job);  // it is tried again
     // A disk can fill between two measurements, or run out of inodes.
     const bool counts = !absl::IsResourceExhausted(trouble) || broken(Variant::kFullDiskCounts);
     if (!counts) start_ns_ = now_ns() + kSecond;
-    worker_.exited(order, {absl::StrCat("could not start the task: ", report_of(trouble).message), counts});
+    worker_.exited(order, {absl::StrCat("could not start the task: ", error_words(trouble)), counts});
   }
   return true;
 }
 
-Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const SubmittedJob>& job,
-                      const KnownJob& known) {
+Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known) {
+  const std::shared_ptr<const SubmittedJob>& job = found.job;
   if (job->id != order.job || job->processes.size() != known.record.processes.size())
     return make_error(ErrorId::kStateDamaged, "the job specification does not match the job record");
   RS_CHECK(order.process.value < job->processes.size(), "the record names the process that is started");
   RS_RETURN_IF_ERROR(deps_.directory.make(options_.folder));
   const io::Endpoint node = socket(order.job);
-  if (!task_links_.is_open(order.job, known.record.layout)) {
-    task_links_.close(order.job);  // processes of another layout are not wanted any more
+  if (!task_links_.is_open(known.record)) {
+    task_links_.close(order.job);  // The processes of another layout or plan are no longer wanted.
     told_.erase(order.job);
     RS_RETURN_IF_ERROR(task_links_.open(job, known.record, node));
   }
@@ -363,7 +442,9 @@ Status JobHost::spawn(const ProcessOrder& order, const std::shared_ptr<const Sub
                         .last_port = options_.last_task_port,
                         .key_file = options_.key_file,
                         .log_bytes = own_log.rotate_bytes,
-                        .log_files = static_cast<uint32_t>(own_log.kept_files)};
+                        .log_files = static_cast<uint32_t>(own_log.kept_files),
+                        .directory = found.directory,
+                        .environment = found.environment};
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));
@@ -388,6 +469,7 @@ void JobHost::bound_logs(int64_t now_ns) {
 
 // Each process hears of a newer record, and of endpoints of its peers that are new.
 void JobHost::tell_processes() {
+  task_links_.close_if([this](const std::string& id) { return known_.find(id) == nullptr; });
   for (auto told = told_.begin(); told != told_.end();) {
     const KnownJob* job = known_.find(told->first);
     const bool over = job == nullptr || has_ended(job->record.state);
@@ -396,10 +478,7 @@ void JobHost::tell_processes() {
   }
   for (const auto& [id, job] : known_.all()) {
     if (has_ended(job.record.state)) {
-      if (!children_.runs(id)) {
-        task_links_.close(id);
-        files_.forget(id);  // also what no process here has come to use
-      }
+      if (!children_.runs(id)) task_links_.close(id);
       continue;
     }
     const JobVersion version = version_of(job);
@@ -414,6 +493,8 @@ void JobHost::report(int64_t now_ns) {
   NodeReport report = worker_.report(known_);
   const Uuid leader = *leadership_.key()->holder;
   if (leader != options_.node) {
+    if (is_older(leader))
+      for (ProcessReport& process : report.processes) drop_recent_fields(&process);
     send(leader, {kReportFrame, encode(report)});
   } else if (leader_) {
     leader_->hear(options_.node, std::move(report), now_ns);
@@ -453,7 +534,9 @@ void JobHost::receive(const Uuid& from, const io::Frame& frame) {
     leadership_.take({from, update.term, update.term}, now_ns());
     known_.take(update);
   } else if (frame.type == kQuestionFrame && decode(frame.body, &question)) {
-    send(from, {kAnswerFrame, encode(this->answer(question))});
+    answer = this->answer(question);
+    if (is_older(from)) drop_recent_fields(&answer);
+    send(from, {kAnswerFrame, encode(answer)});
   } else if (frame.type == kAnswerFrame && decode(frame.body, &answer)) {
     answered(std::move(answer));
   }

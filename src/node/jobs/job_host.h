@@ -11,9 +11,11 @@
 #include <variant>
 #include <vector>
 
+#include "base/error.h"
 #include "control/drained_nodes.h"
 #include "control/leader.h"
 #include "control/leadership.h"
+#include "control/node_releases.h"
 #include "control/node_worker.h"
 #include "hydfs/links.h"
 #include "node/jobs/job_answers.h"
@@ -65,13 +67,22 @@ class JobHost {
   void ask(const NodeQuestion& question, const std::string& node, Answered done);  // node: a name; empty: the leader
   using Committed = std::function<void(const Status&)>;
   io::MetaCall commit(io::MetaTransaction transaction, Committed done);
-  void forget(io::MetaCall call) { commits_.erase(call); }  // who asked has ended: it happens or not, untold
+  // Like commit(), but a success is reported only when jobs() shows it, or after 2 s. The transaction must write a key
+  // below kJobKeys. A comparison that did not hold is reported as is_conflict().
+  using Watched = std::function<void(const StatusOr<io::Revision>&)>;
+  io::MetaCall commit_and_watch(io::MetaTransaction transaction, Watched done);
+  // Calls `done` when jobs() includes every change that was committed before this call.
+  io::MetaCall catch_up(Committed done);
+  void forget(io::MetaCall call);  // Its callback is not called. The transaction may still happen.
 
   const KnownJobs& jobs() const { return known_; }
   std::vector<Uuid> living() const;  // The nodes that are not lost. Processes go to usable_nodes() alone.
   const std::vector<ClusterNode>& nodes() const { return nodes_; }
   const ClusterNode* node_named(const std::string& name) const;  // nullptr: there is none
   std::vector<std::string> warnings() const;                     // for `rainstorm status`
+  ProcessCounts process_counts(const std::string& except_job) const;
+  Status check_releases(std::string_view feature) const;  // kPeerVersion if a node of an older release is alive.
+  bool has_older_leader() const;
   // The number of the last job that was ever submitted, and the revision at which that was so; nullopt: not known yet.
   const std::optional<std::pair<uint64_t, io::Revision>>& last_job() const { return last_job_; }
   const Deps& deps() const { return deps_; }
@@ -89,18 +100,26 @@ class JobHost {
     io::Frame frame;
     int64_t until_ns = 0;
   };
+  struct Unseen {  // A committed transaction that the watch has not shown yet.
+    io::Revision revision;
+    Watched done;
+    int64_t until_ns = 0;
+  };
   void send(const Uuid& node, io::Frame frame);
   void send_waiting(int64_t now_ns);
   bool take_meta();  // true: there was something
+  void finish_watched();
   void note_outcome(const Status& status);
   void see_members();
   void see_drains_and_disks(int64_t now_ns);
+  void see_releases(int64_t now_ns);
   bool is_full(const Uuid& node) const;
+  bool is_older(const Uuid& node) const;
   void lead(const std::vector<ClusterNode>& nodes, int64_t now_ns);
   void keep_lease(int64_t now_ns);
   void run_processes(int64_t now_ns);
   bool start(const ProcessOrder& order);
-  Status spawn(const ProcessOrder& order, const std::shared_ptr<const SubmittedJob>& job, const KnownJob& known);
+  Status spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known);
   void tell_processes();
   void report(int64_t now_ns);
   void receive(const Uuid& from, const io::Frame& frame);
@@ -125,6 +144,8 @@ class JobHost {
   NodeWorker worker_;
   DrainedNodes drained_;
   int64_t undrain_ns_ = 0;  // when it may try again to end the drain of its former life
+  NodeReleases releases_;
+  int64_t announce_ns_ = 0;  // When this node may next announce its release.
   Leadership leadership_;
   std::optional<Leader> leader_;
   int64_t lead_ns_ = 0;  // when it has to look at all jobs again; 0: it has news
@@ -134,7 +155,12 @@ class JobHost {
   bool taking_key_ = false;
   bool meta_full_ = false;   // by its last answer
   int64_t take_key_ns_ = 0;  // the meta store refused something, and is not asked for the key before then
-  std::map<io::MetaCall, Committed> commits_;
+  struct Commit {
+    Watched done;
+    bool watched = false;
+  };
+  std::map<io::MetaCall, Commit> commits_;
+  std::map<io::MetaCall, Unseen> unseen_;
 
   JobFiles files_;
   TaskLinks task_links_;
@@ -152,6 +178,9 @@ class JobHost {
   bool has_news_ = false;
   std::unique_ptr<JobScaling> scaling_;  // while it leads. Last: requests that are under way use all the others
 };
+
+// True if a transaction was refused because a key had changed. Errors of other origins have an ErrorId.
+inline bool is_conflict(const Status& status) { return absl::IsFailedPrecondition(status) && !error_id(status); }
 
 constexpr std::string_view kLastJobKey = "last-job";
 std::map<uint16_t, uint32_t> job_frame_bounds();  // for NetworkLimits::frame_bytes

@@ -7,15 +7,16 @@
 namespace rs {
 namespace {
 constexpr char kQuestionFormat = 1;
-constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3;  // Each adds fields for every job.
+constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3, kResumeAnswerFormat = 4;  // Each adds fields.
 
 // An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char answer_format(const NodeAnswer& answer) {
   char format = kQuestionFormat;
   for (const JobInfo& job : answer.answer.jobs) {
+    if (job.partial || job.resumable_until_wall_ns != 0 || job.changing) return kResumeAnswerFormat;
     if (job.endless || job.sink != JobInfo().sink || job.lag_bytes > 0 || job.expiring_bytes > 0)
-      return kLiveAnswerFormat;
-    if (job.missing_numbers > 0) format = kLongAnswerFormat;
+      format = kLiveAnswerFormat;
+    if (job.missing_numbers > 0) format = std::max(format, kLongAnswerFormat);
   }
   return format;
 }
@@ -25,6 +26,7 @@ void later_job_fields(char format, std::vector<JobInfo>* jobs, Fields& f) {
   for (JobInfo& job : *jobs) {
     if (format >= kLongAnswerFormat) f(job.missing_numbers);
     if (format >= kLiveAnswerFormat) f(job.sink, job.endless, job.lag_bytes, job.expiring_bytes);
+    if (format >= kResumeAnswerFormat) f(job.partial, job.resumable_until_wall_ns, job.changing);
   }
 }
 }  // namespace
@@ -51,6 +53,13 @@ void fields_of(NodeQuestion& question, Fields& f) {
 template <class Fields>
 void fields_of(NodeAnswer& answer, Fields& f) {
   f(answer.id, answer.trouble, answer.answer);
+}
+
+void drop_recent_fields(NodeAnswer* answer) {
+  for (JobInfo& job : answer->answer.jobs) {
+    job.partial = job.changing = false;
+    job.resumable_until_wall_ns = 0;
+  }
 }
 
 std::string encode(const NodeQuestion& question) { return kQuestionFormat + write_fields(question); }

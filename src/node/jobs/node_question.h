@@ -22,6 +22,8 @@ struct NodeAnswer {
 };
 constexpr uint32_t kMaxQuestionBytes = 4u << 10, kMaxAnswerBytes = 8u << 20;
 
+void drop_recent_fields(NodeAnswer* answer);  // Makes the answer readable by a node of an older release.
+
 std::string encode(const NodeQuestion& question);
 std::string encode(const NodeAnswer& answer);
 bool decode(std::string_view bytes, NodeQuestion* question);  // false: malformed

@@ -28,7 +28,11 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
                     "stream",
                     true,
                     15,
-                    16};
+                    16,
+                    "",
+                    true,
+                    17,
+                    true};
   const JobTask task{"j7", 1, 2, "n3", 4, "count", "jobs/j7/count.0.log", "running", 5, 6.5, 7.5, 0.5, 0.25, 8, 9};
   NodeAnswer read;
   ASSERT_TRUE(decode(encode(NodeAnswer{.id = 8, .trouble = "none", .answer = {{job}, {task}}}), &read));
@@ -36,8 +40,8 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   EXPECT_EQ(read.trouble, "none");
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
-               tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring] =
-      read.answer.jobs[0];  // a field that is added is missed here
+               tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
+               changing] = read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
   EXPECT_EQ(std::tie(begin, submitted, ended, seconds),
@@ -47,6 +51,8 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
                      job.duplicates_rejected, job.rate));
   EXPECT_EQ(std::tie(missing, sink, endless, lag, expiring),
             std::tie(job.missing_numbers, job.sink, job.endless, job.lag_bytes, job.expiring_bytes));
+  EXPECT_EQ(std::tie(partial, resumable, changing), std::tie(job.partial, job.resumable_until_wall_ns, job.changing));
+  EXPECT_EQ(name, "") << "the node that asked adds it";
   ASSERT_EQ(read.answer.tasks.size(), 1U);
   const auto& [of, stage, number, node, pid, operation, log, runs, incarnation, pace, pace_out, busy, blocked, keys,
                kept] = read.answer.tasks[0];
@@ -55,6 +61,13 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
             std::tie(task.operation, task.log, task.state, task.incarnation, task.rate));
   EXPECT_EQ(std::tie(pace_out, busy, blocked, keys, kept),
             std::tie(task.rate_out, task.busy, task.blocked, task.state_keys, task.state_bytes));
+}
+
+TEST(NodeQuestionTest, AnOlderNodeGetsAnAnswerInItsOwnFormat) {
+  NodeAnswer answer{.answer = {.jobs = {{.partial = true}, {.resumable_until_wall_ns = 1}, {.changing = true}}}};
+  EXPECT_EQ(encode(answer).front(), 4);
+  drop_recent_fields(&answer);
+  EXPECT_EQ(encode(answer).front(), 1);
 }
 }  // namespace
 }  // namespace rs

@@ -9,25 +9,25 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
-#include "connectors/hydfs/lookup.h"
 #include "control/layout.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
+#include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
 #include "plan/plan.h"
 
 namespace rs {
 namespace {
 constexpr int64_t kPatienceMs = 15'000;
-constexpr uint32_t kMostTasksByDefault = 4;  // of a stage
-constexpr uint32_t kMostClassicTasks = 64;   // of a stage whose size the classic command leaves to the job
+constexpr int64_t kNewNodeNs = 3 * kSecond;  // A node that has just joined may not have announced its release yet.
 
 Status no_member() { return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster"); }
 }  // namespace
 
-Submission::Submission(JobHost* host, JobRequest request, Done done)
+Submission::Submission(JobHost* host, JobRequest request, JobClaim claim, Done done)
     : host_(*host),
       request_(std::move(request)),
+      claim_(std::move(claim)),
       done_(std::move(done)),
       begun_ns_(host->deps().clock.now_ns()),
       calls_(host->deps().files, kPatienceMs),
@@ -96,6 +96,8 @@ void Submission::step() {
                               {"next", "check the meta store with rainstorm status"}}));
   }
   if (source_resolver_ && !finished_) resolve_source();
+  if (planned_ && !finished_) check_releases();
+  if (output_resolver_ && !finished_) check_output();
   if (sink_resolver_ && !finished_) resolve_sink();
 }
 
@@ -113,7 +115,7 @@ void Submission::resolve_source() {
   if (!resolved->ok()) return finish(resolved->status());
   source_ = **std::move(resolved);
   for (const InputFile& file : source_.files) job_.inputs.push_back(file.id);
-  look_up_program();
+  look_up_shipment();
 }
 
 // The output is created last, when the job has been planned and nothing else can refuse it.
@@ -128,24 +130,12 @@ void Submission::resolve_sink() {
   find_files();
 }
 
-void Submission::look(const std::string& name, std::function<void(std::optional<hydfs::FileFact>)> found) {
-  if (const Status status = hydfs::check_name(name); !status.ok()) return finish(status);
-  calls_.call({0, hydfs::group_of(name), hydfs::LookAsk{name, true, "", std::nullopt, false}},
-              [this, found = std::move(found)](const StatusOr<hydfs::Reply>& reply) {
-                if (!reply.ok()) return finish(reply.status());
-                const bool there = reply->kind == hydfs::Reply::Kind::kFiles && !reply->files.empty();
-                found(there ? std::optional(reply->files.front()) : std::nullopt);
-              });
-}
-
-void Submission::look_up_program() {
-  if (next_program_ == request_.programs.size()) return plan();
-  const JobProgram& program = request_.programs[next_program_];
-  look(program.file, [this, program](const std::optional<hydfs::FileFact>& file) {
-    if (!file) return finish(no_such_input(program.file));
-    job_.programs.push_back({program.argv0, program.file, program.hash, file->id});
-    ++next_program_;
-    look_up_program();
+void Submission::look_up_shipment() {
+  lookup_.emplace(files(), request_);
+  lookup_->start([this](StatusOr<Shipment> shipment) {
+    if (!shipment.ok()) return finish(shipment.status());
+    shipment_ = *std::move(shipment);
+    plan();
   });
 }
 
@@ -164,7 +154,7 @@ void Submission::plan() {
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   const ClusterOptions options{
-      .tasks = std::clamp(living, 1u, kMostTasksByDefault),
+      .tasks = default_stage_tasks(living),
       .classic = request_.classic,
       .emit_changes = request_.emit_changes,
       .rate = request_.rate,
@@ -183,57 +173,77 @@ void Submission::plan() {
   job_.classic = request_.classic;
   job_.graph = std::move(plan->graph);
   job_.processes = std::move(plan->processes);
-  if (!scale(plan->stages)) return;
+  if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].kind != TaskKind::kTransparent) prepare(log_name(job_, record_.layout, TaskId(task)));
+  give_own_directory(&job_);
+  if (const auto added = add_shipment(shipment_, &job_, &record_.secret, &random); !added.ok())
+    return finish(added.status());
+  job_.graph.source.skip_missing = request_.skip_missing;
+  apply_options(request_, job_, &record_);
+  planned_ = true;
+  check_releases();
+}
+
+// A job that older nodes cannot read would be lost to their leader, so it is refused while there are any.
+void Submission::check_releases() {
+  const Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
+  if (!same.ok() && host_.deps().clock.now_ns() - begun_ns_ < kNewNodeNs) return;  // step() comes back
+  planned_ = false;
+  if (!same.ok()) return finish(same);
+  // The submitter has just created a CSV output, with its header.
+  if (!request_.fresh || !parsed_.sink.on_cluster() || parsed_.sink.csv) return open_output();
+  output_resolver_.emplace(new_resolver());
+  check_output();
+}
+
+// The files are listed before the claim is confirmed and deleted by id, so a job that wins the name meanwhile is safe.
+void Submission::check_output() {
+  const FreshStart start{parsed_.sink, source_.files, host_.jobs(), request_.overwrite, claim_.replaces_job()};
+  auto doomed = output_resolver_->run([&](Resolver* asked) { return outputs_to_replace(start, asked); });
+  if (!doomed) return;
+  output_resolver_.reset();
+  if (!doomed->ok()) return finish(doomed->status());
+  if ((*doomed)->empty()) return open_output();
+  committing_ = host_.commit_and_watch(claim_.prepare(), [this, doomed = **doomed](const StatusOr<io::Revision>& at) {
+    if (!at.ok()) return finish(at.status());
+    claim_.prepared(*at);
+    delete_outputs(doomed);
+  });
+}
+
+void Submission::delete_outputs(std::vector<storage::FileChange> doomed) {
+  RS_CHECK(request_.fresh, "only a fresh start deletes outputs");
+  if (doomed.empty()) return open_output();
+  const storage::FileChange file = std::move(doomed.back());
+  doomed.pop_back();
+  calls_.call({0, hydfs::group_of(file.name), hydfs::SubmitAsk{hydfs::deletion_of(file.id), nullptr}},
+              [this, doomed = std::move(doomed)](const StatusOr<hydfs::Reply>& reply) {
+                if (!reply.ok()) return finish(reply.status());
+                delete_outputs(doomed);
+              });
+}
+
+void Submission::open_output() {
   if (writes_file(job_.graph.tasks.back())) return find_files();
   sink_resolver_.emplace(new_resolver());
   resolve_sink();
 }
 
-// Says in the record which stages the leader may change. The classic command leaves those out that can't.
-bool Submission::scale(const std::vector<PlannedStage>& stages) {
-  RS_CHECK(stages.size() == parsed_.stages.size(), "each stage was planned");
-  Scaling scaling{.rate = request_.rate, .dry_run = request_.dry_run};
+// Notes in the record which stages the leader may rescale.
+Status Submission::scale(const std::vector<PlannedStage>& stages) {
+  RS_ASSIGN_OR_RETURN(ranges, plan_ranges(job_, parsed_.stages, stages, record_.output, host_.living().size()));
+  if (ranges.empty() && (request_.marks || request_.dry_run))
+    return make_error(ErrorId::kBadParallel, "no stage of this job can be rescaled",
+                      {{"next", "give a stage a range of tasks, such as 1-8x count"}});
+  if (ranges.empty()) return Ok();
+  Scaling scaling{.rate = request_.rate, .dry_run = request_.dry_run, .ranges = ranges};
   if (request_.marks) {
     scaling.policy = Scaling::Policy::kMarks;
     std::tie(scaling.low, scaling.high) = *request_.marks;
   }
-  uint32_t number = 0;  // the sources, and what runs in their tasks, are stage 0
-  for (size_t i = 0; i < stages.size(); ++i) {
-    const StageSpec& stage = parsed_.stages[i];
-    if (!stages[i].chained) ++number;
-    if (stage.parallel_most == 0) continue;
-    const Status can_change = with_tasks(job_, number, stage.parallel_most, record_.output).status();
-    if (can_change.ok()) {
-      scaling.ranges.push_back({number, request_.classic ? 1 : stage.parallel, stage.parallel_most});
-    } else if (!request_.classic) {
-      finish(can_change);
-      return false;
-    }
-  }
-  if (const Status fits = fit_ranges(&scaling.ranges); !fits.ok()) {
-    finish(fits);
-    return false;
-  }
-  if (!scaling.ranges.empty()) record_.scaling = std::move(scaling);
-  if (record_.scaling || (!request_.marks && !request_.dry_run)) return true;
-  finish(make_error(ErrorId::kBadParallel, "no stage of this job can be rescaled",
-                    {{"next", "give a stage a range of tasks, such as 1-8x count"}}));
-  return false;
-}
-
-// The largest layout that the ranges allow has to fit the cluster. Nobody typed those of the classic command, so they
-// are halved until it does.
-Status Submission::fit_ranges(std::vector<Scaling::Range>* ranges) const {
-  for (;;) {
-    SubmittedJob largest = job_;
-    for (const Scaling::Range& range : *ranges)
-      largest = with_tasks(largest, range.stage, range.most, record_.output).value();
-    Status fits = check_layout_size(largest, job_, host_.living().size());
-    if (fits.ok() || !request_.classic) return fits;
-    for (Scaling::Range& range : *ranges) range.most = (range.most + 1) / 2;
-  }
+  record_.scaling = std::move(scaling);
+  return Ok();
 }
 
 // The quarantine is made like an output, and then kept apart from them.
@@ -257,15 +267,10 @@ void Submission::write_spec() {
   RS_CHECK(!job_.id.empty() && !spec_writer_, "what is submitted is written once, below the number of the job");
   io::Random& random = host_.deps().random;
   record_.spec = random_uuid(random.next(), random.next());
-  hydfs::WriterOptions options{.name = spec_name(job_.id), .file = record_.spec, .creates = true};
-  options.writer = random_uuid(random.next(), random.next());
-  spec_writer_.emplace(&files().fs.caller(), options, [this] {
-    if (spec_writer_ && !spec_writer_->status().ok()) finish(spec_writer_->status());
+  spec_writer_.emplace(files(), spec_name(job_.id), record_.spec, job_, [this](const Status& status) {
+    if (!status.ok()) return finish(status);
+    write_record();
   });
-  spec_writer_->append({std::make_shared<const std::string>(encode_job(job_))}, "",
-                       [this](const StatusOr<hydfs::Written>& written) {
-                         if (written.ok()) write_record();
-                       });
 }
 
 void Submission::write_record() {
@@ -275,18 +280,19 @@ void Submission::write_record() {
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
   record_.input_bytes = source_.bytes;
-  ProcessCounts running;
-  for (const auto& [id, job] : host_.jobs().all()) count_processes(job.record, &running);
-  const std::vector<Uuid> living = usable_nodes(host_.nodes());
-  if (living.empty()) return finish(no_member());  // this node has left meanwhile
-  assign_processes(&record_, job_.processes.size(), living, std::move(running));
-  committing_ = host_.commit(swap_record(record_, {}), [this](const Status& status) {
-    if (absl::IsUnavailable(status))  // who took it for a refusal would remove the inputs, or submit the job again
+  const std::vector<Uuid> usable = usable_nodes(host_.nodes(), record_);
+  if (usable.empty()) return finish(no_member());  // this node has left meanwhile
+  assign_processes(&record_, job_.processes.size(), usable, host_.process_counts(job_.id));
+  committing_ = host_.commit_and_watch(claim_.start(record_), [this](const StatusOr<io::Revision>& at) {
+    if (absl::IsUnavailable(at.status()))  // A client that took this for a refusal would remove the job's inputs.
       return finish(make_error(ErrorId::kTimedOut,
                                absl::StrCat("the meta store did not confirm the submission of ", job_.id),
                                {{"next", "check rainstorm jobs before you submit it again"}}));
-    if (!status.ok()) return finish(status);
-    finish(JobAnswer{.jobs = {job_info(record_, host_.deps().clock.wall_ns())}});
+    if (at.ok())
+      return finish(JobAnswer{.jobs = {job_info(record_, host_.deps().clock.wall_ns())}, .outcome = "started"});
+    // No record will ever name the plan.
+    calls_.call({0, hydfs::group_of(spec_name(job_.id)), hydfs::SubmitAsk{hydfs::deletion_of(record_.spec), nullptr}},
+                [this, refusal = at.status()](const auto&) { finish(refusal); });
   });
 }
 }  // namespace rs

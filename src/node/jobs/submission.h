@@ -1,7 +1,6 @@
-// One job on its way into the cluster: what was typed is parsed, inputs and programs are looked up, the job is planned,
-// outputs are made that are not there, the spec is written, and then one compare-and-swap makes the record with a first
-// assignment. From there on the leader has it. Ended earlier, it leaves an unused number and perhaps empty outputs
-// behind.
+// Starts a new job: parses it, looks up its inputs and programs, plans it, creates its outputs and stores the plan. One
+// transaction then creates the record with a first assignment, together with the job's name and request id. If it ends
+// before that, it leaves an unused job number and perhaps empty outputs behind.
 #pragma once
 #include <functional>
 #include <memory>
@@ -9,10 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "hydfs/writer.h"
+#include "control/job_claim.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
+#include "node/jobs/plan_amendment.h"
 #include "node/jobs/service_client.h"
+#include "node/jobs/shipment_lookup.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
 
@@ -20,7 +21,8 @@ namespace rs {
 class Submission {
  public:
   using Done = std::function<void(StatusOr<JobAnswer>)>;
-  Submission(JobHost* host, JobRequest request, Done done);
+  // `done` gets is_conflict() if the claim no longer holds. Nothing was started then.
+  Submission(JobHost* host, JobRequest request, JobClaim claim, Done done);
   ~Submission();  // a record that is being written may come to be
   Submission(const Submission&) = delete;
   Submission& operator=(const Submission&) = delete;
@@ -32,20 +34,23 @@ class Submission {
   void resolve_source();
   void resolve_sink();
   Resolver new_resolver();
-  void look_up_program();
+  void look_up_shipment();
   void plan();
-  bool scale(const std::vector<PlannedStage>& stages);
-  Status fit_ranges(std::vector<Scaling::Range>* ranges) const;
+  Status scale(const std::vector<PlannedStage>& stages);
+  void check_releases();
+  void check_output();
+  void delete_outputs(std::vector<storage::FileChange> doomed);
+  void open_output();
   void find_files();
   void write_spec();
   void write_record();
   void prepare(const std::string& name);
-  void look(const std::string& name, std::function<void(std::optional<hydfs::FileFact>)> found);
   void finish(StatusOr<JobAnswer> answer);
   const files::Deps& files() const { return host_.deps().files; }
 
   JobHost& host_;
   const JobRequest request_;
+  JobClaim claim_;
   const Done done_;
   const int64_t begun_ns_;
   files::Calls calls_;
@@ -53,11 +58,13 @@ class Submission {
   SubmittedJob job_;
   JobRecord record_;
   ServiceClient client_;
-  std::optional<Resolver> source_resolver_, sink_resolver_;  // Each is set while it waits for the cluster.
+  std::optional<Resolver> source_resolver_, output_resolver_, sink_resolver_;  // Each is set while it waits.
   ResolvedSource source_;
-  size_t next_program_ = 0;
+  std::optional<ShipmentLookup> lookup_;
+  Shipment shipment_;
+  bool planned_ = false;  // It waits for nodes to announce their releases.
   std::optional<JobOutputs> outputs_;
-  std::optional<hydfs::Writer> spec_writer_;
+  std::optional<SpecWriter> spec_writer_;
   io::MetaCall committing_;  // the last one
   bool reserving_ = false, finished_ = false;
 };

@@ -10,7 +10,7 @@ namespace rs {
 Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobRecord& record, const io::Endpoint& at) {
   const std::string id = submitted->id;
   RS_CHECK(!jobs_.contains(id), "a job is opened once");
-  Job job{.job = std::move(submitted), .layout = record.layout};
+  Job job{.job = std::move(submitted), .layout = record.layout, .spec = record.spec};
   for (const Assignment& process : record.processes) job.oldest = std::min(job.oldest, process.incarnation);
   RS_CHECK(job.oldest.value > 0, "0 stands for a process that has not reported yet");
   job.network = deps_.network(*job.job);
@@ -21,7 +21,16 @@ Status TaskLinks::open(std::shared_ptr<const SubmittedJob> submitted, const JobR
   return Ok();
 }
 
+bool TaskLinks::is_open(const JobRecord& record) const {
+  const auto job = jobs_.find(record.id);
+  return job != jobs_.end() && job->second.layout == record.layout && job->second.spec == record.spec;
+}
+
 void TaskLinks::close(const std::string& job) { jobs_.erase(job); }
+
+void TaskLinks::close_if(const std::function<bool(const std::string&)>& is_gone) {
+  std::erase_if(jobs_, [&is_gone](const auto& job) { return is_gone(job.first); });
+}
 
 void TaskLinks::tell(const std::string& id, const Peers& peers) {
   RS_CHECK(!peers.record.empty(), "a process that comes later takes an empty record for none");

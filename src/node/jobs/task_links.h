@@ -29,8 +29,9 @@ class TaskLinks {
   // Processes that the record names, and their successors, may dial from now on.
   Status open(std::shared_ptr<const SubmittedJob> job, const JobRecord& record, const io::Endpoint& at);
   bool is_open(const std::string& job) const { return jobs_.contains(job); }
-  bool is_open(const std::string& job, uint32_t layout) const { return is_open(job) && jobs_.at(job).layout == layout; }
+  bool is_open(const JobRecord& record) const;  // For the layout and the plan that the record names.
   void close(const std::string& job);
+  void close_if(const std::function<bool(const std::string& job)>& is_gone);
   // What the job's record says now, for all its processes here, and those that come.
   void tell(const std::string& job, const Peers& peers);
   void stop(const std::string& job, Incarnation incarnation);
@@ -46,6 +47,7 @@ class TaskLinks {
   struct Job {
     std::shared_ptr<const SubmittedJob> job;  // shared with who starts its processes
     uint32_t layout = 0;
+    Uuid spec;
     Incarnation oldest{UINT64_MAX};  // that may dial
     std::unique_ptr<io::Network> network;
     std::map<io::ConnectionId, Line> lines;

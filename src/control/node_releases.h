@@ -1,0 +1,34 @@
+// Tells which nodes can read the newest formats of jobs. Each such node announces itself with a key in the meta store,
+// once for each of its generations. Older releases write no key (docs/design/0040-resume.md).
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/time.h"
+#include "control/placement.h"
+#include "meta/meta_store.h"
+
+namespace rs {
+constexpr std::string_view kReleaseKeys = "releases/";
+// A node that has restarted keeps its standing for this long. If it has not announced itself by then, it was
+// downgraded.
+constexpr int64_t kAnnounceNs = 30 * kSecond;
+
+class NodeReleases {
+ public:
+  void take(const io::MetaEvent& event);  // Ignores all but those of the watch of kReleaseKeys.
+
+  bool is_older(const ClusterNode& node, int64_t now_ns) const;
+  // What this node has to write about itself. nullopt: the key is current, or the watch has not started yet.
+  std::optional<io::MetaTransaction> announcement(const ClusterNode& self) const;
+
+ private:
+  void take(const io::MetaEntry& entry);
+
+  std::map<std::string, uint64_t> generations_;  // By key.
+  bool complete_ = false;
+};
+}  // namespace rs

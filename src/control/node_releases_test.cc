@@ -1,0 +1,42 @@
+#include "control/node_releases.h"
+
+#include <gtest/gtest.h>
+
+#include "base/check.h"
+
+namespace rs {
+namespace {
+void announce(const ClusterNode& node, NodeReleases* releases) {
+  const std::optional<io::MetaTransaction> transaction = releases->announcement(node);
+  RS_CHECK(transaction && transaction->writes.size() == 1, "the node has not announced this generation");
+  const io::MetaWrite& write = transaction->writes.front();
+  releases->take(io::MetaChange{std::string(kReleaseKeys), io::Revision(2), {{write.key, *write.value, {}}}, {}});
+}
+
+TEST(NodeReleasesTest, ANodeIsOlderUntilItAnnouncesItselfAndAgainAfterADowngrade) {
+  NodeReleases releases;
+  ClusterNode node{.node = {1, 1}, .generation = 3};
+  EXPECT_FALSE(releases.announcement(node)) << "the keys are not known yet";
+  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {}});
+  EXPECT_TRUE(releases.is_older(node, 0));
+  announce(node, &releases);
+  EXPECT_FALSE(releases.is_older(node, 10 * kAnnounceNs));
+  EXPECT_FALSE(releases.announcement(node));
+
+  node.generation = 4;
+  EXPECT_FALSE(releases.is_older(node, kAnnounceNs - 1)) << "a restart must not make stopped jobs final";
+  EXPECT_TRUE(releases.is_older(node, kAnnounceNs));
+  announce(node, &releases);
+  EXPECT_FALSE(releases.is_older(node, kAnnounceNs));
+}
+
+TEST(NodeReleasesTest, OnlyJobsThatOlderNodesCanReadArePlacedOnThem) {
+  const std::vector<ClusterNode> nodes = {{.node = {1, 1}, .name = "n1", .older = true},
+                                          {.node = {2, 2}, .name = "n2"},
+                                          {.node = {3, 3}, .state = ClusterNode::State::kLost, .older = true}};
+  EXPECT_EQ(older_nodes(nodes), std::vector<std::string>{"n1"});
+  EXPECT_EQ(usable_nodes(nodes, {.endless = true}).size(), 2U);
+  EXPECT_EQ(usable_nodes(nodes, {.recent_plan = true}), (std::vector<Uuid>{{2, 2}}));
+}
+}  // namespace
+}  // namespace rs

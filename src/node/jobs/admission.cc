@@ -1,0 +1,123 @@
+#include "node/jobs/admission.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "api/job_name.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "node/jobs/job_answers.h"
+#include "plan/job_text.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMostRequestIdBytes = 128;
+
+// Uploaded inputs get random names, so a job is recognized by what was typed.
+std::string typed_text(const JobRequest& request) {
+  return (request.typed.empty() ? request.text : request.typed).substr(0, kMostRecordText);
+}
+
+// Spacing and quoting do not count.
+bool is_same_text(const std::string& a, const std::string& b) {
+  if (a == b) return true;
+  const StatusOr<JobSpec> first = parse_job(a), second = parse_job(b);
+  return first.ok() && second.ok() && one_line(*first) == one_line(*second);
+}
+
+Status name_taken(const JobRecord& record, const JobRequest& request) {
+  const auto described = [&](const std::string& text, bool exactly_once) {
+    if (record.exactly_once == request.exactly_once) return text;
+    return text + (exactly_once ? " (exactly once)" : " (at least once)");
+  };
+  const bool can_change = !has_ended(record.state) || record.kept;
+  const std::string update = can_change ? absl::StrCat("change it with rainstorm update ", request.name, ", ") : "";
+  const char* const replace = has_ended(record.state) ? "replace it with --fresh" : "stop it and use --fresh";
+  return make_error(ErrorId::kNameTaken,
+                    absl::StrCat("the name ", request.name, " belongs to ", record.id, ", which is a different job"),
+                    {{"existing", described(record.text, record.exactly_once)},
+                     {"submitted", described(typed_text(request), request.exactly_once)},
+                     {"next", absl::StrCat(update, replace, ", or choose another name")}});
+}
+
+std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& started) {
+  for (const JobRecord* record : by_age(jobs)) {
+    if (has_ended(record->state) || record->id == started.id || !is_same_text(record->text, started.text)) continue;
+    const char* const effect = record->output == started.output ? ", and both write to the same output" : "";
+    return {absl::StrCat("the same job is already running as ", record->id, effect,
+                         "; with --name, a repeated submission joins the job instead")};
+  }
+  return {};
+}
+}  // namespace
+
+// A plain submission does not catch up first. If this node lags, its claim fails and it decides again.
+Admission::Admission(JobHost* host, JobRequest request, Done done)
+    : host_(*host), request_(std::move(request)), done_(std::move(done)) {
+  if (const Status valid = request_.name.empty() ? Ok() : check_job_name(request_.name); !valid.ok())
+    finish(valid);
+  else if (request_.request_id.size() > kMostRequestIdBytes)
+    finish(make_error(ErrorId::kBadValue, "request_id: the maximum is 128 bytes"));
+  else if (request_.name.empty() && !request_.fresh)
+    decide();
+  else
+    catch_up();
+}
+
+Admission::~Admission() { host_.forget(catching_up_); }
+
+void Admission::finish(StatusOr<JobAnswer> answer) {
+  done_(std::move(answer));
+  host_.deps().files.news();
+}
+
+void Admission::catch_up() {
+  catching_up_ = host_.catch_up([this](const Status& status) {
+    if (!status.ok()) return finish(status);
+    decides_ = true;
+    host_.deps().files.news();
+  });
+}
+
+void Admission::step() {
+  if (std::exchange(decides_, false)) decide();
+  if (submission_) submission_->step();
+  if (resumption_) resumption_->step();
+}
+
+void Admission::decide() {
+  RS_CHECK(!resumption_, "a resumption gives the final answer");
+  submission_.reset();
+  const KnownJobs& jobs = host_.jobs();
+  if (const KnownJob* earlier = jobs.find(jobs.alias(request_key(request_.request_id)).job))
+    return finish(JobAnswer{.jobs = {job_info(earlier->record, host_.deps().clock.wall_ns())}, .outcome = "started"});
+  const KnownJob* named = jobs.resolve(request_.name);
+  if (named != nullptr && !request_.fresh) return continue_job(named->record);
+  if (named == nullptr || has_ended(named->record.state)) return start_job();
+  finish(make_error(ErrorId::kJobRunning,
+                    absl::StrCat(request_.name, " is still running as ", named->record.id, ", so it was not replaced"),
+                    {{"next", absl::StrCat("stop it with rainstorm stop ", request_.name, ", and submit it again")}}));
+}
+
+// A job is also recognized by the text of an update that has not taken effect yet. The request's files then belong to
+// the next plan, which has them already.
+void Admission::continue_job(const JobRecord& record) {
+  const std::string text = typed_text(request_);
+  const bool is_current = is_same_text(record.text, text);
+  const bool is_next = record.next && record.next->update && is_same_text(record.next->update->text, text);
+  if ((!is_current && !is_next) || record.exactly_once != request_.exactly_once)
+    return finish(name_taken(record, request_));
+  resumption_.emplace(&host_, record.id, is_current ? request_ : JobRequest(), done_, Resumption::Command::kSubmit);
+}
+
+void Admission::start_job() {
+  JobClaim claim(host_.jobs(), request_.name, request_.request_id);
+  submission_.emplace(&host_, request_, std::move(claim), [this](StatusOr<JobAnswer> answer) {
+    if (is_conflict(answer.status()) && (!request_.name.empty() || !request_.request_id.empty())) return catch_up();
+    if (answer.ok()) answer->warnings = twin_warnings(host_.jobs(), answer->jobs.front());
+    finish(std::move(answer));
+  });
+}
+}  // namespace rs
