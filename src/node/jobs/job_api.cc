@@ -84,10 +84,14 @@ class NewsOfJob final : public JobOperation {
 };
 
 // `so_far`: what a job that ends at once has done, for its record.
-void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const Answer& answer) {
+void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const Answer& answer, bool caught_up = false) {
   const KnownJob* known = host->jobs().find(order.job);
   if (known == nullptr) {  // it was removed meanwhile
     answer->emplace(no_job(order.job));
+    return;
+  }
+  if (is_resumable(known->record) && !caught_up) {  // Another node may just have resumed it.
+    host->catch_up([host, order, so_far, answer](const Status&) { stop(host, order, so_far, answer, true); });
     return;
   }
   JobRecord next = known->record;
