@@ -26,7 +26,7 @@ constexpr int64_t kLongestStopNs = kSecond;
 Target file_named(const std::string& name) { return {Target::Kind::kFile, name, derived_uuid(name)}; }
 
 // The HyDFS file is named after its content.
-JobFile rules_file(std::string_view rules) { return {"rules", std::string(rules), hash64(rules)}; }
+UploadedFile rules_file(std::string_view rules) { return {"rules", std::string(rules), hash64(rules)}; }
 
 bool is_refusal(const StatusOr<JobAnswer>& answer, ErrorId id) { return error_id(answer.status()) == id; }
 }  // namespace
