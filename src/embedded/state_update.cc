@@ -29,13 +29,13 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   return Ok();
 }
 
-StatusOr<StateUpdate> compare_with(const JobVersion& before, JobSpec job, uint32_t cores,
+StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint32_t cores,
                                    const std::string& working_directory, const PlanJob& plan) {
   fix_parallelism(nullptr, cores, &job);
   RS_ASSIGN_OR_RETURN(planned, plan(job));
   RS_CHECK(planned.segments.size() == 1, "a job with a state has one segment");
   JobIdentity identity = identity_of(job, working_directory);
-  const JobVersion after{identity, planned.segments[0]};
+  const ComparedJob after{identity, planned.segments[0]};
   RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
   std::optional<Graph> fallback = with_replaced_program(before, after);
   return StateUpdate{std::move(job), std::move(identity), std::move(planned), std::move(change), std::move(fallback)};
@@ -55,7 +55,7 @@ StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& l
 }
 
 // Which stage continues which is known only from a plan, so the job is planned twice.
-StatusOr<StateUpdate> plan_state_update(const JobVersion& before, const JobSpec& next, uint32_t cores,
+StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, uint32_t cores,
                                         const std::string& working_directory, const PlanJob& plan) {
   RS_ASSIGN_OR_RETURN(draft, compare_with(before, next, cores, working_directory, plan));
   RS_CHECK(draft.change.stages.size() == next.stages.size(), "each stage was compared");

@@ -25,6 +25,6 @@ struct StateUpdate {
 using PlanJob = std::function<StatusOr<JobPlan>(const JobSpec&)>;
 
 // A stage of `next` that names no number of tasks keeps that of the stage it continues; a new one gets `cores`.
-StatusOr<StateUpdate> plan_state_update(const JobVersion& before, const JobSpec& next, uint32_t cores,
+StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, uint32_t cores,
                                         const std::string& working_directory, const PlanJob& plan);
 }  // namespace rs

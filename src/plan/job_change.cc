@@ -56,7 +56,7 @@ Stages stages_of(const Graph& graph) {
 }
 
 // If the whole line is the key, a stage that selects the line's fields selects the key.
-Stages stages_of(const JobVersion& job) {
+Stages stages_of(const ComparedJob& job) {
   Stages stages = stages_of(job.graph);
   RS_CHECK(stages.size() == job.identity.stages.size(), "the graph was planned from these stages");
   std::string fields;
@@ -236,7 +236,7 @@ Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
   return Ok();
 }
 
-StatusOr<JobChange> compare_jobs(const JobVersion& before, const JobVersion& after) {
+StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after) {
   RS_RETURN_IF_ERROR(check_same_ends(before.identity, after.identity));
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
@@ -266,7 +266,7 @@ std::vector<uint32_t> stage_sizes(const Graph& graph) {
   return sizes;
 }
 
-std::optional<Graph> with_replaced_program(const JobVersion& before, const JobVersion& after) {
+std::optional<Graph> with_replaced_program(const ComparedJob& before, const ComparedJob& after) {
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
   const auto [lost, next] = std::ranges::mismatch(old_stages, new_stages, same_command);
   if (lost == old_stages.end() || !lost->is_program()) return std::nullopt;

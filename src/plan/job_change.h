@@ -12,7 +12,7 @@
 #include "plan/identity.h"
 
 namespace rs {
-struct JobVersion {
+struct ComparedJob {
   const JobIdentity& identity;
   const Graph& graph;  // Planned from the same stages, in one segment.
 };
@@ -26,7 +26,7 @@ struct JobChange {
 };
 
 // Fails with kUpdateRefused, which names the difference, if the positions or the state would lose their meaning.
-StatusOr<JobChange> compare_jobs(const JobVersion& before, const JobVersion& after);
+StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after);
 // The part of compare_jobs() that needs no plans: the source and the sink must be the same.
 Status check_same_ends(const JobIdentity& before, const JobIdentity& after);
 Status update_refused(const std::string& why);
@@ -37,5 +37,5 @@ std::vector<uint32_t> stage_sizes(const Graph& graph);
 // Returns the old graph with its one changed program replaced, or with `cat` in place of its one removed program. That
 // graph treats each line exactly as the new job does, so it can finish the recorded epochs on which the old program
 // fails. Returns nothing if the stages differ in any other way.
-std::optional<Graph> with_replaced_program(const JobVersion& before, const JobVersion& after);
+std::optional<Graph> with_replaced_program(const ComparedJob& before, const ComparedJob& after);
 }  // namespace rs

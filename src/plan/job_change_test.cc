@@ -12,7 +12,7 @@ namespace {
 struct Planned {
   JobIdentity identity;
   Graph graph;
-  JobVersion version() const { return {identity, graph}; }
+  ComparedJob version() const { return {identity, graph}; }
 };
 
 Planned planned(const std::string& stages, PlanOptions options = {}) {

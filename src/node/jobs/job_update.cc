@@ -10,10 +10,11 @@
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "node/jobs/job_answers.h"
+#include "node/jobs/output_checks.h"
 
 namespace rs {
 namespace {
-constexpr int64_t kPatienceNs = 20 * kSecond;  // For an earlier rescale or update to take effect.
+constexpr int64_t kEarlierChangeNs = 20 * kSecond;  // For an earlier rescale or update to take effect.
 
 Status check_updatable(const JobRecord& record) {
   if (has_ended(record.state) && !is_resumable(record))
@@ -44,6 +45,7 @@ PlanUpdate::PlanUpdate(JobHost* host, std::string job, JobRequest request, Done 
       request_(std::move(request)),
       done_(std::move(done)),
       begun_ns_(host->deps().clock.now_ns()),
+      client_(&host->deps().storage),
       lookup_(host->deps().files, request_) {
   lookup_.start([this](StatusOr<Shipment> shipment) {
     if (!shipment.ok()) return finish(shipment.status());
@@ -62,6 +64,7 @@ void PlanUpdate::finish(StatusOr<JobAnswer> answer) {
 
 // An update waits for a pending change of a healthy job, so it is always planned from the plan that runs.
 void PlanUpdate::step() {
+  if (!finished_ && attempt_ && attempt_->checking) return check_outputs();
   if (finished_ || !shipment_ || (attempt_ && !attempt_->overtaken)) return;
   attempt_.reset();
   const KnownJob* known = host_.jobs().find(job_);
@@ -71,7 +74,7 @@ void PlanUpdate::step() {
   if (releases.ok() && (!known->record.next || cannot_drain(known->record))) return begin(known->record);
   const int64_t waited_ns = host_.deps().clock.now_ns() - begun_ns_;
   if (!releases.ok() && waited_ns >= 3 * kSecond) return finish(releases);  // A new node announces its release late.
-  if (waited_ns < kPatienceNs) return;
+  if (waited_ns < kEarlierChangeNs) return;
   finish(make_error(
       ErrorId::kTimedOut, absl::StrCat("an earlier change of job ", job_, " has not taken effect yet"),
       {{"next", absl::StrCat("repeat the command later; if a program hangs, first run rainstorm stop ", job_)}}));
@@ -88,8 +91,22 @@ void PlanUpdate::begin(const JobRecord& record) {
         if (attempt_->overtaken) return host_.deps().files.news();
         const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
         if (const Status status = job.ok() ? plan(*job) : job.status(); !status.ok()) return finish(status);
-        store_amended();
+        if (!has_ended(attempt_->seen.state)) return store_amended();
+        attempt_->current = *job;
+        attempt_->checking.emplace(&client_, Uuid(), nullptr);
+        check_outputs();
       });
+}
+
+void PlanUpdate::check_outputs() {
+  std::optional<Resolver>& checking = attempt_->checking;
+  RS_CHECK(checking.has_value(), "the check has begun");
+  const auto checked =
+      checking->run([this](Resolver* asked) { return check_outputs_remain(attempt_->current, asked); });
+  if (!checked) return;
+  checking.reset();
+  if (!checked->ok()) return finish(*checked);
+  store_amended();
 }
 
 Status PlanUpdate::plan(const SubmittedJob& job) {

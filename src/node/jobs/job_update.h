@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "api/job_service.h"
+#include "connectors/resolver.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
 #include "node/jobs/plan_amendment.h"
+#include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "node/jobs/updated_plan.h"
 
@@ -35,6 +37,8 @@ class PlanUpdate {
     Uuid next_spec, amended_spec;         // Zero until they are stored.
     std::vector<std::string> warnings;
     std::unique_ptr<WholeFile> reading;
+    SubmittedJob current;
+    std::optional<Resolver> checking;  // Set while the outputs of an ended job are looked up.
     std::optional<JobOutputs> amended_outputs, next_outputs;
     std::optional<SpecWriter> amended_writer, next_writer;
     bool overtaken = false;
@@ -43,6 +47,7 @@ class PlanUpdate {
   void begin(const JobRecord& record);
   Status plan(const SubmittedJob& job);
   Status amend(const SubmittedJob& job);
+  void check_outputs();
   void store_amended();
   void store_next();
   void swap();
@@ -55,6 +60,7 @@ class PlanUpdate {
   const JobRequest request_;
   const Done done_;
   const int64_t begun_ns_;
+  ServiceClient client_;
   ShipmentLookup lookup_;
   std::optional<Shipment> shipment_;
   std::unique_ptr<Attempt> attempt_;

@@ -72,7 +72,7 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_));
     RS_ASSIGN_OR_RETURN(matched, compare_jobs({old_identity_, old_.graph}, {identity_, draft.graph}));
     RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages)));
-    const JobVersion before{old_identity_, old_.graph}, after{identity_, planned.graph};
+    const ComparedJob before{old_identity_, old_.graph}, after{identity_, planned.graph};
     RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
     UpdatedPlan update{
         .job = next_layout(planned, change), .changes = change.lines, .fallback = fallback(before, after)};
@@ -189,7 +189,7 @@ class UpdatePlanner {
     return job;
   }
 
-  std::optional<Graph> fallback(const JobVersion& before, const JobVersion& after) const {
+  std::optional<Graph> fallback(const ComparedJob& before, const ComparedJob& after) const {
     const auto same = [](const StageIdentity& a, const StageIdentity& b) {
       return a.kind == b.kind && a.framed == b.framed && a.argv == b.argv;
     };
