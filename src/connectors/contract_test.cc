@@ -89,6 +89,24 @@ TEST_P(SourceContract, EveryLineIsReadOnceAndInOrderAcrossRestarts) {
   EXPECT_TRUE(text == input) << text.size() << " of " << input.size() << " bytes";
 }
 
+TEST_P(SourceContract, ThePositionSurvivesWhenTheLogHoldsOnlyEmptyEpochs) {
+  graph_.policy.tick_ns = kSecond;
+  const std::string input = some_lines(100);
+  open(input);
+  std::string text;
+  while (const std::optional<std::string> lines = next(some_demand()).value()) {
+    text += *lines;
+    acknowledge_all();
+    const LoggedSource tick{{.epoch = records_.back().record.epoch, .shares = {{}}, .position = source_->position()}};
+    ASSERT_TRUE(source_->is_complete(tick.record.position)) << "the log of an idle job can be trimmed";
+    records_ = {tick};
+    first_reads_.clear();  // Splits are numbered from 0 again.
+    ASSERT_TRUE(start().ok());
+    records_.clear();
+  }
+  EXPECT_TRUE(text == input) << text.size() << " of " << input.size() << " bytes";
+}
+
 TEST_P(SourceContract, ARestartMayAddOrRemoveTheRate) {
   const std::string input = some_lines(300);
   open(input);

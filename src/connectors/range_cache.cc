@@ -22,8 +22,11 @@ void RangeCache::hold(Key key, uint64_t from, uint64_t upto) {
 
 void RangeCache::release(Key key) {
   if (held_.erase(key) > 0) evict();
+  clear_error();  // It may concern this holder alone. If it concerns others, their requests fail again.
+}
+
+void RangeCache::clear_error() {
   if (status_.ok()) return;
-  // The error may concern this holder alone. If it concerns others, their requests fail again.
   std::erase_if(pieces_, [](const auto& piece) { return !piece.second.pending && piece.second.bytes.empty(); });
   status_ = Ok();
 }

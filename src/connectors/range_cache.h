@@ -29,6 +29,7 @@ class RangeCache {
   // exist.
   bool fetch_some(uint64_t offset, uint64_t ahead);
   const Status& status() const { return status_; }
+  void clear_error();  // The failed requests are repeated if their bytes are fetched again.
 
   std::string_view bytes_at(uint64_t offset) const;                // To the end of its piece; empty if it is not here.
   uint64_t find_newline(uint64_t from, uint64_t upto) const;       // Of fetched bytes. Returns `upto` if there is none.

@@ -47,9 +47,49 @@ void Inbox::start(InboxState state, Epoch durable, const std::vector<Incarnation
   for (size_t in = 0; in < channels_.size(); ++in) {
     if (!broken(Variant::kPeersForgotten)) channels_[in].peer = std::max(channels_[in].peer, peers[in]);
     if (broken(Variant::kFinalForgotten)) state_.finals[in] = false;
-    channels_[in].done = state_.finals[in];
+  }
+  if (!asking_) skip_empty_epochs();
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    channels_[in].done = is_silent(in);
     dial(in);
   }
+}
+
+void Inbox::ask_for_start(Epoch last, const std::vector<Incarnation>& peers) {
+  asking_ = true;
+  start({.last = last}, last, peers);
+}
+
+bool Inbox::knows_start() const {
+  return asking_ && std::ranges::none_of(state_.digests, [](const auto& digests) { return digests.empty(); });
+}
+
+void Inbox::start_recorded() {
+  RS_CHECK(knows_start(), "every channel has a start");
+  asking_ = false;
+  skip_empty_epochs();
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    channels_[in].done = is_silent(in);
+    dial(in);
+  }
+}
+
+// The start of a channel is kept as the digest of an epoch that is not closed yet. Returns 0 for other channels.
+Epoch Inbox::empty_through(size_t in) const {
+  const auto& digests = state_.digests[in];
+  return digests.empty() || digests.rbegin()->first <= state_.last ? Epoch(0) : digests.rbegin()->first;
+}
+
+// True if the channel counts as ended in the open epoch without an END.
+bool Inbox::is_silent(size_t in) const { return state_.finals[in] || empty_through(in).value != 0; }
+
+// The last of the epochs that are empty on all channels is left open, so that the owner commits it as usual.
+void Inbox::skip_empty_epochs() {
+  if (all_final()) return;
+  Epoch empty = kAsksForStart;
+  for (size_t in = 0; in < channels_.size(); ++in)
+    if (!state_.finals[in]) empty = std::min(empty, empty_through(in));
+  if (empty > open()) state_.last = Epoch(empty.value - 1);
 }
 
 void Inbox::dial(size_t in) {
@@ -59,12 +99,15 @@ void Inbox::dial(size_t in) {
   channel.welcomed = false;
   channel.early.clear();
   channel.owed = 0;
-  owner_->inbox_send(in, channel.peer, channel.connection, Hello{options_.self, durable_, open()});
+  const Epoch empty = empty_through(in);
+  const Hello hello = asking_ ? Hello{options_.self, durable_, kAsksForStart}
+                              : Hello{options_.self, std::max(durable_, empty), std::max(open(), empty.next())};
+  owner_->inbox_send(in, channel.peer, channel.connection, hello);
 }
 
 // Has the channel brought anything of the open epoch?
 bool Inbox::touched(const Channel& channel, size_t in) const {
-  return channel.got > 0 || (channel.done && !state_.finals[in]);
+  return channel.got > 0 || (channel.done && !is_silent(in));
 }
 
 // E7: a new connection discards what its channel brought of the open epoch, complete or not.
@@ -87,7 +130,7 @@ void Inbox::discard() {
     Channel& channel = channels_[in];
     channel.got = 0;
     channel.digest = 0;
-    channel.done = state_.finals[in];
+    channel.done = is_silent(in);
     channel.final_now = false;
     dial(in);
   }
@@ -120,8 +163,14 @@ void Inbox::welcome(size_t in, const Welcome& welcome) {
   Channel& channel = channels_[in];
   if (welcome.sender < channel.peer && !broken(Variant::kOlderNotRefused)) return;  // E7: older than the newest met
   channel.peer = std::max(channel.peer, welcome.sender);
+  if (asking_) {  // Only the first answer counts, because the state may be on its way to the log.
+    if (state_.digests[in].empty()) state_.digests[in][welcome.final_epoch] = 0;
+    return;
+  }
   channel.welcomed = true;
-  if (welcome.final_epoch.value != 0 && welcome.final_epoch < open()) learn_end(in);
+  if (welcome.final_epoch.value == 0 || welcome.final_epoch > std::max(state_.last, empty_through(in))) return;
+  learn_end(in);
+  skip_empty_epochs();
 }
 
 // E18: what a sender has finished, a receiver that forgot (TRANSPARENT) or never heard learns when it connects, or from
@@ -184,7 +233,7 @@ void Inbox::compare(size_t in, const End& end) {
   auto first = known.find(end.epoch);
   RS_CHECK(end.epoch < open(), "only an epoch that was asked for is new");
   // A fresh TRANSPARENT task has no memory of what an earlier life passed on.
-  bool differs = first != known.end() && first->second != end.digest;
+  bool differs = options_.compares && first != known.end() && first->second != end.digest;
   bool lax = broken(Variant::kNoDigestCompare) || (!options_.remembers && broken(Variant::kTransparentDoesNotCompare));
   if (differs && !lax) {
     stopped_ = true;
@@ -198,7 +247,7 @@ void Inbox::compare(size_t in, const End& end) {
 }
 
 bool Inbox::complete() const {
-  if (!started_ || stopped_ || all_final()) return false;
+  if (!started_ || asking_ || stopped_ || all_final()) return false;
   for (const Channel& channel : channels_) {
     if (!channel.done) return false;
   }
@@ -225,9 +274,9 @@ ClosedEpoch Inbox::close() {
     channel.got = 0;
     channel.digest = 0;
     channel.final_now = false;
-    channel.done = finals[in];
   }
   state_.add(closed.epoch, finals, closed.digests, options_.window);
+  for (size_t in = 0; in < channels_.size(); ++in) channels_[in].done = is_silent(in);
   for (size_t in = 0; in < channels_.size(); ++in) {
     while (!stopped_ && !channels_[in].early.empty()) {
       Channel& channel = channels_[in];
@@ -259,6 +308,23 @@ void Inbox::handled(size_t in, uint64_t bytes) {
   if (broken(Variant::kCreditAtAck) || bytes == 0) return;
   channel.owed -= bytes;
   owner_->inbox_send(in, channel.peer, channel.connection, Credit{bytes});
+}
+
+std::vector<Chunk> Inbox::early_chunks() const {
+  std::vector<Chunk> chunks;
+  for (const Channel& channel : channels_)
+    for (const Message& message : channel.early)
+      if (const auto* data = std::get_if<Data>(&message.body)) chunks.push_back(data->chunk);
+  return chunks;
+}
+
+bool Inbox::has_seen_end() const {
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    const Channel& channel = channels_[in];
+    const End* const last = channel.early.empty() ? nullptr : std::get_if<End>(&channel.early.back().body);
+    if (!state_.finals[in] && !channel.final_now && (last == nullptr || !last->final)) return false;
+  }
+  return true;
 }
 
 uint64_t Inbox::queued_bytes() const {

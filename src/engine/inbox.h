@@ -44,12 +44,17 @@ class Inbox {
   struct Options {
     Incarnation self;
     bool remembers =
-        true;             // a DURABLE task or sink. A TRANSPARENT one has no digests of what an earlier life passed on
-    uint32_t window = 8;  // Graph::window_epochs
+        true;              // a DURABLE task or sink. A TRANSPARENT one has no digests of what an earlier life passed on
+    uint32_t window = 8;   // Graph::window_epochs
+    bool compares = true;  // False if replays may lack input that retention has removed (S7).
   };
   Inbox(std::vector<ChannelSpec> channels, const Options& options, InboxOwner* owner);
   // Dials all senders. peers: their current incarnations, read after ours was minted (E11).
   void start(InboxState state, Epoch durable, const std::vector<Incarnation>& peers);
+  // E19: starts the sink of an added quarantine that has no record. It asks each sender where its channel starts.
+  void ask_for_start(Epoch last, const std::vector<Incarnation>& peers);
+  bool knows_start() const;  // All senders have answered. The owner makes state() durable, and then calls:
+  void start_recorded();
   void receive(size_t in, const Message& message);
   void peer_is(TaskId task, Incarnation incarnation);  // control says so
   void discard();                                      // E8, asked for by the owner
@@ -63,10 +68,13 @@ class Inbox {
 
   bool started() const { return started_; }
   Epoch open() const { return state_.last.next(); }
+  Epoch committed() const { return durable_; }
   const InboxState& state() const { return state_; }
   size_t size() const { return channels_.size(); }
-  bool all_final() const;         // nothing will come any more
-  uint64_t queued_bytes() const;  // of channels that are ahead: within their credit (invariant 11)
+  bool all_final() const;                   // nothing will come any more
+  uint64_t queued_bytes() const;            // of channels that are ahead: within their credit (invariant 11)
+  std::vector<Chunk> early_chunks() const;  // Those that wait in such channels.
+  bool has_seen_end() const;                // The final END of every channel has arrived, perhaps ahead of its turn.
 
  private:
   struct Channel {
@@ -92,6 +100,9 @@ class Inbox {
   void end(size_t in, const End& end);
   void compare(size_t in, const End& end);
   void deliver(size_t in, const Message& message);
+  Epoch empty_through(size_t in) const;
+  bool is_silent(size_t in) const;
+  void skip_empty_epochs();
   bool touched(const Channel& channel, size_t in) const;
 
   std::vector<Channel> channels_;
@@ -101,6 +112,7 @@ class Inbox {
   Epoch durable_;
   uint64_t dials_ = 0;
   bool started_ = false;
+  bool asking_ = false;  // From ask_for_start() until start_recorded().
   bool stopped_ = false;
 };
 }  // namespace rs

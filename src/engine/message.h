@@ -20,6 +20,9 @@ struct Hello {  // dials (E10)
   Epoch last;  // every effect up to here is durable: also an acknowledgement (E6)
   Epoch want;  // first epoch whose data it still needs; last < want
 };
+// As Hello::want of an added quarantine without a record (E19). The sender answers with a Welcome whose final_epoch is
+// the epoch through which the channel is empty, and sends nothing else on that connection.
+constexpr Epoch kAsksForStart{UINT64_MAX};
 struct Ack {
   Epoch epoch;
 };  // every effect up to here is durable without the sender (E6)

@@ -26,6 +26,7 @@ struct TaskCounters {
   Counter duplicates_rejected;          // replayed epochs that were compared and dropped (E7)
   Counter lag_bytes;                    // input that exists and is not yet acknowledged, if the source can tell
   Counter expiring_bytes;               // the part of it that retention will delete soon
+  Counter skipped_bytes;                // input that retention had deleted, and that this incarnation skipped
   Counter discards;                     // E8
   Counter retries, unread;  // programs: failed tries of an epoch; epochs whose input was left unread in part
 };

@@ -127,11 +127,13 @@ void Outbox::hello(size_t o, const Message& message, const Hello& hello) {
   out.receiver = hello.receiver;
   out.connection = message.connection;
   out.claimed = std::max(out.claimed, hello.last);
-  out.want = hello.want;
-  out.greeted = true;
+  out.want = hello.want == kAsksForStart ? Epoch(0) : hello.want;
+  out.asks = hello.want == kAsksForStart;
+  // E19: no epoch ends until the added quarantine has recorded its start and dialled again; see confirmed().
+  out.greeted = !out.asks || broken(Variant::kAddedQuarantineNotAwaited);
   out.connected = false;
   if (!ready_) {
-    bool all = std::all_of(outs_.begin(), outs_.end(), [](const Out& other) { return other.greeted; });
+    bool all = std::all_of(outs_.begin(), outs_.end(), [](const Out& other) { return other.greeted || other.asks; });
     return all ? become_ready() : void();
   }
   welcome(o);
@@ -141,8 +143,10 @@ void Outbox::hello(size_t o, const Message& message, const Hello& hello) {
 
 // E5: a fresh incarnation hears all its receivers first, and states the least `last`.
 void Outbox::become_ready() {
+  RS_CHECK(outs_.empty() || !outs_[0].asks, "the channel to an added quarantine is never the first");
   Epoch least = outs_.empty() ? recorded_ : outs_[0].claimed;
   for (const Out& out : outs_) {
+    if (out.asks) continue;
     bool greatest = broken(Variant::kStateGreatestLast);
     least = greatest ? std::max(least, out.claimed) : std::min(least, out.claimed);
   }
@@ -164,6 +168,8 @@ void Outbox::become_ready() {
 
 void Outbox::welcome(size_t o) {
   Out& out = outs_[o];
+  // E19: the epochs through base_ passed before the quarantine existed, so none of their lines was refused.
+  if (out.asks) return owner_->outbox_send(o, out.receiver, out.connection, Welcome{options_.self, base_});
   Epoch newest(base_.value + kept_.size());
   if (out.want <= trimmed_) {
     return owner_->outbox_stop(

@@ -72,6 +72,7 @@ class Outbox {
     ConnectionId connection = 0;
     Incarnation receiver;
     bool connected = false, greeted = false;
+    bool asks = false;       // E19: its last Hello asked where the channel starts.
     Epoch want;              // first epoch whose data the receiver needs
     Epoch cursor;            // next to send
     size_t sent_chunks = 0;  // of the cursor's epoch

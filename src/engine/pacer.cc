@@ -3,9 +3,27 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/time.h"
 
 namespace rs {
-Pacer::Pacer(size_t sources, const SourcePolicy& policy) : policy_(policy), retired_(sources) {
+namespace {
+constexpr uint64_t kMostStretchedSplits = 16384;  // A rate makes up to 2,000 a second, and the record lists them all.
+}  // namespace
+
+// Each task that takes its turn with whole epochs needs one to work on, and one that waits.
+uint32_t epochs_ahead(const Graph& graph, TaskId task) {
+  const auto runs_batches = [](const TaskSpec& later) { return later.program && !later.program->framed; };
+  if (std::none_of(graph.tasks.begin() + task.value + 1, graph.tasks.end(), runs_batches)) return 0;
+  size_t turns = 1;
+  for (const TaskSpec& sender : graph.tasks)
+    for (const OutputSpec& output : sender.outputs)
+      if (output.routing == Routing::kRotate) turns = std::max(turns, output.channels.size());
+  return static_cast<uint32_t>(2 * turns);
+}
+
+Pacer::Pacer(size_t sources, const SourcePolicy& policy, uint32_t ahead)
+    : policy_(policy), ahead_(ahead), retired_(sources) {
+  RS_CHECK(ahead != 1, "one epoch is open while another is processed");
   RS_CHECK(sources > 0, "a job has a source");
 }
 
@@ -28,7 +46,7 @@ Pacer::Plan& Pacer::opened(int64_t now_ns) {
   auto [it, fresh] = plans_.try_emplace(open_);
   if (fresh) {
     it->second.shares.resize(retired_.size());
-    bytes_ = made_ = 0;
+    bytes_ = made_ = splits_ = 0;
     opened_ns_ = now_ns;
   }
   return it->second;
@@ -46,8 +64,28 @@ Split Pacer::add(size_t source, const Offer& offer, int64_t now_ns) {
   const Split split{next_number_++, offer.file, offer.begin, offer.end};
   opened(now_ns).shares[source].splits.push_back(split);
   bytes_ += split.end - split.begin;
+  ++splits_;
   input_done_ = offer.last;
   return split;
+}
+
+void Pacer::acknowledged(Epoch epoch) {
+  unacknowledged_.erase(unacknowledged_.begin(), unacknowledged_.upper_bound(epoch));
+}
+
+int64_t Pacer::tick(int64_t now_ns) {
+  if (policy_.tick_ns == 0 || input_done_ || plans_.contains(open_)) return kNever;
+  if (!first_ && now_ns < opened_ns_ + policy_.tick_ns) return opened_ns_ + policy_.tick_ns;
+  opened(now_ns);
+  return kNever;
+}
+
+// The open epoch lasts for a fixed share of the time that the unacknowledged ones span. Epochs therefore grow smoothly
+// until about `ahead_` of them are in flight. A hard limit on their number would put a whole backlog into one epoch,
+// which only one of several tasks could work on.
+int64_t Pacer::stretched_until() const {
+  if (ahead_ == 0 || unacknowledged_.empty()) return opened_ns_;
+  return opened_ns_ + (opened_ns_ - unacknowledged_.begin()->second) / (ahead_ - 1);
 }
 
 bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
@@ -56,6 +94,10 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
   if (!plans_.contains(open_)) return false;  // nothing in it: an idle job mints none
   int64_t age = now_ns - opened_ns_;
   uint64_t sources = retired_.size();
+  if (now_ns < stretched_until()) {
+    return bytes_ >= policy_.epoch_bytes * sources || made_ >= policy_.epoch_made_bytes ||
+           splits_ >= kMostStretchedSplits;
+  }
   if (live) {
     return bytes_ >= policy_.live_epoch_bytes * sources || age >= policy_.live_max_ns ||
            (settled && age >= policy_.live_min_ns);
@@ -66,7 +108,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
 
 int64_t Pacer::due_at(bool live) const {
   if (!plans_.contains(open_)) return 0;
-  return opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns);
+  return std::max(stretched_until(), opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns));
 }
 
 SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {
@@ -80,6 +122,7 @@ SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {
   plan.time_ns = last_time_ns_ = std::max(last_time_ns_ + 1, wall_ns);
   for (size_t s = 0; s < retired_.size(); ++s) plan.shares[s].final = retired_[s];
   SourceRecord record{.epoch = open_, .time_ns = plan.time_ns, .shares = plan.shares};
+  if (ahead_ > 0) unacknowledged_[open_] = opened_ns_;
   first_ = false;
   open_ = open_.next();
   return record;

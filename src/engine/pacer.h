@@ -10,6 +10,9 @@
 #include "engine/task_log.h"
 
 namespace rs {
+// How many epochs `task` needs in flight to keep the batch programs after it busy. Zero if there are none.
+uint32_t epochs_ahead(const Graph& graph, TaskId task);
+
 class Pacer {
  public:
   struct Plan {                       // an epoch
@@ -20,7 +23,8 @@ class Pacer {
     bool final = false;
   };
 
-  Pacer(size_t sources, const SourcePolicy& policy);
+  // If `ahead` is not zero (see epochs_ahead), epochs get longer while more than that many are unacknowledged.
+  Pacer(size_t sources, const SourcePolicy& policy, uint32_t ahead = 0);
   void restore(const SourceRecord& record);  // from the log, in order
 
   Epoch open() const { return open_; }
@@ -31,6 +35,9 @@ class Pacer {
   Split add(size_t source, const Offer& offer, int64_t now_ns);  // Numbers the split, and adds it to the open epoch.
   void made(uint64_t bytes) { made_ += bytes; }                  // by the pacer's source, of the open epoch
   void end_input() { input_done_ = true; }                       // nothing will come any more
+  void acknowledged(Epoch epoch);
+  // Opens an empty epoch if none has been opened for SourcePolicy::tick_ns. Returns when to call again, or kNever.
+  int64_t tick(int64_t now_ns);
 
   // `live`: the job waits for its input or for the rate. `settled`: the previous commit is durable.
   bool due(int64_t now_ns, bool live, bool settled) const;
@@ -44,16 +51,20 @@ class Pacer {
 
  private:
   Plan& opened(int64_t now_ns);
+  int64_t stretched_until() const;
 
   SourcePolicy policy_;
-  std::vector<bool> retired_;  // sources that will get no further split
+  const uint32_t ahead_;
+  std::map<Epoch, int64_t> unacknowledged_;  // When each of the epochs that this start has closed was opened.
+  std::vector<bool> retired_;                // sources that will get no further split
   std::map<Epoch, Plan> plans_;
   Epoch open_{1};
   bool first_ = true;  // of this start: closes early, so that output shows soon
   bool input_done_ = false;
   bool ended_ = false;  // the final epoch is closed
   uint64_t bytes_ = 0;  // dealt in the open epoch
-  uint64_t made_ = 0;   // of it, by one source
+  uint64_t splits_ = 0;
+  uint64_t made_ = 0;  // of it, by one source
   int64_t opened_ns_ = 0, last_time_ns_ = 0;
   uint64_t next_number_ = 0;
 };

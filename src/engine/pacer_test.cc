@@ -2,7 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <deque>
 #include <set>
+
+#include "base/check.h"
+#include "base/time.h"
 
 namespace rs {
 namespace {
@@ -202,6 +207,63 @@ TEST(PacerDeath, ADefectOfItsOwnerEndsTheProcess) {
   pacer.close(1);
   ASSERT_TRUE(pacer.ended());
   EXPECT_DEATH(pacer.close(2), "none behind the final one");
+}
+
+// One line arrives every millisecond for a minute. Tasks take turns with the epochs, and each needs `start_ns` for an
+// epoch and `line_ns` for a line. Returns the longest latency in the second half of that minute.
+int64_t longest_latency_ns(uint32_t tasks, int64_t start_ns, int64_t line_ns, uint32_t ahead) {
+  constexpr size_t kWindow = 64;
+  Pacer pacer(1, {.live_min_ns = 20 * kMillisecond, .live_max_ns = 50 * kMillisecond}, ahead);
+  std::vector<int64_t> free_ns(tasks);
+  std::deque<std::pair<Epoch, int64_t>> running;  // With the time at which each is done.
+  uint64_t arrived = 0, taken = 0, closed = 0;
+  int64_t longest_ns = 0;
+  for (int64_t now_ns = kMillisecond; now_ns < 60 * kSecond; now_ns += kMillisecond) {
+    ++arrived;
+    for (; !running.empty() && running.front().second <= now_ns; running.pop_front())
+      pacer.acknowledged(running.front().first);
+    if (running.size() == kWindow) continue;
+    pacer.add(0, {Offer::Kind::kSplit, 0, std::exchange(taken, arrived), arrived}, now_ns);
+    if (!pacer.due(now_ns, true, true)) continue;
+    const Epoch epoch = pacer.close(now_ns).epoch;
+    RS_CHECK(taken > closed, "an epoch has lines");
+    int64_t& done_ns = free_ns[epoch.value % tasks];
+    done_ns = std::max(done_ns, now_ns) + start_ns + static_cast<int64_t>(taken - closed) * line_ns;
+    running.emplace_back(epoch, done_ns);
+    if (now_ns > 30 * kSecond) longest_ns = std::max(longest_ns, done_ns - static_cast<int64_t>(closed) * kMillisecond);
+    closed = taken;
+  }
+  return longest_ns;
+}
+
+TEST(PacerStretching, BatchesGrowUntilASlowStartingProgramKeepsUp) {
+  EXPECT_GT(longest_latency_ns(1, kSecond, 0, 0), 30 * kSecond) << "without it, short epochs fill the window";
+  EXPECT_LT(longest_latency_ns(1, kSecond, 0, 2), 4 * kSecond);
+  EXPECT_LT(longest_latency_ns(3, kSecond, 0, 6), 4 * kSecond);
+}
+
+TEST(PacerStretching, SeveralBusyTasksStillShareTheWork) {
+  EXPECT_LT(longest_latency_ns(3, 200 * kMillisecond, 2 * kMillisecond, 6), 3 * kSecond);
+}
+
+TEST(PacerStretching, AFastProgramHasTheSameLatency) {
+  for (const uint32_t tasks : {1U, 3U})
+    EXPECT_EQ(longest_latency_ns(tasks, 15 * kMillisecond, 0, 2 * tasks),
+              longest_latency_ns(tasks, 15 * kMillisecond, 0, 0));
+}
+
+TEST(PacerTicks, AnIdleJobClosesAnEmptyEpochAtEachTick) {
+  Pacer pacer(2, {.tick_ns = kSecond});
+  pacer.add(0, {Offer::Kind::kSplit, 0, 0, 1}, 5 * kSecond);
+  pacer.close(1);
+  EXPECT_EQ(pacer.tick(5 * kSecond + 1), 6 * kSecond);
+  EXPECT_FALSE(pacer.due(6 * kSecond, true, true));
+  EXPECT_EQ(pacer.tick(6 * kSecond), kNever);
+  ASSERT_TRUE(pacer.due(pacer.due_at(true), true, true));
+  const SourceRecord record = pacer.close(2);
+  EXPECT_TRUE(record.shares[0].splits.empty() && !record.shares[1].final);
+  EXPECT_EQ(pacer.tick(6 * kSecond + 1), 7 * kSecond);
+  EXPECT_EQ(Pacer(1, {}).tick(kSecond), kNever);
 }
 }  // namespace
 }  // namespace rs

@@ -1,7 +1,11 @@
-// A program at level 0 (design.md section 5): one process for each epoch's input, the next one already started. Its
-// stdin ends with the input, each line it writes is a tuple, its exit code is the verdict. A batch that keeps failing
-// fails the task, or is run in pieces until the lines to blame are found (E15). Either way the epoch is one commit.
+// A batch program gets one process for each epoch's input, and the next one is started ahead. Its stdin ends with the
+// input, each line that it writes is a tuple, and its exit code is the verdict. A batch that keeps failing is retried
+// for the job's retry time, or is run in pieces until the bad lines are found (E15). Either way the epoch is one
+// commit.
+#include "engine/program_work.h"
+
 #include <algorithm>
+#include <iterator>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -9,8 +13,8 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/variants.h"
+#include "engine/batch_process.h"
 #include "engine/border_check.h"
-#include "engine/durable_task.h"
 #include "engine/place.h"
 #include "engine/program_error.h"
 #include "format/text/scan.h"
@@ -30,7 +34,13 @@ bool is_judged_by_planner(const std::vector<std::string>& argv) {
 class ProgramWork : public StatefulOperator {
  public:
   ProgramWork(const TaskSpec& spec, Chain* chain, io::Children* children, io::Clock* clock, const ProgramPolicy& policy)
-      : spec_(*spec.program), task_(spec.name), policy_(policy), chain_(chain), children_(children), clock_(clock) {
+      : spec_(*spec.program),
+        task_(spec.name),
+        policy_(policy),
+        chain_(chain),
+        children_(children),
+        clock_(clock),
+        outage_(policy.outage) {
     if (!policy.tries_borders || is_judged_by_planner(spec_.argv)) check_from_lines_ = UINT64_MAX;
   }
   // A job that stops between tries has an error that quotes the program's last words, so they are dropped here.
@@ -52,7 +62,7 @@ class ProgramWork : public StatefulOperator {
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
-    if (closing_.empty()) return true;  // nothing to do: no process
+    if (closing_.empty()) return continue_epoch(wake);  // An empty epoch needs no process.
     RS_CHECK(closing_.front().epoch == closed.epoch, "the input is this epoch's");
     if (check_) return continue_epoch(wake);
     if (!process_) {
@@ -70,7 +80,8 @@ class ProgramWork : public StatefulOperator {
     return continue_epoch(wake);
   }
 
-  const std::vector<Chunk>& changes() const override { return no_changes_; }
+  const std::vector<Chunk>& changes() const override { return changes_; }
+  void recall(std::string_view change) override { history_ = ProgramHistory::decode(change); }
   ProgramCounts counts() const override { return {retries_, unread_}; }
   uint64_t held_bytes() const override { return output_.size() + (bisection_ ? emitted_bytes_ : 0); }
 
@@ -121,9 +132,10 @@ class ProgramWork : public StatefulOperator {
       check_.emplace(spec_, children_, input(), output_, clock_->now_ns() - started_ns_, policy_.limits);
       check_from_lines_ = lines() < kTellingLines ? kTellingLines : UINT64_MAX;
     }
+    if (!input().empty()) outage_.end();
     if (bisection_ && bisection_->is_probe()) output_.clear();
     if (bisection_) bisection_->succeeded();
-    if (!bisection_ && policy_.quarantine != nullptr) history_.passed(*closing_.back().payload);
+    if (!bisection_) history_.passed(*closing_.back().payload);
     emitted_bytes_ += output_.size();
     if (emitted_bytes_ > policy_.output_bytes) return give_up(too_much_output(policy_.output_bytes), "");
     return emit_output();
@@ -137,12 +149,16 @@ class ProgramWork : public StatefulOperator {
 
   StatusOr<bool> retry(const std::string& failure, io::Wake* wake) {
     RS_CHECK(tries_ < policy_.tries, "a try was left");
-    ++tries_;
-    if (tries_ == policy_.tries) {
-      const std::string last_words = last_words_of(process_->child());
-      if (policy_.quarantine == nullptr) return give_up(failure, last_words);
+    const bool was_last = tries_ + 1 == policy_.tries;
+    if (was_last && policy_.quarantine != nullptr) {
       begin_bisection();
       return continue_epoch(wake);
+    }
+    if (was_last) {
+      RS_ASSIGN_OR_RETURN(at_ns, outage_.retry(clock_->now_ns(), give_up(failure, last_words_of(process_->child()))));
+      pause_until(at_ns);
+    } else {
+      again_ns_ = clock_->now_ns() + (kBackoffNs << tries_++);
     }
     ++retries_;
     if (first_failure_) {
@@ -152,19 +168,25 @@ class ProgramWork : public StatefulOperator {
       first_failure_ = std::move(process_);
     }
     process_.reset();
-    again_ns_ = clock_->now_ns() + (kBackoffNs << (tries_ - 1));
     *wake = {io::Wake::Kind::kAt, again_ns_};
     return false;
+  }
+
+  // A process that was started ahead may have connected during the outage, so the next attempt gets a new one.
+  void pause_until(int64_t at_ns) {
+    again_ns_ = at_ns;
+    next_.reset();
   }
 
   void begin_bisection() {
     RS_CHECK(first_failure_.has_value(), "a batch is tried several times before it is halved");
     first_failure_->child().stderr_tail();
     first_failure_.reset();
+    process_->child().stderr_tail();
     process_.reset();
     std::string batch;
     for (const std::string_view part : input()) batch += part;
-    bisection_.emplace(std::move(batch), &history_);
+    bisection_.emplace(std::move(batch), &history_, [this] { return later_lines(overlay_, policy_.outage.inbox); });
   }
 
   Status narrow_down(const std::string& failure) {
@@ -172,12 +194,9 @@ class ProgramWork : public StatefulOperator {
     process_.reset();
     const std::string_view piece = bisection_->input();
     const Bisection::Finding finding = bisection_->failed();
-    if (finding == Bisection::Finding::kBroken) {
-      const std::string when = piece.empty() ? "even without any input, so no line is to blame"
-                                             : absl::StrCat("on over ", kPoisonInARow, kFailsOnAllLines);
-      return give_up(absl::StrCat(failure, ", ", when), last_words);
-    }
     if (finding == Bisection::Finding::kNothingYet) return Ok();
+    if (finding != Bisection::Finding::kPoison)
+      return wait_out(finding, give_up(absl::StrCat(failure, ", ", bisection_->describe_outage()), last_words));
     const size_t offset = bisection_->offset_of(piece);
     const QuarantineRow row{.place = place_of(offset),
                             .code = error_row(ErrorId::kProgramFailed).number,
@@ -188,6 +207,18 @@ class ProgramWork : public StatefulOperator {
     log_event(LogLevel::kInfo, "the program fails on a line",
               {{"task", task_}, {"place", row.place}, {"reason", failure}});
     policy_.quarantine->keep(row, offset);
+    return Ok();
+  }
+
+  Status wait_out(Bisection::Finding finding, const Status& why) {
+    if (finding == Bisection::Finding::kBroken) {
+      RS_ASSIGN_OR_RETURN(at_ns, outage_.retry(clock_->now_ns(), why));
+      pause_until(at_ns);
+    } else if (const std::optional<int64_t> at_ns = outage_.await_witness(clock_->now_ns(), why)) {
+      pause_until(*at_ns);
+    } else {
+      bisection_->blame_unproven();
+    }
     return Ok();
   }
 
@@ -209,8 +240,15 @@ class ProgramWork : public StatefulOperator {
       check_.reset();
     }
     if (bisection_ && bisection_->done()) bisection_.reset();
-    if (bisection_) *wake = {io::Wake::Kind::kAgain};
-    return !bisection_;
+    if (bisection_) {
+      *wake = {io::Wake::Kind::kAgain};
+      return false;
+    }
+    // Only the last commit is sure to stay in the log, so each one repeats the history.
+    changes_.clear();
+    if (std::string history = history_.encode(); !history.empty())
+      changes_.push_back({.payload = std::make_shared<const std::string>(std::move(history))});
+    return true;
   }
 
   Status emit_output() {
@@ -232,7 +270,8 @@ class ProgramWork : public StatefulOperator {
   Chain* chain_;
   io::Children* children_;
   io::Clock* clock_;
-  std::vector<Chunk> overlay_, closing_, no_changes_;
+  Outage outage_;
+  std::vector<Chunk> overlay_, closing_, changes_;
   std::unique_ptr<io::Child> next_;
   std::optional<BatchProcess> process_;
   std::optional<BatchProcess> first_failure_;  // Holds its last words, which are shown if a later try succeeds.
@@ -249,8 +288,10 @@ class ProgramWork : public StatefulOperator {
 };
 }  // namespace
 
-ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router) {
+ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,
+                             const Inbox* inbox) {
   ProgramPolicy policy{.tries_borders = !graph.former_text_rules, .limits = graph.program_limits};
+  policy.outage = {world.retry, world.on_cluster, inbox, world.events, task};
   if (router->has_quarantine()) policy.quarantine = router;
   // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
   if (world.on_cluster && !router->has_quarantine()) policy.tries = 1;
@@ -264,6 +305,14 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
     if (begins_group(graph.tasks[id])) policy.stage += static_cast<uint32_t>(graph.tasks[id - 1].stages.size());
   }
   return policy;
+}
+
+std::string later_lines(std::vector<Chunk> open_epoch, const Inbox* inbox) {
+  if (inbox != nullptr) std::ranges::move(inbox->early_chunks(), std::back_inserter(open_epoch));
+  std::string lines;
+  for (; !open_epoch.empty() && lines.size() < kChunkBytes; open_epoch.pop_back())
+    lines += *without_keys(std::move(open_epoch.back())).payload;
+  return lines;
 }
 
 std::unique_ptr<StatefulOperator> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,

@@ -1,8 +1,11 @@
-// A program at level 0: what it is given, what becomes of what it writes, and what its end means (E15).
+// A batch program: what it is given, what becomes of what it writes, and what its end means (E15).
+#include "engine/program_work.h"
+
 #include <gtest/gtest.h>
 
+#include "base/check.h"
 #include "base/error.h"
-#include "engine/durable_task.h"
+#include "base/time.h"
 #include "io/sim/children.h"
 
 namespace rs {
@@ -268,6 +271,119 @@ TEST_F(ProgramWorkTest, OnlyTheEndOfALongComplaintIsShown) {
   const std::string shown = report_of(run(1)).details.at(2).second;
   EXPECT_LE(shown.size(), 1000u);
   EXPECT_TRUE(shown.ends_with("the end"));
+}
+
+// Its program fails on the line "bad", and on every line until back_ns_. It always accepts empty input.
+class ProgramOutageTest : public ProgramWorkTest, JobEvents, ChunkSink {
+ protected:
+  void begin(RetryTime retry, bool quarantines, bool on_cluster = false) {
+    children_.add("cut", [this](const std::vector<std::string>&) {  // Under this name it is not checked.
+      return [this, seen = std::string()](const io::ProgramIo& io) mutable {
+        seen += io.input;
+        io.out->append(io.input);
+        const bool fails = !seen.empty() && (clock_.now_ns() < back_ns_ || seen.find("bad") != std::string::npos);
+        if (fails) io.err->append("Traceback\nno database\n");
+        return fails ? io::ProgramStep{io::ProgramState::kEnded, 1} : io::ProgramStep{};
+      };
+    });
+    program({"cut"});
+    const OutagePolicy outage{.retry = retry, .on_cluster = on_cluster, .events = this};
+    work_ = make_program_work(spec_, &chain_, view_.get(), &clock_,
+                              {.quarantine = quarantines ? &router_ : nullptr, .outage = outage});
+  }
+  void away_for(int64_t seconds) { back_ns_ = clock_.now_ns() + seconds * kSecond; }
+  uint64_t quarantined() {
+    router_.flush_lines();
+    return rows_;
+  }
+  std::vector<std::string> notes_;
+  std::string cause_;
+
+ private:
+  void task_finished(TaskId) override {}
+  void task_drained(TaskId) override {}
+  void task_failed(TaskId, Status) override { RS_CHECK(false, "an operator returns its errors"); }
+  void task_noted(TaskId, const std::string& text) override { notes_.push_back(text); }
+  void task_waits(TaskId, const std::string& cause) override { cause_ = cause; }
+  void made(size_t out, Chunk chunk) override {
+    RS_CHECK(out == 0, "the router has only the quarantine");
+    rows_ += chunk.tuples;
+  }
+
+  const TaskSpec refusing_{.outputs = {{.channels = {ChannelId(0)}, .refused = true}}};
+  ChunkRouter router_{refusing_, this};
+  int64_t back_ns_ = 0;
+  uint64_t rows_ = 0;
+};
+
+TEST_F(ProgramOutageTest, AnOutageIsWaitedOutAndReported) {
+  begin({.for_ms = 60'000}, false);
+  away_for(20);
+  give(1, 0, "a\n");
+  EXPECT_EQ(ran(1), "a\n");
+  EXPECT_EQ(notes_, (std::vector<std::string>{"waiting: cut  exit 1 (no database); retrying for up to 60 s",
+                                              "the program works again"}));
+  EXPECT_EQ(cause_, "");
+  EXPECT_LT(work_->counts().retries, 15U) << "the pauses grow";
+}
+
+TEST_F(ProgramOutageTest, EachOutageGetsTheWholeRetryTimeAndNoMore) {
+  begin({.for_ms = 10'000}, false);
+  for (uint64_t epoch = 1; epoch <= 2; ++epoch) {
+    away_for(10);
+    give(epoch, 0, "a\n");
+    EXPECT_EQ(ran(epoch), "a\n");
+  }
+  away_for(11);
+  give(3, 0, "a\n");
+  EXPECT_EQ(error_id(run(3)), ErrorId::kProgramFailed);
+}
+
+TEST_F(ProgramOutageTest, AnEndlessJobRetriesWithoutLimit) {
+  begin({.endless = true}, true);
+  give(1, 0, "a\n");
+  EXPECT_EQ(ran(1), "a\n");
+  away_for(600);
+  give(2, 0, "b\nbad\nc\n");
+  EXPECT_EQ(ran(2), "b\nc\n");
+  EXPECT_EQ(quarantined(), 1U);
+}
+
+TEST_F(ProgramOutageTest, OnAClusterTheTaskFailsAndQuarantinesNothing) {
+  begin({.endless = true}, true, true);
+  give(1, 0, "a\n");
+  EXPECT_EQ(ran(1), "a\n");
+  away_for(600);
+  give(2, 0, "b\n");
+  EXPECT_EQ(error_id(run(2)), ErrorId::kProgramFailed);
+  EXPECT_EQ(quarantined(), 0U);
+}
+
+TEST_F(ProgramOutageTest, TheFirstFewLinesWaitForTheRetryTimeBeforeTheyAreBlamed) {
+  begin({.for_ms = 60'000}, true, true);
+  away_for(50);
+  give(1, 0, "a\nb\n");
+  EXPECT_EQ(ran(1), "a\nb\n");
+  begin({.for_ms = 60'000}, true, true);
+  const int64_t before_ns = clock_.now_ns();
+  give(1, 0, "bad\n");
+  EXPECT_EQ(ran(1), "");
+  EXPECT_GE(clock_.now_ns() - before_ns, 60 * kSecond);
+  EXPECT_EQ(quarantined(), 1U);
+}
+
+TEST_F(ProgramOutageTest, TheWitnessSurvivesEmptyEpochsAndARestart) {
+  begin({}, false);
+  give(1, 0, "a\n");
+  EXPECT_EQ(ran(1), "a\n");
+  EXPECT_EQ(ran(2), "");
+  const std::string logged = *work_->changes().at(0).payload;
+  begin({.for_ms = 60'000}, true);
+  work_->recall(logged);
+  give(3, 0, "bad\n");
+  EXPECT_EQ(ran(3), "");
+  EXPECT_EQ(quarantined(), 1U);
+  EXPECT_TRUE(notes_.empty()) << "nothing was waited for";
 }
 }  // namespace
 }  // namespace rs

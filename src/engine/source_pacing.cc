@@ -27,6 +27,7 @@ Status SourceTask::pace(io::Wake* wake) {
     RS_ASSIGN_OR_RETURN(next_ns, source_->discover());
     earlier(wake, next_ns);
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
+    if (outbox_.may_open(pacer_->open())) earlier(wake, pacer_->tick(now));
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
   return Ok();

@@ -44,7 +44,7 @@ Status SourceTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
   if (!history.ok()) return history.status();
   if (is_pacer()) {
-    pacer_.emplace(graph_.sources.size(), graph_.policy);
+    pacer_.emplace(graph_.sources.size(), graph_.policy, world_.autoscales ? 0 : epochs_ahead(graph_, id_));
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});
     if (traits_.sequential) live_.emplace(source_.get(), graph_.policy.rate);
     RS_RETURN_IF_ERROR(source_->restore(history->sources));
@@ -310,7 +310,10 @@ Status SourceTask::make_again(Epoch epoch) {
   return Ok();
 }
 
-void SourceTask::outbox_acknowledged(Epoch) { trim(); }
+void SourceTask::outbox_acknowledged(Epoch epoch) {
+  if (pacer_) pacer_->acknowledged(epoch);
+  trim();
+}
 
 void SourceTask::acknowledge_source(Epoch epoch) {
   const auto logged = recorded_.find(epoch);

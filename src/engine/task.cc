@@ -5,9 +5,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/added_quarantine.h"
 #include "engine/chunk_router.h"
 #include "engine/durable_task.h"
 #include "engine/lines_task.h"
+#include "engine/pacer.h"
 #include "engine/source_task.h"
 #include "engine/token_sink_task.h"
 
@@ -27,8 +29,20 @@ std::vector<ChannelSpec> specs(const Graph& graph, const std::vector<ChannelId>&
   return result;
 }
 
-OutboxOptions outbox_options(const Graph& graph, TaskKind kind, Incarnation self) {
-  return {.kind = kind, .self = self, .credit_bytes = graph.credit_bytes, .window_epochs = graph.window_epochs};
+Inbox::Options inbox_options(const Graph& graph, TaskKind kind, Incarnation self) {
+  return {.self = self,
+          .remembers = kind != TaskKind::kTransparent,
+          .window = graph.window_epochs,
+          .compares = !graph.source.skip_missing || broken(Variant::kSkippedInputCompared)};
+}
+
+// A DURABLE task before a batch program has a short window, so that the pacer notices when that program falls behind.
+OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world) {
+  const TaskKind kind = graph.tasks[id.value].kind;
+  uint32_t window = graph.window_epochs;
+  if (const uint32_t ahead = epochs_ahead(graph, id); ahead > 0 && kind == TaskKind::kDurable && !world.autoscales)
+    window = std::min(window, ahead + 1);
+  return {.kind = kind, .self = self, .credit_bytes = graph.credit_bytes, .window_epochs = window};
 }
 }  // namespace
 
@@ -37,9 +51,8 @@ Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& wor
       id_(id),
       self_(self),
       world_(world),
-      inbox_(specs(graph, spec().in),
-             {.self = self, .remembers = spec().kind != TaskKind::kTransparent, .window = graph.window_epochs}, this),
-      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, spec().kind, self), world.incarnations, this),
+      inbox_(specs(graph, spec().in), inbox_options(graph, spec().kind, self), this),
+      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, self, world), world.incarnations, this),
       woken_(std::move(woken)),
       out_channels_(channels_out(spec())) {
   RS_CHECK(self.value > 0, "an incarnation was minted (E11)");
@@ -55,6 +68,23 @@ Status Task::start() {
   }
   if (logs) RS_RETURN_IF_ERROR(log_->status());
   return recover(std::exchange(found_, {}));
+}
+
+void Task::start_sink(InboxState state, Epoch durable, bool has_record) {
+  RS_CHECK(spec().kind == TaskKind::kSink, "other tasks start their inbox themselves");
+  if (!has_record && is_added_quarantine(graph_, id_)) return inbox_.ask_for_start(state.last, senders_);
+  inbox_.start(std::move(state), durable, senders_);
+}
+
+// E19: the senders' answers are valid only while they hold back all epochs, so they are logged before anything flows.
+void Task::record_start() {
+  if (!inbox_.knows_start()) return;
+  if (!start_position_) {
+    SectionWriter writer(log_.get());
+    writer.synced({.inbox = inbox_.state()});
+    start_position_ = writer.end();
+  }
+  if (log_->durable_end() >= *start_position_) inbox_.start_recorded();
 }
 
 std::vector<Incarnation> Task::current_senders() const {
@@ -99,6 +129,7 @@ io::Wake Task::turn() {
     if (failure_.ok() && !stopped_) dispatch(message);
   }
   if (failure_.ok() && log_ && !log_->status().ok()) fail(log_->status());
+  if (failure_.ok() && !stopped_) record_start();
   note_settled();  // before work() says that all is drained
   StatusOr<io::Wake> wake = io::Wake{};
   if (failure_.ok() && !stopped_) wake = work();

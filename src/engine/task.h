@@ -4,6 +4,7 @@
 // Threads: step() and all it calls run on the task's thread; post() and counters() may be used by all.
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,8 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void outbox_stop(Status why) override { fail(std::move(why)); }
 
   void send(TaskId to, Incarnation incarnation, ChannelId channel, ConnectionId connection, Body body);
+  // Starts the inbox of a sink. An added quarantine without a record first asks where its channels start (E19).
+  void start_sink(InboxState state, Epoch durable, bool has_record);
   void count_in(const Chunk& chunk);
   void fail(Status why);                             // the first one counts; reported at the end of the step
   std::vector<Incarnation> current_senders() const;  // from the meta store
@@ -72,11 +75,13 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   Status start();
   void dispatch(const Message& message);
   void note_settled();
+  void record_start();
   std::vector<ChannelId> out_channels_;
   MessageQueue queue_;
   std::vector<Message> taken_;
   LogContents found_;  // until it is recovered from
   Status failure_;
+  std::optional<uint64_t> start_position_;  // Of the record of an added quarantine's start (E19).
   bool started_ = false, stopped_ = false, reported_ = false;
   int64_t left_ns_ = 0;   // when the last step ended
   bool blocked_ = false;  // since then

@@ -87,6 +87,9 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
   void dial(uint32_t channel, uint64_t last) {
     post(channel, receivers_[channel] = ++receiver_dials_, Hello{Incarnation(1), Epoch(last), Epoch(last + 1)});
   }
+  void ask_for_start(uint32_t channel) {
+    post(channel, receivers_[channel] = ++receiver_dials_, Hello{Incarnation(1), Epoch(0), kAsksForStart});
+  }
   void acknowledge(uint32_t channel, uint64_t epoch) { post(channel, receivers_.at(channel), Ack{Epoch(epoch)}); }
 
   template <class T>

@@ -40,7 +40,8 @@ Status TokenSinkTask::recover(LogContents&& contents) {
   outbox_.start(Epoch(0), Epoch(0));
   const Epoch committed = recovered_.inbox.last;
   counters_.settled.set(committed.value);
-  inbox_.start(std::move(recovered_.inbox), committed, senders_);
+  const bool has_record = !recovered_.inbox.finals.empty();
+  start_sink(std::move(recovered_.inbox), committed, has_record);
   return Ok();
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "engine/former_state.h"
 #include "engine/log.h"
@@ -36,6 +38,8 @@ class JobEvents {
   virtual void task_drained(TaskId task) = 0;   // Drain: all that was taken in is acknowledged
   virtual void task_failed(TaskId task, Status why) = 0;
   virtual void task_noted(TaskId, const std::string& /*text*/) {}  // A note for the user; the job goes on.
+  // The task is waiting for its program to work again. An empty cause means that it no longer is.
+  virtual void task_waits(TaskId, const std::string& /*cause*/) {}
 };
 
 class Task;
@@ -49,6 +53,12 @@ class Connectors {
   // The task of a sink that keeps no token: a local file or standard output (E12a).
   virtual std::unique_ptr<Task> make_local_sink(TaskId id, Incarnation self, const TaskWorld& world,
                                                 std::function<void()> woken) = 0;
+};
+
+// How long a job waits for a failing program (E15).
+struct RetryTime {
+  std::optional<uint64_t> for_ms = {};  // The value of --retry-for, if it was given. UINT64_MAX: without limit.
+  bool endless = false;                 // The job's input has no end, so the default is to retry without limit.
 };
 
 struct TaskWorld {
@@ -65,5 +75,7 @@ struct TaskWorld {
   io::File* stream_in = nullptr;     // See SourceContext::stream.
   io::File* stream_out = nullptr;    // SinkMode::kStream
   bool on_cluster = false;           // A task that fails is started again, and only the task itself bounds its memory.
+  RetryTime retry = {};
+  bool autoscales = false;  // The job's rates are measured every second, so its epochs must stay short.
 };
 }  // namespace rs

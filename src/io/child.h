@@ -28,7 +28,9 @@ struct ChildSpec {
   size_t stderr_tail_bytes = 1000;  // kept for stderr_tail()
   File* stdin_file = nullptr;       // not a pipe; from where the last child that had it stopped. Borrowed by start()
   std::optional<ChildLimits> limits = {};
-  std::string working_directory = {};  // Empty: that of this process.
+  std::string working_directory = {};  // A relative argv[0] is resolved there. Empty: that of this process.
+  bool python_package = false;         // Python programs can `import rainstorm`: the package comes first in PYTHONPATH.
+  std::vector<std::string> secrets = {};  // Replaced in all that the child writes to stderr (base/redact.h).
 };
 
 struct ChildExit {
@@ -52,6 +54,7 @@ class Child {  // destroyed while running = killed with its process group
   virtual std::string stderr_tail() = 0;                       // its last words, for an error that shows them
   // From now on its stderr is shown only when it is destroyed, and not at all if stderr_tail() was called.
   virtual void defer_stderr() {}
+  virtual void rest() {}                     // Suspends ChildLimits::idle_ns until the next write().
   virtual uint64_t position() { return 0; }  // how far it has read its stdin_file
 };
 
@@ -60,5 +63,7 @@ class Children {
   virtual ~Children() = default;
   // kNotFound / kPermissionDenied: no such program, not executable; told here, before anything is read.
   virtual StatusOr<std::unique_ptr<Child>> start(const ChildSpec& spec) = 0;
+  // Removes the secrets that this object passes to its children from a text that one of them has produced.
+  virtual std::string redact(std::string text) const { return text; }
 };
 }  // namespace rs::io

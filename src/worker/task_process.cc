@@ -86,6 +86,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void task_drained(TaskId task) override;
   void task_failed(TaskId task, Status why) override;
   void task_noted(TaskId task, const std::string& text) override;
+  void task_waits(TaskId task, const std::string& cause) override;
 
   Member& member(TaskId task);
   void deliver(TaskId to, Message message);
@@ -121,6 +122,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   bool is_changing_ = false;                 // the job is about to get another layout, or has just got it
   bool scales_ = false;                      // the leader chooses how many tasks its stages have
   std::optional<Epoch> stopped_behind_;
+  std::string waits_for_;  // Why its program task is waiting. Empty: it is not.
   Epoch told_epoch_;
   ProcessReport::State told_ = ProcessReport::State::kExited;  // none yet
   int64_t told_ns_ = 0;
@@ -147,7 +149,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   {.storage = &storage_,
                    .writer_of = [this](TaskId task) { return sink_writer_id(job_.id, layout_, task.value); },
                    .label = job_.id}),
-      programs_(job_.programs, start_.programs, deps.children) {
+      programs_(job_, start_, deps.children) {
   see(record);  // E11: it is no older than this incarnation
   TaskWorld world{.clock = deps.clock,
                   .directory = nullptr,
@@ -157,7 +159,9 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   .logs = &stores_,
                   .events = this,
                   .connectors = &connectors_,
-                  .on_cluster = true};
+                  .on_cluster = true,
+                  .retry = {record.retry_for_ms, record.endless},
+                  .autoscales = scales_};
   for (const TaskId task : job_.processes[start_.process.value]) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
@@ -188,11 +192,10 @@ void TaskProcess::Parts::tell(Body body) {
   }
 }
 
-// What its tasks say tells how far they are: an effect is durable before it is acknowledged (E6).
+// A task sends a Hello or an Ack whenever it has committed more (E6).
 void TaskProcess::Parts::send(TaskId to, Incarnation incarnation, Message message) {
   Member& from = member(message.from);
-  if (const auto* hello = std::get_if<Hello>(&message.body)) from.committed = std::max(from.committed, hello->last);
-  if (const auto* ack = std::get_if<Ack>(&message.body)) from.committed = std::max(from.committed, ack->epoch);
+  from.committed = from.task->inbox().committed();
   if (std::holds_alternative<Compared>(message.body)) ++from.duplicates;
   note_start(&from);
   log_.sent(message);
@@ -221,13 +224,18 @@ void TaskProcess::Parts::task_drained(TaskId task) {
 }
 
 void TaskProcess::Parts::task_noted(TaskId task, const std::string& text) {
-  log_event(LogLevel::kWarn, text, {{"task", job_.graph.tasks[task.value].name}});
+  log_event(LogLevel::kWarn, programs_.redact(text), {{"task", job_.graph.tasks[task.value].name}});
+}
+
+void TaskProcess::Parts::task_waits(TaskId, const std::string& cause) {
+  waits_for_ = programs_.redact(cause);
+  told_ns_ = 0;
 }
 
 void TaskProcess::Parts::task_failed(TaskId task, Status why) {
   const bool replaced = stores_.fenced() || error_id(why) == ErrorId::kFsFenced;
   log_event(replaced ? LogLevel::kInfo : LogLevel::kError, replaced ? "task was replaced" : "task failed",
-            {{"task", job_.graph.tasks[task.value].name}, {"reason", error_words(why)}});
+            {{"task", job_.graph.tasks[task.value].name}, {"reason", programs_.redact(error_words(why))}});
   end(replaced ? Ok() : why, deps_.clock->now_ns());
 }
 
@@ -344,6 +352,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.state = state;
   report.epoch = committed();
   report.stopped_behind = stopped_behind_;
+  report.failure = waits_for_;
   report.at_ns = scales_ ? now_ns : 0;
   report.unreachable = channels_.unreachable(now_ns - kUnreachableNs);
   report.waits_for_files = now_ns - std::min(answered_ns_, storage_.waiting_since_ns()) >= kSilentFilesNs;
@@ -367,14 +376,16 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
 
 void TaskProcess::Parts::end(const Status& why, int64_t now_ns) {
   if (std::exchange(ended_, true)) return;
-  status_ = why;
+  const std::string words = why.ok() ? "" : error_words(why), safe_words = programs_.redact(words);
+  status_ = safe_words == words ? why : make_error(report_of(why).row->id, safe_words);
   leave_ns_ = now_ns;
   for (const Member& member : members_) {
     if (!member.finished) log_.ended(member.task->id(), member.task->counters(), false);
   }
   if (why.ok()) return;
   ProcessReport last = facts(ProcessReport::State::kExited, now_ns);
-  last.failure = error_words(why);
+  last.failure = safe_words;
+  last.failure_kind = failure_kind_of(why);
   last.own_failure = true;
   node_.send(TaskReport{std::move(last)});
   leave_ns_ += kLastWordsNs;

@@ -45,9 +45,9 @@ std::optional<SinkAddress> other_sink(const DlqJob& job) {
 
 class ClusterDlq final : public DlqStore {
  public:
-  ClusterDlq(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client,
-             const std::function<bool()>& cancelled)
-      : id_(command.words[0]),
+  ClusterDlq(std::string job, const ClientCommand& command, const Console& console, const ClientBackend& backend,
+             ApiClient* client, const std::function<bool()>& cancelled)
+      : id_(std::move(job)),
         command_(command),
         console_(console),
         backend_(backend),
@@ -69,8 +69,15 @@ class ClusterDlq final : public DlqStore {
       return make_error(ErrorId::kNoQuarantine, "the cluster has no quarantine for " + id_,
                         {{"next", "check the job ID; only a job submitted with --on-error quarantine has one"}});
     RS_RETURN_IF_ERROR(status);
-    for (const DlqRecord& record : contents.ledger) track_ticket(record);
+    records_ = 0;
+    for (const DlqRecord& record : contents.ledger) track(record);
     job_ = job_in(contents.ledger);
+    for (const DlqRecord& record : contents.ledger) {  // An update or a resume adds a record with the job's new text.
+      const auto* later = std::get_if<DlqJob>(&record);
+      if (later == nullptr) continue;
+      job_.line = later->line;
+      job_.folder = later->folder;
+    }
     if (job_.line.empty()) RS_RETURN_IF_ERROR(ask_for_job());
     contents.job = {.line = job_.line};
     if (!job_.output.empty() && !job_.output.starts_with(kJobFolder))
@@ -80,10 +87,7 @@ class ClusterDlq final : public DlqStore {
 
   Status record(const DlqRecord& record) override {
     const Status status = upload_bytes({.name = next_record()}, encode_dlq_record(record), *client_, backend_);
-    if (status.ok()) {
-      ++records_;
-      track_ticket(record);
-    }
+    if (status.ok()) track(record);
     if (error_id(status) != ErrorId::kFileExists) return status;
     return make_error(ErrorId::kReplayRefused, "another dlq command has changed the quarantine of " + id_,
                       {{"next", "rainstorm dlq ls " + id_}});
@@ -92,6 +96,9 @@ class ClusterDlq final : public DlqStore {
   // This is `rainstorm submit` with the lines as its standard input.
   StatusOr<std::string> run(JobSpec stages, const std::string& lines) override {
     ClientCommand submit{.kind = ClientCommand::Kind::kSubmit, .words = {one_line(stages)}, .quiet = true};
+    submit.shipped_files = command_.shipped_files;
+    submit.env = command_.env;
+    submit.requirements = command_.requirements;
     submit.failure = command_.failure;
     submit.failure.max_line = "16MiB";
     std::string result;
@@ -132,9 +139,8 @@ class ClusterDlq final : public DlqStore {
   Status deliver(const DlqDecision& decision) override {
     RS_CHECK(!job_.output.empty() && !decision.result.empty(), "the output was claimed, and something is owed to it");
     if (const std::optional<SinkAddress> sink = other_sink(job_)) {
-      // No record follows a decision until it is delivered, so the length of the ledger names it.
-      const storage::WriterId writer{derived_uuid(id_ + "/dlq"), records_};
-      return append_once(*sink, writer, std::to_string(records_), decision.result, client_);
+      const storage::WriterId writer{derived_uuid(id_ + "/dlq"), last_decision_};
+      return append_once(*sink, writer, std::to_string(last_decision_), decision.result, client_);
     }
     UploadCall call{.kind = "append", .name = job_.output};
     if (call.name.ends_with('/')) {
@@ -158,7 +164,9 @@ class ClusterDlq final : public DlqStore {
  private:
   std::string next_record() const { return ledger_file(id_, records_ + 1); }
 
-  void track_ticket(const DlqRecord& record) {
+  void track(const DlqRecord& record) {
+    ++records_;
+    if (std::holds_alternative<DlqDecision>(record)) last_decision_ = records_;
     if (const auto* begun = std::get_if<DlqUpload>(&record)) ticket_ = begun->ticket;
     if (std::holds_alternative<DlqDelivered>(record)) ticket_.clear();
   }
@@ -186,16 +194,16 @@ class ClusterDlq final : public DlqStore {
   const ClientBackend& backend_;
   ApiClient* const client_;
   const std::function<bool()>& cancelled_;
-  size_t records_ = 0;
+  size_t records_ = 0, last_decision_ = 0;  // Records are numbered from 1.
   DlqJob job_;
   std::string ticket_;  // Of the last upload of a result that is not known to be delivered.
 };
 }  // namespace
 
-std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Console& console,
+std::unique_ptr<DlqStore> cluster_dlq(std::string job, const ClientCommand& command, const Console& console,
                                       const ClientBackend& backend, ApiClient* client,
                                       const std::function<bool()>& cancelled) {
-  return std::make_unique<ClusterDlq>(command, console, backend, client, cancelled);
+  return std::make_unique<ClusterDlq>(std::move(job), command, console, backend, client, cancelled);
 }
 
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend) {
@@ -207,7 +215,10 @@ Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* cl
     RS_ASSIGN_OR_RETURN(file, stat_output(record.output, client));
     record.output_identity = text_in(file, "id");
   }
-  return upload_bytes({.name = ledger_file(job, 1)}, encode_dlq_record(record), *client, backend);
+  for (size_t number = 1;; ++number) {
+    const Status status = upload_bytes({.name = ledger_file(job, number)}, encode_dlq_record(record), *client, backend);
+    if (error_id(status) != ErrorId::kFileExists) return status;
+  }
 }
 
 bool has_quarantined(const std::string& job, ApiClient* client) {

@@ -12,17 +12,21 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
+#include "cli/client/jobs.h"
+#include "cli/dlq/current_stage.h"
 #include "cli/dlq/store.h"
 #include "cli/format.h"
 #include "cli/json.h"
 #include "cli/table.h"
 #include "cli/values.h"
 #include "embedded/state_folder.h"
+#include "engine/framed/operator_work.h"
 #include "engine/quarantine_row.h"
 #include "format/text/utf8_bytes.h"
 #include "io/path.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
+#include "plan/recognize_operators.h"
 #include "plan/words.h"
 
 namespace rs {
@@ -30,6 +34,7 @@ namespace {
 struct DlqEntry {
   uint64_t number = 0, hash = 0;
   QuarantineRow row;
+  uint32_t stage = 0;              // Where a replay starts in the job as it is now. 0: unknown.
   std::string status = "waiting";  // or "replayed", "dropped"
   bool appended = false;           // Its result is in the output, so it is never replayed again.
   bool waits() const { return status == "waiting"; }
@@ -57,10 +62,21 @@ std::string entry_json(const DlqEntry& entry) {
   return json.str() + "\n";
 }
 
+// The texts that the job has had, oldest first.
+std::vector<JobSpec> versions_of(const DlqContents& contents) {
+  std::vector<JobSpec> versions;
+  for (const DlqRecord& record : contents.ledger) {
+    const auto* job = std::get_if<DlqJob>(&record);
+    if (job != nullptr && job->line != contents.job.line) versions.push_back(parse_job(job->line).value_or(JobSpec{}));
+  }
+  versions.push_back(contents.job.line.empty() ? JobSpec{} : parse_job(contents.job.line).value_or(JobSpec{}));
+  return versions;
+}
+
 class DlqCommand {
  public:
-  DlqCommand(const ClientCommand& command, const Console& console, DlqStore* store)
-      : command_(command), console_(console), store_(*store), name_(quote_word(command.words[0])) {}
+  DlqCommand(const ClientCommand& command, const Console& console, DlqStore* store, io::Directory* files)
+      : command_(command), console_(console), store_(*store), files_(files), name_(quote_word(command.words[0])) {}
 
   Status run() {
     using Kind = ClientCommand::Kind;
@@ -89,13 +105,16 @@ class DlqCommand {
     if (!contents.ok()) return contents.status();
     output_ = contents->job.output;
     if (!contents->job.line.empty()) job_ = parse_job(contents->job.line).value_or(JobSpec{});
+    recognize_operators(&job_, files_);
     in_batches_ = contents->in_batches;
+    const std::vector<JobSpec> versions = versions_of(*contents);
     for (std::string_view rest = contents->rows; rest.find('\n') != rest.npos;) {
       const std::string_view text = rest.substr(0, rest.find('\n'));
       rest.remove_prefix(text.size() + 1);
       std::optional<QuarantineRow> row = parse_quarantine_row(text);
       if (!row) return damaged(entries_.size() + 1, "is not PLACE<tab>WHY<tab>LINE");
-      entries_.push_back({entries_.size() + 1, hash64(text), *std::move(row)});
+      const uint32_t stage = current_stage(versions, row->stage);
+      entries_.push_back({entries_.size() + 1, hash64(text), *std::move(row), stage});
     }
     for (const DlqRecord& record : contents->ledger) {
       if (std::holds_alternative<DlqDelivered>(record)) undelivered_.reset();
@@ -149,15 +168,13 @@ class DlqCommand {
     console_.out(aligned(table));
   }
 
-  bool knows_stage(const QuarantineRow& row) const { return row.stage > 0 && row.stage <= job_.stages.size(); }
-
   std::string page(const DlqEntry& entry) const {
     constexpr size_t kPageBytes = 2000;
     const QuarantineRow& row = entry.row;
     std::string text =
         absl::StrCat("line ", entry.number, ", ", entry.status, "\n   where    ", escape_controls(row.place), "\n");
-    if (knows_stage(row))
-      absl::StrAppend(&text, "   stage    ", escape_controls(job_.stages[row.stage - 1].text), "\n");
+    if (entry.stage > 0)
+      absl::StrAppend(&text, "   stage    ", escape_controls(job_.stages[entry.stage - 1].text), "\n");
     absl::StrAppend(&text, "   why      RS", row.code, " ", escape_controls(row.reason), "\n");
     const std::vector<std::string> words = absl::StrSplit(row.last_words, '\n', absl::SkipEmpty());
     for (const std::string& line : words)
@@ -191,8 +208,8 @@ class DlqCommand {
       tell("skipped " + count_of(done, "line", "lines") + " that an earlier replay has appended");
     std::map<uint32_t, DlqEntries> by_stage;
     for (const DlqEntry* entry : entries) {
-      if (command_.through.empty() && !knows_stage(entry->row)) return needs_stages(*entry);
-      by_stage[command_.through.empty() ? entry->row.stage : 0].push_back(entry);
+      if (command_.through.empty() && entry->stage == 0) return needs_stages(*entry);
+      by_stage[command_.through.empty() ? entry->stage : 0].push_back(entry);
     }
     DlqDecision decision = decide(entries, true);
     for (const auto& [stage, group] : by_stage) RS_RETURN_IF_ERROR(run_from(stage, group, &decision.result));
@@ -210,16 +227,16 @@ class DlqCommand {
   void name_printed_lines() const {
     std::string ids;
     for (const DlqEntry& entry : entries_)
-      if (entry.status == "replayed" && !entry.appended && knows_stage(entry.row))
-        absl::StrAppend(&ids, " ", entry.number);
+      if (entry.status == "replayed" && !entry.appended && entry.stage > 0) absl::StrAppend(&ids, " ", entry.number);
     if (!ids.empty())
       tell("note: some lines were only printed, or gave no result; to append them: rainstorm dlq replay " + name_ +
            ids);
   }
 
   Status needs_stages(const DlqEntry& entry) const {
-    const char* why = entry.row.stage == 0 ? " would be rejected again by the job's own stages"
-                                           : " belongs to a job that is no longer known";
+    const char* why = entry.row.stage == 0  ? " would be rejected again by the job's own stages"
+                      : job_.stages.empty() ? " belongs to a job that is no longer known"
+                                            : " belongs to a stage that an update has moved or removed";
     return make_error(ErrorId::kReplayRefused, absl::StrCat("line ", entry.number, why),
                       {{"next", absl::StrCat("rainstorm dlq replay ", name_, " ", entry.number,
                                              " --through 'STAGE | ...' prints the result without appending it to the "
@@ -245,6 +262,20 @@ class DlqCommand {
     return rest;
   }
 
+  // The `by` stage that keys an operator may come before the stages that are replayed, so the whole job is planned.
+  bool replays_keyed_operator(const JobSpec& rest) const {
+    const StatusOr<JobPlan> plan = plan_job({.stages = job_.stages}, {}, {.cores = 1, .state = true});
+    if (!plan.ok()) return std::ranges::any_of(rest.stages, &StageSpec::framed);
+    const Graph& graph = plan->segments[0];
+    size_t stages_left = job_.stages.size();
+    for (uint32_t id = 0; id < graph.tasks.size(); ++id) {
+      if (!begins_group(graph.tasks[id])) continue;
+      if (stages_left <= rest.stages.size() && has_keyed_operator(graph, TaskId(id))) return true;
+      stages_left -= graph.tasks[id].stages.size();
+    }
+    return false;
+  }
+
   // More lines can be added to an output only if each stage treats each line by itself.
   Status check_appendable(const JobSpec& stages) {
     const StatusOr<JobPlan> plan = plan_job(stages, {}, {});
@@ -252,6 +283,7 @@ class DlqCommand {
     const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
+    if (replays_keyed_operator(stages)) return cannot_append("the replay would run without an operator's state");
     return job_.sink.csv ? cannot_append("the output is a table") : store_.claim_output().status();
   }
 
@@ -304,6 +336,7 @@ class DlqCommand {
   const ClientCommand& command_;
   const Console& console_;
   DlqStore& store_;
+  io::Directory* const files_;
   const std::string name_;
   JobSpec job_;  // It has no stages if it is not known.
   std::string output_;
@@ -324,8 +357,9 @@ StatusOr<std::string> find_quarantine(const std::string& word, const Console& co
     const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
     if (job && !job->quarantine.empty()) return job->quarantine;
   }
-  return make_error(ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
-                    {{"next", "specify a quarantine file, the name of a job's state, or a cluster job such as j12"}});
+  return make_error(
+      ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
+      {{"next", "specify a quarantine file, the name of a job's state, or the id or name of a cluster job"}});
 }
 }  // namespace
 
@@ -342,14 +376,18 @@ StatusOr<int> run_dlq(const ClientCommand& command, const Console& console, cons
                       ApiClient* client, const std::function<bool()>& cancelled) {
   RS_CHECK(is_dlq(command.kind) && !command.words.empty(), "the command names a quarantine");
   std::unique_ptr<DlqStore> store;
-  if (looks_like_job_id(command.words[0])) {
-    store = cluster_dlq(command, console, backend, client, cancelled);
-  } else {
-    const StatusOr<std::string> path = find_quarantine(command.words[0], console, backend.directory);
-    if (!path.ok()) return path.status();
+  const std::string& word = command.words[0];
+  if (looks_like_job_id(word)) {
+    store = cluster_dlq(word, command, console, backend, client, cancelled);
+  } else if (const StatusOr<std::string> path = find_quarantine(word, console, backend.directory); path.ok()) {
     store = local_dlq(*path, command, console, backend);
+  } else {  // It may be the name of a job on the cluster.
+    const Status reached = client->choose(ApiClient::Whose::kAny);
+    const StatusOr<Json> job = reached.ok() ? ask_job(word, client) : reached;
+    if (!job.ok()) return absl::IsCancelled(job.status()) ? job.status() : path.status();
+    store = cluster_dlq(text_in(*job, "job"), command, console, backend, client, cancelled);
   }
-  const Status status = DlqCommand(command, console, store.get()).run();
+  const Status status = DlqCommand(command, console, store.get(), backend.directory).run();
   if (status.ok()) return 0;
   return error_id(status) || absl::IsCancelled(status) ? status
                                                        : make_error(ErrorId::kIo, std::string(status.message()));

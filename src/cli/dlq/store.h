@@ -31,12 +31,13 @@ class DlqStore {
 // `path` is absolute. The arguments outlive the store.
 std::unique_ptr<DlqStore> local_dlq(const std::string& path, const ClientCommand& command, const Console& console,
                                     const ClientBackend& backend);
-std::unique_ptr<DlqStore> cluster_dlq(const ClientCommand& command, const Console& console,
+std::unique_ptr<DlqStore> cluster_dlq(std::string job, const ClientCommand& command, const Console& console,
                                       const ClientBackend& backend, ApiClient* client,
                                       const std::function<bool()>& cancelled);
 
 Status cannot_append(const std::string& why);  // kReplayRefused
-// Records the line and the output of a job that was just submitted. Without that its replays can only be printed.
+// Records the line and the output of a job that was just submitted or updated. Without that its replays can only be
+// printed.
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend);
 bool has_quarantined(const std::string& job, ApiClient* client);  // Also false if that takes over a second to learn.
 StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client);

@@ -4,11 +4,14 @@
 #include <set>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
+constexpr std::string_view kPositionMark = "FSP1";
+
 SplitReader reader_of(const Graph& graph, io::Directory* directory) {
   const auto kind = graph.source.packed ? SplitReader::Kind::kPacked : SplitReader::Kind::kWhole;
   return {&graph.files, directory, kind, graph.read_line_bytes};
@@ -22,12 +25,17 @@ FileSource::FileSource(const Graph& graph, io::Directory* directory)
       ordered_(reader_of(graph, directory)) {}
 
 Status FileSource::restore(std::span<const LoggedSource> records) {
-  const Split* last = nullptr;
+  std::optional<Split> last;
   for (const LoggedSource& logged : records)
     for (const SourceShare& share : logged.record.shares)
       for (const Split& split : share.splits)
-        if (last == nullptr || split.number > last->number) last = &split;
-  if (last == nullptr) return Ok();
+        if (!last || split.number > last->number) last = split;
+  if (!last && !records.empty() && records.back().record.position.starts_with(kPositionMark)) {
+    ByteReader in(std::string_view(records.back().record.position).substr(kPositionMark.size()));
+    last = decode_split(&in);
+  }
+  if (!last) return Ok();
+  last_ = *last;
   dealer_.seek_behind(*last);
   file_ = last->file;
   offset_ = last->end;
@@ -40,7 +48,16 @@ StatusOr<Offer> FileSource::poll(const Demand& demand) {
   if (traits().sequential) return read_in_order(demand.lines);
   const std::optional<Split> split = dealer_.next(demand.bytes);
   if (!split) return Offer{.kind = Offer::Kind::kEnd};
+  last_ = *split;
   return Offer{Offer::Kind::kSplit, split->file, split->begin, split->end, {}, dealer_.done()};
+}
+
+// With ticks the log may hold only empty epochs, so each record repeats the last split.
+std::string FileSource::position() {
+  if (graph_.policy.tick_ns == 0 || last_.end == 0) return "";
+  std::string bytes(kPositionMark);
+  encode_split(last_, &bytes);
+  return bytes;
 }
 
 StatusOr<Offer> FileSource::read_in_order(uint64_t lines) {
@@ -59,6 +76,7 @@ StatusOr<Offer> FileSource::read_in_order(uint64_t lines) {
     const std::string_view text = first_lines(block, lines);
     const uint64_t begin = offset_;
     offset_ += std::min<uint64_t>(text.size(), size - offset_);  // A newline that was added is not in the file.
+    last_ = {0, file_, begin, offset_};
     return Offer{Offer::Kind::kSplit, file_, begin, offset_, text};
   }
   return Offer{.kind = Offer::Kind::kEnd};

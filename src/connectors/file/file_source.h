@@ -12,6 +12,7 @@ class FileSource : public Source {
   SourceTraits traits() const override { return {.sequential = graph_.policy.rate > 0 || graph_.source.packed}; }
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<Offer> poll(const Demand& demand) override;
+  std::string position() override;
   size_t splits_left(size_t most) const override;
 
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
@@ -28,6 +29,7 @@ class FileSource : public Source {
   SplitDealer dealer_;
   SplitReader reader_;
   SplitReader ordered_;  // A replay must not move the position of the reader that goes through the files in order.
+  Split last_;           // The last one that was offered or restored.
   uint32_t file_ = 0;
   uint64_t offset_ = 0;
   bool may_be_inside_line_ = false;

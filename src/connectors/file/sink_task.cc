@@ -71,7 +71,7 @@ Status SinkTask::recover(LogContents&& contents) {
   finished_ = history->finished;
   if (finished_ && world_.directory->stat(spec().sink->path).status().code() == absl::StatusCode::kNotFound)
     return finished_without_output(spec().sink->path);
-  inbox_.start(state, durable_, senders_);
+  start_sink(state, durable_, history->synced || !history->epochs.empty());
   return Ok();
 }
 

@@ -182,8 +182,9 @@ void HydfsTail::lose(File* file) {
 
 // The complete positions take no more room, in sum, than the partial ones between them.
 std::string HydfsTail::position() {
-  HydfsTailPosition position{.complete = changed_.size() >= marks_until_complete_, .next_number = next_number_};
-  marks_until_complete_ = position.complete ? files_.size() : marks_until_complete_ - changed_.size();
+  const size_t changes = std::max<size_t>(1, changed_.size());  // The log of an idle job with ticks is trimmed too.
+  HydfsTailPosition position{.complete = changes >= marks_until_complete_, .next_number = next_number_};
+  marks_until_complete_ = position.complete ? files_.size() : marks_until_complete_ - changes;
   if (position.complete) {
     for (const auto& [number, file] : files_)
       if (file.mark.offset > 0) position.files.push_back(file.mark);

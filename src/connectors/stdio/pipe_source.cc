@@ -13,6 +13,15 @@
 #include "format/text/scan.h"
 
 namespace rs {
+namespace {
+std::string checksum_field(uint32_t crc) {
+  std::string bytes;
+  put_fixed(&bytes, crc);
+  bytes.push_back(0);
+  return bytes;
+}
+}  // namespace
+
 Status PipeSource::restore(std::span<const LoggedSource> records) {
   for (const LoggedSource& logged : records) {
     const std::vector<Split>& splits = logged.record.shares[0].splits;
@@ -20,15 +29,20 @@ Status PipeSource::restore(std::span<const LoggedSource> records) {
     recorded_position_ = logged.record.position;
   }
   if (!wanted_.empty()) recorded_end_ = wanted_.back().end;
+  if (recorded_position_.size() > kMinPositionBytes) {
+    ByteReader in(std::string_view(recorded_position_).substr(kMinPositionBytes));
+    recorded_end_ = in.varint();
+    recorded_position_.resize(kMinPositionBytes);
+  }
   return Ok();
 }
 
-// The checksum, and a zero byte (docs/formats/task-log.md).
+// The checksum, and a zero byte (docs/formats/task-log.md). With ticks the log may hold no split, so the offset
+// follows.
 std::string PipeSource::position() {
-  std::string bytes;
-  if (crc_ == 0) return bytes;
-  put_fixed(&bytes, crc_);
-  bytes.push_back(0);
+  std::string bytes = checksum_field(crc_);
+  if (graph_.policy.tick_ns == 0) return crc_ == 0 ? "" : bytes;
+  put_varint(&bytes, offset_);
   return bytes;
 }
 
@@ -49,8 +63,8 @@ StatusOr<Offer::Kind> PipeSource::skip_recorded() {
     resent_(offer.lines);
     if (offset_ < recorded_end_) return offer.kind;
   }
-  if (offset_ == recorded_end_ && (position() == recorded_position_ || broken(Variant::kStreamNotCompared)))
-    return Offer::Kind::kSplit;
+  const bool same = checksum_field(crc_) == (recorded_position_.empty() ? checksum_field(0) : recorded_position_);
+  if (offset_ == recorded_end_ && (same || broken(Variant::kStreamNotCompared))) return Offer::Kind::kSplit;
   return make_error(ErrorId::kInputChanged, "standard input differs from the bytes that are already committed",
                     {{"next", "send the same bytes from the beginning, or start over with --fresh"}});
 }

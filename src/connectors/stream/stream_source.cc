@@ -24,8 +24,10 @@ Status overtaken(const std::string& name, const std::string& missed) {
   return make_error(
       ErrorId::kStreamExpired, absl::StrCat("retention deleted lines before the job read them from stream:", name),
       {{"where", missed},
-       {"next", absl::StrCat("increase the retention (rainstorm stream set ", name,
-                             " --keep ...) or the number of tasks; a new job starts over, so give it a new output")}});
+       {"next",
+        absl::StrCat("continue after the gap with rainstorm resume JOB --skip-missing; to prevent the next one, "
+                     "increase the number of tasks or the retention (rainstorm stream set ",
+                     name, " --keep ...)")}});
 }
 }  // namespace
 
@@ -94,11 +96,75 @@ Status StreamSource::take_range(const storage::Range& range) {
   range_ = {std::max(range_.first, range.first), std::max(range_.end, range.end), range.expiring};
   if (!extent_.end) known_end_ = std::max(known_end_, range_.end);
   if (broken(Variant::kStreamSkipsExpired) && next_.offset < range_.first) next_ = {range_.first};
+  if (context_.graph.source.skip_missing) skip_deleted(range_.first);
   const uint64_t missed_end = std::min(range_.first, known_end_);
   if (next_.offset < missed_end)
     return overtaken(target_.name, absl::StrCat("it missed the ", missed_end - next_.offset, " bytes from offset ",
                                                 next_.offset, " to ", missed_end));
   report_lag();
+  return Ok();
+}
+
+// Moves the position to the oldest retained line, if retention has overtaken it. The next epoch records the move.
+void StreamSource::skip_deleted(uint64_t first) {
+  if (!extent_.end) known_end_ = std::max(known_end_, first);
+  const uint64_t to = std::min(first, known_end_);
+  if (to < next_.offset) return;
+  count_skipped(next_.offset, to);
+  report_skipped();
+  if (to > next_.offset) acknowledged_ = std::max(acknowledged_, to);
+  next_ = {to};
+}
+
+void StreamSource::count_skipped(uint64_t from, uint64_t upto) {
+  RS_CHECK(from <= upto, "a gap does not end before it begins");
+  if (from == upto) return;
+  context_.counters->skipped_bytes.add(upto - from);
+  unreported_bytes_ += upto - from;
+  unreported_from_ = std::min(unreported_from_, from);
+  unreported_upto_ = std::max(unreported_upto_, upto);
+}
+
+void StreamSource::report_skipped() {
+  if (unreported_bytes_ == 0) return;
+  const uint64_t total = context_.counters->skipped_bytes.get();
+  context_.note(absl::StrCat("skipped ", unreported_bytes_, " bytes of ", name_,
+                             " that retention had deleted, from offset ", unreported_from_, " to ", unreported_upto_,
+                             total > unreported_bytes_ ? absl::StrCat(" (", total, " bytes in total)") : ""));
+  unreported_bytes_ = unreported_upto_ = 0;
+  unreported_from_ = UINT64_MAX;
+}
+
+// Returns false while the source is waiting to learn where the retained lines begin.
+bool StreamSource::knows_retention() {
+  if (const auto range = take_reply<storage::Range>(&asking_retention_)) {
+    retention_status_ = range->status();
+    if (range->ok()) retained_from_ = std::max(retained_from_, (*range)->first);
+  }
+  return !asking_retention_;
+}
+
+// If a read has failed because of retention, and the job skips such input, this clears the error and returns true.
+bool StreamSource::meets_deleted_bytes() {
+  if (!context_.graph.source.skip_missing || error_id(cache_.status()) != ErrorId::kStreamExpired) return false;
+  cache_.clear_error();
+  if (!asking_retention_) asking_retention_ = client_.send(storage::WatchStream{target_, 0}, context_.woken);
+  return true;
+}
+
+// A receiver may already have committed the whole split. The retained lines go to the same receivers as they did then,
+// so none is duplicated. Only Routing::kSpread depends on the lines before, and then the split is skipped entirely.
+Split StreamSource::retained_part(const Split& split) const {
+  if (first_needed(split) >= retained_from_) return split;
+  const auto spreads = [](const TaskSpec& task) {
+    return std::ranges::count(task.outputs, Routing::kSpread, &OutputSpec::routing) > 0;
+  };
+  const bool loses_all = split.begin < retained_from_ && std::ranges::any_of(context_.graph.tasks, spreads);
+  return {split.number, kAtLine, loses_all ? split.end : std::min(retained_from_, split.end), split.end};
+}
+
+Status StreamSource::verify(std::span<const Split>) {
+  report_skipped();
   return Ok();
 }
 
@@ -118,6 +184,9 @@ void StreamSource::acknowledge(const Split& split) {
 }
 
 StatusOr<Offer> StreamSource::poll(const Demand& demand) {
+  if (!knows_retention()) return Offer{.kind = Offer::Kind::kWait};
+  RS_RETURN_IF_ERROR(retention_status_);
+  if (retained_from_ > 0) skip_deleted(retained_from_);
   if (next_.offset >= known_end_) return Offer{.kind = extent_.end ? Offer::Kind::kEnd : Offer::Kind::kWait};
   if (traits().sequential) return read_in_order(demand.lines);
   const StreamPosition begin = next_;
@@ -131,6 +200,7 @@ StatusOr<Offer> StreamSource::poll(const Demand& demand) {
 StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
   const uint64_t from = next_.offset - (next_.at_line ? 0 : 1);
   const auto whole = cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_);
+  if (meets_deleted_bytes()) return Offer{.kind = Offer::Kind::kWait};
   RS_RETURN_IF_ERROR(cache_status());
   RS_RETURN_IF_ERROR(whole.status());
   if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
@@ -145,9 +215,13 @@ StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
 }
 
 bool StreamSource::fetch(const Split& split) {
-  const uint64_t from = first_needed(split);
+  if (!knows_retention()) return false;
+  const Split part = retained_part(split);
+  if (part.begin == part.end || !retention_status_.ok()) return true;
+  const uint64_t from = first_needed(part);
   cache_.hold({split.begin, split.end}, from, split.end);
-  return cache_.fetch(from, split.end) && (!cache_.status().ok() || fetch_last_line(split).has_value());
+  const bool fetched = cache_.fetch(from, split.end) && (!cache_.status().ok() || fetch_last_line(split).has_value());
+  return !meets_deleted_bytes() && fetched;
 }
 
 // Returns the offset after the line that holds the split's last byte, or nothing while some of it is on its way. The
@@ -156,8 +230,8 @@ std::optional<uint64_t> StreamSource::fetch_last_line(const Split& split) {
   for (uint64_t at = split.end - 1; at < split.end + context_.graph.read_line_bytes;) {
     if (at >= split.end) {
       const uint64_t ahead = std::max(kLineAheadBytes, at - split.end);
-      cache_.hold({split.begin, split.end}, first_needed(split), at + ahead);
-      if (!cache_.fetch_some(at, ahead)) return std::nullopt;
+      cache_.hold({split.begin, split.end}, first_needed(retained_part(split)), at + ahead);
+      if (cache_.bytes_at(at).empty() && !cache_.fetch_some(at, ahead)) return std::nullopt;
     }
     const std::string_view bytes = cache_.bytes_at(at);
     if (!cache_.status().ok()) return at;
@@ -173,9 +247,12 @@ Status StreamSource::cache_status() const {
   return overtaken(target_.name, report_of(cache_.status()).message);
 }
 
-Status StreamSource::read(const Split& split, Purpose, const Lines& lines) {
+Status StreamSource::read(const Split& split, Purpose purpose, const Lines& lines) {
+  RS_RETURN_IF_ERROR(retention_status_);
   RS_RETURN_IF_ERROR(cache_status());
-  uint64_t at = split.file == kAtLine ? split.begin : cache_.find_newline(split.begin - 1, split.end) + 1;
+  const Split part = retained_part(split);
+  if (purpose == Purpose::kProcess) count_skipped(split.begin, part.begin);
+  uint64_t at = part.file == kAtLine ? part.begin : cache_.find_newline(part.begin - 1, split.end) + 1;
   if (at >= split.end) return Ok();  // No line starts in it.
   const uint64_t end = fetch_last_line(split).value();
   const size_t longest = context_.graph.read_line_bytes;

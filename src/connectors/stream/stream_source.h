@@ -42,6 +42,7 @@ class StreamSource final : public Source {
   bool fetch(const Split& split) override;
   void release(const Split& split) override { cache_.release({split.begin, split.end}); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  Status verify(std::span<const Split> splits) override;
   const std::string& name(uint32_t) override { return name_; }
 
  private:
@@ -55,6 +56,14 @@ class StreamSource final : public Source {
   StatusOr<Offer> read_in_order(uint64_t lines);
   std::optional<uint64_t> fetch_last_line(const Split& split);
   Status cache_status() const;
+
+  // With SourceBinding::skip_missing.
+  bool knows_retention();
+  bool meets_deleted_bytes();
+  Split retained_part(const Split& split) const;
+  void skip_deleted(uint64_t first);
+  void count_skipped(uint64_t from, uint64_t upto);
+  void report_skipped();
 
   const SourceContext context_;
   StorageClient& client_;
@@ -70,5 +79,10 @@ class StreamSource final : public Source {
   bool warned_ = false;
   std::unique_ptr<PendingReply> watching_;
   WatchTimer timer_;
+
+  uint64_t retained_from_ = 0;  // Learned after a read has failed. A line begins there.
+  std::unique_ptr<PendingReply> asking_retention_;
+  Status retention_status_;
+  uint64_t unreported_bytes_ = 0, unreported_from_ = UINT64_MAX, unreported_upto_ = 0;  // Skipped input.
 };
 }  // namespace rs

@@ -65,6 +65,60 @@ TEST_F(StreamSourceTest, AReplayOfDeletedLinesFails) {
   EXPECT_EQ(error_id(read(split_of(records_[0])).status()), ErrorId::kStreamExpired);
 }
 
+TEST_F(StreamSourceTest, SkipMissingContinuesAtTheOldestLineAndReportsTheGap) {
+  append("one\n");
+  open();
+  EXPECT_EQ(rest(), "one\n");
+  append("two\nthree\n").first = 8;
+  graph_.source.skip_missing = true;
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(rest(), "three\n");
+  EXPECT_EQ(notes_,
+            std::vector<std::string>{"skipped 4 bytes of stream:web that retention had deleted, from offset 4 to 8"});
+  EXPECT_EQ(counters_.skipped_bytes.get(), 4U);
+  graph_.source.skip_missing = false;
+  append("four\n");
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(rest(), "four\n") << "the skip was recorded";
+}
+
+TEST_F(StreamSourceTest, SkipMissingEndsAFiniteJobWhoseInputIsGone) {
+  append("one\ntwo\n");
+  graph_.policy.rate = 1;
+  open({{"until", "end"}});
+  append("three\nfour\n").first = 14;
+  graph_.source.skip_missing = true;
+  EXPECT_EQ(rest(), "");
+  EXPECT_TRUE(ended_) << error_;
+  EXPECT_EQ(counters_.skipped_bytes.get(), 8U);
+}
+
+TEST_F(StreamSourceTest, SkipMissingReplaysExactlyTheRetainedLinesOfAnySplits) {
+  const std::string text = "a\nbb\nccc\n\ndddd\ne\n";
+  TestStorage::Object& stream = append(text);
+  open();
+  graph_.source.skip_missing = true;
+  for (uint64_t bytes = 1; bytes <= text.size(); ++bytes) {
+    records_.clear();
+    stream.first = 0;
+    ASSERT_TRUE(start().ok());
+    ASSERT_EQ(rest({.bytes = bytes}), text);
+    for (uint64_t first = 2; first != 0; first = text.find('\n', first) + 1) {
+      stream.first = first;
+      ASSERT_TRUE(start().ok());
+      counters_.skipped_bytes.set(0);
+      std::string replayed;
+      for (const LoggedSource& logged : records_) {
+        const StatusOr<Blocks> blocks = read(split_of(logged));
+        ASSERT_TRUE(blocks.ok()) << blocks.status();
+        for (const auto& block : *blocks) replayed += block.second;
+      }
+      EXPECT_EQ(replayed, text.substr(first)) << bytes;
+      EXPECT_EQ(counters_.skipped_bytes.get(), first) << bytes;
+    }
+  }
+}
+
 TEST_F(StreamSourceTest, LagAndExpiringBytesCountWhatIsNotAcknowledged) {
   append("one\ntwo\nthree\n").expiring = 8;
   open();

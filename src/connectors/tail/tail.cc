@@ -242,8 +242,9 @@ Split Tail::consume(std::string_view lines) {
 
 // Whole records take no more room, in sum, than the records of changes between them.
 TailRecord Tail::close_epoch() {
-  const auto changes =
-      static_cast<size_t>(std::ranges::count_if(logs_, [](const auto& log) { return log.second.changed; }));
+  // An empty epoch counts as a change, so that the log of an idle job with ticks is trimmed too.
+  const size_t changes = std::max<size_t>(
+      1, static_cast<size_t>(std::ranges::count_if(logs_, [](const auto& log) { return log.second.changed; })));
   TailRecord record{
       .whole = changes >= marks_until_whole_, .searched_ns = searched_ns_, .texts = std::exchange(texts_, {})};
   text_bytes_ = 0;

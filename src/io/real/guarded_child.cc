@@ -22,12 +22,12 @@ struct Ends {  // ours; of the first two one is there
 
 class GuardedChild final : public Child {
  public:
-  GuardedChild(Ends ends, std::string log, size_t tail_bytes)
+  GuardedChild(Ends ends, const ChildSpec& spec)
       : in_(std::move(ends.in)),
         file_(std::move(ends.file)),
         out_(std::move(ends.out)),
         line_(std::move(ends.line)),
-        stderr_(std::move(ends.err), std::move(log), tail_bytes) {}
+        stderr_(std::move(ends.err), spec.stderr_path, spec.stderr_tail_bytes, spec.secrets) {}
 
   StatusOr<size_t> write(std::string_view bytes) override;
   void close_stdin() override {
@@ -39,6 +39,7 @@ class GuardedChild final : public Child {
   void kill() override;
   std::string stderr_tail() override { return stderr_.take_tail(); }
   void defer_stderr() override { stderr_.defer(); }
+  void rest() override;
   uint64_t position() override;
 
  private:
@@ -57,6 +58,10 @@ class GuardedChild final : public Child {
 
 void GuardedChild::announce_input() {
   if (!std::exchange(has_input_, true)) ::send(line_.get(), &kInputByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+void GuardedChild::rest() {
+  if (std::exchange(has_input_, false)) ::send(line_.get(), &kRestByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 StatusOr<size_t> GuardedChild::write(std::string_view bytes) {
@@ -167,7 +172,8 @@ Status make_ends(File* stdin_file, Ends* ours, StartOrder* theirs) {
 }
 
 // The end of the report comes with exec, which closes it.
-Status await_exec(int report, const std::string& program) {
+Status await_exec(int report, const ChildSpec& spec) {
+  const std::string& program = spec.argv.front();
   char bytes[1 + sizeof(ExecFailure)];
   size_t size = 0;
   for (;;) {
@@ -180,6 +186,7 @@ Status await_exec(int report, const std::string& program) {
   if (size < sizeof(ExecFailure)) return absl::UnavailableError("start " + program + ": the guardian process failed");
   ExecFailure failure;
   std::memcpy(&failure, bytes + size - sizeof failure, sizeof failure);
+  if (failure.in_chdir) return os_error(failure.error, "enter the directory", spec.working_directory);
   if (failure.error == ENOENT && failure.file_exists) return missing_interpreter(program);
   if (failure.error == ENOEXEC) {
     return absl::PermissionDeniedError("start " + program + ": a script needs a first line such as #!/bin/sh");
@@ -190,7 +197,7 @@ Status await_exec(int report, const std::string& program) {
 
 StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec& spec) {
   if (spec.argv.empty()) return absl::InvalidArgumentError("start: no program specified");
-  if (has_nul(spec.argv) || has_nul(spec.env))
+  if (has_nul(spec.argv) || has_nul(spec.env) || has_nul({spec.working_directory}))
     return absl::InvalidArgumentError("start: an argument contains a NUL byte");
   if (!spec.stderr_path.empty() && !open_to_append(spec.stderr_path).valid())
     return os_error(errno, "open", spec.stderr_path);
@@ -199,11 +206,12 @@ StatusOr<std::unique_ptr<Child>> start_guarded_child(int orders, const ChildSpec
     StartOrder order;
     order.argv = spec.argv;
     order.env = spec.env;
+    order.working_directory = spec.working_directory;
     order.limits = spec.limits;
     RS_RETURN_IF_ERROR(make_ends(spec.stdin_file, &ours, &order));
     RS_RETURN_IF_ERROR(send_order(orders, order));
   }  // closed here, so that the report ends when the child closes its end
-  RS_RETURN_IF_ERROR(await_exec(ours.report.get(), spec.argv.front()));
-  return std::make_unique<GuardedChild>(std::move(ours), spec.stderr_path, spec.stderr_tail_bytes);
+  RS_RETURN_IF_ERROR(await_exec(ours.report.get(), spec));
+  return std::make_unique<GuardedChild>(std::move(ours), spec);
 }
 }  // namespace rs::io

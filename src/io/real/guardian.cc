@@ -8,6 +8,7 @@
 #include "io/real/guarded_child.h"
 #include "io/real/guardian_loop.h"
 #include "io/real/os_error.h"
+#include "io/real/python_package.h"
 #include "io/real/start_order.h"
 
 namespace rs::io {
@@ -22,6 +23,7 @@ class GuardedChildren final : public Children {
   }
 
   StatusOr<std::unique_ptr<Child>> start(const ChildSpec& spec) override {
+    if (spec.python_package) return start_guarded_child(orders_.get(), with_python_package(spec));
     return start_guarded_child(orders_.get(), spec);
   }
 

@@ -74,6 +74,7 @@ class Guardian {
     ProgramCgroup cgroup;
     uint64_t cpu_ticks = 0;
     std::optional<int64_t> active_ns;  // When it last used the CPU; none until it has got input.
+    bool rests = false;                // It is waiting for more input, so idleness is not held against it.
     bool has_failed = false;           // A limit was reported on its line.
 
     bool owns(const Descendant& child) const { return child.pid == pid || child.group == pid; }
@@ -164,7 +165,7 @@ std::optional<ChildLimit> Guardian::measure(Operator* op) {
   }
   if (threads > op->limits->processes) return ChildLimit::kProcesses;
   if (hold_more_than(tree, op->limits->memory_bytes)) return ChildLimit::kMemory;
-  if (tree.empty() || !op->active_ns || op->limits->idle_ns == 0) return std::nullopt;
+  if (tree.empty() || !op->active_ns || op->rests || op->limits->idle_ns == 0) return std::nullopt;
   if (std::exchange(op->cpu_ticks, ticks) != ticks) op->active_ns = clock_->now_ns();
   if (clock_->now_ns() - *op->active_ns > op->limits->idle_ns) return ChildLimit::kIdle;
   return std::nullopt;
@@ -232,6 +233,11 @@ void Guardian::heed(Operator* op, short events) {
       (events & (POLLHUP | POLLERR | POLLNVAL)) == 0 && ::recv(op->line.get(), &byte, 1, MSG_DONTWAIT) != 0;
   if (byte == kInputByte) {
     op->active_ns = clock_->now_ns();
+    op->rests = false;
+    return;
+  }
+  if (byte == kRestByte) {
+    op->rests = true;
     return;
   }
   kill_group(*op);

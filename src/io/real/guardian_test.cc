@@ -124,6 +124,24 @@ TEST_F(GuardianTest, AChildCountsAsHungOnlyOnceItHasInput) {
   EXPECT_FALSE(waiting->exit().exceeded);
 }
 
+TEST_F(GuardianTest, ARestingChildDoesNotCountAsHungUntilItsNextInput) {
+  const std::unique_ptr<Child> child = start({.argv = {"cat"}, .limits = ChildLimits{.idle_ns = 500'000'000}});
+  ASSERT_TRUE(child->write("a\n").ok());
+  child->rest();
+  EXPECT_EQ(run({.argv = {"sleep", "60"}, .limits = ChildLimits{.idle_ns = 1'000'000'000}}).exit.exceeded,
+            ChildLimit::kIdle);
+  EXPECT_FALSE(child->exit().exceeded);
+  ASSERT_TRUE(child->write("b\n").ok());
+  EXPECT_EQ(wait_for(*child).exceeded, ChildLimit::kIdle);
+}
+
+TEST_F(GuardianTest, AChildRunsInItsWorkingDirectory) {
+  EXPECT_EQ(run({.argv = {"./sh", "-c", "echo $PWD"}, .working_directory = "/bin"}).out, "/bin\n");
+  const Status missing = children_->start({.argv = {"true"}, .working_directory = "/no/such/directory"}).status();
+  EXPECT_TRUE(absl::IsNotFound(missing)) << missing;
+  EXPECT_NE(missing.message().find("/no/such/directory"), std::string_view::npos);
+}
+
 TEST_F(GuardianTest, AChildWhoseOrphanIsKilledForAnotherFailsToo) {
   const std::unique_ptr<Child> other = start(shell("setsid sh -c 'echo up; exec sleep 60' &"));
   other->close_stdin();

@@ -47,6 +47,17 @@ void volunteer_for_oom_killer() {
   if (score.valid()) write_all(score.get(), "1000");
 }
 
+bool enter_working_directory(const StartOrder& order) {
+  const std::string& path = order.working_directory;
+  if (path.empty()) return true;
+  if (::chdir(path.c_str()) != 0) {
+    report_failure(order, {.error = errno, .in_chdir = 1});
+    return false;
+  }
+  if (path.starts_with('/')) ::setenv("PWD", path.c_str(), 1);
+  return true;
+}
+
 // execvp would hand a script without #! to a shell; nothing here is ever run by a shell.
 void exec_in_path(const StartOrder& order) {
   const std::vector<char*> argv = exec_words(order.argv);
@@ -81,7 +92,7 @@ void become_operator(const StartOrder& order, const OperatorLimits& limits, pid_
   const char forked = kForked;
   if (::write(order.report.get(), &forked, 1) != 1) ::_exit(EXIT_FAILURE);
   for (const std::string& pair : order.env) ::putenv(const_cast<char*>(pair.c_str()));
-  exec_in_path(order);
+  if (enter_working_directory(order)) exec_in_path(order);
   ::_exit(EXIT_FAILURE);
 }
 

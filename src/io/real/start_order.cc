@@ -51,6 +51,7 @@ StatusOr<Descriptor> words_file(const StartOrder& order) {
   std::string words;
   put_words(&words, order.argv);
   put_words(&words, order.env);
+  put_string(&words, order.working_directory);
   if (const auto& limits = order.limits) {
     for (const uint64_t number : {limits->memory_bytes, limits->processes, static_cast<uint64_t>(limits->idle_ns)})
       put_varint(&words, number);
@@ -70,6 +71,7 @@ void read_words(int file, StartOrder* order) {
   ByteReader reader(words);
   order->argv = take_words(&reader);
   order->env = take_words(&reader);
+  order->working_directory = reader.string();
   if (!reader.done())
     order->limits = ChildLimits{reader.varint(), reader.varint(), static_cast<int64_t>(reader.varint())};
   RS_CHECK(reader.ok() && reader.done(), "parent and guardian are one binary");

@@ -15,6 +15,7 @@ namespace rs::io {
 struct StartOrder {
   std::vector<std::string> argv;  // not empty; no word holds a NUL
   std::vector<std::string> env;   // added to the guardian's environment
+  std::string working_directory;  // Empty: that of the guardian.
   std::optional<ChildLimits> limits;
 
   Descriptor in, out, err;  // become 0, 1 and 2 of the child
@@ -22,12 +23,14 @@ struct StartOrder {
   Descriptor line;          // a socket between parent and guardian while the child lives, see guardian.h
 };
 
-constexpr char kKillByte = 0, kInputByte = 1;  // What the parent sends on the line; the second when input begins.
+// What the parent sends on the line: a kill, the start of input, and the start of a pause in which idleness is normal.
+constexpr char kKillByte = 0, kInputByte = 1, kRestByte = 2;
 
 constexpr char kForked = 'f';
 struct ExecFailure {
   int error = 0;        // errno
   int file_exists = 0;  // the file was found: if ENOENT, its interpreter (#! line) is what is missing
+  int in_chdir = 0;     // The working directory could not be entered.
 };
 
 Status send_order(int socket, const StartOrder& order);

@@ -7,8 +7,8 @@
 
 namespace rs::io {
 namespace {
-constexpr size_t kPipeBytes = 64 << 10;  // what a usual pipe holds
-constexpr size_t kChunkBytes = 16 << 10;
+constexpr size_t kChunkBytes = 64 << 10;  // The capacity of a usual pipe.
+constexpr int kReadsAtOnce = 16;
 constexpr size_t kDeferredBytes = 1 << 20;
 constexpr int64_t kHoldNs = 100'000'000;  // from a program's last words to its end
 }  // namespace
@@ -18,8 +18,8 @@ Descriptor open_to_append(const std::string& path) {
       uninterrupted([&] { return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, 0666); }));
 }
 
-StderrPump::StderrPump(Descriptor from, std::string to, size_t tail_bytes)
-    : from_(std::move(from)), to_(std::move(to)), tail_bytes_(tail_bytes) {
+StderrPump::StderrPump(Descriptor from, std::string to, size_t tail_bytes, const std::vector<std::string>& secrets)
+    : from_(std::move(from)), to_(std::move(to)), tail_bytes_(tail_bytes), redactor_(secrets) {
   RS_CHECK(from_.valid(), "a pump has a pipe");
 }
 
@@ -28,13 +28,16 @@ StderrPump::~StderrPump() { show(held_.size()); }
 void StderrPump::pump(int64_t now_ns) {
   if (!deferred_ && now_ns - held_since_ns_ >= kHoldNs) show(held_.size());
   const bool first = held_.empty();
-  if (move_some() && first) held_since_ns_ = now_ns;
+  if (move_available() && first) held_since_ns_ = now_ns;
 }
 
-// A grandchild may outlive the child and write on: bounded by what the pipe could hold when the child ended.
-void StderrPump::drain() {
-  for (size_t chunks = kPipeBytes / kChunkBytes + 1; chunks > 0 && move_some(); --chunks) {
-  }
+void StderrPump::drain() { move_available(); }
+
+// The bound keeps a child, or a grandchild that outlives it, from occupying the caller indefinitely.
+bool StderrPump::move_available() {
+  int reads = 0;
+  while (reads < kReadsAtOnce && move_some()) ++reads;
+  return reads > 0;
 }
 
 std::string StderrPump::take_tail() {
@@ -67,16 +70,21 @@ bool StderrPump::move_some() {
     return false;
   }
   const std::string_view bytes(chunk, static_cast<size_t>(n));
-  if (bytes.empty()) {
-    from_.reset();
-    return false;
-  }
+  if (bytes.empty()) from_.reset();
+  if (redactor_.active())
+    pass_on(bytes.empty() ? redactor_.finish() : redactor_.feed(bytes));
+  else
+    pass_on(bytes);
+  return !bytes.empty();
+}
+
+void StderrPump::pass_on(std::string_view bytes) {
+  if (bytes.empty()) return;
   if (to_.empty())
     hold(bytes);
   else if (const Descriptor file = open_to_append(to_); file.valid())
     write_all(file.get(), bytes);
   tail_.append(bytes);
   if (tail_.size() > 2 * tail_bytes_) tail_.erase(0, tail_.size() - tail_bytes_);
-  return true;
 }
 }  // namespace rs::io

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/redact.h"
 #include "io/real/descriptor.h"
 
 namespace rs::io {
@@ -14,22 +16,25 @@ Descriptor open_to_append(const std::string& path);  // Creates the file. Not va
 class StderrPump {
  public:
   // The file `to` is opened for each write, because it may rotate. Empty: our log if it takes this, else our stderr.
-  StderrPump(Descriptor from, std::string to, size_t tail_bytes);
+  StderrPump(Descriptor from, std::string to, size_t tail_bytes, const std::vector<std::string>& secrets = {});
   ~StderrPump();
 
-  void pump(int64_t now_ns);          // one read at most
-  void drain();                       // all that is in the pipe now
+  void pump(int64_t now_ns);          // Moves what is in the pipe now, up to a bound.
+  void drain();                       // The same, after the child has ended.
   std::string take_tail();            // whoever takes it shows it
   void defer() { deferred_ = true; }  // holds up to 1 MiB until the end
 
  private:
-  bool move_some();  // false: nothing there now
+  bool move_available();  // Returns false if there was nothing.
+  bool move_some();       // Likewise, with one read.
+  void pass_on(std::string_view bytes);
   void hold(std::string_view bytes);
   void show(size_t bytes);  // the first of what is held
 
   Descriptor from_;  // closed at its end
   const std::string to_;
   const size_t tail_bytes_;
+  Redactor redactor_;
   std::string tail_;  // up to twice tail_bytes_, so that cutting costs little for each byte
   std::string held_;  // the end of what was said, not shown yet
   bool deferred_ = false;

@@ -48,6 +48,24 @@ TEST_F(StderrPumpTest, DrainTakesAFullPipe) {
   EXPECT_EQ(ScratchFolder::read(log_).size(), 60'004u);
 }
 
+TEST_F(StderrPumpTest, OnePumpEmptiesAFullPipe) {
+  StderrPump p = pump(4);
+  say(std::string(60'000, 'x'));
+  p.pump(0);
+  EXPECT_EQ(ScratchFolder::read(log_).size(), 60'000U);
+}
+
+TEST_F(StderrPumpTest, ASecretReachesNeitherTheLogNorTheTail) {
+  StderrPump p(std::move(pipe_.read), log_, 100, {"hunter2"});
+  say("password hun");
+  p.pump(0);
+  say("ter2, hunt");
+  pipe_.write.reset();
+  p.drain();
+  EXPECT_EQ(p.take_tail(), "password [redacted], hunt");
+  EXPECT_EQ(ScratchFolder::read(log_), "password [redacted], hunt");
+}
+
 TEST_F(StderrPumpTest, KeepsItsTailAfterTheEnd) {
   StderrPump p = pump(100);
   say("bye");

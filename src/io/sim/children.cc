@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/redact.h"
 
 namespace rs::io {
 class SimChild : public Child {
@@ -17,6 +18,7 @@ class SimChild : public Child {
         number_(number),
         program_(std::move(program)),
         stderr_tail_bytes_(spec.stderr_tail_bytes),
+        secrets_(spec.secrets),
         next_ns_(world->clock_->now_ns() + delay(world->faults_.start_ns)) {
     if (spec.stdin_file) read_all(spec.stdin_file);
   }
@@ -30,7 +32,7 @@ class SimChild : public Child {
     return end_;
   }
   void kill() override;
-  std::string stderr_tail() override { return stderr_; }
+  std::string stderr_tail() override { return redact(stderr_, secrets_); }
   uint64_t position() override { return file_bytes_ - std::min<uint64_t>(file_bytes_, stdin_.size()); }
 
  private:
@@ -49,6 +51,7 @@ class SimChild : public Child {
   uint64_t number_;
   Program program_;
   size_t stderr_tail_bytes_;
+  std::vector<std::string> secrets_;
   int64_t next_ns_;  // when it takes its next piece, if it can
   std::string stdin_, stdout_, stderr_;
   uint64_t file_bytes_ = 0;  // of its stdin_file
@@ -178,6 +181,7 @@ StatusOr<std::unique_ptr<Child>> SimChildren::start(ProcessId process, const Chi
   }
   const uint64_t number = ++counts_.started;
   trace_->add("child starts", number, absl::StrJoin(spec.argv, " "));
+  if (!spec.working_directory.empty()) trace_->add("child works in", number, spec.working_directory);
   return std::make_unique<SimChild>(this, process, number, program->second(spec.argv), spec);
 }
 }  // namespace rs::io

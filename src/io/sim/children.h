@@ -6,6 +6,7 @@
 // hangs and never reads or writes again until it is killed; a program can't be started. When its parent dies a child
 // is gone with it (the guardian's promise).
 // stderr is kept for stderr_tail(); ChildSpec::stderr_path is not written. A stdin_file is read from its begin by each.
+// Programs have no files, so ChildSpec::working_directory only appears in the trace.
 #pragma once
 #include <cstdint>
 #include <functional>

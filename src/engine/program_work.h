@@ -1,0 +1,32 @@
+// The work of a DURABLE task that runs a batch program: one process for each epoch (design.md section 5).
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/bisection.h"
+#include "engine/chunk_router.h"
+#include "engine/outage.h"
+#include "engine/stateful_operator.h"
+#include "engine/transport.h"
+
+namespace rs {
+struct ProgramPolicy {
+  bool tries_borders = true;  // See engine/border_check.h.
+  int tries = kProgramTries;  // Of a whole batch.
+  ProgramLimits limits = {};
+  uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
+  ChunkRouter* quarantine = nullptr;   // Takes the lines on which the program fails. Null: they fail the task.
+  uint32_t stage = 1;                  // Its number in the job as that was written.
+  OutagePolicy outage = {};
+};
+// `router` and `inbox` are those of the task.
+ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,
+                             const Inbox* inbox);
+std::unique_ptr<StatefulOperator> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
+                                                    io::Clock* clock, const ProgramPolicy& policy = {});
+
+// For Bisection::LaterLines: some of the lines in `open_epoch`, and of later epochs in `inbox`, which may be null.
+std::string later_lines(std::vector<Chunk> open_epoch, const Inbox* inbox);
+}  // namespace rs
