@@ -95,6 +95,7 @@ Status begin_ledger(const std::string& quarantine, DlqJob job, io::Directory* di
   if (!ledger.ok() || ledger->empty() || job_in(*ledger).id != job.id)
     return write_ledger(quarantine, {job}, directory);
   if (job_in(*ledger) == job) return Ok();
+  if (job_in(*ledger).line != job.line) ledger->emplace_back(job_in(*ledger));  // Earlier rows number its stages.
   ledger->front() = std::move(job);  // The job resumes, so what was decided about its lines stands.
   return write_ledger(quarantine, *ledger, directory);
 }

@@ -130,6 +130,7 @@ class EmbeddedRun {
       if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
       if (!report.ok() || !settled_) return report;
       RS_RETURN_IF_ERROR(change_layout(before, report->tuples_out));
+      RS_RETURN_IF_ERROR(begin_ledgers(false));
     }
     return execute();
   }
@@ -448,7 +449,7 @@ class EmbeddedRun {
   Status begin_ledgers(bool finished) {
     if (quarantines_.empty()) return Ok();
     DlqJob job{.id = record_.job_id,
-               .line = options_.line,
+               .line = next_ ? record_.line : options_.line,
                .folder = options_.working_directory,
                .state = options_.state.value_or("")};
     if (site_.replaces_file()) job.output = site_.job.sink.path;
