@@ -568,7 +568,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs:
     get:
-      summary: List the jobs, oldest first. A job stays in the list for a week after it ends.
+      summary: List the jobs, oldest first. A job stays in the list for a week after it ends, or as long as it can be resumed.
       responses:
         "200":
           description: the list
@@ -583,27 +583,81 @@ paths:
       summary: Submit a job. It keeps running even if the client or this node fails.
       description: >-
         Input files and uploaded programs must already exist in the cluster. A job without a sink gets a new output
-        file, which the response names. If you receive no response, check the list of jobs before you retry.
+        file, which the response names. If you receive no response, send the same body to any node: requests with the
+        same request_id start at most one job. If a job already has the name, the request attaches to it, resumes it or
+        reports that it has finished, and the input need not exist. The body can have up to 1 MiB.
       requestBody:
         required: true
         content: { application/json: { schema: { $ref: "#/components/schemas/JobRequest" } } }
       responses:
+        "200": { description: "the named job already existed; see outcome", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "409": { $ref: "#/components/responses/Problem" }
         "201": { description: "the job was started", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}:
     get:
       summary: Get a job.
       parameters:
-        - { name: job, in: path, required: true, schema: { type: string } }
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
       responses:
         "200": { description: the job, content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+    delete:
+      summary: Remove a job that has ended, and its state. An output that the job named as its sink is kept.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      responses:
+        "200": { description: "the job as it was", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/resume:
+    post:
+      summary: Continue a failed or stopped job exactly where it was.
+      description: A field that is left out keeps the job's current value. A file replaces the one with the same path.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      requestBody:
+        content:
+          application/json:
+            schema:
+              allOf:
+                - $ref: "#/components/schemas/JobSettings"
+                - $ref: "#/components/schemas/JobRecovery"
+      responses:
+        "200": { description: "the job, which runs again", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/update:
+    post:
+      summary: Replace the stages of a job between two epochs, keeping its positions and state.
+      description: >-
+        Each record is handled once, by either the old job or the new one. The source, the sink, and the stages with
+        state and their keys must stay the same. A field that is left out keeps the job's current value. The update
+        has taken effect when the job no longer has the field changing.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              allOf:
+                - $ref: "#/components/schemas/JobPlan"
+                - $ref: "#/components/schemas/JobSettings"
+                - $ref: "#/components/schemas/JobRecovery"
+      responses:
+        "200": { description: "the job, with the list of changes", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/stop:
     post:
-      summary: Stop a job, either immediately or after draining it. Its output is kept.
+      summary: Stop a job, either immediately or after draining it. Its output is kept. A drained job cannot be resumed.
       parameters:
-        - { name: job, in: path, required: true, schema: { type: string } }
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
       requestBody:
         content:
           application/json:
@@ -619,7 +673,7 @@ paths:
     post:
       summary: Change the number of tasks of one or more stages at once. The job drains, then resumes with its state.
       parameters:
-        - { name: job, in: path, required: true, schema: { type: string } }
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
       requestBody:
         required: true
         content:
@@ -760,6 +814,23 @@ components:
       required: [name, id, address, state, ring_id]
       properties: { name: { type: string }, id: { type: string }, address: { type: string }, state: { type: string }, ring_id: { type: string } }
     JobRequest:
+      allOf:
+        - $ref: "#/components/schemas/JobPlan"
+        - $ref: "#/components/schemas/JobSettings"
+        - type: object
+          properties:
+            name: { type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$", description: "usable in place of the id; it must not look like one, or be ls, rm or kill" }
+            request_id: { type: string, pattern: "^[A-Za-z0-9-]{1,64}$", description: "a random string, such as a UUID, that makes the request safe to repeat" }
+            fresh: { type: boolean, default: false, description: "with name: replace the job that has the name, and start over" }
+            overwrite: { type: boolean, default: false, description: "with fresh: replace an output that is not empty" }
+            keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days" }
+            marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
+            dry_run: { type: boolean, default: false, description: "write scaling decisions to the leader's log without applying them" }
+    JobRecovery:
+      type: object
+      properties:
+        skip_missing: { type: boolean, default: false, description: "continue after input that retention has removed" }
+    JobPlan:
       type: object
       required: [text]
       properties:
@@ -768,9 +839,12 @@ components:
         classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
         emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
-        rate: { type: number, minimum: 0, default: 0, description: "maximum tuples per second for the whole job; 0 means unlimited" }
-        marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
-        dry_run: { type: boolean, default: false, description: "write scaling decisions to the leader's log without applying them" }
+        rate:
+          description: "maximum tuples per second for the whole job; 0 means unlimited. In an update, 0 keeps the limit and none removes it"
+          oneOf: [{ type: number, minimum: 0 }, { type: string, enum: [none] }]
+    JobSettings:
+      type: object
+      properties:
         quarantine: { type: boolean, default: false, description: "write bad lines to .jobs/ID/quarantine and continue" }
         max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "maximum line length; 0 means 1 MiB" }
         batch_timeout_ms: { type: integer, minimum: 0, description: "time limit per batch; with 0, a program is killed after 10 minutes without using CPU time" }
@@ -785,11 +859,33 @@ components:
               argv0: { type: string, description: "the program's name as written in the job" }
               file: { type: string, description: "the HyDFS file that contains the program" }
               hash: { type: string, description: "XXH3-64 of its content, hexadecimal" }
+        files:
+          type: array
+          items:
+            type: object
+            required: [path, file, hash]
+            properties:
+              path: { type: string, description: "relative to the directory in which the job's programs run" }
+              file: { type: string, description: "the HyDFS file with the content" }
+              hash: { type: string, description: "XXH3-64 of the content, hexadecimal" }
+              executable: { type: boolean, default: false }
+        requirements: { type: string, description: "the content of a pip requirements file; each node builds a virtual environment from it" }
+        env: { type: object, additionalProperties: { type: string }, writeOnly: true, description: "variables for the job's programs; the values appear in no response or log" }
+        retry_for_ms:
+          description: "how long a failing task is retried; by default without limit in an endless job, and four times in a finite one"
+          oneOf: [{ type: integer, minimum: 0 }, { type: string, enum: [forever] }]
     Job:
       type: object
       required: [job, state, text, delivery, output, output_begin, submitted, seconds, tuples_in, tuples_out, bytes_in, bytes_total, rate, tasks, retries, duplicates_rejected]
       properties:
         job: { type: string, description: "the job's id, such as j12" }
+        name: { type: string }
+        outcome: { type: string, enum: [started, attached, resumed, finished], description: "only in the response to a submission or a resume: what it did" }
+        warnings: { type: array, items: { type: string }, description: "only in the response to a request that changes the job: for example, that an identical job is running" }
+        changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
+        changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
+        partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }
+        resumable_until: { type: string, format: date-time, description: "present if the job has failed or was stopped, and its state is still kept" }
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
         reason: { type: string, description: "what a WAITING job is waiting for, or the error of a FAILED job" }
         text: { type: string, description: "the job as submitted" }

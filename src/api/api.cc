@@ -36,7 +36,8 @@ bool only_reads(const Route& route) {
 
 // Requests that submit work or change the cluster are logged with their caller. Those that carry data are not.
 void audit(const Route& route, const std::string& by, const StatusOr<ApiReply>& reply) {
-  if (route.method == "GET" || route.body_bytes > kMostRequestBytes) return;
+  const bool carries_data = route.body_bytes > kMostRequestBytes && !route.path.starts_with("/api/v1/jobs");
+  if (route.method == "GET" || carries_data) return;
   log_event(LogLevel::kInfo, "request",
             {{"method", route.method},
              {"path", route.path},

@@ -1,8 +1,7 @@
-#include <charconv>
-#include <cmath>
 #include <functional>
 
 #include "api/handlers.h"
+#include "api/job_request.h"
 #include "api/json.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -32,6 +31,10 @@ Json json_of(const JobInfo& job) {
   json["endless"] = job.endless;
   if (job.endless && job.ended_wall_ns == 0) json["lag_bytes"] = job.lag_bytes;
   if (job.expiring_bytes > 0) json["expiring_bytes"] = job.expiring_bytes;
+  if (!job.name.empty()) json["name"] = job.name;
+  json["partial"] = job.partial;
+  if (job.resumable_until_wall_ns != 0) json["resumable_until"] = time_text(job.resumable_until_wall_ns);
+  if (job.changing) json["changing"] = true;
   return json;
 }
 
@@ -88,10 +91,19 @@ StatusOr<ApiReply> begin(const NodeService& node, const JobOrder& order, const J
   return reply;
 }
 
+// The job, with what the request did to it.
+Json outcome_json(const JobAnswer& answer) {
+  RS_CHECK(!answer.jobs.empty(), "the request concerns a job");
+  Json json = json_of(answer.jobs[0]);
+  if (!answer.outcome.empty()) json["outcome"] = answer.outcome;
+  if (!answer.warnings.empty()) json["warnings"] = answer.warnings;
+  return json;
+}
+
 StatusOr<ApiReply> one_job(const JobAnswer& answer) {
   if (answer.jobs.empty())  // who was asked has not heard of it yet, or not any more
     return make_error(ErrorId::kNoJob, "unknown job", {{"next", "rainstorm jobs"}});
-  return json_reply(json_of(answer.jobs[0]));
+  return json_reply(outcome_json(answer));
 }
 
 Json with_meta_warning(Json answer, const MetaWhere& meta) {
@@ -102,87 +114,10 @@ Json with_meta_warning(Json answer, const MetaWhere& meta) {
   return answer;
 }
 
-StatusOr<ApiReply> new_job(const JobAnswer& answer, const MetaWhere& meta) {
-  constexpr int kCreated = 201;
-  RS_CHECK(answer.jobs.size() == 1, "a submission makes one job");
-  ApiReply reply = json_reply(with_meta_warning(json_of(answer.jobs[0]), meta));
-  reply.status = kCreated;
-  return reply;
-}
-
-StatusOr<std::string> read_text(const Json& object, std::string_view name) {
-  const auto found = object.find(name);
-  if (found == object.end() || !found->is_string() || found->get_ref<const std::string&>().empty())
-    return bad_field(name, "a string");
-  return found->get<std::string>();
-}
-
-StatusOr<bool> read_boolean(const Json& object, std::string_view name, bool usual) {
-  const auto found = object.find(name);
-  if (found == object.end()) return usual;
-  if (!found->is_boolean()) return bad_field(name, "true or false");
-  return found->get<bool>();
-}
-
-StatusOr<std::vector<JobProgram>> read_programs(const Json& body) {
-  std::vector<JobProgram> programs;
-  const auto given = body.find("programs");
-  if (given == body.end()) return programs;
-  if (!given->is_array()) return bad_field("programs", "a list of objects");
-  for (const Json& each : *given) {
-    if (!each.is_object()) return bad_field("programs", "a list of objects");
-    const auto argv0 = read_text(each, "argv0"), file = read_text(each, "file"), hash = read_text(each, "hash");
-    for (const auto* field : {&argv0, &file, &hash})
-      if (!field->ok()) return field->status();
-    JobProgram program{*argv0, *file};
-    const char* const end = hash->data() + hash->size();
-    const auto read = std::from_chars(hash->data(), end, program.hash, 16);
-    if (read.ec != std::errc() || read.ptr != end) return bad_field("hash", "up to 16 hexadecimal digits");
-    programs.push_back(std::move(program));
-  }
-  return programs;
-}
-
-StatusOr<JobRequest> read_job(const Json& body) {
-  const auto text = read_text(body, "text");
-  if (!text.ok()) return text.status();
-  JobRequest job{.text = *text};
-  if (body.contains("typed")) {
-    const auto typed = read_text(body, "typed");
-    if (!typed.ok()) return typed.status();
-    job.typed = *typed;
-  }
-  for (const auto& [name, value] : {std::pair("classic", &job.classic), std::pair("exactly_once", &job.exactly_once),
-                                    std::pair("emit_changes", &job.emit_changes), std::pair("dry_run", &job.dry_run),
-                                    std::pair("quarantine", &job.quarantine)}) {
-    const auto given = read_boolean(body, name, *value);
-    if (!given.ok()) return given.status();
-    *value = *given;
-  }
-  for (const auto& [name, value] :
-       {std::pair("max_line_bytes", &job.max_line_bytes), std::pair("batch_timeout_ms", &job.batch_timeout_ms),
-        std::pair("program_memory_bytes", &job.program_memory_bytes),
-        std::pair("program_processes", &job.program_processes)}) {
-    if (body.contains(name) && !body[name].is_number_unsigned())
-      return bad_field(name, "a non-negative integer (0 for the default)");
-    *value = body.value(name, uint64_t{0});
-  }
-  if (const auto rate = body.find("rate"); rate != body.end()) {
-    if (!rate->is_number() || !(rate->get<double>() >= 0) || !std::isfinite(rate->get<double>()))
-      return bad_field("rate", "tuples per second (0 for no limit)");
-    job.rate = rate->get<double>();
-  }
-  if (const auto marks = body.find("marks"); marks != body.end()) {
-    const bool two =
-        marks->is_array() && marks->size() == 2 && (*marks)[0].is_number_unsigned() && (*marks)[1].is_number_unsigned();
-    if (two) job.marks.emplace((*marks)[0].get<uint64_t>(), (*marks)[1].get<uint64_t>());
-    if (!two || job.marks->second == 0 || job.marks->first > job.marks->second)
-      return bad_field("marks", "[LOW, HIGH] in tuples per second, with LOW <= HIGH and HIGH > 0");
-  }
-  auto programs = read_programs(body);
-  if (!programs.ok()) return programs.status();
-  job.programs = *std::move(programs);
-  return job;
+StatusOr<ApiReply> submitted_job(const JobAnswer& answer, const MetaWhere& meta) {
+  constexpr int kOk = 200, kCreated = 201;
+  const bool created = answer.outcome.empty() || answer.outcome == "started";
+  return json_reply(with_meta_warning(outcome_json(answer), meta), created ? kCreated : kOk);
 }
 }  // namespace
 
@@ -195,14 +130,28 @@ StatusOr<ApiReply> get_jobs(const ApiRequest&, const NodeService& node) {
 }
 
 StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) {
-  const auto body = read_object(
-      request.http, {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "marks", "dry_run", "programs",
-                     "quarantine", "max_line_bytes", "batch_timeout_ms", "program_memory_bytes", "program_processes"});
-  if (!body.ok()) return body.status();
-  auto job = read_job(*body);
-  if (!job.ok()) return job.status();
-  return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = *std::move(job)},
-               [meta = node.status.status().meta](const JobAnswer& answer) { return new_job(answer, meta); });
+  RS_ASSIGN_OR_RETURN(job, read_job_request(request.http, JobOrder::Kind::kSubmit));
+  return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = std::move(job)},
+               [meta = node.status.status().meta](const JobAnswer& answer) { return submitted_job(answer, meta); });
+}
+
+StatusOr<ApiReply> post_resume(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(job, read_job_request(request.http, JobOrder::Kind::kResume));
+  return begin(node, {.kind = JobOrder::Kind::kResume, .request = std::move(job), .job = request.words.at(0)}, one_job);
+}
+
+StatusOr<ApiReply> post_update(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(job, read_job_request(request.http, JobOrder::Kind::kUpdate));
+  return begin(node, {.kind = JobOrder::Kind::kUpdate, .request = std::move(job), .job = request.words.at(0)},
+               [](const JobAnswer& answer) -> StatusOr<ApiReply> {
+                 Json json = outcome_json(answer);
+                 json["changes"] = answer.changes;
+                 return json_reply(json);
+               });
+}
+
+StatusOr<ApiReply> delete_job(const ApiRequest& request, const NodeService& node) {
+  return begin(node, {.kind = JobOrder::Kind::kRemove, .job = request.words.at(0)}, one_job);
 }
 
 StatusOr<ApiReply> get_job(const ApiRequest& request, const NodeService& node) {

@@ -19,8 +19,8 @@ struct JobProgram {   // an executable that the submitter has stored in HyDFS
   uint64_t hash = 0;  // XXH3 of its content
 };
 
-struct JobFile {     // A file that the submitter has stored in HyDFS for the job's programs.
-  std::string path;  // Relative to the directory in which the programs run.
+struct UploadedFile {  // A file that the submitter has stored in HyDFS for the job's programs.
+  std::string path;    // Relative to the directory in which the programs run.
   std::string file;
   uint64_t hash = 0;  // XXH3 of its content
   bool executable = false;
@@ -36,7 +36,7 @@ struct JobRequest {
                          // running values, all last tasks append to the one output
   bool exactly_once = true;  // false: at least once
   bool emit_changes = false;
-  double rate = 0;  // tuples/s of the whole job; 0: as fast as possible
+  double rate = 0;  // tuples/s of the whole job; 0: as fast as possible. In an update, -1 removes the limit.
   // Between how many tuples/s the job keeps each task of the stages that it may change, by their number of tasks: those
   // with a range, and all of the classic command. nullopt: it looks how busy they are, where there is a range.
   std::optional<std::pair<uint64_t, uint64_t>> marks;
@@ -44,7 +44,7 @@ struct JobRequest {
   std::vector<JobProgram> programs;
   bool quarantine = false;  // Bad lines are kept aside, and the job goes on.
   uint64_t max_line_bytes = 0, batch_timeout_ms = 0, program_memory_bytes = 0, program_processes = 0;  // 0: the default
-  std::vector<JobFile> files;
+  std::vector<UploadedFile> files;
   std::string requirements;                              // The content of a pip requirements file.
   std::vector<std::pair<std::string, std::string>> env;  // The values are secrets: they are never shown or logged.
   std::string name;                                      // Empty: the job has only an id.
@@ -106,8 +106,8 @@ struct JobOrder {
     kRescale,  // `job`: its stages get `sizes`, at once; the answer is the job, which drains first. kNoJob, kJobEnded,
                // kBadParallel
     kKill,     // SIGKILL to the process `pid` on `node`, which must be a task: kNoTask. The answer is what ran in it
-    kDrain,  // `node` gives its tasks away and gets no others; without `drain` that ends. The answer is the tasks that
-             // it still has. kNoNode, kCannotDrain
+    kDrain,   // `node` gives its tasks away and gets no others; without `drain` that ends. The answer is the tasks that
+              // it still has. kNoNode, kCannotDrain
     kResume,  // Continues the failed or stopped `job` with the files and options of `request`. kNoJob, kNotResumable
     kUpdate,  // Replaces the plan of `job` with `request` between two epochs. kNoJob, kJobEnded, kUpdateRefused
     kRemove,  // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning

@@ -64,6 +64,73 @@ TEST_F(JobsTest, WhatCannotBeReadReachesNoNode) {
   EXPECT_TRUE(jobs.orders.empty());
 }
 
+TEST_F(JobsTest, ANamedSubmissionReportsWhatItDid) {
+  jobs.warnings = {"j7 is the same job"};
+  const std::string body = R"({"text":"hydfs:a","name":"nightly","request_id":"0a-1","keep_state_ms":5000,
+      "retry_for_ms":"forever","requirements":"numpy\n","env":{"TOKEN":"made-up-value"},
+      "files":[{"path":"lib/a.py","file":".jobs/programs/ff","hash":"ff","executable":true}]})";
+  const io::HttpAnswer first = call("POST", "/api/v1/jobs", body), second = call("POST", "/api/v1/jobs", body);
+  EXPECT_EQ(first.status, 201) << first.body;
+  EXPECT_EQ(Json::parse(first.body)["outcome"], "started");
+  EXPECT_EQ(Json::parse(first.body)["warnings"][0], "j7 is the same job");
+  EXPECT_EQ(first.body.find("made-up-value"), std::string::npos);
+  EXPECT_EQ(second.status, 200) << second.body;
+  EXPECT_EQ(Json::parse(second.body)["outcome"], "attached");
+  const JobRequest request = jobs.orders.at(0).request;
+  EXPECT_EQ(request.name + " " + request.request_id + " " + request.requirements, "nightly 0a-1 numpy\n");
+  EXPECT_EQ(request.keep_state_ms, 5000u);
+  EXPECT_EQ(request.retry_for_ms, kRetryWithoutLimit);
+  EXPECT_EQ(request.env, (std::vector<std::pair<std::string, std::string>>{{"TOKEN", "made-up-value"}}));
+  ASSERT_EQ(request.files.size(), 1u);
+  EXPECT_TRUE(request.files[0].path == "lib/a.py" && request.files[0].hash == 0xff && request.files[0].executable);
+  EXPECT_EQ(Json::parse(call("GET", "/api/v1/jobs/nightly").body)["name"], "nightly");
+}
+
+TEST_F(JobsTest, InvalidOptionsAreRefusedWithoutRepeatingSecrets) {
+  for (const char* fields :
+       {R"("env":["A=secret"])", R"("env":{"A=secret":""})", R"("env":{"A":["secret"]})", R"("env":{"1A":"secret"})",
+        R"("env":{"A":"secret\u0000"})", R"("files":[{"path":"a"}])", R"("files":7)", R"("retry_for_ms":-1)",
+        R"("retry_for_ms":"1m")", R"("retry_for_ms":999999999999999)", R"("keep_state_ms":999999999999999)",
+        R"("request_id":"a/b")", R"("fresh":true)", R"("name":"a","overwrite":true)", R"("skip_missing":true)"}) {
+    const io::HttpAnswer answer = call("POST", "/api/v1/jobs", std::string(R"({"text":"x",)") + fields + "}");
+    EXPECT_EQ(error(answer), ErrorId::kApiRequest) << fields;
+    EXPECT_EQ(answer.body.find("secret"), std::string::npos) << answer.body;
+  }
+  for (const std::string& name : std::vector<std::string>{"j12", "rm", "-a", "a/b", "a b", std::string(65, 'a')})
+    EXPECT_EQ(error(call("POST", "/api/v1/jobs", R"({"text":"x","name":")" + name + "\"}")), ErrorId::kBadValue);
+  EXPECT_EQ(error(call("POST", "/api/v1/jobs/j1/resume", R"({"text":"x"})")), ErrorId::kApiRequest);
+  EXPECT_EQ(error(call("POST", "/api/v1/jobs/j1/update", R"({"text":"x","name":"a"})")), ErrorId::kApiRequest);
+  EXPECT_EQ(error(call("POST", "/api/v1/jobs/j1/update", "{}")), ErrorId::kApiRequest);
+  EXPECT_TRUE(jobs.orders.empty());
+}
+
+TEST_F(JobsTest, AJobIsResumedUpdatedAndRemoved) {
+  jobs.add({.text = "hydfs:a", .name = "nightly"}).resumable_until_wall_ns = 1'700'000'000'000'000'000;
+  EXPECT_EQ(Json::parse(call("GET", "/api/v1/jobs/j1").body)["resumable_until"], "2023-11-14T22:13:20.000Z");
+  const Json resumed =
+      Json::parse(call("POST", "/api/v1/jobs/nightly/resume", R"({"skip_missing":true,"retry_for_ms":0})").body);
+  EXPECT_FALSE(resumed.contains("resumable_until"));
+  EXPECT_TRUE(jobs.orders.back().request.skip_missing);
+  EXPECT_EQ(jobs.orders.back().request.retry_for_ms, uint64_t{0});
+  EXPECT_EQ(error(call("POST", "/api/v1/jobs/nightly/resume")), ErrorId::kNotResumable);
+  jobs.changes = {"adds grep x"};
+  const Json updated = Json::parse(call("POST", "/api/v1/jobs/j1/update", R"({"text":"hydfs:a | grep x"})").body);
+  EXPECT_EQ(updated["changes"][0], "adds grep x");
+  EXPECT_EQ(updated["changing"], true);
+  EXPECT_EQ(error(call("DELETE", "/api/v1/jobs/j1")), ErrorId::kJobRunning);
+  call("POST", "/api/v1/jobs/j1/stop");
+  EXPECT_EQ(Json::parse(call("DELETE", "/api/v1/jobs/nightly").body)["job"], "j1");
+  EXPECT_TRUE(jobs.jobs.empty());
+}
+
+TEST_F(JobsTest, ARequestCanListThousandsOfFiles) {
+  Json body = {{"text", "hydfs:a"}};
+  for (int i = 0; i < 5000; ++i)
+    body["files"].push_back({{"path", "lib/" + std::to_string(i)}, {"file", ".jobs/programs/ff"}, {"hash", "ff"}});
+  EXPECT_EQ(call("POST", "/api/v1/jobs", body.dump()).status, 201);
+  EXPECT_EQ(jobs.orders.at(0).request.files.size(), 5000u);
+}
+
 TEST_F(JobsTest, JobsAreListedShownAndStopped) {
   jobs.add({.text = "hydfs:a"});
   JobInfo& second = jobs.add({.text = "hydfs:b"});

@@ -115,6 +115,20 @@ StatusOr<Json> read_object(const io::HttpRequest& request, const std::vector<std
   return body;
 }
 
+StatusOr<std::string> read_text(const Json& object, std::string_view name) {
+  const auto found = object.find(name);
+  if (found == object.end() || !found->is_string() || found->get_ref<const std::string&>().empty())
+    return bad_field(name, "a string");
+  return found->get<std::string>();
+}
+
+StatusOr<bool> read_boolean(const Json& object, std::string_view name, bool usual) {
+  const auto found = object.find(name);
+  if (found == object.end()) return usual;
+  if (!found->is_boolean()) return bad_field(name, "true or false");
+  return found->get<bool>();
+}
+
 Status bad_field(std::string_view name, std::string_view wanted) {
   return bad_request("invalid " + std::string(name) + ": expected " + std::string(wanted));
 }

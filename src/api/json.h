@@ -22,6 +22,8 @@ StatusOr<FileService*> files_of(const NodeService& node);         // kNotYet: it
 StatusOr<storage::Service*> storage_of(const NodeService& node);  // kNotYet: it has none
 StatusOr<StreamService*> streams_of(const NodeService& node);     // the same
 StatusOr<uint64_t> read_number(std::string_view name, std::string_view text);
-StatusOr<bool> read_flag(std::string_view name, const std::string* text);  // nullptr: not given, false. Empty: true
-Status bad_field(std::string_view name, std::string_view wanted);          // "invalid pid: expected a process ID"
+StatusOr<bool> read_flag(std::string_view name, const std::string* text);    // nullptr: not given, false. Empty: true
+StatusOr<std::string> read_text(const Json& object, std::string_view name);  // The string is required and not empty.
+StatusOr<bool> read_boolean(const Json& object, std::string_view name, bool usual);
+Status bad_field(std::string_view name, std::string_view wanted);  // "invalid pid: expected a process ID"
 }  // namespace rs

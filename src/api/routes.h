@@ -62,6 +62,7 @@ struct ApiRequest {
 enum class Access { kAnybody, kUser };  // kUser: of the token, or of the Unix socket
 
 inline constexpr size_t kMostRequestBytes = 64 << 10;  // of a body
+inline constexpr size_t kJobRequestBytes = 1 << 20;    // A job's request lists its files and variables.
 inline constexpr size_t kStorageRequestBytes = storage::kMaxTextBytes + (8 << 10);
 
 struct Route {

@@ -415,9 +415,10 @@ TEST(Cli, DashHStaysAnOptionOfGrepAndMayBeAValue) {
 TEST(Cli, HelpNamesEachRunOption) {
   Shell shell;
   shell({"help", "run"});
-  for (const char* option : {"--state", "--fresh", "--overwrite", "--plan", "--rate", "--emit", "--stdin=resend",
-                             "--no-chain", "--at-least-once", "--on-error", "--grace", "--memory", "--temp-dir",
-                             "--save", "--profile", "--quiet", "--json"})
+  for (const char* option :
+       {"--state",    "--fresh",         "--overwrite", "--plan",   "--rate",      "--emit",        "--stdin=resend",
+        "--no-chain", "--at-least-once", "--on-error",  "--grace",  "--memory",    "--temp-dir",    "--save",
+        "--profile",  "--quiet",         "--json",      "--update", "--retry-for", "--skip-missing"})
     EXPECT_NE(shell.out.find(option), std::string::npos) << option;
 }
 

@@ -66,7 +66,9 @@ if [[ $funcstack[1] == _rainstorm ]]; then _rainstorm "$@"; else compdef _rainst
 )";
 
 // After these commands a quoted word is a job, which begins with its source.
-bool starts_job(const CommandNode& node) { return node.words == "run" || node.words == "submit"; }
+bool starts_job(const CommandNode& node) {
+  return node.words == "run" || node.words == "submit" || node.words == "update";
+}
 
 // bash and zsh agree on `case`.
 std::string cases() {

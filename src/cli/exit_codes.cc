@@ -14,7 +14,7 @@ constexpr ExitRow kRows[] = {
     {Exit::kTimedOut, "timed out"},
     {Exit::kCheckFailed, "a check failed"},
     {Exit::kQuarantined, "finished, but some lines were quarantined"},
-    {Exit::kPartial, "partial result: some nodes did not respond"},
+    {Exit::kPartial, "partial result: some nodes did not respond, or a job was drained early"},
     {Exit::kDaemonData, "node run: the node's identity is damaged"},
     {Exit::kDaemonUnavailable, "node run: could not listen on the address"},
     {Exit::kDaemonFolder, "node run: the directory cannot be used"},

@@ -15,6 +15,7 @@
 #include "cli/exit_codes.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_job_pages.h"
+#include "cli/help_lifecycle_pages.h"
 #include "cli/help_machine_pages.h"
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
@@ -30,10 +31,11 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,        kSubmitPage,  kJobsPage,  kDlqPage,    kPipelinePage, kConnectorsPage, kVerbsPage,    kTablesPage,
-    kJobFilePage,    kStatePage,   kSparkPage, kNodePage,   kNodeRunPage,  kNodeConfigPage, kMachinesPage, kStatusPage,
-    kConfigPage,     kLogsPage,    kGrepPage,  kFsPage,     kStreamPage,   kShellPage,      kDevPage,      kExplainPage,
-    kCompletionPage, kVersionPage, kExitPage,  kErrorsPage, kSchemaPage,   kManPage};
+    kRunPage,        kSubmitPage,     kJobsPage,    kResumePage,     kUpdatePage,   kWaitPage,    kDlqPage,
+    kPipelinePage,   kConnectorsPage, kVerbsPage,   kOperatorsPage,  kTablesPage,   kJobFilePage, kStatePage,
+    kSparkPage,      kNodePage,       kNodeRunPage, kNodeConfigPage, kMachinesPage, kStatusPage,  kConfigPage,
+    kLogsPage,       kGrepPage,       kFsPage,      kStreamPage,     kShellPage,    kDevPage,     kExplainPage,
+    kCompletionPage, kVersionPage,    kExitPage,    kErrorsPage,     kSchemaPage,   kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -119,6 +121,7 @@ std::vector<std::string_view> help_topics() {
 StatusOr<std::string> help_page(std::string_view topic) {
   if (topic.empty() || topic == "help") return overview();
   if (topic == "export") topic = kSparkPage.topic;
+  if (topic == "operator") topic = kOperatorsPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

@@ -185,10 +185,10 @@ POSIX shell. With -c or piped input, there is no prompt, and the exit code is
 that of the last command.
 
 In a terminal, the arrow keys and Emacs keys edit the line (see editrc(5)). Tab
-completes commands, options, nodes and files. Up and Ctrl-R recall the last
-1,000 lines, which are kept in $XDG_STATE_HOME/rainstorm-history (by default
-under ~/.local/state). Ctrl-C clears the line or interrupts the command, and
-Ctrl-D exits.
+completes commands, options, nodes, jobs and files. Up and Ctrl-R recall the
+last 1,000 lines, which are kept in $XDG_STATE_HOME/rainstorm-history (by
+default under ~/.local/state). Ctrl-C clears the line or interrupts the command,
+and Ctrl-D exits.
 
   rainstorm shell -c 'switch gossip nosuspect'
   rainstorm shell -c 'RainStorm 2 3 grep Sign count csv:7 in out true false 100'

@@ -5,6 +5,7 @@
 namespace rs {
 inline constexpr HelpPage kSubmitPage = {"submit", "run a job on a cluster",
                                          R"(rainstorm submit [OPTIONS] 'SOURCE | STAGE | ... > SINK'
+rainstorm submit [OPTIONS] job.yaml    (see rainstorm help job-file)
 
 Runs a job on the nodes of a cluster, with the same syntax as `run` (rainstorm
 help pipeline). The job outlives this command and any single node: failed tasks
@@ -13,20 +14,38 @@ are replaced, and each input line affects the output exactly once.
   source  stream:NAME, hydfs:NAME, tail:hydfs:NAME (rainstorm help connectors)
           file: dir: stdin:  local input, which is uploaded first
   stage   a verb or a program. A local program such as ./tokenize.py is
-          uploaded; a name such as awk is looked up in PATH on the nodes.
-          Files named in a program's arguments are not uploaded, so write
-          ./fee.py rather than python3 fee.py.
-          Programs run once per batch and must process lines independently
+          uploaded, and so are scripts in its arguments (python3 x.py, awk -f)
+          and their sibling modules. An interpreter or a name such as awk must
+          exist on the nodes. Programs run once per batch and must process
+          lines independently, except operators (rainstorm help operators)
           4x count       four tasks
           2-16x count    two to sixteen tasks, depending on the load
-  sink    stream:NAME or hydfs:NAME. The job appends to it, so submitting a job
-          twice writes its output twice. Without a sink, the output goes to a
-          new HyDFS file and is printed here
+  sink    stream:NAME or hydfs:NAME. The job appends to it, so submitting an
+          unnamed job twice writes its output twice. Without a sink, the output
+          goes to a new HyDFS file and is printed here
 
 The command prints the output as it is committed and exits when the job ends,
 with code 3 if the job failed. Ctrl-C detaches and leaves the job running.
 
+With --name, the command is safe to repeat: it attaches to the job if that is
+running, resumes it if it has failed or was stopped, and only reports it if it
+has finished. The name works wherever an id does.
+
+  --name NAME            name the job (default: the name in its job file)
+  --fresh                replace the ended job of that name, and start over
+  --overwrite            with --fresh, replace an output that is not empty
   --detach               print the job's id and exit
+  --file PATH            also send this file or directory; can be repeated, up
+                         to 1,000 files and 256 MiB in all
+  --env NAME             pass this variable to the programs; can be repeated.
+                         Its value appears in no listing, log or API response
+  --requirements FILE    run Python in a virtual environment with these packages
+  --retry-for TIME|forever
+                         how long to retry a failing task, with back-off, while
+                         the job shows WAITING (default: four attempts, or
+                         forever if the source is endless)
+  --keep-state TIME      how long the job can be resumed after it has failed or
+                         was stopped (default: 7d; see rainstorm help resume)
   --rate N/s             read at most N tuples per second: 10/s, 100k/s, 1M/s
   --autoscale LOW-HIGH   scale the stages that have a range of tasks so that
                          each task receives LOW to HIGH tuples per second
@@ -47,7 +66,7 @@ with code 3 if the job failed. Ctrl-C detaches and leaves the job running.
 
   rainstorm submit 'file:wiki.txt | grep science | words | count' > counts.tsv
   rainstorm submit 'hydfs:logs/ | 4x grep " 500 " | by 7 | count > hydfs:errors'
-  JOB=$(rainstorm submit --detach 'hydfs:logs/ | words | count > hydfs:words')
+  rainstorm submit --name words 'hydfs:logs/ | words | count > hydfs:words'
 )"};
 
 inline constexpr HelpPage kDlqPage = {"dlq", "inspect and replay quarantined lines; limits for programs",
@@ -56,7 +75,7 @@ rainstorm dlq show JOB [ID ...]         show lines with their origin and error
 rainstorm dlq replay JOB [ID ...]       run lines through the fixed program
 rainstorm dlq drop JOB ID ...|--all     mark lines as dropped
 
-JOB is a job id on a cluster (j12), or the quarantine file or state of a `run`.
+JOB is a cluster job's id or name, or the quarantine file or state of a `run`.
 
 With --on-error quarantine, a job sets each bad line aside exactly once,
 continues, and exits with code 10. A line is bad if a verb rejects it, if it is
@@ -71,6 +90,8 @@ replayed.
 
   --print             replay: write the result to standard output instead
   --through 'STAGES'  replay: use these stages, and print the result
+  --file PATH, --env NAME, --requirements FILE
+                      replay on a cluster: as for submit
   --raw               show: print only the lines, byte for byte
 
 run, submit and replay accept limits for each run of a program, including its
@@ -89,12 +110,15 @@ The kernel enforces the last two if RAINSTORM_CGROUP names a cgroup to use.
   rainstorm dlq replay j12
 )"};
 
-inline constexpr HelpPage kJobsPage = {
-    "jobs", "list, monitor, rescale and stop jobs on a cluster",
-    R"(rainstorm jobs                     list running jobs and those of the last week
+inline constexpr HelpPage kJobsPage = {"jobs", "list, monitor, rescale, stop and remove jobs on a cluster",
+                                       R"(rainstorm jobs                     list running, resumable and recent jobs
+rainstorm jobs ls                  the same
 rainstorm jobs JOB                 show a job's state, progress and output
-rainstorm stop JOB                 stop it now; its output so far stays valid
-rainstorm stop JOB --drain         stop reading, and finish what was read
+rainstorm jobs rm JOB ...          remove an ended job and its state, and free
+                                   its name; the sink that it wrote is kept
+rainstorm stop JOB                 stop it now; it can be resumed
+rainstorm stop JOB --drain         stop reading, and finish what was read. This
+                                   is final, and a finite result is partial
 rainstorm rescale JOB STAGE TASKS  change the number of tasks of a stage,
                                    keeping its state. `tasks` shows the stage
                                    numbers. Add pairs to change several stages
@@ -105,7 +129,7 @@ rainstorm events JOB --plot F.svg  plot the rate, thresholds and number of tasks
 rainstorm tasks [JOB]              list tasks: node, pid, log, incarnation, rate
 rainstorm tasks kill NODE PID      kill a task's process to simulate a crash;
                                    the task is replaced
-rainstorm top                      show live rates and bottlenecks; q quits
+rainstorm top [JOB]                show live rates and bottlenecks; q quits
 rainstorm logs JOB [-f]            print the task and leader logs in time order
 
   -n, --lines N   logs, events: start with the last N lines (default: 1,000)
@@ -114,7 +138,8 @@ rainstorm logs JOB [-f]            print the task and leader logs in time order
                   the cluster and node to use
   --json          print JSON, one object per line
 
-A WAITING job reports what it is waiting for, and resumes automatically.
+JOB is an id or a name. See also rainstorm help resume, update and wait.
+A WAITING job reports what it is waiting for, and continues automatically.
 INCARNATION identifies one start of a task; it is not a count of restarts.
 
 top shows the jobs, their stages (stage 0 is the source), and the tasks of an

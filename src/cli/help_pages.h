@@ -18,9 +18,9 @@ inline constexpr std::string_view kShortHelp =
 
 Kill the second job and run it again: it resumes where it stopped.
 
-Commands: run, check, state, submit, jobs, stop, rescale, events, tasks, top,
-          node, dev, fs, status, config, logs, grep, shell, explain, help,
-          stream, dlq, token, key, export, completion, version.
+Commands: run, check, state, submit, jobs, wait, stop, resume, update, rescale,
+          events, tasks, top, node, dev, fs, status, config, logs, grep, shell,
+          stream, dlq, token, key, export, explain, help, completion, version.
 More: rainstorm help
 )";
 
@@ -36,6 +36,9 @@ failure, the same command resumes where the job stopped.
                     contains a slash (see rainstorm help state)
   --fresh           discard the state and its local output, and start over;
                     output already written to a cluster stays there
+  --update          change the filters, programs or limits of the state's job,
+                    keeping its positions and state (see rainstorm help update)
+  --skip-missing    continue after input that retention has removed
   --overwrite       let a new state, or --save, replace an existing file
   -n, --plan        print the plan without running the job
   --rate N/s        read at most N tuples per second: 10/s, 100k/s, 1M/s
@@ -47,6 +50,9 @@ failure, the same command resumes where the job stopped.
                     on a bad line, fail (the default), or save the line in FILE
                     (default: OUTPUT.quarantine) and continue. Fixed at the
                     first run of a state (see rainstorm help dlq)
+  --retry-for TIME|forever
+                    how long to retry a failing program, with back-off (default:
+                    four attempts, or forever if the source is endless)
   --batch-timeout TIME, --program-memory SIZE, --program-processes N
                     limits for programs (see rainstorm help dlq)
   --max-line SIZE   maximum line length (default: 1MiB; at most 16MiB)
@@ -81,6 +87,8 @@ inline constexpr HelpPage kPipelinePage = {"pipeline", "the syntax of a job",
   stage   a verb (rainstorm help verbs) or any program with its arguments
           4x STAGE    run the stage as four tasks
           exec NAME   run the program NAME even if a verb has that name
+          operator PROGRAM ARG...
+                      a long-lived program with state (rainstorm help operators)
   sink    file:PATH, csv:PATH, stream:NAME or hydfs:NAME
           stdout:     the default; can be written as -
 
@@ -126,13 +134,14 @@ inline constexpr HelpPage kJobFilePage = {"job-file", "save a job as a YAML file
                                           R"(rainstorm run --save job.yaml 'JOB'  write a job file
 rainstorm check job.yaml             report all errors, with line and column
 rainstorm run job.yaml               run it; the command line overrides options
+rainstorm submit job.yaml            run it on a cluster, under its name
 
   apiVersion: rainstorm/v1
   name: errors-by-path             # optional
   source: { file: "logs/*.log" }   # any connector, csv or json; default: stdin
   stages:
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
-      parallel: 4
+      parallel: 4                  # protocol: frames marks an operator
     - by: csv:7
       aggregate: count             # or [sum, csv:5]
   sink: { file: errors.tsv }       # default: standard output
@@ -141,10 +150,10 @@ rainstorm run job.yaml               run it; the command line overrides options
 Paths are relative to the working directory, not to the job file. Settings go
 next to their connector: { stream: web, from: latest }. The options are state,
 rate, emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
-at-least-once, batch-timeout, program-memory and program-processes.
+at-least-once, retry-for, batch-timeout, program-memory and program-processes.
+`submit` ignores state, stdin, grace, memory, temp-dir and no-chain.
 
-`rainstorm help schema` prints a JSON Schema for editors. `submit` does not
-accept job files.
+`rainstorm help schema` prints a JSON Schema for editors.
 )"};
 
 // help.cc fills in $VERBS and $RESERVED from the registry of operators.
@@ -199,7 +208,8 @@ rainstorm state rm NAME      remove a state, but not the job's output
 committed. After a crash, the same command resumes the job; once the job has
 finished, the command reports that and does nothing. A state belongs to one job:
 a job with different sources, stages or sink is rejected, and the error shows
-the difference. Named states are kept in $XDG_STATE_HOME/rainstorm (default:
+the difference; --update accepts changes that keep the state meaningful. Named
+states are kept in $XDG_STATE_HOME/rainstorm (default:
 ~/.local/state/rainstorm). A name that contains a slash is a directory path.
 
 With a state, the output file grows under its final name while the job runs. It
@@ -225,8 +235,8 @@ only grow: a rotation stops the job. With --state X, the checkpoint is kept in
 the directory X.spark.
 
 Not supported: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
---profile and limits for programs. --state and --emit changes need tail:. See
-docs/using/spark.md for the full list.
+--profile, --update, --retry-for, operators and limits for programs. --state and
+--emit changes need tail:. See docs/using/spark.md for the full list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'

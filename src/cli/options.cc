@@ -18,6 +18,7 @@
 #include "plan/job_file.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
+#include "plan/recognize_operators.h"
 
 namespace rs {
 namespace {
@@ -30,7 +31,7 @@ struct Raw : FailureOptions {
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
   std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile, engine;
   std::string config_file, folder, meta, run_cluster, run_node;
-  bool detach = false;
+  bool detach = false, update = false, skip_missing = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
 };
 
@@ -38,8 +39,9 @@ constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     
                                                         "status", "config",     "logs",    "grep",   "shell", "fs",
                                                         "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 11> kJobCommands = {"dlq",   "submit", "jobs",  "stop", "rescale", "events",
-                                                           "tasks", "top",    "token", "key",  "stream"};
+constexpr std::array<std::string_view, 14> kJobCommands = {"dlq",    "submit", "jobs",   "stop",  "rescale",
+                                                           "events", "tasks",  "top",    "token", "key",
+                                                           "stream", "resume", "update", "wait"};
 constexpr std::array<std::string_view, 6> kLaterCommands = {"test", "init", "demo", "tap", "why", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
@@ -48,7 +50,7 @@ struct JobOptionRow {
   std::string Raw::*text = nullptr;
   bool Raw::*flag = nullptr;  // "true"
 };
-constexpr std::array<JobOptionRow, 14> kJobOptions = {{{"state", &Raw::state},
+constexpr std::array<JobOptionRow, 15> kJobOptions = {{{"state", &Raw::state},
                                                        {"rate", &Raw::rate},
                                                        {"emit", &Raw::emit},
                                                        {"stdin", &Raw::stdin_mode},
@@ -60,6 +62,7 @@ constexpr std::array<JobOptionRow, 14> kJobOptions = {{{"state", &Raw::state},
                                                        {"batch-timeout", &Raw::batch_timeout},
                                                        {"program-memory", &Raw::program_memory},
                                                        {"program-processes", &Raw::program_processes},
+                                                       {"retry-for", &Raw::retry_for},
                                                        {"no-chain", nullptr, &Raw::no_chain},
                                                        {"at-least-once", nullptr, &Raw::at_least_once}}};
 
@@ -88,12 +91,15 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_option("--batch-timeout", raw->batch_timeout);
   run->add_option("--program-memory", raw->program_memory);
   run->add_option("--program-processes", raw->program_processes);
+  run->add_option("--retry-for", raw->retry_for);
   run->add_option("--save", raw->save);
   run->add_option("--cluster", raw->run_cluster);
   run->add_option("--node", raw->run_node);
   run->add_flag("--profile{-}", raw->profile);  // --profile, or --profile=FILE
   run->add_flag("-n,--plan", raw->plan);
   run->add_flag("--fresh", raw->fresh);
+  run->add_flag("--update", raw->update);
+  run->add_flag("--skip-missing", raw->skip_missing);
   run->add_flag("--overwrite", raw->overwrite);
   run->add_flag("--no-chain", raw->no_chain);
   run->add_flag("--at-least-once", raw->at_least_once);
@@ -188,6 +194,7 @@ Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
   }
   if (policy.max_line_bytes > 0) run->max_line_bytes = policy.max_line_bytes;
   run->program_limits = policy.limits;
+  run->retry_for_ms = policy.retry_for_ms;
   if (!raw.rate.empty()) {
     const auto rate = parse_rate(raw.rate);
     if (!rate.ok()) return rate.status();
@@ -211,8 +218,6 @@ Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
   run->state_name = raw.state;
   return Ok();
 }
-
-bool names_job_file(std::string_view word) { return word.ends_with(".yaml") || word.ends_with(".yml"); }
 
 // What stands in the file counts as typed, unless it was.
 Status take_option(const JobOption& given, const Console& console, Raw* raw) {
@@ -307,10 +312,13 @@ Status read_engine(const Raw& raw, Invocation* to) {
   if (raw.engine == "spark") to->spark_master = "local[*]";
   if (raw.engine.starts_with(kWithMaster)) to->spark_master = raw.engine.substr(kWithMaster.size());
   if (to->spark_master.empty()) return raw.engine == "embedded" ? Ok() : only("--engine", raw.engine, "spark");
-  const std::string other = raw.plan               ? "--plan"
-                            : !raw.profile.empty() ? "--profile"
-                            : !raw.save.empty()    ? "--save"
-                                                   : "";
+  const std::string other = raw.plan                 ? "--plan"
+                            : !raw.profile.empty()   ? "--profile"
+                            : !raw.save.empty()      ? "--save"
+                            : raw.update             ? "--update"
+                            : raw.skip_missing       ? "--skip-missing"
+                            : !raw.retry_for.empty() ? "--retry-for"
+                                                     : "";
   if (other.empty()) return Ok();
   return make_error(ErrorId::kOptionClash, other + " cannot be used with --engine spark",
                     {{"next", "remove one of them; to see what Spark would run, use rainstorm export spark 'JOB'"}});
@@ -327,9 +335,15 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
     return usage("unexpected argument `" + raw.words[1] + "` after the job",
                  "put the whole job in single quotes: rainstorm run 'SOURCE | STAGE > SINK'");
   RS_RETURN_IF_ERROR(read_job(console, files, &raw, &run));
+  recognize_operators(&run.job, files);
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.working_directory = console.working_directory;
+  if (raw.skip_missing && !run.state)
+    return make_error(ErrorId::kOptionClash, "--skip-missing requires --state",
+                      {{"next", "omit it: a job without a state has no position that retention could overtake"}});
   run.fresh = raw.fresh;
+  run.update = raw.update;
+  run.skip_missing = raw.skip_missing;
   run.overwrite = raw.overwrite;
   run.no_chain = raw.no_chain;
   run.at_least_once = raw.at_least_once;
@@ -370,6 +384,7 @@ Status read_check(Raw raw, const Console& console, io::Directory* files, Invocat
   RunOptions& run = to->run;
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.job = file.job;
+  recognize_operators(&run.job, files);
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
   const Status wrong = check_whole(run);
@@ -517,6 +532,13 @@ Status parse(std::vector<std::string> arguments, const Console& console, io::Dir
   return read_command(name, raw, console, files, to);
 }
 }  // namespace
+
+bool names_job_file(std::string_view word) { return word.ends_with(".yaml") || word.ends_with(".yml"); }
+
+StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files) {
+  Raw unused;
+  return read_job_file(path, console, files, &unused);
+}
 
 std::vector<std::string> option_names(const std::string& command) {
   Raw raw;

@@ -9,6 +9,7 @@
 #include "cli/console.h"
 #include "embedded/run.h"
 #include "io/file.h"
+#include "plan/job_file.h"
 
 namespace rs {
 struct Invocation {
@@ -50,6 +51,10 @@ struct Invocation {
 // On an error `json` of *invocation still says how the error is to be told. `files`: where job files are.
 Status parse_command_line(const std::vector<std::string>& arguments, const Console& console, io::Directory* files,
                           Invocation* invocation);
+
+bool names_job_file(std::string_view word);
+// Reads a job file and validates its options. Errors in the file's content are in `faults`.
+StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files);
 
 // The options of a command that speaks to no node, by their long names with the dashes.
 std::vector<std::string> option_names(const std::string& command);

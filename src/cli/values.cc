@@ -18,6 +18,7 @@ struct Unit {
 };
 constexpr Unit kRateUnits[] = {{"/s", 1}, {"k/s", 1e3}, {"M/s", 1e6}, {"G/s", 1e9}};
 constexpr Unit kTimeUnits[] = {{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}};
+constexpr Unit kPeriodUnits[] = {{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}, {"d", 86400e3}};
 constexpr Unit kSizeUnits[] = {{"B", 1},           {"kB", 1e3},           {"MB", 1e6},
                                {"GB", 1e9},        {"TB", 1e12},          {"KiB", 1024.0},
                                {"MiB", 1048576.0}, {"GiB", 1073741824.0}, {"TiB", 1099511627776.0}};
@@ -31,6 +32,7 @@ struct Quantity {
 };
 constexpr Quantity kRate = {"--rate", "a rate", "10/s, 100k/s, 1M/s", kRateUnits, 1e-3, 1e12};
 constexpr Quantity kTime = {"--grace", "a time", "250ms, 10s, 2m", kTimeUnits, 0, 1e9};
+constexpr Quantity kPeriod = {"", "a time", "30s, 10m, 12h, 7d", kPeriodUnits, 0, 3650 * 86400e3};
 constexpr Quantity kSize = {"", "a size", "64MiB, 4GiB, 500MB", kSizeUnits, 1, 1e18};
 
 Status unreadable(const Quantity& quantity, std::string_view text, std::string_view why) {
@@ -62,6 +64,14 @@ StatusOr<int64_t> parse_duration_ms(std::string_view text) {
   const auto value = parse_quantity(kTime, text);
   if (!value.ok()) return value.status();
   return std::llround(*value);
+}
+
+StatusOr<uint64_t> parse_period_ms(std::string_view text, const char* option) {
+  Quantity period = kPeriod;
+  period.option = option;
+  RS_ASSIGN_OR_RETURN(value, parse_quantity(period, text));
+  RS_CHECK(value >= 0, "a period is not negative");
+  return static_cast<uint64_t>(std::llround(value));
 }
 
 StatusOr<uint64_t> parse_size(std::string_view text, const char* option) {

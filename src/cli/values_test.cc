@@ -30,6 +30,13 @@ TEST(Values, Durations) {
   for (const char* text : {"10", "s", "10 s", "10d", "99999h"}) EXPECT_FALSE(parse_duration_ms(text).ok()) << text;
 }
 
+TEST(Values, Periods) {
+  EXPECT_EQ(parse_period_ms("90s", "--timeout").value(), 90'000u);
+  EXPECT_EQ(parse_period_ms("30d", "--keep-state").value(), uint64_t{30} * 86'400'000);
+  for (const char* text : {"", "7", "-1d", "1w", "3651d"})
+    EXPECT_FALSE(parse_period_ms(text, "--timeout").ok()) << text;
+}
+
 TEST(Values, Sizes) {
   EXPECT_EQ(parse_size("64MiB", "--memory").value(), 64u << 20);
   EXPECT_EQ(parse_size("4GiB", "--memory").value(), 4ull << 30);

@@ -12,6 +12,7 @@
 #include "cli/client/fs.h"
 #include "cli/client/fs_render.h"
 #include "cli/client/grep.h"
+#include "cli/client/job_lifecycle.h"
 #include "cli/client/jobs.h"
 #include "cli/client/machine.h"
 #include "cli/client/render.h"
@@ -59,6 +60,7 @@ class Client {
     if (is_stream_command(command_.kind)) return run_stream_command(command_, console_, &api_, cancelled);
     if (is_dlq(command_.kind)) return run_dlq(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
+    if (is_lifecycle_command(command_.kind)) return run_lifecycle_command(command_, console_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));
     if (command_.kind == Kind::kGrep) return run_grep(command_, console_, &api_);
     if (command_.kind == Kind::kTop) return run_top(command_, console_, backend_, &api_);

@@ -28,6 +28,14 @@ Status read_failure_options(const FailureOptions& given, FailurePolicy* policy) 
   RS_RETURN_IF_ERROR(read_size_option(given.max_line, "--max-line", &policy->max_line_bytes));
   if (policy->max_line_bytes > kLargestLineLimitBytes)
     return bad("--max-line " + given.max_line + ": the maximum is 16 MiB", "--max-line 16MiB");
+  if (given.retry_for == "forever") {
+    policy->retry_for_ms = UINT64_MAX;
+  } else if (!given.retry_for.empty()) {
+    const StatusOr<uint64_t> period_ms = parse_period_ms(given.retry_for, "--retry-for");
+    if (!period_ms.ok())
+      return bad(std::string(period_ms.status().message()), "use a value such as 30s, 10m, 2d or forever");
+    policy->retry_for_ms = *period_ms;
+  }
   ProgramLimits& limits = policy->limits;
   RS_RETURN_IF_ERROR(read_size_option(given.program_memory, "--program-memory", &limits.memory_bytes));
   const std::string& processes = given.program_processes;

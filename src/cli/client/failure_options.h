@@ -1,20 +1,31 @@
 // The options about bad lines and failing programs, which `run`, `submit` and `dlq replay` share.
 #pragma once
+#include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "engine/program_limits.h"
 
 namespace rs {
 struct FailureOptions {  // As typed; empty: not given.
-  std::string on_error, max_line, batch_timeout, program_memory, program_processes;
+  std::string on_error, max_line, batch_timeout, program_memory, program_processes, retry_for;
 };
+inline constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
+    {"--on-error", &FailureOptions::on_error},
+    {"--max-line", &FailureOptions::max_line},
+    {"--batch-timeout", &FailureOptions::batch_timeout},
+    {"--program-memory", &FailureOptions::program_memory},
+    {"--program-processes", &FailureOptions::program_processes},
+    {"--retry-for", &FailureOptions::retry_for}};
 
 struct FailurePolicy {
   bool quarantines = false;
   std::string quarantine_file;  // Empty: the user named none.
   uint64_t max_line_bytes = 0;  // 0: the default
   ProgramLimits limits;
+  std::optional<uint64_t> retry_for_ms;  // UINT64_MAX: without limit. Unset: the job's default.
 };
 
 Status read_failure_options(const FailureOptions& given, FailurePolicy* policy);  // kBadValue

@@ -27,6 +27,8 @@ inline double real_in(const Json& object, const char* name) {
 
 inline bool has(const Json& object, const char* name) { return object.is_object() && object.contains(name); }
 
+inline bool flag_in(const Json& object, const char* name) { return has(object, name) && object[name] == true; }
+
 inline const Json& list_in(const Json& object, const char* name) {
   static const Json kNone = Json::array();
   return has(object, name) && object[name].is_array() ? object[name] : kNone;

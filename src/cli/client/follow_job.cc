@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "cli/client/failover.h"
 #include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
 #include "cli/progress.h"
@@ -24,6 +25,7 @@ class JobFollower {
         console_(console),
         backend_(backend),
         client_(client),
+        failover_(client),
         cancelled_(cancelled),
         job_(what.job),
         at_(number_in(what.job, "output_begin")),
@@ -37,7 +39,7 @@ class JobFollower {
     for (;;) {
       const uint64_t before = at_;
       // What the job committed before it ended is in the output when that is read behind its end.
-      const bool ended = has_ended(job_);
+      const bool ended = is_over();
       Status round = what_.shows_output ? read_output() : Ok();
       if (console_.out_fault()) return job_;
       if (round.ok() && ended) return job_;
@@ -46,11 +48,13 @@ class JobFollower {
       if (cancelled_ && cancelled_()) return absl::CancelledError("cancelled");
       const int64_t most_ms = at_ > before ? kNapWithOutputMs : kMostNapMs;
       const int64_t share_ms = (backend_.now_ms() - begun_ms_) / kNapShare;
-      if (!has_ended(job_)) backend_.nap(std::clamp(share_ms, kLeastNapMs, most_ms));
+      if (!is_over()) backend_.nap(std::clamp(share_ms, kLeastNapMs, most_ms));
     }
   }
 
  private:
+  bool is_over() const { return has_ended(job_) || (what_.until_changed && !flag_in(job_, "changing")); }
+
   Status read_output() {
     const ContentCall call{.name = text_in(job_, "output"),
                            .parameters = "from=" + std::to_string(at_),
@@ -65,9 +69,11 @@ class JobFollower {
   }
 
   Status ask() {
-    auto job = ask_job(text_in(job_, "job"), client_);
-    if (!job.ok()) return job.status();
-    job_ = *std::move(job);
+    io::HttpCall call{.target = job_target(text_in(job_, "job")), .answer_ms = kJobAnswerMs};
+    RS_ASSIGN_OR_RETURN(answer, failover_.send(&call));
+    Json job = read_json(answer);
+    if (text_in(job, "job").empty()) return make_error(ErrorId::kApiAnswer, "unexpected response from the node");
+    job_ = std::move(job);
     show();
     return Ok();
   }
@@ -81,7 +87,7 @@ class JobFollower {
                         id == ErrorId::kUnreachable || id == ErrorId::kTimedOut || id == ErrorId::kFsTimedOut ||
                         id == ErrorId::kNoQuorum || id == ErrorId::kMetaAway;
     if (!passes || now_ms - heard_ms_ > kPatientMs) return round;
-    client_->choose(ApiClient::Whose::kAny).IgnoreError();  // none answers: perhaps the next time
+    client_->change_to_another();  // If none answers, the same node is asked again.
     return Ok();
   }
 
@@ -92,7 +98,7 @@ class JobFollower {
                       .tuples_in = number_in(job_, "tuples_in"),
                       .tuples_out = number_in(job_, "tuples_out"),
                       .seconds = real_in(job_, "seconds")});
-    const std::string waits = text_in(job_, "state") == "WAITING" ? text_in(job_, "reason") : "";
+    const std::string waits = text_in(job_, "state") == "WAITING" ? failure_of(job_).message : "";
     const int64_t now_ms = backend_.now_ms();
     if (waits != waits_) {
       waits_ = waits;
@@ -109,6 +115,7 @@ class JobFollower {
   const Console& console_;
   const ClientBackend& backend_;
   ApiClient* const client_;
+  Failover failover_;
   const std::function<bool()>& cancelled_;
   Json job_;
   uint64_t at_;  // of the output: what was shown

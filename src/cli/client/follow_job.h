@@ -9,10 +9,11 @@ struct FollowJob {
   bool shows_output = false;  // to standard output, from where the job began to write
   bool shows_progress = false;
   bool shows_notes = false;
+  bool until_changed = false;  // Also return once no update or rescale is pending.
 };
 
-// The job when it has ended. A node that falls silent is replaced by another one, if the command names none. `client`
-// has chosen its node. Ok also when nobody reads our output any more: the job has not ended then.
+// Returns the job once it has ended, or earlier if nobody reads our output any more. `client` has chosen its node, and
+// changes to another one if that node is lost.
 StatusOr<Json> follow_job(const FollowJob& what, const Console& console, const ClientBackend& backend,
                           ApiClient* client, const std::function<bool()>& cancelled);
 }  // namespace rs

@@ -66,6 +66,7 @@ class JobLogs {
       const bool last = std::exchange(ended, false) || !command_.follow;
       const auto job = ask_job(id_, client_);
       if (!job.ok()) return job.status();
+      id_ = text_in(*job, "job");  // Logs are stored under the id, and the user may have given a name.
       ended = has_ended(*job);
       RS_RETURN_IF_ERROR(read_logs());
       if (!command_.plot.empty()) return plot();
@@ -200,7 +201,7 @@ class JobLogs {
   const ClientBackend& backend_;
   ApiClient* const client_;
   const std::function<bool()>& cancelled_;
-  const std::string id_;
+  std::string id_;
   const bool only_events_;
   uint64_t most_ = kUsualLogLines;  // that are shown of the first read
   std::vector<JobLine> read_;

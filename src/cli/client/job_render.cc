@@ -4,6 +4,7 @@
 #include <array>
 #include <sstream>
 
+#include "base/check.h"
 #include "cli/format.h"
 #include "cli/table.h"
 
@@ -25,12 +26,66 @@ std::string expiring_text(const Json& job) {
 }
 
 std::string waiting_line(const Json& job) {
-  return text_in(job, "job") + " is waiting for " + text_in(job, "reason") + "\n";
+  return job_label(job) + " is waiting for " + failure_of(job).message + "\n";
+}
+
+// "2026-01-31 23:59 UTC", or nothing if the job cannot be resumed.
+std::string deadline_of(const Json& job) {
+  constexpr size_t kDateBytes = 10, kMinuteBytes = 16;
+  std::string time = text_in(job, "resumable_until");
+  if (time.size() < kMinuteBytes) return time;
+  time[kDateBytes] = ' ';
+  return time.substr(0, kMinuteBytes) + " UTC";
+}
+
+void add_reason(const Json& job, const char* title, Table* rows) {
+  const JobFailure failure = failure_of(job);
+  rows->push_back({title, on_one_line(failure.message)});
+  for (const auto& [name, value] : failure.details) {
+    std::istringstream lines(value);
+    std::string label = name;
+    for (std::string line; std::getline(lines, line); label.clear()) rows->push_back({label, on_one_line(line)});
+  }
+}
+
+// Inserts a column before the last one, unless no job has a value for it.
+void add_optional_column(const char* title, const Json& jobs, std::string (*value_of)(const Json&), Table* table) {
+  RS_CHECK(table->size() == jobs.size() + 1, "the table has a header and a row for each job");
+  if (std::all_of(jobs.begin(), jobs.end(), [&](const Json& job) { return value_of(job).empty(); })) return;
+  for (size_t row = 0; row < table->size(); ++row) {
+    const std::string value = row == 0 ? title : value_of(jobs[row - 1]);
+    (*table)[row].insert((*table)[row].end() - 1, value.empty() ? "-" : value);
+  }
 }
 }  // namespace
 
 std::string output_text(const Json& job) {
   return (job.contains("sink") ? text_in(job, "sink") : "hydfs") + ":" + text_in(job, "output");
+}
+
+std::string job_label(const Json& job) {
+  return text_in(job, "job") + (has(job, "name") ? " (" + text_in(job, "name") + ")" : "");
+}
+
+std::string partial_text(const Json& job) {
+  return "the result of " + job_label(job) + " is partial: the job was drained after " +
+         bytes_text(static_cast<double>(number_in(job, "bytes_in"))) + " of " +
+         bytes_text(static_cast<double>(number_in(job, "bytes_total"))) + " of input";
+}
+
+std::string resume_hint(const Json& job) {
+  if (!has(job, "resumable_until")) return "";
+  const std::string command = "rainstorm resume " + text_in(job, has(job, "name") ? "name" : "job");
+  return command + (text_in(job, "state") == "FAILED" ? " [--file CORRECTED-PROGRAM]" : "") +
+         " continues where it stopped, until " + deadline_of(job);
+}
+
+std::vector<std::string> warning_lines(const Json& job) {
+  std::vector<std::string> lines;
+  if (has(job, "warning")) lines.push_back("warning: " + text_in(job, "warning") + "\n");
+  for (const Json& warning : list_in(job, "warnings"))
+    if (warning.is_string()) lines.push_back("warning: " + warning.get<std::string>() + "\n");
+  return lines;
 }
 
 bool has_ended(const Json& job) {
@@ -66,7 +121,12 @@ std::string jobs_table(const Json& answer) {
                      on_one_line(text_in(job, "text"))});
     if (text_in(job, "state") == "WAITING") waiting += waiting_line(job);
     if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
+    if (flag_in(job, "partial")) waiting += partial_text(job) + "\n";
   }
+  const Json& jobs = list_in(answer, "jobs");
+  add_optional_column(
+      "NAME", jobs, [](const Json& job) { return text_in(job, "name"); }, &table);
+  add_optional_column("RESUMABLE UNTIL", jobs, deadline_of, &table);
   return table.size() == 1 ? "no jobs are running, and none ended in the last week\n" : aligned(table) + waiting;
 }
 
@@ -78,16 +138,12 @@ std::string job_text(const Json& job) {
   if (total > 0) in += " of " + bytes_text(static_cast<double>(total));
   Table rows = {
       {"job", text_in(job, "job")}, {"text", on_one_line(text_in(job, "text"))}, {"state", text_in(job, "state")}};
-  if (text_in(job, "state") == "WAITING") rows.push_back({"waits for", on_one_line(text_in(job, "reason"))});
-  if (text_in(job, "state") == "FAILED") {
-    const JobFailure failure = failure_of(job);
-    rows.push_back({"reason", on_one_line(failure.message)});
-    for (const auto& [name, value] : failure.details) {
-      std::istringstream lines(value);
-      std::string label = name;
-      for (std::string line; std::getline(lines, line); label.clear()) rows.push_back({label, on_one_line(line)});
-    }
-  }
+  if (has(job, "name")) rows.insert(rows.begin() + 1, std::vector<std::string>{"name", text_in(job, "name")});
+  if (text_in(job, "state") == "WAITING") add_reason(job, "waits for", &rows);
+  if (text_in(job, "state") == "FAILED") add_reason(job, "reason", &rows);
+  if (has(job, "resumable_until")) rows.push_back({"resumable", resume_hint(job)});
+  if (flag_in(job, "partial")) rows.push_back({"result", "partial: the job was drained before the end of its input"});
+  if (flag_in(job, "changing") && ended.empty()) rows.push_back({"pending", "an update or a rescale"});
   rows.insert(
       rows.end(),
       {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}, {"submitted", text_in(job, "submitted")}});
@@ -119,11 +175,10 @@ std::string job_end_line(const Json& job, bool classic) {
   std::string state = text_in(job, "state");
   for (char& c : state) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
   if (state == "canceled")  // its tasks may have written more than they had reported
-    return text_in(job, "job") + " canceled after " + time_of(job) + "; its output so far is in " + output_text(job) +
-           "\n";
+    return job_label(job) + " canceled after " + time_of(job) + "; its output so far is in " + output_text(job) + "\n";
   const double seconds = std::max(0.0, real_in(job, "seconds"));
   const uint64_t in = number_in(job, "tuples_in");
-  std::string text = text_in(job, "job") + " " + state + ": " + count_of(in, "tuple", "tuples") + " in, " +
+  std::string text = job_label(job) + " " + state + ": " + count_of(in, "tuple", "tuples") + " in, " +
                      count_in(job, "tuples_out") + " out, " + duration_text(seconds);
   if (seconds > 0) text += ", " + count_text(static_cast<double>(in) / seconds) + " tuples/s";
   if (const uint64_t restarts = number_in(job, "retries"); restarts > 0)
@@ -133,6 +188,7 @@ std::string job_end_line(const Json& job, bool classic) {
     text += classic ? ", duplicates rejected " + grouped(repeats)
                     : ", " + count_of(repeats, "repeated batch", "repeated batches") + " discarded";
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
+  if (flag_in(job, "partial")) text += "; the result is partial (drained before the end of the input)";
   text += classic ? "; in " : "; output: ";
   return missing_numbers_note(number_in(job, "missing_numbers")) + text + output_text(job) + "\n";
 }

@@ -1,6 +1,7 @@
 // Jobs on the cluster, for people. What goes in is the API's JSON: its lists, and the objects in them.
 #pragma once
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "cli/client/fields.h"
@@ -11,7 +12,11 @@ std::string job_text(const Json& job);       // all of it
 std::string tasks_table(const Json& answer);
 // "j12 finished: 1,234 tuples in, 56 out, ...". The classic RainStorm command has its own wording.
 std::string job_end_line(const Json& job, bool classic = false);
-std::string output_text(const Json& job);  // With its scheme: "hydfs:out", "stream:errors".
+std::string output_text(const Json& job);                 // With its scheme: "hydfs:out", "stream:errors".
+std::string job_label(const Json& job);                   // "j12", or "j12 (nightly)" if it has a name.
+std::string partial_text(const Json& job);                // Explains why the result of a drained job is partial.
+std::string resume_hint(const Json& job);                 // The command that resumes the job, or nothing if none does.
+std::vector<std::string> warning_lines(const Json& job);  // Those of the request that the job is the answer to.
 bool has_ended(const Json& job);
 
 // The reason of a job that failed: the first line is the message, and each detail begins a line: "program: ./a.py".

@@ -6,13 +6,14 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/job_render.h"
+#include "cli/client/job_request.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
+#include "cli/format.h"
 
 namespace rs {
 namespace {
 using Kind = ClientCommand::Kind;
-constexpr int64_t kJobAnswerMs = 20'000;  // a node itself gives up after 15 s without any progress
 constexpr int64_t kDrainPollMs = 200;
 constexpr int64_t kNodeDrainMs = 30'000;
 
@@ -84,10 +85,8 @@ class JobCommands {
       said += (said.empty() ? "stage " : ", stage ") + command_.words[word] + " of " + id + " will have " +
               command_.words[word + 1] + (*tasks == 1 ? " task" : " tasks");
     }
-    const auto job = ask_json({.method = "POST",
-                               .target = "/api/v1/jobs/" + encode_component(id) + "/rescale",
-                               .body = dumped({{"sizes", sizes}})},
-                              client_);
+    const auto job = ask_json(
+        {.method = "POST", .target = job_target(id) + "/rescale", .body = dumped({{"sizes", sizes}})}, client_);
     if (!job.ok()) return job.status();
     if (command_.json) console_.out(dumped(*job) + "\n");
     if (!command_.json && !command_.quiet) console_.out(said + " once the input in flight has been written\n");
@@ -160,21 +159,23 @@ class JobCommands {
   // Returns when the job has ended: a drain takes as long as what was taken in needs.
   Status stop() {
     RS_CHECK(command_.words.size() == 1, "the parser asks for a job: none is stopped by default");
-    const std::string& id = command_.words[0];
     auto job = ask_json({.method = "POST",
-                         .target = "/api/v1/jobs/" + encode_component(id) + "/stop",
+                         .target = job_target(command_.words[0]) + "/stop",
                          .body = dumped({{"drain", command_.drain}})},
                         client_);
+    if (job.ok()) print_notes(warning_lines(*job), command_, console_);
     while (job.ok() && !has_ended(*job)) {
       if (cancelled_ && cancelled_()) return absl::CancelledError("the job continues to drain");
       backend_.nap(kDrainPollMs);
-      job = ask_job(id, client_);
+      job = ask_job(text_in(*job, "job"), client_);
     }
     if (!job.ok()) return job.status();
     if (command_.json) {
       console_.out(dumped(*job) + "\n");
     } else if (!command_.quiet) {
       console_.out(job_end_line(*job));
+      if (text_in(*job, "state") == "CANCELED" && has(*job, "resumable_until"))
+        console_.err("note: " + resume_hint(*job) + "\n");
     }
     return text_in(*job, "state") == "FAILED" ? judge_end(*job) : Ok();
   }
@@ -211,18 +212,34 @@ StatusOr<Json> ask_json(io::HttpCall call, ApiClient* client) {
                     {{"next", "check that the node runs the same version"}});
 }
 
+std::string job_target(const std::string& job) { return "/api/v1/jobs/" + encode_component(job); }
+
 StatusOr<Json> ask_job(const std::string& id, ApiClient* client) {
-  return ask_json({.target = "/api/v1/jobs/" + encode_component(id)}, client);
+  return ask_json({.target = job_target(id)}, client);
+}
+
+Status add_quarantined(Json* job, ApiClient* client) {
+  RS_CHECK(has_ended(*job), "the quarantine of a running job may still grow");
+  const StatusOr<uint64_t> count = count_quarantined(text_in(*job, "job"), client);
+  if (count.ok()) (*job)["quarantined"] = *count;
+  return error_id(count.status()) == ErrorId::kFileMissing ? Ok() : count.status();
+}
+
+std::string quarantine_line(const Json& job) {
+  return "quarantined " + grouped(number_in(job, "quarantined")) + ": rainstorm dlq ls " + text_in(job, "job") + "\n";
 }
 
 Status judge_end(const Json& job) {
   RS_CHECK(has_ended(job), "a job that runs has not failed yet");
   const std::string id = text_in(job, "job"), state = text_in(job, "state");
   if (state == "FINISHED") return Ok();
+  const std::string resume = resume_hint(job);
   if (state == "CANCELED")
-    return make_error(ErrorId::kJobUnfinished, id + " was stopped", {{"next", "rainstorm jobs " + id}});
+    return make_error(ErrorId::kJobUnfinished, job_label(job) + " was stopped",
+                      {{"next", resume.empty() ? "rainstorm jobs " + id : resume}});
   JobFailure failure = failure_of(job);
   failure.details.emplace_back("next", "rainstorm logs " + id);
-  return make_error(ErrorId::kJobUnfinished, id + " failed: " + failure.message, failure.details);
+  if (!resume.empty()) failure.details.emplace_back("next", resume);
+  return make_error(ErrorId::kJobUnfinished, job_label(job) + " failed: " + failure.message, failure.details);
 }
 }  // namespace rs

@@ -21,8 +21,9 @@ struct Form {
   std::vector<std::string_view> options;  // besides those of every command
 };
 
-const std::initializer_list<std::string_view> kReplayOptions = {"--print", "--through", "--batch-timeout",
-                                                                "--program-memory", "--program-processes"};
+const std::initializer_list<std::string_view> kReplayOptions = {
+    "--print", "--through", "--batch-timeout", "--program-memory", "--program-processes",
+    "--file",  "--env",     "--requirements"};
 constexpr std::array<std::string_view, 8> kSetupOptions = {
     "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
 
@@ -62,8 +63,28 @@ std::vector<Form> with_stream_forms(std::vector<Form> all) {
   return all;
 }
 
+std::vector<Form> with_job_forms(std::vector<Form> all) {
+  const auto with_settings = [](std::vector<std::string_view> options) {
+    options.insert(options.end(), {"--file", "--env", "--requirements"});
+    for (const auto& [option, field] : kFailureOptions) options.push_back(option);
+    return options;
+  };
+  all.insert(all.end(), {{"submit", "", Kind::kSubmit, 1, 1, "submit [OPTIONS] 'SOURCE | STAGE | ... > SINK'",
+                          with_settings({"--rate", "--emit", "--at-least-once", "--classic", "--detach", "--autoscale",
+                                         "--dry-run", "--name", "--fresh", "--overwrite", "--keep-state"})},
+                         {"resume", "", Kind::kResume, 1, 1, "resume JOB [--file PATH] [OPTIONS]",
+                          with_settings({"--skip-missing"})},
+                         {"update", "", Kind::kUpdate, 2, 2, "update JOB 'SOURCE | STAGE | ... > SINK' [OPTIONS]",
+                          with_settings({"--rate", "--skip-missing"})},
+                         {"wait", "", Kind::kWait, 1, 1, "wait JOB [--timeout TIME]", {"--timeout"}},
+                         {"jobs", "ls", Kind::kJobs, 0, 0, "jobs ls", {}},
+                         {"jobs", "rm", Kind::kRemoveJobs, 1, kAny, "jobs rm JOB ...", {}},
+                         {"jobs", "", Kind::kJobs, 0, 1, "jobs [JOB]", {}}});
+  return all;
+}
+
 const std::vector<Form>& forms() {
-  static const std::vector<Form> kForms = with_stream_forms(with_machine_forms({
+  static const std::vector<Form> kForms = with_stream_forms(with_machine_forms(with_job_forms({
       {"node", "ls", Kind::kNodes, 0, 0, "node ls [--ring]", {"--ring"}},
       {"node", "self", Kind::kSelf, 0, 0, "node self", {}},
       {"node", "leave", Kind::kLeave, 0, 0, "node leave", {}},
@@ -101,19 +122,10 @@ const std::vector<Form>& forms() {
       {"fs", "settle", Kind::kSettle, 2, 2, "fs settle NAME TICKET", {}},
       {"fs", "du", Kind::kUsage, 0, 1, "fs du [PREFIX]", {}},
       {"fs", "check", Kind::kCheck, 0, 1, "fs check [PREFIX]", {}},
-      {"submit",
-       "",
-       Kind::kSubmit,
-       1,
-       1,
-       "submit [OPTIONS] 'SOURCE | STAGE | ... > SINK'",
-       {"--rate", "--emit", "--at-least-once", "--classic", "--detach", "--autoscale", "--dry-run", "--on-error",
-        "--max-line", "--batch-timeout", "--program-memory", "--program-processes"}},
       {"dlq", "ls", Kind::kDlqList, 1, 1, "dlq ls JOB|FILE [--all]", {"--all"}},
       {"dlq", "show", Kind::kDlqShow, 1, kAny, "dlq show JOB|FILE [ID ...] [--raw]", {"--raw"}},
       {"dlq", "replay", Kind::kDlqReplay, 1, kAny, "dlq replay JOB|FILE [ID ...]", kReplayOptions},
       {"dlq", "drop", Kind::kDlqDrop, 1, kAny, "dlq drop JOB|FILE ID ...|--all", {"--all"}},
-      {"jobs", "", Kind::kJobs, 0, 1, "jobs [JOB]", {}},
       {"stop", "", Kind::kStop, 1, 1, "stop JOB [--drain]", {"--drain"}},
       {"rescale", "", Kind::kRescale, 3, 65, "rescale JOB STAGE TASKS [STAGE TASKS ...]", {}},
       {"events",
@@ -125,9 +137,9 @@ const std::vector<Form>& forms() {
        {"--follow", "--lines", "--plot"}},
       {"tasks", "kill", Kind::kKillTask, 2, 2, "tasks kill NODE PID", {}},
       {"tasks", "", Kind::kTasks, 0, 1, "tasks [JOB]", {}},
-      {"top", "", Kind::kTop, 0, 0, "top", {}},
+      {"top", "", Kind::kTop, 0, 1, "top [JOB]", {}},
       {"shell", "", Kind::kShell, 0, 0, "shell [-c 'COMMAND']", {"--command"}},
-  }));
+  })));
   return kForms;
 }
 
@@ -136,12 +148,9 @@ constexpr std::array<std::string_view, 9> kOtherCommands = {"run",     "check", 
 constexpr std::array<std::string_view, 16> kWithValue = {
     "--keep",  "--from",    "--producer", "--through", "--cluster", "--node", "--lines",     "--files",
     "--nodes", "--command", "--replica",  "--via",     "--rate",    "--emit", "--autoscale", "--plot"};
-constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
-    {"--on-error", &FailureOptions::on_error},
-    {"--max-line", &FailureOptions::max_line},
-    {"--batch-timeout", &FailureOptions::batch_timeout},
-    {"--program-memory", &FailureOptions::program_memory},
-    {"--program-processes", &FailureOptions::program_processes}};
+// These refuse an empty value, which usually comes from an unset variable and must not pass for an absent option.
+constexpr std::array<std::string_view, 6> kWithNonEmptyValue = {"--name",         "--file",       "--env",
+                                                                "--requirements", "--keep-state", "--timeout"};
 
 Status usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -214,12 +223,20 @@ class Parser {
       const bool wants = takes_value(name);
       if (!wants && equals != std::string::npos) return usage(name + " does not accept a value", next());
       if (wants && equals == std::string::npos && i + 1 == words.size()) return usage(name + " needs a value", next());
-      set(name, !wants ? "" : equals == std::string::npos ? words[++i] : words[i].substr(equals + 1));
+      const std::string value = !wants ? "" : equals == std::string::npos ? words[++i] : words[i].substr(equals + 1);
+      if (value.empty() && std::ranges::count(kWithNonEmptyValue, name) > 0)
+        return usage(name + " needs a value", next());
+      set(name, value);
     }
+    if (!to_->words.empty() && to_->words[0].empty() && names_job())
+      return usage(name() + " needs a job, but the argument is empty", next());
     if (to_->words.size() < form_.least) return usage(name() + " needs " + lacks(), next());
     if (to_->words.size() > form_.most && to_->kind == Kind::kSubmit)
       return usage("unexpected argument `" + to_->words[1] + "`: submit accepts one job",
                    "put the whole job in single quotes: rainstorm submit 'SOURCE | STAGE > SINK'");
+    if (to_->words.size() > form_.most && to_->kind == Kind::kUpdate)
+      return usage("unexpected argument `" + to_->words[2] + "`: update accepts one new job",
+                   "put the whole job in single quotes: rainstorm update JOB 'SOURCE | STAGE > SINK'");
     if (to_->words.size() > form_.most) return usage("unexpected argument `" + to_->words[form_.most] + "`", next());
     if (!to_->plot.empty() && (to_->follow || !to_->lines.empty()))
       return usage("--plot cannot be combined with --follow or --lines", next());
@@ -233,6 +250,10 @@ class Parser {
   std::string name() const {
     return std::string(form_.command) + (form_.action.empty() ? "" : " ") + std::string(form_.action);
   }
+  bool names_job() const {
+    return to_->kind == Kind::kResume || to_->kind == Kind::kUpdate || to_->kind == Kind::kWait ||
+           to_->kind == Kind::kRemoveJobs;
+  }
   const char* lacks() const {
     switch (to_->kind) {
       case Kind::kGrep:
@@ -240,8 +261,13 @@ class Parser {
       case Kind::kDrainNode:
         return "a node";
       case Kind::kSubmit:
+      case Kind::kResume:
+      case Kind::kWait:
+      case Kind::kRemoveJobs:
       case Kind::kStop:
         return "a job";
+      case Kind::kUpdate:
+        return "a job and its new definition";
       default:
         return form_.command == "stream" ? "a name" : "more arguments";
     }
@@ -264,7 +290,8 @@ class Parser {
 
   Status unknown(const std::string& name) const {
     if (form_.kind == Kind::kSubmit && name == "--state")
-      return usage("unknown option " + name, "omit --state: the cluster keeps the job's state");
+      return usage("unknown option " + name,
+                   "omit --state: the cluster keeps the job's state, and --name NAME makes the command safe to repeat");
     std::vector<std::string_view> names = {"--json", "--cluster", "--node", "--quiet"};
     names.insert(names.end(), form_.options.begin(), form_.options.end());
     const std::string near(nearest(name, names));
@@ -306,6 +333,14 @@ class Parser {
     if (name == "--dry-run") to_->dry_run = true;
     if (name == "--plot") to_->plot = value;
     if (name == "--drain") to_->drain = true;
+    if (name == "--file") to_->shipped_files.push_back(value);
+    if (name == "--env") to_->env.push_back(value);
+    if (name == "--requirements") to_->requirements = value;
+    if (name == "--name") to_->name = value;
+    if (name == "--keep-state") to_->keep_state = value;
+    if (name == "--fresh") to_->fresh = true;
+    if (name == "--skip-missing") to_->skip_missing = true;
+    if (name == "--timeout") to_->timeout = value;
   }
 
   const Form& form_;
@@ -371,6 +406,7 @@ bool is_setup_option(std::string_view option) { return std::ranges::count(kSetup
 
 bool takes_value(std::string_view option) {
   if (std::ranges::any_of(kFailureOptions, [&](const auto& known) { return known.first == option; })) return true;
+  if (std::ranges::count(kWithNonEmptyValue, option) > 0) return true;
   return is_setup_option(option) || std::find(kWithValue.begin(), kWithValue.end(), option) != kWithValue.end();
 }
 

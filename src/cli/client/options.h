@@ -58,7 +58,11 @@ struct ClientCommand {
     kStreamTail,
     kStreamRemove,
     kSubmit,
+    kResume,
+    kUpdate,
+    kWait,
     kJobs,
+    kRemoveJobs,
     kStop,
     kRescale,
     kEvents,
@@ -95,6 +99,13 @@ struct ClientCommand {
   std::string through = {};            // kDlqReplay
   bool print = false, raw = false;     // kDlqReplay; kDlqShow
   std::vector<std::string> keep = {};  // kStreamCreate, kStreamSet: each --keep
+
+  std::vector<std::string> shipped_files = {}, env = {};  // Each --file and each --env.
+  std::string requirements = {};
+  std::string name = {}, keep_state = {};  // kSubmit
+  bool fresh = false;                      // kSubmit
+  bool skip_missing = false;               // kResume, kUpdate
+  std::string timeout = {};                // kWait
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;

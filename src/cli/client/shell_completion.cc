@@ -1,6 +1,7 @@
 #include "cli/client/shell_completion.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -15,6 +16,14 @@
 namespace rs {
 namespace {
 using Words = std::vector<std::string>;
+
+// Whether a job follows these words of a command.
+bool expects_job(const Words& plain) {
+  RS_CHECK(!plain.empty(), "the line names a command");
+  if (plain.size() == 2) return plain[0] == "dlq" || plain == Words{"jobs", "rm"};
+  const Words commands = {"jobs", "resume", "update", "wait", "stop", "rescale", "events", "logs", "tasks", "top"};
+  return plain.size() == 1 && std::ranges::count(commands, plain[0]) > 0;
+}
 
 struct Completer {
   const ClientCommand& shell;
@@ -41,7 +50,10 @@ struct Completer {
       if (named && begun.starts_with('-')) return {form.options.begin(), form.options.end()};
       if (!named && plain.size() == 1) offered.emplace_back(form.action);
     }
-    return plain.size() == 1 ? offered : operands(plain[0] + " " + plain[1], plain.size() - 2, before[0] == "append");
+    if (expects_job(plain)) std::ranges::copy(jobs(), std::back_inserter(offered));
+    return plain.size() == 1 || !offered.empty()
+               ? offered
+               : operands(plain[0] + " " + plain[1], plain.size() - 2, before[0] == "append");
   }
 
   // `swapped`: the classic append takes the local file first.
@@ -70,13 +82,28 @@ struct Completer {
     return paths;
   }
 
-  // Names are offered up to their next slash, as if they were paths.
-  Words cluster_files() const {
+  // Returns nothing if the cluster does not answer soon.
+  std::string ask_briefly(const std::string& target) const {
     constexpr int64_t kWaitMs = 2000;
     ApiClient client(shell, console, backend);
     client.set_cancelled([this, end_ms = backend.now_ms() + kWaitMs] { return backend.now_ms() > end_ms; });
     if (!client.choose(ApiClient::Whose::kAny).ok()) return {};
-    const std::string rows = client.ask("GET", "/api/v1/files?prefix=" + encode_component(begun)).value_or("");
+    return client.ask("GET", target).value_or("");
+  }
+
+  Words jobs() const {
+    const Json answer = read_json(ask_briefly("/api/v1/jobs"));
+    Words words;
+    for (const Json& job : list_in(answer, "jobs")) {
+      words.push_back(text_in(job, "job"));
+      if (has(job, "name")) words.push_back(text_in(job, "name"));
+    }
+    return words;
+  }
+
+  // Names are offered up to their next slash, as if they were paths.
+  Words cluster_files() const {
+    const std::string rows = ask_briefly("/api/v1/files?prefix=" + encode_component(begun));
     Words names;
     for (const auto row : absl::StrSplit(rows, '\n')) {
       const std::string name = text_in(read_json({row.data(), row.size()}), "name");

@@ -14,10 +14,13 @@ TEST_F(ClientTest, TabCompletesTheWordAtTheCursor) {
   std::filesystem::create_directory(local / "data");
   for (const char* name : {"data/my file", "xä", "xö"}) io::ScratchFolder::write(local / name, "");
   node().files.put("daily/log", "a");
+  node().jobs.add({.text = "hydfs:a", .name = "nightly"});
   const std::map<std::string, std::string> inserted = {{"list_s", "elf "},
                                                        {"disp", "lay_"},
                                                        {"resc", "ale "},
                                                        {"fs me", "rge "},
+                                                       {"resume ni", "ghtly "},
+                                                       {"jobs rm j", "1 "},
                                                        {"get --no-", "clobber "},
                                                        {"status --node ", "n1 "},
                                                        {"switch ping n", "osuspect "},

@@ -1,33 +1,30 @@
 #include "cli/client/submit.h"
 
-#include <charconv>
-#include <cstdio>
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
-#include "cli/client/failure_options.h"
 #include "cli/client/fields.h"
 #include "cli/client/follow_job.h"
 #include "cli/client/job_render.h"
+#include "cli/client/job_request.h"
 #include "cli/client/jobs.h"
+#include "cli/client/send_submission.h"
 #include "cli/client/ship.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
-#include "cli/values.h"
 #include "connectors/file/output.h"
 #include "plan/cluster_check.h"
 
 namespace rs {
 namespace {
-constexpr int64_t kSubmitAnswerMs = 20'000;  // a node itself gives up after 15 s without any progress
-
-// A job appends to its output, so repeating one that has not finished would repeat lines.
+// A job appends to its output, so repeating one that has not finished would repeat lines. Resuming it does not.
 Status with_output_note(const Status& why, const Json& job) {
-  if (text_in(job, "output").starts_with(".jobs/")) return why;
+  if (text_in(job, "output").starts_with(".jobs/") || has(job, "resumable_until")) return why;
   ErrorReport report = report_of(why);
   report.details.emplace_back("note",
                               "its output so far remains in " + output_text(job) +
@@ -43,9 +40,9 @@ std::string viewer(const Json& job) {
 
 class Submission {
  public:
-  Submission(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client,
+  Submission(ClientCommand command, const Console& console, const ClientBackend& backend, ApiClient* client,
              const std::function<bool()>& cancelled)
-      : command_(command), console_(console), backend_(backend), client_(client), cancelled_(cancelled) {
+      : command_(std::move(command)), console_(console), backend_(backend), client_(client), cancelled_(cancelled) {
     if (!cancelled_) cancelled_ = [&backend, before = backend.interrupts()] { return backend.interrupts() != before; };
   }
 
@@ -54,16 +51,19 @@ class Submission {
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     if (job_.source.format != TableFormat::kNone) RS_RETURN_IF_ERROR(read_table());
-    if (!command_.json && !command_.quiet && !command_.classic) warn_of_local_arguments();
-    const auto shipped = ship_job(command_.words[0], job_, &table_, console_, backend_, client_, moves(), cancelled_);
-    if (!shipped.ok()) return shipped.status();
-    const auto submitted = submit(*shipped);
+    RS_ASSIGN_OR_RETURN(continues, continues_named_job());
+    ShipOptions options = ship_options(command_, console_);
+    options.inputs = !continues;
+    RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
+    print_notes(shipped.notes, command_, console_);
+    const auto submitted = submit(shipped);
     if (!submitted.ok()) return submitted.status();
-    if (policy_.quarantines)  // The job runs even if this fails.
+    const bool starts = is_new_job(*submitted) || text_in(*submitted, "outcome") == "resumed";
+    if (starts && body_.contains("quarantine"))  // The job runs even if this fails.
       begin_cluster_ledger(
           text_in(*submitted, "job"),
-          {.line = command_.words[0], .folder = console_.working_directory, .output = text_in(*submitted, "output")},
-          client_, backend_)
+          {.line = line_, .folder = console_.working_directory, .output = text_in(*submitted, "output")}, client_,
+          backend_)
           .IgnoreError();
     if (command_.detach) return leave(*submitted);
     return follow(*submitted);
@@ -77,46 +77,26 @@ class Submission {
   }
 
   Status read() {
-    if (!command_.emit.empty() && command_.emit != "changes")
-      return make_error(ErrorId::kBadValue, "--emit " + command_.emit + ": invalid value",
-                        {{"next", "--emit=changes"}});
-    if (!command_.rate.empty()) {
-      const auto rate = parse_rate(command_.rate);
-      if (!rate.ok()) return rate.status();
-      rate_ = *rate;
-    }
-    RS_RETURN_IF_ERROR(read_marks());
-    RS_RETURN_IF_ERROR(read_policy());
-    const std::string& line = command_.words[0];
-    if (line.ends_with(".yaml") || line.ends_with(".yml"))
-      return make_error(ErrorId::kNotYet, "submit does not accept a job file; pass the job as an argument",
-                        {{"next", "rainstorm submit 'SOURCE | STAGE | ... > SINK'"}});
-    auto job = parse_job(line);
-    if (!job.ok()) return job.status();
-    job_ = *std::move(job);
-    if (job_.sink.is_local_file() && !job_.sink.csv)
-      return make_error(
-          ErrorId::kBadSink, "a cluster job cannot write a local file",
-          {{"next",
-            "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[0], console_, backend_.directory, &command_));
+    if (command_.name.empty()) command_.name = definition.name;
+    RS_ASSIGN_OR_RETURN(fields, option_fields(command_));
+    print_notes(definition.notes, command_, console_);
+    body_ = std::move(fields);
+    job_ = std::move(definition.job);
+    typed_ = definition.typed;
+    line_ = definition.line;
     return job_.source.format == TableFormat::kNone ? check() : Ok();
   }
 
   Status check() const { return check_cluster_job(job_, command_.classic, !command_.emit.empty()); }
 
-  // With `python3 fee.py`, a node would fail to find the script, or run another file of that name.
-  void warn_of_local_arguments() const {
-    for (const StageSpec& stage : job_.stages) {
-      if (stage.kind != StageSpec::Kind::kProgram) continue;
-      for (size_t i = 1; i < stage.argv.size(); ++i) {
-        const std::string& name = stage.argv[i];
-        const auto stat =
-            backend_.directory->stat(name.starts_with('/') ? name : console_.working_directory + "/" + name);
-        if (!stat.ok() || stat->type != io::FileStat::Type::kRegular) continue;
-        console_.err("warning: local file " + name + " is not uploaded, because it is only an argument of " +
-                     stage.argv[0] + "; to upload a script, make it the stage's program, as in ./script.py\n");
-      }
-    }
+  // A named job that exists already has its input and the header of its sink, so neither is uploaded again.
+  StatusOr<bool> continues_named_job() {
+    const bool uploads = !job_.source.on_cluster() || (job_.sink.csv && job_.sink.on_cluster());
+    if (command_.name.empty() || command_.fresh || !uploads) return false;
+    const Status found = ask_job(command_.name, client_).status();
+    if (!found.ok() && error_id(found) != ErrorId::kNoJob) return found;
+    return found.ok();
   }
 
   Status read_table() {
@@ -155,67 +135,23 @@ class Submission {
     return local_output_->publish();
   }
 
-  Status read_policy() {
-    RS_RETURN_IF_ERROR(read_failure_options(command_.failure, &policy_));
-    if (policy_.quarantine_file.empty()) return Ok();
-    return make_error(ErrorId::kBadValue,
-                      "--on-error " + command_.failure.on_error + ": a cluster job does not accept a quarantine file",
-                      {{"next", "use --on-error quarantine, and list the lines with rainstorm dlq ls JOB"}});
-  }
-
-  Status read_marks() {
-    const std::string& text = command_.autoscale;
-    if (text.empty()) return Ok();
-    std::pair<uint64_t, uint64_t> marks;
-    const char* const end = text.data() + text.size();
-    const auto low = std::from_chars(text.data(), end, marks.first);
-    const bool dash = low.ec == std::errc() && low.ptr != end && *low.ptr == '-';
-    const auto high = std::from_chars(dash ? low.ptr + 1 : end, end, marks.second);
-    if (!dash || high.ec != std::errc() || high.ptr != end || marks.second == 0 || marks.first > marks.second)
-      return make_error(ErrorId::kBadValue,
-                        "--autoscale " + text + ": expected LOW-HIGH, with LOW <= HIGH and HIGH > 0",
-                        {{"next", "use --autoscale 35-50 to keep each task between 35 and 50 tuples per second"}});
-    marks_ = marks;
-    return Ok();
-  }
-
-  // When no answer comes it may run all the same, so nothing that it needs is taken away.
   StatusOr<Json> submit(const ShippedJob& shipped) {
-    RS_CHECK(!shipped.text.empty(), "the text names the inputs as the cluster has them");
-    Json body = {{"text", shipped.text},
-                 {"classic", command_.classic},
-                 {"exactly_once", !command_.at_least_once},
-                 {"emit_changes", !command_.emit.empty()},
-                 {"rate", rate_},
-                 {"programs", Json::array()}};
-    if (marks_) body["marks"] = {marks_->first, marks_->second};
-    if (policy_.quarantines) body["quarantine"] = true;
-    for (const auto& [name, number] :
-         {std::pair("max_line_bytes", policy_.max_line_bytes), std::pair("batch_timeout_ms", policy_.limits.timeout_ms),
-          std::pair("program_memory_bytes", policy_.limits.memory_bytes),
-          std::pair("program_processes", policy_.limits.processes)})
-      if (number > 0) body[name] = number;
-    if (command_.dry_run) body["dry_run"] = true;
-    if (shipped.text != command_.words[0]) body["typed"] = command_.words[0];
-    for (const JobProgram& program : shipped.programs) {
-      char hash[20];
-      std::snprintf(hash, sizeof hash, "%016llx", static_cast<unsigned long long>(program.hash));
-      body["programs"].push_back({{"argv0", program.argv0}, {"file", program.file}, {"hash", hash}});
+    RS_CHECK(!shipped.text.empty() && body_.is_object(), "the job and its options were read");
+    body_["text"] = shipped.text;
+    if (shipped.text != typed_) body_["typed"] = typed_;
+    if (const Status added = add_shipped_fields(shipped, &body_); !added.ok()) {
+      remove_uploads(shipped, client_);
+      return added;
     }
-    client_->set_cancelled(nullptr);  // it is short, and an interrupt would leave the outcome open
-    const auto answer =
-        client_->send({.method = "POST", .target = "/api/v1/jobs", .body = dumped(body), .answer_ms = kSubmitAnswerMs});
+    const bool needs_new_node = !command_.name.empty() || !command_.keep_state.empty() ||
+                                !command_.failure.retry_for.empty() || !command_.shipped_files.empty() ||
+                                !command_.env.empty() || !command_.requirements.empty() ||
+                                std::ranges::any_of(job_.stages, &StageSpec::framed);
+    client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.
+    SentSubmission sent = send_submission(body_, needs_new_node, client_);
+    if (!sent.may_use_uploads) remove_uploads(shipped, client_);
     client_->set_cancelled(cancelled_);
-    const auto id = error_id(answer.status());
-    if (id == ErrorId::kTimedOut || id == ErrorId::kUnreachable)
-      return make_error(id.value(),
-                        "it is not known whether the job started: " + std::string(answer.status().message()),
-                        {{"next", "check rainstorm jobs before you submit it again"}});
-    if (!answer.ok()) return remove_uploads(shipped, client_), answer.status();
-    Json job = read_json(*answer);
-    if (!text_in(job, "job").empty()) return job;
-    return make_error(ErrorId::kApiAnswer, "unexpected response from the node",
-                      {{"next", "check rainstorm jobs before you submit the job again"}});
+    return std::move(sent.job);
   }
 
   // The id is the answer: JOB=$(rainstorm submit --detach '...').
@@ -226,12 +162,24 @@ class Submission {
     return static_cast<int>(Exit::kOk);
   }
 
-  // A job that is submitted twice appends its output twice, so the line mentions what the file already holds.
   void announce(const Json& job) {
-    if (job.contains("warning")) console_.err("warning: " + text_in(job, "warning") + "\n");
+    print_notes(warning_lines(job), command_, console_);
+    if (is_new_job(job)) return announce_start(job);
+    const std::string outcome = text_in(job, "outcome"), output = "; output: " + output_text(job) + "\n";
+    if (outcome == "finished")
+      console_.err(job_label(job) + " has already finished; use --fresh to run it again\n");
+    else if (outcome == "resumed")
+      console_.err("resumed " + job_label(job) + " where it stopped" + output);
+    else
+      console_.err("attached to " + job_label(job) + ", which is already running" + output);
+    if (!job_.source.on_cluster()) console_.err("note: the job keeps the input that was uploaded when it started\n");
+  }
+
+  // A job that is submitted twice appends its output twice, so the line mentions what the file already holds.
+  void announce_start(const Json& job) {
     const uint64_t begin = number_in(job, "output_begin");
     const bool appends = begin > 0 && !job_.sink.csv;
-    const std::string id = text_in(job, "job"), delivery = text_in(job, "delivery");
+    const std::string id = job_label(job), delivery = text_in(job, "delivery");
     if (command_.classic) {
       const std::string behind = appends ? ", behind the " + grouped(begin) + " bytes that it has already" : "";
       console_.err(id + " runs, " + delivery + ", into " + output_text(job) + behind + "\n");
@@ -262,33 +210,34 @@ class Submission {
       if (!end.ok()) return end.status();
       return static_cast<int>(Exit::kOk);  // its reader left, and what that means is said for all commands alike
     }
-    const bool counts = policy_.quarantines && judge_end(*end).ok();
-    const StatusOr<uint64_t> quarantined = counts ? count_quarantined(id, client_) : uint64_t{0};
-    if (!quarantined.ok()) return quarantined.status();
-    if (counts) (*end)["quarantined"] = *quarantined;
+    const bool may_have_quarantine = body_.contains("quarantine") || !is_new_job(job);
+    if (may_have_quarantine && judge_end(*end).ok()) RS_RETURN_IF_ERROR(add_quarantined(&*end, client_));
+    for (const char* field : {"outcome", "warnings"})
+      if (job.contains(field)) (*end)[field] = job[field];
     if (command_.json) (shows_output() ? console_.err : console_.out)(dumped(*end) + "\n");
-    if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, job);
+    if (const Status why = judge_end(*end); !why.ok()) return with_output_note(why, *end);
     tuples_in_ = number_in(*end, "tuples_in");
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end, command_.classic));
     if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
-    if (*quarantined == 0) return static_cast<int>(Exit::kOk);
-    if (notes) console_.err("quarantined " + grouped(*quarantined) + ": rainstorm dlq ls " + id + "\n");
+    if (command_.quiet && !command_.json && flag_in(*end, "partial"))
+      console_.err("warning: " + partial_text(*end) + "\n");
+    if (number_in(*end, "quarantined") == 0) return static_cast<int>(Exit::kOk);
+    if (notes) console_.err(quarantine_line(*end));
     return static_cast<int>(Exit::kQuarantined);
   }
 
-  const ClientCommand& command_;
+  ClientCommand command_;  // With the options of its job file.
   const Console& console_;
   const ClientBackend& backend_;
   ApiClient* const client_;
   std::function<bool()> cancelled_;
   JobSpec job_;
+  std::string typed_, line_;  // See JobDefinition.
+  Json body_;
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
-  double rate_ = 0;
   uint64_t tuples_in_ = 0;
-  FailurePolicy policy_;
-  std::optional<std::pair<uint64_t, uint64_t>> marks_;
 };
 }  // namespace
 

@@ -174,14 +174,6 @@ TEST_F(SubmitTest, ProgramsOfThisMachineAreSentOnce) {
   EXPECT_NE(err.find("could not read program ./nothing"), std::string::npos) << err;
 }
 
-TEST_F(SubmitTest, WarnsThatAFileInTheArgumentsIsNotUploaded) {
-  local("fee.py", "");
-  EXPECT_EQ((*this)({"submit", "--detach", "hydfs:a | python3 fee.py"}), 0) << err;
-  EXPECT_TRUE(err.starts_with("warning: local file fee.py is not uploaded")) << err;
-  EXPECT_EQ((*this)({"submit", "--detach", "hydfs:a | grep fee.py | python3 other.py bin"}), 0) << err;
-  EXPECT_EQ(err.find("warning"), std::string::npos) << err;
-}
-
 TEST_F(SubmitTest, RefusesToWriteTheFilesOfStreams) {
   for (const char* line : {"hydfs:a > hydfs:.streams/b", "hydfs:a > hydfs:.stream-data/b"}) {
     EXPECT_EQ((*this)({"submit", line}), static_cast<int>(Exit::kUsage)) << line;
@@ -253,7 +245,6 @@ TEST_F(SubmitTest, WhatCannotRunOnACluster) {
   const std::pair<const char*, const char*> rows[] = {
       {"hydfs:a | count > file:b", "> hydfs:NAME"},
       {"tail:a | count", "feed it into a stream with rainstorm run"},
-      {"job.yaml", "submit does not accept a job file"},
       {"hydfs:a | | count", "next"},
       {"file:/there/is/no/such/file | sort",
        "pipe the result into the program: rainstorm submit '...' | sort"},  // before it is sent

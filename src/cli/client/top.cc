@@ -13,9 +13,11 @@ namespace rs {
 namespace {
 constexpr int64_t kTopAskMs = 1'000;  // tasks report once a second
 
-StatusOr<std::vector<TopJob>> ask_top_jobs(ApiClient* client) {
-  const auto jobs = ask_json({.target = "/api/v1/jobs"}, client);
+// `only` is the id or the name of a job. If it is empty, all jobs are returned.
+StatusOr<std::vector<TopJob>> ask_top_jobs(const std::string& only, ApiClient* client) {
+  auto jobs = only.empty() ? ask_json({.target = "/api/v1/jobs"}, client) : ask_job(only, client);
   if (!jobs.ok()) return jobs.status();
+  if (!only.empty()) *jobs = Json{{"jobs", Json::array({*jobs})}};
   const auto tasks = ask_json({.target = "/api/v1/tasks"}, client);
   if (!tasks.ok()) return tasks.status();
   return top_jobs(*jobs, *tasks);
@@ -23,8 +25,8 @@ StatusOr<std::vector<TopJob>> ask_top_jobs(ApiClient* client) {
 
 class TopScreen {
  public:
-  TopScreen(io::Terminal* terminal, bool colour, const ClientBackend& backend, ApiClient* client)
-      : terminal_(*terminal), colour_(colour), backend_(backend), client_(*client) {
+  TopScreen(io::Terminal* terminal, bool colour, const ClientBackend& backend, ApiClient* client, std::string only)
+      : terminal_(*terminal), colour_(colour), backend_(backend), client_(*client), only_(std::move(only)) {
     client_.set_cancelled([this] { return take_keys(0), over_; });  // an answer may take a while
   }
 
@@ -67,7 +69,7 @@ class TopScreen {
 
   // While no node answers the last numbers stay, and another node is asked the next time.
   void ask() {
-    auto jobs = ask_top_jobs(&client_);
+    auto jobs = ask_top_jobs(only_, &client_);
     if (jobs.ok()) return view_.see(*std::move(jobs));
     if (over_) return;
     view_.tell("could not refresh: " + std::string(report_of(jobs.status()).message));
@@ -78,6 +80,7 @@ class TopScreen {
   const bool colour_;
   const ClientBackend& backend_;
   ApiClient& client_;
+  const std::string only_;
   TopView view_;
   TopKeys keys_;
   io::ScreenSize size_;
@@ -88,7 +91,8 @@ class TopScreen {
 
 StatusOr<int> run_top(const ClientCommand& command, const Console& console, const ClientBackend& backend,
                       ApiClient* client) {
-  auto jobs = ask_top_jobs(client);
+  const std::string only = command.words.empty() ? "" : command.words[0];
+  auto jobs = ask_top_jobs(only, client);
   if (!jobs.ok()) return jobs.status();
   const bool has_screen =
       console.stdout_is_terminal && backend.input_is_terminal && console.environment("TERM").value_or("dumb") != "dumb";
@@ -101,7 +105,7 @@ StatusOr<int> run_top(const ClientCommand& command, const Console& console, cons
     const auto terminal = backend.terminal();
     if (!terminal.ok()) return make_error(ErrorId::kUsage, std::string(terminal.status().message()));
     const bool colour = console.environment("NO_COLOR").value_or("").empty();
-    RS_RETURN_IF_ERROR(TopScreen(terminal->get(), colour, backend, client).run(*std::move(jobs)));
+    RS_RETURN_IF_ERROR(TopScreen(terminal->get(), colour, backend, client, only).run(*std::move(jobs)));
   }
   return static_cast<int>(Exit::kOk);
 }

@@ -88,7 +88,8 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
                .reason = text_in(job, "reason"),
                .ended = has_ended(job),
                .lag_bytes = job.contains("lag_bytes") ? number_in(job, "lag_bytes") : total - std::min(total, read),
-               .restarts = number_in(job, "retries")};
+               .restarts = number_in(job, "retries"),
+               .name = text_in(job, "name")};
     for (const Json& task : list_in(tasks, "tasks"))
       if (text_in(task, "job") == one.id && number_in(task, "task") > 0)
         add_task(task, &one);  // 0: nobody knows it yet
@@ -123,6 +124,7 @@ std::string bottleneck_text(const TopJob& job) {
 
 Json top_json(const TopJob& job) {
   Json json = {{"job", job.id}, {"state", job.state}, {"text", job.text}};
+  if (!job.name.empty()) json["name"] = job.name;
   json.update(load_json(job.load));
   json.update({{"lag_bytes", job.lag_bytes}, {"retries", job.restarts}, {"stages", Json::array()}});
   for (const TopStage& stage : job.stages) {

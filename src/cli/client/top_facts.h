@@ -36,6 +36,7 @@ struct TopJob {
   uint64_t restarts = 0;
   TopLoad load;  // in: of its sources; out: of its last stage
   std::vector<TopStage> stages;
+  std::string name = {};
 };
 
 std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks);  // the whole answers, in their order

@@ -69,7 +69,8 @@ std::string name_of(const TopRow& row) {
     return absl::StrCat(row.stage->number, " ", tasks > 1 ? absl::StrCat(tasks, "x ") : "",
                         without_tasks(row.stage->operation));
   }
-  return absl::StrCat(row.job->id, " ", row.job->state == "RUNNING" ? "" : row.job->state + " ", row.job->text);
+  const std::string name = row.job->name.empty() ? "" : row.job->name + " ";
+  return absl::StrCat(row.job->id, " ", name, row.job->state == "RUNNING" ? "" : row.job->state + " ", row.job->text);
 }
 
 // "*" marks the bottleneck, "+" what can be opened.

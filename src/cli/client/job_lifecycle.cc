@@ -1,0 +1,216 @@
+#include "cli/client/job_lifecycle.h"
+
+#include <optional>
+#include <utility>
+
+#include "api/target.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/failover.h"
+#include "cli/client/follow_job.h"
+#include "cli/client/job_render.h"
+#include "cli/client/job_request.h"
+#include "cli/client/jobs.h"
+#include "cli/dlq/store.h"
+#include "cli/exit_codes.h"
+#include "cli/values.h"
+#include "control/job_record.h"
+#include "control/submitted_job.h"
+
+namespace rs {
+namespace {
+using Kind = ClientCommand::Kind;
+
+class LifecycleCommand {
+ public:
+  LifecycleCommand(ClientCommand command, const Console& console, ApiClient* client,
+                   const std::function<bool()>& cancelled)
+      : command_(std::move(command)),
+        console_(console),
+        backend_(client->backend()),
+        client_(client),
+        cancelled_(cancelled) {}
+
+  StatusOr<int> run() {
+    if (command_.kind == Kind::kWait) return wait();
+    RS_RETURN_IF_ERROR(command_.kind == Kind::kResume   ? resume()
+                       : command_.kind == Kind::kUpdate ? update()
+                                                        : remove());
+    return static_cast<int>(Exit::kOk);
+  }
+
+ private:
+  bool is_verbose() const { return !command_.json && !command_.quiet; }
+
+  void report(const Json& job, const std::string& text) const {
+    if (command_.json) console_.out(dumped(job) + "\n");
+    if (is_verbose()) console_.out(text);
+  }
+
+  // Chooses a node and returns the job that the command names. Later requests use its id, because --fresh can give the
+  // name to another job.
+  StatusOr<Json> find_job() {
+    RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    Failover failover(client_);
+    for (;;) {
+      StatusOr<Json> job = ask_job(command_.words[0], client_);
+      if (job.ok()) return job;
+      RS_RETURN_IF_ERROR(failover.recover(job.status()));
+    }
+  }
+
+  StatusOr<Json> change(const std::string& method, const std::string& job, const std::string& action,
+                        const std::string& body) {
+    StatusOr<Json> answer = ask_json({.method = method, .target = job_target(job) + action, .body = body}, client_);
+    const std::optional<ErrorId> id = error_id(answer.status());
+    if (id == ErrorId::kApiPath) return older_node_error(answer.status(), client_->node());
+    if (id && is_node_lost(answer.status()))
+      return make_error(*id,
+                        "it is not known whether the request took effect: " + std::string(answer.status().message()),
+                        {{"next", "repeat the command, or check with rainstorm jobs " + job}});
+    if (answer.ok()) print_notes(warning_lines(*answer), command_, console_);
+    return answer;
+  }
+
+  // Tells `dlq replay` which stages to run. The job is not affected if this fails.
+  void record_for_replays(const Json& job, const std::string& line) {
+    begin_cluster_ledger(text_in(job, "job"),
+                         {.line = line, .folder = console_.working_directory, .output = text_in(job, "output")},
+                         client_, backend_)
+        .IgnoreError();
+  }
+
+  Status resume() {
+    RS_ASSIGN_OR_RETURN(body, option_fields(command_));
+    RS_ASSIGN_OR_RETURN(before, find_job());
+    const std::string line = text_in(before, "text");
+    const JobSpec spec = parse_job(line).value_or(JobSpec{});  // Listings truncate a very long job.
+    RS_ASSIGN_OR_RETURN(
+        shipped, ship_for_resume(spec, ship_options(command_, console_), console_, backend_, client_, cancelled_));
+    RS_CHECK(shipped.uploads.empty(), "a resumed job keeps its input");
+    print_notes(shipped.notes, command_, console_);
+    RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
+    RS_ASSIGN_OR_RETURN(job, change("POST", text_in(before, "job"), "/resume", dumped(body)));
+    if (body.contains("quarantine") && !line.empty()) record_for_replays(job, line);
+    report(job, text_in(job, "outcome") == "attached"
+                    ? job_label(job) + " is already running\n"
+                    : "resumed " + job_label(job) + " where it stopped; output: " + output_text(job) + "\n");
+    return Ok();
+  }
+
+  // The input stays where it is, but a table is recognized again: the new stages refer to its columns.
+  StatusOr<ShippedJob> ship_update(JobDefinition* definition) {
+    SubmittedTable table;
+    if (definition->job.source.format != TableFormat::kNone) {
+      RS_ASSIGN_OR_RETURN(recognized, prepare_table(&definition->job, backend_, client_, cancelled_));
+      table = std::move(recognized);
+    }
+    if (definition->job.sink.is_local_file()) {  // As in `submit`, the cluster sees no sink.
+      RS_CHECK(definition->job.sink.csv, "only a table is copied to this machine");
+      definition->job.sink.scheme = "stdout";
+      definition->job.sink.path.clear();
+    }
+    ShipOptions options = ship_options(command_, console_);
+    options.inputs = false;
+    return ship_job(definition->line, definition->job, &table, options, console_, backend_, client_, cancelled_);
+  }
+
+  Status update() {
+    RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_.directory, &command_));
+    RS_ASSIGN_OR_RETURN(body, option_fields(command_));
+    RS_ASSIGN_OR_RETURN(before, find_job());
+    RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition));
+    RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
+    print_notes(definition.notes, command_, console_);
+    print_notes(shipped.notes, command_, console_);
+    body["text"] = shipped.text;
+    if (shipped.text != definition.typed) body["typed"] = definition.typed;
+    RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
+    RS_ASSIGN_OR_RETURN(accepted, change("POST", text_in(before, "job"), "/update", dumped(body)));
+    const std::string quarantine = encode_component(quarantine_name(text_in(accepted, "job")));
+    if (client_->send({.target = "/api/v1/files/" + quarantine}).ok()) record_for_replays(accepted, definition.line);
+    return await_update(accepted);
+  }
+
+  Status await_update(const Json& accepted) {
+    const Json& changes = list_in(accepted, "changes");
+    for (const Json& line : changes)
+      if (is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
+    const FollowJob what{.job = accepted, .shows_notes = is_verbose(), .until_changed = true};
+    RS_ASSIGN_OR_RETURN(job, follow_job(what, console_, backend_, client_, cancelled_));
+    if (flag_in(job, "changing")) {
+      if (!has_ended(job)) return Ok();  // Nobody reads our output any more.
+      RS_RETURN_IF_ERROR(judge_end(job));
+      return make_error(ErrorId::kJobEnded,
+                        job_label(job) + " finished before the update took effect; the old job handled all input",
+                        {{"next", "rainstorm jobs " + text_in(job, "job")}});
+    }
+    job["changes"] = changes;
+    report(job, changes.empty() ? job_label(job) + " is unchanged\n" : "updated " + job_label(job) + "\n");
+    return text_in(job, "state") == "FAILED" ? judge_end(job) : Ok();
+  }
+
+  StatusOr<Json> await_end(const Json& job, std::optional<int64_t> deadline_ms) {
+    const auto is_late = [&] { return deadline_ms && backend_.now_ms() >= *deadline_ms; };
+    const std::function<bool()> gives_up = [&] { return is_late() || (cancelled_ && cancelled_()); };
+    const FollowJob what{
+        .job = job, .shows_progress = is_verbose() && console_.may_animate(), .shows_notes = is_verbose()};
+    client_->set_cancelled(gives_up);
+    StatusOr<Json> end = follow_job(what, console_, backend_, client_, gives_up);
+    client_->set_cancelled(cancelled_);
+    if (!absl::IsCancelled(end.status()) || !is_late()) return end;
+    return make_error(ErrorId::kTimedOut, job_label(job) + " did not end within " + command_.timeout,
+                      {{"next", "wait again, or see its progress with rainstorm jobs " + text_in(job, "job")}});
+  }
+
+  StatusOr<int> wait() {
+    std::optional<int64_t> deadline_ms;
+    if (!command_.timeout.empty()) {
+      RS_ASSIGN_OR_RETURN(timeout_ms, parse_period_ms(command_.timeout, "--timeout"));
+      deadline_ms = backend_.now_ms() + static_cast<int64_t>(timeout_ms);
+    }
+    RS_ASSIGN_OR_RETURN(job, find_job());
+    RS_ASSIGN_OR_RETURN(end, await_end(job, deadline_ms));
+    if (!has_ended(end)) return static_cast<int>(Exit::kReaderGone);
+    const Status outcome = judge_end(end);
+    if (outcome.ok()) RS_RETURN_IF_ERROR(add_quarantined(&end, client_));
+    report(end, outcome.ok() ? job_end_line(end) : "");
+    RS_RETURN_IF_ERROR(outcome);
+    const bool quarantined = number_in(end, "quarantined") > 0;
+    if (quarantined && is_verbose()) console_.err(quarantine_line(end));
+    if (flag_in(end, "partial"))
+      return make_error(ErrorId::kPartialResult, partial_text(end),
+                        {{"next", "for a complete result, start a new job with another output"}});
+    return static_cast<int>(quarantined ? Exit::kQuarantined : Exit::kOk);
+  }
+
+  Status remove() {
+    RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    for (const std::string& word : command_.words) {
+      RS_ASSIGN_OR_RETURN(job, change("DELETE", word, "", ""));
+      const bool keeps_output = !text_in(job, "output").starts_with(".jobs/");
+      report(job,
+             "removed " + job_label(job) + (keeps_output ? "; its output remains in " + output_text(job) : "") + "\n");
+    }
+    return Ok();
+  }
+
+  ClientCommand command_;  // With the options of its job file.
+  const Console& console_;
+  const ClientBackend& backend_;
+  ApiClient* const client_;
+  const std::function<bool()>& cancelled_;
+};
+}  // namespace
+
+bool is_lifecycle_command(Kind kind) {
+  return kind == Kind::kResume || kind == Kind::kUpdate || kind == Kind::kWait || kind == Kind::kRemoveJobs;
+}
+
+StatusOr<int> run_lifecycle_command(const ClientCommand& command, const Console& console, ApiClient* client,
+                                    const std::function<bool()>& cancelled) {
+  RS_CHECK(is_lifecycle_command(command.kind) && !command.words.empty(), "the command names a job");
+  return LifecycleCommand(command, console, client, cancelled).run();
+}
+}  // namespace rs

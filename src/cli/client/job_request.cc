@@ -1,0 +1,190 @@
+#include "cli/client/job_request.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/str_cat.h"
+#include "api/job_name.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/json.h"
+#include "cli/options.h"
+#include "cli/values.h"
+#include "plan/job_text.h"
+#include "plan/recognize_operators.h"
+
+namespace rs {
+namespace {
+using Kind = ClientCommand::Kind;
+
+// Returns the place of an option that job files and cluster jobs have in common, or null.
+std::string* text_option(const std::string& name, ClientCommand* command) {
+  if (name == "rate") return &command->rate;
+  if (name == "emit") return &command->emit;
+  for (const auto& [option, field] : kFailureOptions)
+    if (option.substr(2) == name) return &(command->failure.*field);
+  return nullptr;
+}
+
+Status read_file(const std::string& path, const Console& console, io::Directory* files, ClientCommand* command,
+                 JobDefinition* definition) {
+  RS_ASSIGN_OR_RETURN(file, load_job_file(path, console, files));
+  if (!file.faults.empty()) return file.faults.front();
+  for (const JobOption& option : file.options) {
+    if (std::string* const text = text_option(option.name, command)) {
+      if (text->empty()) *text = option.value;
+    } else if (option.name == "at-least-once") {
+      command->at_least_once |= option.value == "true";
+    } else {
+      definition->notes.push_back("note: " + option.place + ": `" + option.name + "` applies only to rainstorm run\n");
+    }
+  }
+  definition->job = std::move(file.job);
+  definition->name = file.name;
+  definition->typed = one_line(definition->job);
+  return Ok();
+}
+
+Status add_marks(const std::string& text, Json* body) {
+  if (text.empty()) return Ok();
+  std::pair<uint64_t, uint64_t> marks;
+  const char* const end = text.data() + text.size();
+  const auto low = std::from_chars(text.data(), end, marks.first);
+  const bool dash = low.ec == std::errc() && low.ptr != end && *low.ptr == '-';
+  const auto high = std::from_chars(dash ? low.ptr + 1 : end, end, marks.second);
+  if (!dash || high.ec != std::errc() || high.ptr != end || marks.second == 0 || marks.first > marks.second)
+    return make_error(ErrorId::kBadValue, "--autoscale " + text + ": expected LOW-HIGH, with LOW <= HIGH and HIGH > 0",
+                      {{"next", "use --autoscale 35-50 to keep each task between 35 and 50 tuples per second"}});
+  (*body)["marks"] = {marks.first, marks.second};
+  return Ok();
+}
+
+Status add_policy(const ClientCommand& command, Json* body) {
+  FailurePolicy policy;
+  RS_RETURN_IF_ERROR(read_failure_options(command.failure, &policy));
+  if (!policy.quarantine_file.empty())
+    return make_error(ErrorId::kBadValue,
+                      "--on-error " + command.failure.on_error + ": a cluster job does not accept a quarantine file",
+                      {{"next", "use --on-error quarantine, and list the lines with rainstorm dlq ls JOB"}});
+  if (command.kind != Kind::kSubmit && command.given.contains("--on-error") && !policy.quarantines)
+    return make_error(ErrorId::kBadValue, "--on-error fail: a job that has a quarantine keeps it",
+                      {{"next", "omit --on-error to keep the job's setting"}});
+  if (policy.quarantines) (*body)["quarantine"] = true;
+  for (const auto& [name, number] :
+       {std::pair("max_line_bytes", policy.max_line_bytes), std::pair("batch_timeout_ms", policy.limits.timeout_ms),
+        std::pair("program_memory_bytes", policy.limits.memory_bytes),
+        std::pair("program_processes", policy.limits.processes)})
+    if (number > 0) (*body)[name] = number;
+  if (policy.retry_for_ms == kRetryWithoutLimit)
+    (*body)["retry_for_ms"] = "forever";
+  else if (policy.retry_for_ms)
+    (*body)["retry_for_ms"] = *policy.retry_for_ms;
+  return Ok();
+}
+
+Status add_lifetime(const ClientCommand& command, Json* body) {
+  if (command.fresh && command.name.empty())
+    return make_error(ErrorId::kOptionClash, "--fresh requires a name",
+                      {{"next", "add --name NAME, or omit --fresh: a job without a name always starts over"}});
+  if (command.overwrite && !command.fresh)
+    return make_error(ErrorId::kOptionClash, "--overwrite requires --fresh",
+                      {{"next", "use --name NAME --fresh --overwrite to replace a job and its output"}});
+  if (!command.name.empty()) {
+    RS_RETURN_IF_ERROR(check_job_name(command.name));
+    (*body)["name"] = command.name;
+  }
+  if (command.keep_state.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(keep_ms, parse_period_ms(command.keep_state, "--keep-state"));
+  (*body)["keep_state_ms"] = std::max<uint64_t>(keep_ms, 1);  // To the API, 0 means the default.
+  return Ok();
+}
+
+std::string hash_text(uint64_t hash) { return absl::StrCat(absl::Hex(hash, absl::kZeroPad16)); }
+
+Status check_encoding(const std::string& text, const std::string& what) {
+  if (as_utf8(text) == text) return Ok();
+  return make_error(ErrorId::kBadValue, what + " is not valid UTF-8", {{"next", "convert it to UTF-8"}});
+}
+}  // namespace
+
+StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console, io::Directory* files,
+                                            ClientCommand* command) {
+  RS_CHECK(command->kind == Kind::kSubmit || command->kind == Kind::kUpdate, "only these commands accept a job");
+  JobDefinition definition;
+  if (names_job_file(argument)) {
+    RS_RETURN_IF_ERROR(read_file(argument, console, files, command, &definition));
+  } else {
+    RS_ASSIGN_OR_RETURN(job, parse_job(argument));
+    definition.job = std::move(job);
+    definition.typed = argument;
+  }
+  recognize_operators(&definition.job, files);
+  if (command->classic) add_classic_keys(&definition.job);
+  const bool has_operator = std::ranges::any_of(definition.job.stages, &StageSpec::framed);
+  definition.line = has_operator ? one_line(definition.job) : definition.typed;
+  if (!definition.job.sink.is_local_file() || definition.job.sink.csv) return definition;
+  return make_error(
+      ErrorId::kBadSink, "a cluster job cannot write a local file",
+      {{"next", "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});
+}
+
+StatusOr<Json> option_fields(const ClientCommand& command) {
+  Json body = Json::object();
+  if (!command.emit.empty() && command.emit != "changes")
+    return make_error(ErrorId::kBadValue, "--emit " + command.emit + ": invalid value", {{"next", "--emit=changes"}});
+  if (command.kind == Kind::kUpdate && command.rate == "none") {
+    body["rate"] = "none";
+  } else if (!command.rate.empty()) {
+    RS_ASSIGN_OR_RETURN(rate, parse_rate(command.rate));
+    body["rate"] = rate;
+  }
+  if (command.at_least_once) body["exactly_once"] = false;
+  for (const auto& [name, given] :
+       {std::pair("classic", command.classic), std::pair("emit_changes", !command.emit.empty()),
+        std::pair("dry_run", command.dry_run), std::pair("fresh", command.fresh),
+        std::pair("overwrite", command.overwrite), std::pair("skip_missing", command.skip_missing)})
+    if (given) body[name] = true;
+  RS_RETURN_IF_ERROR(add_marks(command.autoscale, &body));
+  RS_RETURN_IF_ERROR(add_policy(command, &body));
+  RS_RETURN_IF_ERROR(add_lifetime(command, &body));
+  return body;
+}
+
+ShipOptions ship_options(const ClientCommand& command, const Console& console) {
+  return {.files = command.shipped_files,
+          .env = command.env,
+          .requirements = command.requirements,
+          .progress = !command.json && !command.quiet && console.may_animate()};
+}
+
+Status add_shipped_fields(const ShippedJob& shipped, Json* body) {
+  RS_CHECK(body->is_object() && !body->contains("programs"), "a request lists its programs once");
+  for (const JobProgram& program : shipped.programs)
+    (*body)["programs"].push_back(
+        {{"argv0", program.argv0}, {"file", program.file}, {"hash", hash_text(program.hash)}});
+  for (const UploadedFile& file : shipped.files) {
+    RS_RETURN_IF_ERROR(check_encoding(file.path, "the file name " + file.path));
+    (*body)["files"].push_back(
+        {{"path", file.path}, {"file", file.file}, {"hash", hash_text(file.hash)}, {"executable", file.executable}});
+  }
+  RS_RETURN_IF_ERROR(check_encoding(shipped.requirements, "the requirements file"));
+  if (!shipped.requirements.empty()) (*body)["requirements"] = shipped.requirements;
+  for (const auto& [name, value] : shipped.env) {
+    RS_RETURN_IF_ERROR(check_encoding(value, "the value of " + name));
+    (*body)["env"][name] = value;
+  }
+  return Ok();
+}
+
+void print_notes(const std::vector<std::string>& notes, const ClientCommand& command, const Console& console) {
+  if (command.json || command.quiet) return;
+  for (const std::string& note : notes) console.err(note);
+}
+
+Status older_node_error(const Status& refusal, const std::string& node) {
+  RS_CHECK(!refusal.ok(), "the node refused a request");
+  return make_error(ErrorId::kNotYet, node + " does not support this request; it probably runs an older version",
+                    {{"why", std::string(report_of(refusal).message)},
+                     {"next", "upgrade the nodes; rainstorm status --node NAME shows the version of each"}});
+}
+}  // namespace rs

@@ -1,0 +1,38 @@
+// Turns the arguments of `submit`, `resume` and `update` into the body of a request.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "cli/client/fields.h"
+#include "cli/client/options.h"
+#include "cli/client/ship.h"
+#include "plan/job.h"
+
+namespace rs {
+struct JobDefinition {
+  JobSpec job;
+  std::string typed;  // The job as the user wrote it, on one line. Listings show this.
+  std::string line;   // The same job with its operators marked, because nodes cannot recognize them.
+  std::string name;   // From a job file; may be empty.
+  std::vector<std::string> notes;
+};
+
+// `argument` is a job or the path of a job file. The options of a job file are added to *command, unless it has them.
+StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console, io::Directory* files,
+                                            ClientCommand* command);
+
+// Validates the command's options and returns their fields. An option that was not given has no field, so the request
+// is as old as its options allow, and a resumed or updated job keeps its value.
+StatusOr<Json> option_fields(const ClientCommand& command);
+
+ShipOptions ship_options(const ClientCommand& command, const Console& console);
+
+// Adds the programs, files and variables. Fails with kBadValue if JSON cannot carry one of them unchanged.
+Status add_shipped_fields(const ShippedJob& shipped, Json* body);
+
+// Prints lines that each end with a newline, unless the command is quiet or prints JSON.
+void print_notes(const std::vector<std::string>& notes, const ClientCommand& command, const Console& console);
+
+// The error for a node that does not know a route or a field, which `refusal` names.
+Status older_node_error(const Status& refusal, const std::string& node);
+}  // namespace rs
