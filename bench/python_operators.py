@@ -54,7 +54,8 @@ def contestants(place: Place, task: str, name: str) -> list[Contestant]:
         ours.append(embedded(place, stages, f"{name}.log", state=True))
         ours[-1].name = label
     loop = [sys.executable, place.source("programs", "loops.py"), task, f"{name}.log", "scratch/loop"]
-    everyone = [*ours, Contestant("plain loop, no recovery", [loop], "scratch/loop"), *engines.contestants(place, [task], "", name)]
+    everyone = [*ours, Contestant("plain loop, no recovery", [loop], "scratch/loop"),
+                *engines.contestants(place, [task], "", name)]
     for contestant in everyone:
         contestant.warms_up = False
     return everyone
@@ -79,8 +80,8 @@ def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
              number(working[name] / ours)] for name in seconds]
     return Result(f"{work.format(keys=keys)} The input is {lines:,} lines of an access log ({size / 1e6:.0f} MB). RainStorm runs "
                   "with `--state`. Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. "
-                  "*Start* is the same job on two lines; it is subtracted in the last two columns. There is no other warm-up.\n\n" +
-                  table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows),
+                  "*Start* is the same job on two lines; it is subtracted in the last two columns. It is also the warm-up."
+                  "\n\n" + table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows),
                   flattened("s", {"whole": seconds, "start": starts}), missing)
 
 

@@ -145,7 +145,8 @@ def test_an_exception_discards_its_epoch():
 
 @pytest.mark.parametrize("by, line, key", [
     (2, " a \t b c", "b"), ("3", "a b", ""), ("csv:2", 'a,"b,""c"""', 'b,"c"'), ("csv:1", "", ""), ("tsv:2", "a b\tc d", "c d"),
-    ("json:.a.b[1]", '{"a": {"b": [1, 2]}}', "2"), ("json:.a", '{"a": "x"}', "x"), ("json:.b", '{"a": 1}', ""), (str.upper, "a", "A")])
+    ("json:.a.b[1]", '{"a": {"b": [1, 2]}}', "2"), ("json:.a", '{"a": "x"}', "x"), ("json:.b", '{"a": 1}', ""),
+    (str.upper, "a", "A")])
 def test_keys(by, line, key):
     assert Harness(operator(lambda batch, ctx: batch.keys), by=by).send(line) == [key]
 

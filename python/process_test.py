@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 HERE = Path(__file__).parent
+EXAMPLES = HERE.parent / "examples"
 HELLO, STEP, FLUSH = ("hello", b"version=1", b"keyed=1"), ("step", b"time=5000"), ("flush",)
 READY, DONE = ("ready", b"version=1"), ("done",)
 SUM = """
@@ -42,7 +43,7 @@ def converse(argv, *frames):
     return answers, done.stderr
 
 
-@pytest.mark.parametrize("argv", [[sys.executable, HERE.parent / "examples/aggregate_by_key.py"], [HERE.parent / "examples/count.pl"]],
+@pytest.mark.parametrize("argv", [[sys.executable, EXAMPLES / "aggregate_by_key.py"], [EXAMPLES / "count.pl"]],
                          ids=["python", "perl"])
 def test_the_cache_is_loaded_changed_and_forgotten(argv):
     answers, _ = converse(argv, HELLO, ("state", b"a", b"2"), ("novelty", b"ignored"),
@@ -89,8 +90,8 @@ def test_a_key_of_a_later_batch_cannot_be_changed_early():
 
 
 def test_an_exception_names_its_line_and_the_next_step_is_clean():
-    answers, _ = converse(python(SUM), HELLO, STEP, ("keys", b"a", b"a", b"a"), ("lines", b"1", b"n/a\xff", b"2"), ("lines", b"3"),
-                          FLUSH, STEP, ("keys", b"a"), ("lines", b"4"), FLUSH)
+    answers, _ = converse(python(SUM), HELLO, STEP, ("keys", b"a", b"a", b"a"), ("lines", b"1", b"n/a\xff", b"2"),
+                          ("lines", b"3"), FLUSH, STEP, ("keys", b"a"), ("lines", b"4"), FLUSH)
     name, record, *traceback = answers.pop(1)
     assert (name, record, traceback[0]) == ("error", b"n/a\xff", b"Traceback (most recent call last):")
     assert b"in op" in traceback[1] and traceback[-1].startswith(b"ValueError")
