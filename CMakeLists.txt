@@ -8,6 +8,7 @@ enable_testing()
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
 rs_module(base     LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
 rs_module(io       USES base LIBS ssl crypto yaml-cpp edit)
+rs_embed(io python_package.inc NAMED ../../python/rainstorm/*.py ../../python/rainstorm/py.typed)
 rs_module(storage  USES base)
 rs_module(meta     USES io)
 rs_module(membership USES io)
