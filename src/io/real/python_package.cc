@@ -105,10 +105,10 @@ ChildSpec with_python_package(ChildSpec command) {
   for (std::string& assignment : command.env) {
     if (assignment.starts_with(kPythonPath)) prepend_to_python_path(*root, &assignment);
   }
-  if (!command.argv.empty() && (command.argv[0] == "env" || command.argv[0].ends_with("/env"))) {
-    for (std::string& word : command.argv) {
-      if (word.starts_with(kPythonPath)) prepend_to_python_path(*root, &word);
-    }
+  bool after_env = false;
+  for (std::string& word : command.argv) {
+    if (after_env && word.starts_with(kPythonPath)) prepend_to_python_path(*root, &word);
+    after_env = after_env || word == "env" || word.ends_with("/env");
   }
   // What a script prints before it imports the package then stays in its buffer, and reaches the log afterwards.
   command.env.emplace_back("PYTHONUNBUFFERED=");
