@@ -152,12 +152,6 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   return Ok();
 }
 
-// An earlier attempt may have left a failing job with the new programs but with its old text.
-bool PlanUpdate::needs_layout() const {
-  const std::optional<NextLayout>& pending = attempt_->seen.next;
-  return !attempt_->plan.changes.empty() || (pending && pending->update);
-}
-
 void PlanUpdate::store_amended() {
   if (!attempt_->amended) return store_next();
   attempt_->amended_outputs.emplace(host_.deps().files, &*attempt_->amended, [this](const Status& found) {
@@ -175,7 +169,7 @@ void PlanUpdate::store_amended() {
 }
 
 void PlanUpdate::store_next() {
-  if (!needs_layout()) return swap();
+  if (attempt_->plan.changes.empty()) return swap();
   attempt_->next_outputs.emplace(host_.deps().files, &attempt_->plan.job, [this](const Status& found) {
     if (!found.ok()) return finish(found);
     Attempt& attempt = *attempt_;
@@ -200,13 +194,20 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
     if (attempt.amended) amended = {attempt.amended_spec, static_cast<uint32_t>(attempt.amended->processes.size())};
     resume_job(&record, amended, usable, host_.process_counts(job_));
   }
-  if (!needs_layout()) return record;
+  if (attempt_->plan.changes.empty()) return record;
   const bool accepted = change_layout(
       &record, {.spec = attempt.next_spec,
                 .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
                 .update = PlanChange{attempt.plan.job.text.substr(0, kMostRecordText), attempt.plan.scaling}});
   RS_CHECK(accepted, "a job that can be updated runs, or has just been resumed");
   return record;
+}
+
+void PlanUpdate::swap_again() {
+  committing_ = host_.catch_up([this](const Status& status) {
+    if (!status.ok()) return finish(status);
+    swap();
+  });
 }
 
 // The record also changes when a process is replaced, which does not matter here. Plans that no record names are
@@ -231,7 +232,7 @@ void PlanUpdate::swap() {
   if (answer.changes.empty() && !attempt_->amended) return finish(std::move(answer));
   committing_ = host_.commit_and_watch(swap_record(*record, known->revision), [this, answer](
                                                                                   const StatusOr<io::Revision>& at) {
-    if (is_conflict(at.status())) return swap();
+    if (is_conflict(at.status())) return swap_again();
     if (absl::IsUnavailable(at.status()))
       return finish(make_error(ErrorId::kTimedOut, absl::StrCat("the meta store did not confirm the update of ", job_),
                                {{"next", "repeat the command; an update that has taken effect is not applied twice"}}));

@@ -51,7 +51,7 @@ class PlanUpdate {
   void store_amended();
   void store_next();
   void swap();
-  bool needs_layout() const;
+  void swap_again();
   StatusOr<JobRecord> updated_record(JobRecord record) const;
   void finish(StatusOr<JobAnswer> answer);
 

@@ -78,6 +78,8 @@ class UpdatePlanner {
         .job = next_layout(planned, change), .changes = change.lines, .fallback = fallback(before, after)};
     RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
     RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
+    // The text identifies a named job, so it must follow even if the plan does the same.
+    if (update.changes.empty() && retyped_) update.changes.emplace_back("change only the text of the job");
     return update;
   }
 
@@ -98,6 +100,7 @@ class UpdatePlanner {
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
     RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
+    retyped_ = one_line(typed) != one_line(parse_job(old_.text).value());
     old_stages_ = old.stages;
     parsed_ = std::move(job);
     parsed_.sink = typed.sink;
@@ -225,6 +228,7 @@ class UpdatePlanner {
   JobIdentity old_identity_, identity_;
   std::vector<StageSpec> old_stages_;
   JobSpec parsed_;
+  bool retyped_ = false;  // The new text differs by more than spacing and quoting.
 };
 }  // namespace
 

@@ -64,6 +64,8 @@ TEST(UpdatedPlan, TheSameJobChangesNothing) {
   const std::string line = "hydfs:a | 3x grep x | ./p | by 1 | count > hydfs:out";
   const Stored old = submitted(line, {.tasks = 2, .emit_changes = true, .rate = 5, .program_limits = {1, 2, 3}});
   EXPECT_TRUE(updated(old, {.text = line}).changes.empty());
+  EXPECT_EQ(updated(old, {.text = "hydfs:a | 3x grep x | ./p | by 1 | 2x count > hydfs:out"}).changes,
+            std::vector<std::string>{"change only the text of the job"});
   EXPECT_EQ(updated(old, {.text = line, .rate = -1}).changes,
             std::vector<std::string>{"change --rate from 5/s to unlimited"});
 }
