@@ -21,7 +21,7 @@ struct ShipOptions {
 struct ShippedJob {
   std::string text;  // The job as the cluster runs it.
   std::vector<JobProgram> programs;
-  std::vector<JobFile> files;
+  std::vector<UploadedFile> files;
   std::string requirements;
   std::vector<std::pair<std::string, std::string>> env;
   std::vector<std::string> notes;    // Lines for the user, each with its newline: what was sent, and what was not.

@@ -17,7 +17,7 @@ ShipmentLookup::ShipmentLookup(const files::Deps& files, const JobRequest& reque
     : calls_(files, kShipmentPatienceMs), shipment_{.requirements = request.requirements, .variables = request.env} {
   for (const JobProgram& program : request.programs)
     shipment_.programs.push_back({program.argv0, program.file, program.hash, Uuid()});
-  for (const JobFile& file : request.files)
+  for (const UploadedFile& file : request.files)
     shipment_.files.push_back({file.path, file.file, file.hash, Uuid(), file.executable});
 }
 
