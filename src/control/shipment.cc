@@ -1,7 +1,6 @@
 #include "control/shipment.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -10,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "io/cipher.h"
 #include "io/seal.h"
 
 namespace rs {
@@ -18,36 +18,16 @@ constexpr std::string_view kOwnDirectorySuffix = "+d";
 constexpr size_t kMostShippedPathBytes = 1024;
 constexpr size_t kSealedPaddingBytes = 64;  // Values are padded to a multiple of this, which hides their length.
 
-// Values are encrypted by the SIV construction over HMAC-SHA256: the tag of the name and value also selects the key
-// stream. Equal values therefore have equal ciphertexts, which is how an update sees that a variable is unchanged.
-std::string variable_tag(const Uuid& secret, const std::string& name, const std::string& padded) {
-  return io::seal(uuid_text(secret), absl::StrCat("tag ", name, "=", padded));
+std::string key_of_variables(const Uuid& secret) {
+  return io::seal(uuid_text(secret), "variables", io::kCipherKeyBytes);
 }
 
-std::string with_key_stream(const Uuid& secret, const std::string& tag, std::string bytes) {
-  RS_CHECK(tag.size() == io::kSealBytes, "the key stream depends on a whole tag");
-  for (size_t begin = 0; begin < bytes.size(); begin += io::kSealBytes) {
-    const std::string block = io::seal(uuid_text(secret), absl::StrCat("stream ", tag, begin));
-    for (size_t i = 0; i < block.size() && begin + i < bytes.size(); ++i)
-      bytes[begin + i] = static_cast<char>(bytes[begin + i] ^ block[i]);
-  }
-  return bytes;
-}
-
+// Equal values have equal ciphertexts, which is how an update sees that a variable is unchanged.
 std::string seal_variable(const Uuid& secret, const std::string& name, std::string value) {
   RS_CHECK(secret != Uuid(), "a job gets its secret before its first variable");
   RS_CHECK(value.find('\0') == std::string::npos, "the padding is not part of any value");
   value.resize((value.size() / kSealedPaddingBytes + 1) * kSealedPaddingBytes, '\0');
-  const std::string tag = variable_tag(secret, name, value);
-  return tag + with_key_stream(secret, tag, std::move(value));
-}
-
-std::optional<std::string> unseal_variable(const Uuid& secret, const std::string& name, const std::string& sealed) {
-  if (sealed.size() < io::kSealBytes) return std::nullopt;
-  const std::string tag = sealed.substr(0, io::kSealBytes);
-  const std::string padded = with_key_stream(secret, tag, sealed.substr(io::kSealBytes));
-  if (!io::same_secret(tag, variable_tag(secret, name, padded))) return std::nullopt;
-  return padded.substr(0, padded.find('\0'));
+  return io::encrypt(key_of_variables(secret), name + "=", value);
 }
 
 Status bad_shipped_path(const std::string& path) {
@@ -197,11 +177,11 @@ StatusOr<Variables> open_variables(const ProgramEnvironment& environment, const 
   Variables variables;
   for (size_t i = 0; i < environment.variables.size(); ++i) {
     const std::string& name = environment.variables[i];
-    std::optional<std::string> value = unseal_variable(secret, name, environment.sealed_values[i]);
-    if (!value)
+    const auto padded = io::decrypt(key_of_variables(secret), name + "=", environment.sealed_values[i]);
+    if (!padded)
       return make_error(ErrorId::kStateDamaged, "could not decrypt the value of the variable " + name,
                         {{"next", "pass it again with rainstorm resume JOB --env " + name}});
-    variables.emplace_back(name, *std::move(value));
+    variables.emplace_back(name, padded->substr(0, padded->find('\0')));
   }
   return variables;
 }
