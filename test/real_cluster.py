@@ -281,7 +281,7 @@ def play_rows(screen):
 
 def accept(part, doc, count, screen_of):
     """Plays all rows on so many nodes."""
-    parser = argparse.ArgumentParser(prog=f"./dev acceptance {part}", description=doc,
+    parser = argparse.ArgumentParser(prog=part if "/" in part else f"./dev acceptance {part}", description=doc,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--binary", default=os.path.join(ROOT, "build", "release", "rainstorm"))
     parser.add_argument("--short", action="store_true")

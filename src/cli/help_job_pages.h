@@ -15,9 +15,9 @@ are replaced, and each input line affects the output exactly once.
           file: dir: stdin:  local input, which is uploaded first
   stage   a verb or a program. A local program such as ./tokenize.py is
           uploaded, and so are scripts in its arguments (python3 x.py, awk -f)
-          and their sibling modules. An interpreter or a name such as awk must
-          exist on the nodes. Programs run once per batch and must process
-          lines independently, except operators (rainstorm help operators)
+          and the local modules that they import. An interpreter or a name such
+          as awk must exist on the nodes. Programs run once per batch and must
+          process lines independently (but see rainstorm help operators)
           4x count       four tasks
           2-16x count    two to sixteen tasks, depending on the load
   sink    stream:NAME or hydfs:NAME. The job appends to it, so submitting an
@@ -32,7 +32,8 @@ running, resumes it if it has failed or was stopped, and only reports it if it
 has finished. The name works wherever an id does.
 
   --name NAME            name the job (default: the name in its job file)
-  --fresh                replace the ended job of that name, and start over
+  --fresh                replace the job of that name, and start over; if it is
+                         still running, stop it first
   --overwrite            with --fresh, replace an output that is not empty
   --detach               print the job's id and exit
   --file PATH            also send this file or directory; can be repeated, up
@@ -43,7 +44,8 @@ has finished. The name works wherever an id does.
   --retry-for TIME|forever
                          how long to retry a failing task, with back-off, while
                          the job shows WAITING (default: four attempts, or
-                         forever if the source is endless)
+                         forever if the source is endless). Tasks that are lost
+                         with their node are always replaced
   --keep-state TIME      how long the job can be resumed after it has failed or
                          was stopped (default: 7d; see rainstorm help resume)
   --rate N/s             read at most N tuples per second: 10/s, 100k/s, 1M/s

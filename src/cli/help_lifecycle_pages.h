@@ -26,7 +26,8 @@ Programs, files, variables and limits stay as they are, except for those given:
                          the cluster and node to use
   --json                 print the job as JSON
 
-These options also help a job that is WAITING because a task keeps failing.
+resume also applies these options to a job that is WAITING because a task keeps
+failing.
 
   rainstorm resume j12 --file enrich.py && rainstorm wait j12
 )"};
@@ -41,8 +42,9 @@ even if a node fails during the change. The command prints what changes, and
 returns when that has taken effect. A failed or stopped job is also resumed.
 
 Filters, programs and limits can change. The source, the sink, and the stages
-with state and their keys cannot; the error names the difference. Local programs
-are sent again, but local input is not.
+with state and their keys cannot; the error names the difference. Repeat the
+source and the sink as you submitted them. Local programs are sent again, but
+local input is not.
 
 It accepts the options of `resume` (rainstorm help resume), and:
 
@@ -60,8 +62,10 @@ inline constexpr HelpPage kWaitPage = {"wait", "wait for a job and exit with its
 Waits until the job has ended, and prints its summary. If the node that it asks
 is lost, it asks another one. The exit code is the job's outcome:
 
-   0  the job finished
+   0  the job finished, or it was endless and was drained
    3  it failed or was stopped
+   4  there is no such job
+   7  no node responded for a minute
    8  it had not ended within --timeout, such as 90s or 2h; it keeps running
   10  it finished, and some lines are in its quarantine
   11  it was drained before the end of its input, so its result is partial

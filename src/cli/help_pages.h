@@ -48,8 +48,8 @@ failure, the same command resumes where the job stopped.
   --at-least-once   allow duplicates after a crash, but no loss
   --on-error fail|quarantine[:FILE]
                     on a bad line, fail (the default), or save the line in FILE
-                    (default: OUTPUT.quarantine) and continue. Fixed at the
-                    first run of a state (see rainstorm help dlq)
+                    (default: OUTPUT.quarantine) and continue. A state keeps
+                    its quarantine once it has one (see rainstorm help dlq)
   --retry-for TIME|forever
                     how long to retry a failing program, with back-off (default:
                     four attempts, or forever if the source is endless)
@@ -141,7 +141,9 @@ rainstorm submit job.yaml            run it on a cluster, under its name
   source: { file: "logs/*.log" }   # any connector, csv or json; default: stdin
   stages:
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
-      parallel: 4                  # protocol: frames marks an operator
+      parallel: 4
+    - run: [./mark.pl]
+      protocol: frames             # an operator (rainstorm help operators)
     - by: csv:7
       aggregate: count             # or [sum, csv:5]
   sink: { file: errors.tsv }       # default: standard output
@@ -151,7 +153,8 @@ Paths are relative to the working directory, not to the job file. Settings go
 next to their connector: { stream: web, from: latest }. The options are state,
 rate, emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
 at-least-once, retry-for, batch-timeout, program-memory and program-processes.
-`submit` ignores state, stdin, grace, memory, temp-dir and no-chain.
+`submit` ignores state, stdin, grace, memory, temp-dir and no-chain, and takes
+--file, --env and --requirements only on its command line.
 
 `rainstorm help schema` prints a JSON Schema for editors.
 )"};
