@@ -14,7 +14,6 @@
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/values.h"
-#include "control/job_record.h"
 #include "control/submitted_job.h"
 
 namespace rs {
@@ -72,8 +71,11 @@ class LifecycleCommand {
     return answer;
   }
 
-  // Tells `dlq replay` which stages to run. The job is not affected if this fails.
+  // If the job has a quarantine, tells `dlq replay` which stages to run and where their programs are. The job is not
+  // affected if this fails.
   void record_for_replays(const Json& job, const std::string& line) {
+    const std::string quarantine = encode_component(quarantine_name(text_in(job, "job")));
+    if (line.empty() || !client_->send({.target = "/api/v1/files/" + quarantine}).ok()) return;
     begin_cluster_ledger(text_in(job, "job"),
                          {.line = line, .folder = console_.working_directory, .output = text_in(job, "output")},
                          client_, backend_)
@@ -91,7 +93,7 @@ class LifecycleCommand {
     print_notes(shipped.notes, command_, console_);
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     RS_ASSIGN_OR_RETURN(job, change("POST", text_in(before, "job"), "/resume", dumped(body)));
-    if (body.contains("quarantine") && !line.empty()) record_for_replays(job, line);
+    if (body.contains("quarantine") || !command_.shipped_files.empty()) record_for_replays(job, line);
     report(job, text_in(job, "outcome") == "attached"
                     ? job_label(job) + " is already running\n"
                     : "resumed " + job_label(job) + " where it stopped; output: " + output_text(job) + "\n");
@@ -128,8 +130,7 @@ class LifecycleCommand {
     if (shipped.text != definition.typed) body["typed"] = definition.typed;
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     RS_ASSIGN_OR_RETURN(accepted, change("POST", text_in(before, "job"), "/update", dumped(body)));
-    const std::string quarantine = encode_component(quarantine_name(text_in(accepted, "job")));
-    if (client_->send({.target = "/api/v1/files/" + quarantine}).ok()) record_for_replays(accepted, definition.line);
+    record_for_replays(accepted, definition.line);
     return await_update(accepted);
   }
 
@@ -139,16 +140,16 @@ class LifecycleCommand {
       if (is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
     const FollowJob what{.job = accepted, .shows_notes = is_verbose(), .until_changed = true};
     RS_ASSIGN_OR_RETURN(job, follow_job(what, console_, backend_, client_, cancelled_));
+    if (has_ended(job)) RS_RETURN_IF_ERROR(judge_end(job));
     if (flag_in(job, "changing")) {
       if (!has_ended(job)) return Ok();  // Nobody reads our output any more.
-      RS_RETURN_IF_ERROR(judge_end(job));
       return make_error(ErrorId::kJobEnded,
                         job_label(job) + " finished before the update took effect; the old job handled all input",
                         {{"next", "rainstorm jobs " + text_in(job, "job")}});
     }
     job["changes"] = changes;
     report(job, changes.empty() ? job_label(job) + " is unchanged\n" : "updated " + job_label(job) + "\n");
-    return text_in(job, "state") == "FAILED" ? judge_end(job) : Ok();
+    return Ok();
   }
 
   StatusOr<Json> await_end(const Json& job, std::optional<int64_t> deadline_ms) {

@@ -40,9 +40,7 @@ SentSubmission send_to_older_node(Json body, ApiClient* client) {
   const StatusOr<std::string> answer = client->send(submission_call(body));
   if (is_node_lost(answer.status())) return unknown_outcome(answer.status(), body);
   SentSubmission sent = read_answer(answer);
-  if (sent.job.ok() && drops_files)
-    (*sent.job)["warnings"] =
-        Json::array({client->node() + " runs an older version, so the job has its programs but not their other files"});
+  sent.lacks_files = drops_files;
   return sent;
 }
 }  // namespace

@@ -7,6 +7,7 @@ namespace rs {
 struct SentSubmission {
   StatusOr<Json> job;
   bool may_use_uploads = true;  // False only if it is certain that no job reads the input of this submission.
+  bool lacks_files = false;     // An older node got the job's programs, but not the files that they need.
 };
 
 // Adds a random request id to `body`. If the node is lost, the same request goes to another node. A node of an older

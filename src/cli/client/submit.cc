@@ -151,6 +151,11 @@ class Submission {
     SentSubmission sent = send_submission(body_, needs_new_node, client_);
     if (!sent.may_use_uploads) remove_uploads(shipped, client_);
     client_->set_cancelled(cancelled_);
+    if (sent.job.ok() && sent.lacks_files) {  // The job will probably fail, so even -q reports this.
+      const std::string warning =
+          client_->node() + " runs an older version, so the job has only its programs and no other files";
+      console_.err(command_.json ? dumped({{"note", warning}}) + "\n" : "warning: " + warning + "\n");
+    }
     return std::move(sent.job);
   }
 
