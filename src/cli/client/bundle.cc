@@ -230,8 +230,12 @@ Status Bundle::add_option(const std::string& path) {
   std::vector<std::string> namesakes;
   for (const std::string& script : replaceable_)
     if (base_name_of(script) == base_name_of(place.path)) namesakes.push_back(script);
+  if (stat->type == kRegularFile && stat->executable && namesakes.empty() && !replaceable_.empty())
+    warnings_.push_back(absl::StrCat("note: ", path, " does not replace ", absl::StrJoin(replaceable_, " or "),
+                                     ", because its name differs\n"));
   if (stat->type == kRegularFile && namesakes.size() == 1) {
-    place.path = namesakes[0];
+    if (std::exchange(place.path, namesakes[0]) != namesakes[0])
+      RS_RETURN_IF_ERROR(add_file(place, {.label = path + " as " + place.path}));
   } else if (path.starts_with('/') && !replaceable_.contains(place.path)) {
     const std::string here = normal_path(working_directory_), whole = place.path;
     place.path = whole == here ? "" : base_name_of(whole);
@@ -345,6 +349,7 @@ std::vector<std::string> Bundle::notes() const {
   if (!labels.empty())
     notes.push_back(absl::StrCat("sending ", count_of(counted_.size(), "file", "files"), " (",
                                  bytes_text(static_cast<double>(bytes_)), "): ", absl::StrJoin(labels, ", "), "\n"));
+  notes.insert(notes.end(), warnings_.begin(), warnings_.end());
   size_t left = 0;
   for (const auto& [path, why] : left_) {
     const auto below = files_.lower_bound(path + "/");

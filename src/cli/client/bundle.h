@@ -75,6 +75,7 @@ class Bundle {
   std::set<std::string> absolute_;     // Absolute arguments, and the directories of scripts with an absolute path.
   std::set<std::string> replaceable_;  // The scripts of a job that is resumed.
   std::map<std::string, std::string> left_;  // Paths that were not sent, with the reason.
+  std::vector<std::string> warnings_;
   uint64_t bytes_ = 0;
 };
 }  // namespace rs

@@ -128,6 +128,11 @@ TEST_F(BundleTest, InAResumeAFileReplacesTheScriptOfItsName) {
   bundle_.allow_replacing(stage("./bin/op"));
   ASSERT_EQ(bundle_.add_option("fixed/op"), Ok());
   EXPECT_EQ(paths(), "bin/helper.py bin/op");
+  EXPECT_NE(notes().find("fixed/op as bin/op"), std::string::npos) << notes();
+  write("op2", "");
+  std::filesystem::permissions(here_ + "/op2", std::filesystem::perms::owner_all);
+  ASSERT_EQ(bundle_.add_option("op2"), Ok());
+  EXPECT_NE(notes().find("op2 does not replace bin/op"), std::string::npos) << notes();
 }
 
 TEST_F(BundleTest, RequirementsBringTheirLocalFiles) {
