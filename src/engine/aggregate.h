@@ -2,7 +2,8 @@
 //
 // A payload is a sequence of entries; it is at once what a chunk carries, what the task log keeps as the state
 // change of an epoch, and what a snapshot of a key group holds (docs/formats/payload.md). Folding is commutative
-// and associative, so the order in which payloads arrive never matters.
+// and associative, so the order in which payloads arrive never matters. The state of an operator is the exception
+// (framed/keyed_state.h).
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -41,5 +42,10 @@ class AggregateState {
   virtual size_t keys() const = 0;
   virtual uint64_t missing_numbers() const { return 0; }  // Lines that were left out because they had none.
   virtual size_t bytes() const = 0;
+
+  // The size of the first entry of `payload`, or 0 if it is malformed. Every entry begins with its key (entries.h).
+  virtual size_t entry_bytes(std::string_view payload) const;
+  // The size of the leading entries that fit into `most` bytes, or of the first one if it is longer.
+  size_t first_entries(std::string_view payload, size_t most) const;
 };  // to restore: fold() the payloads of the snapshot into a fresh one
 }  // namespace rs

@@ -5,7 +5,9 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/framed/operator_work.h"
 #include "engine/place.h"
+#include "engine/program_work.h"
 
 namespace rs {
 namespace {
@@ -30,9 +32,14 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
     : Task(graph, id, self, world, std::move(woken)),
       router_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &router_),
-      work_(spec().fold ? spec().fold->make_stateful(spec().emit_changes, &chain_)
-                        : make_program_work(spec(), &chain_, world.children, world.clock,
-                                            program_policy(graph, id, world, &router_))) {}
+      work_(make_work()) {}
+
+std::unique_ptr<StatefulOperator> DurableTask::make_work() {
+  if (spec().fold) return spec().fold->make_stateful(spec().emit_changes, &chain_);
+  const ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);
+  if (!is_operator()) return make_program_work(spec(), &chain_, world_.children, world_.clock, policy);
+  return make_operator_work(spec(), has_keyed_operator(graph_, id_), &chain_, world_.children, world_.clock, policy);
+}
 
 Status DurableTask::recover(LogContents&& contents) {
   const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();
@@ -63,6 +70,7 @@ Status DurableTask::recover(LogContents&& contents) {
     positions_.emplace_back(record.epoch, logged.position);
     const bool folded = record.epoch <= state.last;  // the snapshot holds its changes
     for (std::string& change : logged.states) {
+      if (!work_->state()) work_->recall(change);
       if (!folded && work_->state()) unfolded_.push_back(std::move(change));
     }
     RS_RETURN_IF_ERROR(restore_outputs(&logged));
@@ -161,26 +169,33 @@ StatusOr<io::Wake> DurableTask::work() {
   }
   io::Wake wake;
   if (settle()) wake.kind = io::Wake::Kind::kAgain;
-  if (!closing_ && !commit_ && inbox_.complete() && outbox_.may_open(inbox_.open())) {
+  if (!closing_ && (!commit_ || is_operator()) && inbox_.complete() && outbox_.may_open(inbox_.open())) {
     work_->seal();  // before close() hands over chunks of the next epoch
     closing_ = inbox_.close();
     router_.begin(closing_->epoch, Origin{id_});
   }
-  if (closing_ && !commit_) {
-    StatusOr<bool> done = work_->run(*closing_, &wake);
-    counters_.retries.set(work_->counts().retries);
-    counters_.unread.set(work_->counts().unread);
-    if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
-    if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing_->epoch.value));
-    program_works_ = !*done;
-    if (*done) {
-      router_.flush_lines();
-      router_.flush_combined();
-      commit();
-      if (settle()) wake.kind = io::Wake::Kind::kAgain;
-    }
+  if (closing_ && !has_run_) RS_RETURN_IF_ERROR(run_epoch(&wake));
+  if (has_run_ && !commit_) {
+    commit();
+    if (settle() || is_operator()) wake.kind = io::Wake::Kind::kAgain;
   }
+  if (!closing_ && wake.kind == io::Wake::Kind::kIdle && !inbox_.all_final())
+    RS_RETURN_IF_ERROR(work_->between_epochs(&wake));
   return wake;
+}
+
+Status DurableTask::run_epoch(io::Wake* wake) {
+  const StatusOr<bool> done = work_->run(*closing_, wake);
+  counters_.retries.set(work_->counts().retries);
+  counters_.unread.set(work_->counts().unread);
+  if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
+  if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing_->epoch.value));
+  has_run_ = *done;
+  program_works_ = !*done;
+  if (!*done) return Ok();
+  router_.flush_lines();
+  router_.flush_combined();
+  return Ok();
 }
 
 // E4: one logical append.
@@ -188,15 +203,19 @@ void DurableTask::commit() {
   RS_CHECK(closing_ && !commit_, "one commit at a time, of an epoch that is closed");
   SectionWriter writer(log_.get());
   writer.begin();
-  for (const Chunk& change : work_->changes()) writer.state(*change.payload);
+  for (const Chunk& change : work_->changes()) {
+    if (!(broken(Variant::kOperatorStateNotLogged) && is_operator())) writer.state(*change.payload);
+  }
   if (broken(Variant::kPositionsOutsideCommit)) {  // the state first, `last` in a second append
     writer.commit(EpochRecord{});
     writer.end();
     writer.begin();
   }
   EpochRecord record{.epoch = closing_->epoch, .final = closing_->final, .time_ns = closing_->time_ns};
-  record.outputs_from_state = record.final && work_->state() && !spec().emit_changes;
+  // An operator need not be deterministic, so only an aggregate can make its final values again.
+  record.outputs_from_state = record.final && spec().fold && !spec().emit_changes;
   for (const auto& [out, chunk] : outputs_) {
+    if (broken(Variant::kOperatorFinalsNotLogged) && record.final && is_operator()) break;
     if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && router_.is_quarantine(out)))
       writer.output(out, chunk);
   }
@@ -212,7 +231,9 @@ void DurableTask::commit() {
   outputs_.clear();
   outbox_.close(closing_->epoch, closing_->final, closing_->time_ns);
   closing_.reset();
+  has_run_ = false;
   if (work_->state()) count_state();
+  if (is_operator()) snapshot();  // Its next epoch may change the state before this commit is durable.
   failpoint("durable.commit-appended");
 }
 
@@ -236,12 +257,12 @@ bool DurableTask::settle() {
   if (commit_ && durable >= commit_->position) {
     failpoint("durable.commit-durable");
     Epoch epoch = commit_->epoch;
-    RS_CHECK(epoch == inbox_.state().last, "no epoch closes before the commit of the last one");
+    RS_CHECK((closing_ ? epoch.next() : epoch) == inbox_.state().last, "at most one epoch closes during a commit");
     commit_.reset();
     outbox_.release(epoch);
     failpoint("durable.before-ack");
     inbox_.durable(epoch);
-    snapshot();
+    if (!is_operator()) snapshot();
     trim();
     moved = true;
   }
@@ -250,6 +271,7 @@ bool DurableTask::settle() {
 
 // E9: when the log has grown by as much as the state and by kSnapshotBytes or kSnapshotEpochs, or holds up the journal.
 void DurableTask::snapshot() {
+  RS_CHECK(!closing_, "a snapshot holds whole epochs");
   if (snapshotting_ || !work_->state() || inbox_.all_final()) return;
   const bool many_records = inbox_.state().last.value - snapshot_epoch_.value >= kSnapshotEpochs;
   const uint64_t enough = std::max(many_records ? 0 : kSnapshotBytes, snapshot_bytes_);

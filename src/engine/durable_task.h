@@ -1,28 +1,15 @@
-// A DURABLE task (E4): an aggregate, or a program that runs once for each epoch. One append commits an epoch: state
-// changes, outputs, input digests and final flags; what it made leaves when that append is durable.
+// A DURABLE task (E4): an aggregate, a batch program or an operator. One append commits an epoch with its state
+// changes, outputs, input digests and final flags. The outputs are released when that append is durable.
 #pragma once
 #include <deque>
 #include <optional>
 
-#include "engine/bisection.h"
 #include "engine/chunk_router.h"
 #include "engine/stateful_operator.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
 
 namespace rs {
-struct ProgramPolicy {
-  bool tries_borders = true;  // engine/border_check.h
-  int tries = kProgramTries;  // of a whole batch
-  ProgramLimits limits = {};
-  uint64_t output_bytes = UINT64_MAX;  // The most that one batch may yield.
-  ChunkRouter* quarantine = nullptr;   // Takes the lines on which the program fails. Null: they fail the task.
-  uint32_t stage = 1;                  // Its number in the job as that was written.
-};
-ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router);
-std::unique_ptr<StatefulOperator> make_program_work(const TaskSpec& spec, Chain* chain, io::Children* children,
-                                                    io::Clock* clock, const ProgramPolicy& policy = {});
-
 class DurableTask : public Task, ChunkSink {
  public:
   DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
@@ -41,6 +28,10 @@ class DurableTask : public Task, ChunkSink {
   void outbox_acknowledged(Epoch epoch) override;
   void made(size_t out, Chunk chunk) override;
 
+  std::unique_ptr<StatefulOperator> make_work();
+  // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.
+  bool is_operator() const { return spec().program && spec().program->framed; }
+  Status run_epoch(io::Wake* wake);
   Status take_over();
   Status restore_outputs(LoggedEpoch* logged);
   Status restore_state(size_t pieces);
@@ -57,6 +48,7 @@ class DurableTask : public Task, ChunkSink {
   std::unique_ptr<StatefulOperator> work_;
   std::deque<std::string> unfolded_;  // what the log holds of the state, and the state not yet
   std::optional<ClosedEpoch> closing_;
+  bool has_run_ = false;                           // The closing epoch only waits for its commit.
   std::vector<std::pair<size_t, Chunk>> outputs_;  // of the closing epoch
   std::optional<Commit> commit_;
   std::deque<std::pair<Epoch, uint64_t>> positions_;  // epoch, first record

@@ -34,9 +34,13 @@ class StatefulOperator {
   virtual void seal() = 0;     // Makes the open epoch the closing one.
   // Applies the closing epoch and emits its results. Returns false if it must be called again at *wake.
   virtual StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) = 0;
+  // Called instead while no epoch is closing and more input may come. It may ask for the next call with *wake.
+  virtual Status between_epochs(io::Wake* /*wake*/) { return Ok(); }
   // What run() did to the state, as payloads of entries. Recovery passes them to state()->fold() in this order, after
   // those of earlier epochs. They need not be the input, so an operator can log the deletion of a key as an entry.
   virtual const std::vector<Chunk>& changes() const = 0;
+  // For an operator without state(): recovery passes it the changes() of the logged epochs instead, oldest first.
+  virtual void recall(std::string_view /*change*/) {}
   virtual AggregateState* state() { return nullptr; }  // Null if nothing is kept between epochs, as with a program.
   virtual uint64_t held_bytes() const { return 0; }    // Without a state: the size of the closing epoch's output.
   virtual ProgramCounts counts() const { return {}; }

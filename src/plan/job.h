@@ -34,6 +34,7 @@ struct StageSpec {
   std::string reads;        // names what else it reads, by its content: part of the state's identity
   std::string text;         // as written, for messages
   std::string name;         // of a job file; it stands for the stage in the state's identity
+  bool framed = false;      // The program is an operator (docs/formats/operator.md). `argv` lacks the word "operator".
 };
 
 struct JobSpec {

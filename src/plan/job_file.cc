@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view kVersion = "rainstorm/v1";
 constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages", "sink", "options"};
 constexpr std::string_view kLaterFields[] = {"env", "tests"};
-constexpr std::string_view kStageFields[] = {"name", "run", "exec", "by", "aggregate", "parallel"};
-constexpr std::string_view kLaterStageFields[] = {"protocol", "on_error", "limits", "files", "batch"};
+constexpr std::string_view kStageFields[] = {"name", "run", "exec", "by", "aggregate", "parallel", "protocol"};
+constexpr std::string_view kLaterStageFields[] = {"on_error", "limits", "files", "batch"};
 
 // The keys that can name the source or the sink, each with the options that may stand beside it.
 using Schemes = std::vector<std::pair<std::string_view, std::vector<std::string_view>>>;
@@ -232,10 +232,16 @@ class JobFileReader {
     const YAML::Node run = map["run"], exec = map["exec"], by = map["by"], aggregate = map["aggregate"];
     if ((run ? 1 : 0) + (exec ? 1 : 0) + (by || aggregate ? 1 : 0) != 1)
       return fault(map.Mark(), "a stage must have exactly one of run, exec, or by with aggregate", kForm);
+    if (const YAML::Node protocol = map["protocol"]; protocol && !read_protocol(protocol, run || exec, &stage)) return;
     std::vector<Token> words;
     if (run || exec) {
-      if (read_words(run ? run : exec, "run: [grep, -i, science]", &words)) add_stage(words, !run, std::move(stage));
-      return;
+      if (!read_words(run ? run : exec, "run: [grep, -i, science]", &words)) return;
+      if (run && !stage.framed && words.size() > 1 && words[0].text == "operator") {
+        words.erase(words.begin());
+        stage.framed = true;
+      }
+      const bool forced = !run || stage.framed;
+      return add_stage(words, forced, std::move(stage));
     }
     if (by) {
       if (!by.IsScalar()) return fault(by.Mark(), "a key must be a single field", "by: csv:7");
@@ -254,6 +260,15 @@ class JobFileReader {
                    near.empty() ? "aggregate: count, or aggregate: [sum, csv:5]" : "did you mean `" + near + "`?");
     }
     add_stage(words, false, std::move(stage));
+  }
+
+  bool read_protocol(const YAML::Node& node, bool runs_program, StageSpec* stage) {
+    const std::string name = node.IsScalar() ? node.Scalar() : "";
+    stage->framed = name == "frames";
+    if (runs_program && (stage->framed || name == "batch")) return true;
+    fault(node.Mark(), runs_program ? "the protocol must be batch or frames" : "only a program has a protocol",
+          "run: [./enrich.py] with protocol: frames");
+    return false;
   }
 
   bool read_parallel(const YAML::Node& node, uint32_t* tasks) {

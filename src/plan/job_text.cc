@@ -32,8 +32,8 @@ std::string quote_pattern(const std::string& pattern) {
 bool needs_exec(const StageSpec& stage) {
   const std::string& name = stage.argv[0];
   const bool digits = name[0] >= '0' && name[0] <= '9';
-  return stage.kind == StageSpec::Kind::kProgram &&
-         (is_verb(name) || name == "exec" || digits || name.find_first_of(":=") != std::string::npos);
+  return stage.kind == StageSpec::Kind::kProgram && (is_verb(name) || name == "exec" || name == "operator" || digits ||
+                                                     name.find_first_of(":=") != std::string::npos);
 }
 
 // YAML: plain where it can't be anything but a text, else in double quotes.
@@ -111,7 +111,7 @@ std::string one_line(const JobSpec& job) {
     if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
     if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
     if (stage.parallel > 0) absl::StrAppend(&line, "x");
-    if (needs_exec(stage)) absl::StrAppend(&line, " exec");
+    if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
     for (const std::string& word : stage.argv) absl::StrAppend(&line, " ", quote_word(word));
   }
   const bool named = !job.sink.is_stdout();
@@ -145,6 +145,7 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
     absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(stage.argv), "\n");
+    if (stage.framed) absl::StrAppend(&text, "    protocol: frames\n");
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
   const char* const unnamed = job.sink.csv ? "\"-\"" : "true";

@@ -335,9 +335,12 @@ Status JobParser::stage(TokenSpan element) {
                   element.front().text + " VERB, or " + element.front().text + " PROGRAM");
     element = element.subspan(1);
   }
-  const bool forced = element.front().text == "exec" && !element.front().quoted;
+  const Token& first = element.front();
+  stage.framed = first.text == "operator" && !first.quoted;
+  const bool forced = stage.framed || (first.text == "exec" && !first.quoted);
   if (forced && element.size() == 1)
-    return fail(ErrorId::kBadStage, element.front(), "nothing follows `exec`", "exec PROGRAM [ARGUMENT ...]");
+    return fail(ErrorId::kBadStage, first, "nothing follows `" + first.text + "`",
+                first.text + " PROGRAM [ARGUMENT ...]");
   return add_stage(forced ? element.subspan(1) : element, forced, std::move(stage));
 }
 

@@ -20,7 +20,8 @@ namespace {
 constexpr uint64_t kCreditBytes = 32u << 20;
 constexpr uint64_t kCreditShare = 8;
 constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a spawn, about 1 ms for a C program
-constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a program at level 0
+constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
+constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives an operator's timers an epoch.
 constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
 constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
 
@@ -137,7 +138,7 @@ class Planner {
     for (uint32_t s = 0; s < sources; ++s) group_.push_back(add_task(TaskKind::kSource, absl::StrCat("source.", s)));
     graph_.sources = group_;
     parallel_ = sources;
-    keyed_ = aggregates_ = programs_ = false;
+    keyed_ = aggregates_ = programs_ = operators_ = false;
     key_ = {};
   }
 
@@ -170,6 +171,7 @@ class Planner {
   }
 
   Status stage(const StageSpec& stage) {
+    if (stage.framed) return framed_operator(stage);
     if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
     StatusOr<ParsedVerb> parsed = verb_of(stage);
     if (!parsed.ok()) return parsed.status();
@@ -207,9 +209,13 @@ class Planner {
     return next && next->traits().stateful && next->key();
   }
 
+  bool is_operator(size_t index) const { return index < job_.stages.size() && job_.stages[index].framed; }
+
   Status stateless(const StageSpec& stage, const VerbPtr& verb) {
     uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : parallel_;
-    bool alone = options_.no_chain || wanted != parallel_ || stage.parallel_most > 0;
+    // The key that the classic command gives an operator is not one of its stages (add_classic_keys).
+    const bool keys_operator = is_classic() && verb->key() && stage.parallel == 0 && is_operator(index_ + 1);
+    bool alone = (options_.no_chain && !keys_operator) || wanted != parallel_ || stage.parallel_most > 0;
     if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
     planned().tasks = static_cast<uint32_t>(group_.size());
     planned().chained = !alone;
@@ -228,11 +234,13 @@ class Planner {
     return Ok();
   }
 
-  // Does every stage from here to the next aggregate leave lines as they are?
+  // True if the lines need no separate keys: they reach the next aggregate unchanged, and no operator wants the keys.
   bool value_is_key() {
     keyed_ = is_classic();  // there it is spread by key at once
     if (keyed_) return false;
     for (size_t i = index_ + 1; i < job_.stages.size(); ++i) {
+      keyed_ = is_operator(i);
+      if (keyed_) return false;
       const VerbPtr verb = built_in(job_.stages[i]);
       if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
       keyed_ = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
@@ -316,20 +324,36 @@ class Planner {
                         {{"next", whole_input_advice(argv[0])}});
     }
     planned().kind = "program, one process for each epoch";
+    graph_.policy.live_min_ns = kProgramEpochNs;
+    graph_.policy.live_max_ns = std::max(graph_.policy.live_max_ns, 2 * kProgramEpochNs);
+    programs_ = true;
+    add_program_tasks(stage, spec, name);
+    return Ok();
+  }
+
+  // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).
+  Status framed_operator(const StageSpec& stage) {
+    RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
+    planned().kind = keyed_ ? "operator, with state for each key" : "operator, without keys or state";
+    if (keyed_) graph_.policy.tick_ns = kTimerTickNs;
+    operators_ = true;
+    const std::string& path = stage.argv[0];
+    add_program_tasks(stage, {.argv = stage.argv, .stage = stage.text, .framed = true},
+                      path.substr(path.rfind('/') + 1));
+    return Ok();
+  }
+
+  void add_program_tasks(const StageSpec& stage, const ProgramSpec& spec, const std::string& name) {
     uint32_t count = stage.parallel != 0 ? stage.parallel : options_.cores;
     RS_CHECK(key_.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
     connect(TaskKind::kDurable, count, {.routing = keyed_ ? Routing::kHash : spread(stage, count)}, name);
     for (TaskId id : group_) task(id).program = spec;
     uint64_t bytes = std::max<uint64_t>(1, kProgramEpochBytes / graph_.sources.size());
     graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, bytes);
-    graph_.policy.live_min_ns = kProgramEpochNs;
-    graph_.policy.live_max_ns = std::max(graph_.policy.live_max_ns, 2 * kProgramEpochNs);
     planned().tasks = count;
     planned().shuffled = keyed_;
     planned().durable = true;
-    programs_ = true;
     keyed_ = false;
-    return Ok();
   }
 
   // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
@@ -452,7 +476,7 @@ class Planner {
     } else if (aggregates_ && !emits_changes()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      const bool again = !aggregates_ && !programs_ && job_.source.connector().repeatable;
+      const bool again = !aggregates_ && !programs_ && !operators_ && job_.source.connector().repeatable;
       sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     finish(sink);
@@ -468,9 +492,9 @@ class Planner {
   Graph graph_;
   std::vector<TaskId> group_;  // the tasks that hold the present end of the pipeline
   uint32_t parallel_ = 1;
-  bool keyed_ = false;  // batches bring keys of their own
-  FieldSpec key_;       // where the next aggregate finds its key
-  bool aggregates_ = false, programs_ = false;
+  bool keyed_ = false;                                              // batches bring keys of their own
+  FieldSpec key_;                                                   // where the next aggregate finds its key
+  bool aggregates_ = false, programs_ = false, operators_ = false;  // `programs_` stands for batch programs only.
   size_t index_ = 0;
 };
 }  // namespace
@@ -517,6 +541,7 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .state = true,
                            .emit_changes = options.emit_changes || options.classic,
                            .no_chain = options.classic,
+                           .sources = options.sources,
                            .rate = options.rate,
                            .max_line_bytes = options.max_line_bytes,
                            .quarantine = options.quarantine,

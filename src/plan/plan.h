@@ -62,6 +62,7 @@ struct ClusterOptions {
   ProgramLimits program_limits = {};
   std::string source_config = {};
   uint64_t input_bytes = 0;  // Of a finite input. Zero: those of its files.
+  uint32_t sources = 0;      // Tasks that read. 0: the planner chooses.
 };
 
 struct ClusterPlan {
@@ -71,7 +72,7 @@ struct ClusterPlan {
   std::vector<PlannedStage> stages;
 };
 
-// The same job for a cluster: `files` are names of HyDFS, with their sizes; programs run once for each epoch.
+// The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options);
 }  // namespace rs

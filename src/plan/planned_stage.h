@@ -6,7 +6,7 @@
 namespace rs {
 struct PlannedStage {
   std::string text;  // as written
-  std::string kind;  // "verb", "program, one process", "program, one process for each epoch"
+  std::string kind;  // "verb", "program, one process", "program, one process for each epoch", "operator, ..."
   uint32_t tasks = 1;
   bool chained = false;   // runs in the task of what stands before it
   bool shuffled = false;  // its input is sent to tasks by the hash of the key

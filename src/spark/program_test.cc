@@ -29,6 +29,7 @@ TEST(SparkProgram, RefusesByName) {
   expect_refused("csv:- | count", "standard input");
   expect_refused("tail:a | sort", "`sort`");
   expect_refused("tail:a | ./mine", "`./mine`");
+  expect_refused("by 1 | operator ./mine", "`operator ./mine`");
   expect_refused("where '1 ~ a\\B'", "\\B");
   expect_refused("by 2 | count 1", "`count 1`");
   expect_refused("file:[a\\*]", "brackets");

@@ -70,6 +70,7 @@ class StageTranslator {
   }
 
   void add_program(const StageSpec& stage, const StandIn& program) {
+    if (stage.framed) return spark_.refuse("an operator needs RainStorm's own engine", "run the job without Spark");
     spark_.drop_keys();
     const std::vector<std::string>& argv = program.argv;
     const bool is_verb = stage.kind == StageSpec::Kind::kVerb;

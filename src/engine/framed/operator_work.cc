@@ -1,0 +1,390 @@
+// Divides each epoch into steps of the session, and decides what follows a failed one (E15). The state is changed step
+// by step, and the task commits all changes and output of the epoch together.
+#include "engine/framed/operator_work.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/time.h"
+#include "base/variants.h"
+#include "engine/framed/records.h"
+#include "engine/framed/session.h"
+#include "engine/place.h"
+#include "engine/program_error.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
+
+namespace rs {
+namespace framed {
+namespace {
+constexpr int64_t kBackoffNs = 50 * kMillisecond;  // After the first failure. It doubles with each further one.
+constexpr int64_t kStartPollNs = 5 * kMillisecond, kIdlePollNs = 100 * kMillisecond;
+constexpr int64_t kPollAfterStepNs = 2 * kSecond;  // So that what the step wrote to stderr reaches the log.
+constexpr int64_t kSlowStartNs = 30 * kSecond;
+constexpr size_t kErrorTextBytes = 4000, kRowTextBytes = 1000;
+
+std::string end_of(const std::string& text, size_t bytes) {
+  const size_t begin = text.size() - std::min(text.size(), bytes);
+  return std::string(absl::StripTrailingAsciiWhitespace(absl::string_view(text).substr(begin)));
+}
+
+class OperatorWork : public StatefulOperator {
+ public:
+  OperatorWork(const TaskSpec& spec, bool keyed, Chain* chain, io::Children* children, io::Clock* clock,
+               const ProgramPolicy& policy)
+      : program_(*spec.program),
+        task_(spec.name),
+        policy_(policy),
+        chain_(chain),
+        clock_(clock),
+        state_(keyed ? std::make_unique<KeyedState>() : nullptr),
+        session_(program_, policy.limits, policy.output_bytes, state_.get(), children),
+        outage_(policy.outage) {}
+
+  void chunk(size_t, Chunk chunk) override {
+    open_.push_back(state_ ? std::move(chunk) : without_keys(std::move(chunk)));
+  }
+  void discard() override { open_.clear(); }
+  void seal() override {
+    RS_CHECK(part_ == Part::kDone && !session_.in_step(), "one epoch at a time");
+    closing_ = std::exchange(open_, {});
+    sort_by_split(&closing_);
+    changes_.clear();
+    part_ = Part::kSealed;
+  }
+
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    const int64_t now_ns = clock_->now_ns();
+    if (part_ == Part::kSealed) RS_RETURN_IF_ERROR(open_epoch(closed, now_ns));
+    if (part_ == Part::kExit) {
+      if (session_.close(now_ns, wake)) part_ = Part::kDone;
+    } else if (part_ != Part::kDone) {
+      RS_RETURN_IF_ERROR(advance(now_ns, wake));
+    }
+    if (part_ == Part::kDone) close_epoch();
+    return part_ == Part::kDone;
+  }
+
+  // The process starts before the first line arrives, so that a slow start overlaps with the wait for it.
+  Status between_epochs(io::Wake* wake) override {
+    const int64_t now_ns = clock_->now_ns();
+    RS_RETURN_IF_ERROR(start_once());
+    RS_RETURN_IF_ERROR(session_.poll(now_ns));
+    note_slow_start(now_ns);
+    if (session_.is_starting()) {
+      *wake = {io::Wake::Kind::kAt, now_ns + kStartPollNs};
+    } else if (now_ns < poll_until_ns_) {
+      *wake = {io::Wake::Kind::kAt, now_ns + kIdlePollNs};
+    }
+    return Ok();
+  }
+
+  void recall(std::string_view change) override { history_ = ProgramHistory::decode(change); }
+  const std::vector<Chunk>& changes() const override { return changes_; }
+  AggregateState* state() override { return state_.get(); }
+  uint64_t held_bytes() const override { return session_.held_bytes(); }
+  ProgramCounts counts() const override { return {.retries = retries_}; }
+
+ private:
+  // What the closing epoch needs next.
+  enum class Part {
+    kSealed,
+    kWhole,   // A step with the due timers and all lines.
+    kTimers,  // That has failed for good. The timers get a step of their own before the search.
+    kSearch,  // Steps with the pieces and probes of bisection_.
+    kEnd,     // A step with the remaining timers and `end`.
+    kExit,
+    kDone,
+  };
+
+  Status start_once() {
+    if (std::exchange(started_, true)) return Ok();
+    if (state_) history_ = ProgramHistory::decode(state_->history());
+    return session_.start();
+  }
+
+  void note_slow_start(int64_t now_ns) {
+    if (!session_.is_starting()) note_at_ns_ = 0;
+    if (session_.is_starting() && note_at_ns_ == 0) note_at_ns_ = now_ns + kSlowStartNs;
+    if (note_at_ns_ == 0 || now_ns < note_at_ns_ || policy_.outage.events == nullptr) return;
+    note_at_ns_ = kNever;
+    policy_.outage.events->task_noted(
+        policy_.outage.task, "still waiting for the operator `" + program_.stage + "` to say that it is ready");
+  }
+
+  Status open_epoch(const ClosedEpoch& closed, int64_t now_ns) {
+    RS_CHECK(closing_.empty() || closing_.front().epoch == closed.epoch, "the input is this epoch's");
+    closed_ = closed;
+    RS_RETURN_IF_ERROR(start_once());
+    RS_RETURN_IF_ERROR(session_.poll(now_ns));
+    session_.expire(time_ms());
+    if (state_) due_ = state_->timers_until(time_ms());
+    enter(closing_.empty() && due_.empty() ? after_lines() : Part::kWhole);
+    return Ok();
+  }
+
+  void close_epoch() {
+    RS_CHECK(due_.empty() && !bisection_, "every timer and every line is settled");
+    closing_.clear();
+    std::string payload = history_.encode();
+    if (state_) {
+      if (!payload.empty()) state_->set_history(payload);
+      payload = state_->take_changes();
+    }
+    if (!payload.empty())
+      changes_.push_back(make_chunk(closed_.epoch, {}, PayloadKind::kEntries, std::move(payload), 0));
+  }
+
+  int64_t time_ms() const { return std::max<int64_t>(closed_.time_ns / kMillisecond, 0); }
+  Part after_lines() const { return closed_.final ? Part::kEnd : Part::kDone; }
+  void enter(Part part) {
+    part_ = part;
+    tries_ = 0;
+  }
+
+  Status advance(int64_t now_ns, io::Wake* wake) {
+    if (now_ns < again_ns_) {
+      *wake = {io::Wake::Kind::kAt, again_ns_};
+      return Ok();
+    }
+    if (!session_.in_step()) session_.begin(next_step());
+    RS_ASSIGN_OR_RETURN(outcome, session_.run(now_ns, wake));
+    note_slow_start(now_ns);
+    if (!outcome) return Ok();
+    *wake = {io::Wake::Kind::kAgain};
+    poll_until_ns_ = now_ns + kPollAfterStepNs;
+    if (!outcome->failure) return succeeded(outcome->output);
+    return part_ == Part::kSearch ? narrow_down(*outcome->failure, now_ns) : retry(*outcome->failure, now_ns);
+  }
+
+  Step next_step() {
+    Step step{.time_ms = time_ms(), .timers = due_, .is_end = part_ == Part::kEnd};
+    if (part_ == Part::kWhole) step.input = closing_;
+    if (part_ == Part::kEnd && state_) step.timers = state_->timers_until(INT64_MAX);
+    if (part_ == Part::kSearch) add_piece(&step);
+    witness_.clear();
+    if (!step.input.empty()) witness_ = witness_of(step);
+    return step;
+  }
+
+  void add_piece(Step* step) const {
+    const std::string_view piece = bisection_->input();
+    step->is_probe = bisection_->is_probe();
+    if (piece.empty()) return;
+    if (!state_) {
+      step->input = {make_chunk(closed_.epoch, {}, PayloadKind::kLines, std::string(piece), count_newlines(piece))};
+      return;
+    }
+    step->input = {chunk_of(piece)};
+    if (const Record record = parse_record(piece); record.has_state) step->probe_value.emplace(record.value);
+  }
+
+  // The first line of a step is the only one whose state the engine knows.
+  std::string witness_of(const Step& step) const {
+    const std::string& payload = *step.input.front().payload;
+    if (!state_) return payload.substr(0, line_end(payload, 0));
+    Record record = first_record(step.input.front());
+    record.has_state = true;
+    record.value = state_->value(record.key);
+    if (step.probe_value) record.value = *step.probe_value;
+    std::string text;
+    put_record(&text, record);
+    return text;
+  }
+
+  Status succeeded(const std::vector<std::string>& output) {
+    const bool had_work = part_ != Part::kSearch || !bisection_->input().empty();
+    if (had_work) outage_.end();
+    due_.clear();
+    if (part_ == Part::kSearch) {
+      bisection_->succeeded();
+      end_search_if_done();
+    } else if (part_ == Part::kTimers) {
+      begin_search();
+    } else {
+      enter(part_ == Part::kEnd ? Part::kExit : after_lines());
+    }
+    if (!witness_.empty()) history_.passed(witness_);
+    for (const std::string& lines : output) RS_RETURN_IF_ERROR(emit(lines));
+    return Ok();
+  }
+
+  Status emit(std::string_view lines) {
+    while (!lines.empty()) {
+      const size_t size = line_end(lines, std::min(kChunkBytes, lines.size()) - 1);
+      const Run all{0, static_cast<uint32_t>(size)};
+      RS_RETURN_IF_ERROR(chain_->process(Batch{lines.substr(0, size), {&all, 1}}));
+      lines.remove_prefix(size);
+    }
+    return Ok();
+  }
+
+  // A new process clears whatever has gone wrong in the old one, such as a connection. With a quarantine, failures are
+  // routine, so a process that has survived its error is replaced only once for each epoch, and in an outage.
+  Status retry(const Failure& failure, int64_t now_ns) {
+    RS_CHECK(tries_ < policy_.tries, "a try was left");
+    const bool can_search = policy_.quarantine != nullptr && part_ == Part::kWhole && !closing_.empty();
+    if (++tries_ < policy_.tries) {
+      log_event(LogLevel::kInfo, "an operator's step failed",
+                {{"task", task_}, {"how", failure.how}, {"text", failure.text}});
+      if ((tries_ == 1 || !can_search) && !broken(Variant::kOperatorCacheSurvives)) session_.stop();
+      ++retries_;
+      again_ns_ = now_ns + (kBackoffNs << (tries_ - 1));
+      return Ok();
+    }
+    if (!can_search) {
+      --tries_;
+      ++retries_;
+      return await_recovery(error_of(failure, ""), now_ns);
+    }
+    if (due_.empty()) {
+      begin_search();
+    } else {
+      enter(Part::kTimers);
+    }
+    return Ok();
+  }
+
+  Status await_recovery(const Status& why, int64_t now_ns) {
+    session_.stop();
+    RS_ASSIGN_OR_RETURN(at_ns, outage_.retry(now_ns, why));
+    again_ns_ = at_ns;
+    return Ok();
+  }
+
+  std::string search_text(const Chunk& chunk) const { return state_ ? records_of(chunk) : *chunk.payload; }
+
+  std::string later_text() const {
+    if (!state_) return later_lines(open_, policy_.outage.inbox);
+    std::vector<Chunk> later;
+    if (policy_.outage.inbox != nullptr) later = policy_.outage.inbox->early_chunks();
+    if (later.empty()) later = open_;
+    return later.empty() ? "" : records_of(later.back());
+  }
+
+  void begin_search() {
+    std::string batch;
+    chunk_offsets_.clear();
+    for (const Chunk& chunk : closing_) {
+      chunk_offsets_.push_back(batch.size());
+      batch += search_text(chunk);
+    }
+    bisection_.emplace(std::move(batch), &history_, [this] { return later_text(); });
+    enter(Part::kSearch);
+  }
+
+  void end_search_if_done() {
+    if (!bisection_->done()) return;
+    bisection_.reset();
+    enter(after_lines());
+  }
+
+  Status narrow_down(const Failure& failure, int64_t now_ns) {
+    const std::string_view piece = bisection_->input();
+    const Bisection::Finding finding = bisection_->failed();
+    if (finding == Bisection::Finding::kBroken)
+      return await_recovery(error_of(failure, ", " + bisection_->describe_outage()), now_ns);
+    if (finding == Bisection::Finding::kUnproven) {
+      const Status why = error_of(failure, ", " + bisection_->describe_outage());
+      const std::optional<int64_t> at_ns = outage_.await_witness(now_ns, why);
+      if (!at_ns) bisection_->blame_unproven();
+      again_ns_ = at_ns.value_or(0);
+      session_.stop();
+    }
+    if (finding == Bisection::Finding::kPoison) quarantine(piece, failure);
+    end_search_if_done();
+    return Ok();
+  }
+
+  void quarantine(std::string_view piece, const Failure& failure) {
+    const size_t offset = bisection_->offset_of(piece);
+    const std::string_view line = state_ ? parse_record(piece).line : piece;
+    const QuarantineRow row{.place = place_of(offset),
+                            .code = error_row(ErrorId::kProgramFailed).number,
+                            .stage = policy_.stage,
+                            .reason = failure.how,
+                            .last_words = words_of(failure, kRowTextBytes),
+                            .line = std::string(line.substr(0, line.size() - 1))};
+    log_event(LogLevel::kInfo, "the program fails on a line",
+              {{"task", task_}, {"place", row.place}, {"reason", row.reason}});
+    policy_.quarantine->keep(row, offset);
+  }
+
+  // Of the line at this offset of the searched batch. The place of a keyed chunk is never exact.
+  std::string place_of(size_t offset) const {
+    const auto index =
+        static_cast<size_t>(std::ranges::upper_bound(chunk_offsets_, offset) - chunk_offsets_.begin()) - 1;
+    RS_CHECK(index < closing_.size(), "the batch consists of the epoch's chunks");
+    if (!closing_[index].place) return absl::StrCat("task ", absl::CEscape(task_), " epoch ", closed_.epoch.value);
+    InputPlace place = *closing_[index].place;
+    if (place.exact) place.offset += offset - chunk_offsets_[index];
+    return place_text(place);
+  }
+
+  std::string words_of(const Failure& failure, size_t bytes) {
+    return end_of(failure.reported ? failure.text : session_.last_words(), bytes);
+  }
+
+  Status error_of(const Failure& failure, const std::string& finding) {
+    const std::string where =
+        absl::StrCat("epoch ", closed_.epoch.value, part_ == Part::kEnd ? ", the end of the input" : "");
+    ErrorReport report =
+        report_of(program_failed(program_, failure.how + finding, words_of(failure, kErrorTextBytes), where));
+    RS_CHECK(!report.details.empty(), "the error ends with advice");
+    if (!failure.record.empty()) report.details.emplace(report.details.end() - 1, "tuple", shown_line(failure.record));
+    return make_error(report.row->id, report.message, report.details);
+  }
+
+  const ProgramSpec& program_;
+  const std::string task_;
+  const ProgramPolicy policy_;
+  Chain* const chain_;
+  io::Clock* const clock_;
+  const std::unique_ptr<KeyedState> state_;  // Null without keys.
+  Session session_;
+  Outage outage_;
+  ProgramHistory history_;
+  std::vector<Chunk> open_;
+  bool started_ = false;
+  uint64_t retries_ = 0;
+  int64_t again_ns_ = 0, poll_until_ns_ = 0, note_at_ns_ = 0;
+
+  // The closing epoch.
+  ClosedEpoch closed_;
+  Part part_ = Part::kDone;
+  int tries_ = 0;  // The failed steps of this part.
+  std::vector<Chunk> closing_, changes_;
+  std::vector<Timer> due_;  // Until they have fired.
+  std::string witness_;     // Becomes that of history_ if the current step succeeds.
+  std::optional<Bisection> bisection_;
+  std::vector<size_t> chunk_offsets_;  // Where each chunk begins in the searched batch.
+};
+}  // namespace
+}  // namespace framed
+
+bool has_keyed_operator(const Graph& graph, TaskId task) {
+  const TaskSpec& spec = graph.tasks[task.value];
+  if (!spec.program || !spec.program->framed || spec.in.empty()) return false;
+  const TaskSpec& sender = graph.tasks[graph.channels[spec.in[0].value].from.value];
+  return std::ranges::any_of(sender.outputs, [&](const OutputSpec& output) {
+    return output.routing == Routing::kHash && std::ranges::count(output.channels, spec.in[0]) > 0;
+  });
+}
+
+std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task) {
+  if (const OperatorSpecPtr& fold = graph.tasks[task.value].fold) return fold->make_state();
+  return has_keyed_operator(graph, task) ? std::make_unique<framed::KeyedState>() : nullptr;
+}
+
+std::unique_ptr<StatefulOperator> make_operator_work(const TaskSpec& spec, bool keyed, Chain* chain,
+                                                     io::Children* children, io::Clock* clock,
+                                                     const ProgramPolicy& policy) {
+  RS_CHECK(spec.program && spec.program->framed && !spec.program->argv.empty(), "the task runs an operator");
+  return std::make_unique<framed::OperatorWork>(spec, keyed, chain, children, clock, policy);
+}
+}  // namespace rs

@@ -1,0 +1,20 @@
+// An operator as the work of a DURABLE task (docs/design/0043-operators.md).
+#pragma once
+#include <memory>
+
+#include "engine/graph.h"
+#include "engine/program_work.h"
+#include "engine/stateful_operator.h"
+
+namespace rs {
+// True if the task runs an operator whose input is routed by key. Only such an operator has state.
+bool has_keyed_operator(const Graph& graph, TaskId task);
+
+// The empty state of an aggregate or a keyed operator. Null for any other task.
+std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task);
+
+// The arguments that are pointers or references must outlive the result.
+std::unique_ptr<StatefulOperator> make_operator_work(const TaskSpec& spec, bool keyed, Chain* chain,
+                                                     io::Children* children, io::Clock* clock,
+                                                     const ProgramPolicy& policy = {});
+}  // namespace rs
