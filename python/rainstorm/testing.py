@@ -95,8 +95,13 @@ class Harness(Generic[State]):
         self._stored.update(changed)
         for key in deleted:
             del self._stored[key]
-        timers = {**self._timers, **{key: None for _, key in due}, **step.timers}
-        self._timers = {key: at for key, at in timers.items() if at is not None and not is_last}
+        for _, key in due:
+            del self._timers[key]
+        for key, at in step.timers.items():
+            if at is None or is_last:
+                self._timers.pop(key, None)
+            else:
+                self._timers[key] = at
         if self._operator.expire_ms:
             self._used_ms.update(dict.fromkeys(step.keys, self._time_ms))
         self._finished = is_last
