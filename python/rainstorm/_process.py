@@ -177,6 +177,9 @@ def run(operator: Operator[Any]) -> None:
     atexit.unregister(warn_never_run)
     if not isinstance(operator, Operator):
         raise TypeError(f"run() takes a function that is decorated with @operator, not {operator!r}")
+    # Freeing a large block raises glibc's thresholds for returning memory to the kernel (see M_MMAP_THRESHOLD in mallopt(3)).
+    # Otherwise the buffers of every batch would be faulted in anew.
+    bytes(16 << 20)
     if ENGINE_STREAMS:
         Session(operator, *ENGINE_STREAMS).serve()
     else:
