@@ -106,7 +106,7 @@ int64_t state_age_ns(const JobFacts& facts, size_t process) {
 }
 
 // The first line stays first, because lists show only that.
-std::string with_task(const ProcessReport& report, std::string_view remark) {
+std::string with_task(const ProcessReport& report, const std::string& remark) {
   const size_t line = std::min(report.failure.find('\n'), report.failure.size());
   return absl::StrCat(report.failure.substr(0, line), "\ntask: ", process_name(&report, report.process), remark,
                       report.failure.substr(line));

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/resolver.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
 #include "node/jobs/plan_amendment.h"
