@@ -331,8 +331,7 @@ class OperatorWork : public StatefulOperator {
   }
 
   Status error_of(const Failure& failure, const std::string& finding) {
-    const std::string where =
-        absl::StrCat("epoch ", closed_.epoch.value, part_ == Part::kEnd ? ", the end of the input" : "");
+    const std::string where = absl::StrCat("epoch ", closed_.epoch.value);
     ErrorReport report =
         report_of(program_failed(program_, failure.how + finding, words_of(failure, kErrorTextBytes), where));
     RS_CHECK(!report.details.empty(), "the error ends with advice");

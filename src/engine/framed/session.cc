@@ -183,6 +183,8 @@ StatusOr<std::optional<StepOutcome>> Session::finish_step() {
     outcome.output = std::move(result.output);
   }
   lost_ = process_->phase() == Phase::kGone;
+  // clear() takes as long as the table once was, which small steps after a backlog should not pay for.
+  if (keys_.size() < keys_.bucket_count() / 16) keys_ = decltype(keys_)();
   keys_.clear();
   step_.reset();
   return std::optional(std::move(outcome));
