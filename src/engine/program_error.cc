@@ -50,13 +50,15 @@ std::string last_words_of(io::Child& child) {
 }
 
 Status program_failed(const ProgramSpec& program, const std::string& how, const std::string& last_words,
-                      const std::string& where) {
+                      const std::string& where, bool on_cluster) {
   ErrorDetails details = {{"where", where}, {"program", absl::StrCat(absl::StrJoin(program.argv, " "), "  ", how)}};
   if (!last_words.empty()) details.emplace_back("stderr", last_words);
   const bool full = program.spills && absl::StrContains(last_words, "No space left");
   details.emplace_back(
       "next", full ? "free some disk space or point --temp-dir at a directory on a larger disk" : "fix the program");
-  return make_error(ErrorId::kProgramFailed, absl::StrCat(quoted(program.stage), " failed; stopping the job"), details);
+  // On a cluster the leader decides whether the job stops.
+  const char* const consequence = on_cluster ? "" : "; stopping the job";
+  return make_error(ErrorId::kProgramFailed, absl::StrCat(quoted(program.stage), " failed", consequence), details);
 }
 
 Status program_not_started(const ProgramSpec& program, const Status& why) {

@@ -14,6 +14,6 @@ std::string how_it_ended(const io::ChildExit& exit);
 std::string too_much_output(uint64_t most_bytes);
 std::string last_words_of(io::Child& child);  // The caller shows them; the child no longer does.
 Status program_failed(const ProgramSpec& program, const std::string& how, const std::string& last_words,
-                      const std::string& where);
+                      const std::string& where, bool on_cluster = false);
 Status program_not_started(const ProgramSpec& program, const Status& why);
 }  // namespace rs

@@ -144,7 +144,8 @@ class ProgramWork : public StatefulOperator {
   Status give_up(const std::string& how, const std::string& last_words) const {
     const Chunk& first = closing_.front();
     return program_failed(spec_, how, last_words,
-                          absl::StrCat("epoch ", first.epoch.value, ", split ", first.origin.split, " onward"));
+                          absl::StrCat("epoch ", first.epoch.value, ", split ", first.origin.split, " onward"),
+                          policy_.outage.on_cluster);
   }
 
   StatusOr<bool> retry(const std::string& failure, io::Wake* wake) {
