@@ -54,7 +54,7 @@ void JobOutputs::end_last_line(JobOutput* output) {
     if (!reply.ok()) return finish(reply.status());
     if (reply->kind != hydfs::Reply::Kind::kBytes) return finish(hydfs::missing(output->name));
     if (reply->text == "\n") return found();
-    hydfs::Writer& writer = add_writer(*output, false);
+    hydfs::Writer& writer = add_writer(output, false);
     writer.open([](const StatusOr<hydfs::Opened>&) {});
     writer.append({std::make_shared<const std::string>("\n")}, "",
                   [this, output](const StatusOr<hydfs::Written>& written) {
@@ -68,19 +68,25 @@ void JobOutputs::end_last_line(JobOutput* output) {
 void JobOutputs::create(JobOutput* output) {
   RS_CHECK(output->file == Uuid(), "an output is created once");
   output->file = random_uuid(files_.random.next(), files_.random.next());
-  add_writer(*output, true).open([this](const StatusOr<hydfs::Opened>& opened) {
+  add_writer(output, true).open([this](const StatusOr<hydfs::Opened>& opened) {
     if (opened.ok()) found();
   });
 }
 
-// A failure of the writer finishes the whole operation.
-hydfs::Writer& JobOutputs::add_writer(const JobOutput& output, bool ensures) {
-  hydfs::WriterOptions options{.name = output.name, .file = output.file, .ensures = ensures};
+// A failure of the writer finishes the whole operation, unless another submission has just created the file.
+hydfs::Writer& JobOutputs::add_writer(JobOutput* output, bool ensures) {
+  hydfs::WriterOptions options{.name = output->name, .file = output->file, .ensures = ensures};
   options.writer = random_uuid(files_.random.next(), files_.random.next());
   const size_t place = writers_.size();
-  writers_.push_back(std::make_unique<hydfs::Writer>(&files_.fs.caller(), options, [this, place] {
-    if (place < writers_.size() && !writers_[place]->status().ok()) finish(writers_[place]->status());
-  }));
+  const auto moved = [this, place, output, ensures, id = output->file] {
+    if (place >= writers_.size() || writers_[place]->status().ok() || output->file != id) return;
+    const Status failure = writers_[place]->status();
+    if (!ensures || error_id(failure) != ErrorId::kFileExists) return finish(failure);
+    output->file = {};
+    look_up(output);
+    found();
+  };
+  writers_.push_back(std::make_unique<hydfs::Writer>(&files_.fs.caller(), options, moved));
   return *writers_.back();
 }
 

@@ -23,7 +23,7 @@ class JobOutputs {
   void look_up(JobOutput* output);
   void end_last_line(JobOutput* output);
   void create(JobOutput* output);
-  hydfs::Writer& add_writer(const JobOutput& output, bool ensures);
+  hydfs::Writer& add_writer(JobOutput* output, bool ensures);
   void found();
   void finish(const Status& status);
 

@@ -71,6 +71,7 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(parse());
     RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_));
     RS_ASSIGN_OR_RETURN(matched, compare_jobs({old_identity_, old_.graph}, {identity_, draft.graph}));
+    if (!same_header_) return update_refused("the columns of the output cannot change, because it has only one header");
     RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages)));
     const ComparedJob before{old_identity_, old_.graph}, after{identity_, planned.graph};
     RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
@@ -116,8 +117,8 @@ class UpdatePlanner {
     // The header of the output is not stored, because the client has written it.
     RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
     RS_ASSIGN_OR_RETURN(new_columns, resolve_columns(parsed_));
-    if (columns.header == new_columns.header) return Ok();
-    return update_refused("the columns of the output cannot change, because it has only one header");
+    same_header_ = columns.header == new_columns.header;
+    return Ok();
   }
 
   const std::string& typed_text() const { return request_.typed.empty() ? request_.text : request_.typed; }
@@ -228,6 +229,7 @@ class UpdatePlanner {
   JobIdentity old_identity_, identity_;
   std::vector<StageSpec> old_stages_;
   JobSpec parsed_;
+  bool same_header_ = true;
   bool retyped_ = false;  // The new text differs by more than spacing and quoting.
 };
 }  // namespace
