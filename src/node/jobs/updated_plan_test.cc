@@ -46,7 +46,7 @@ UpdatedPlan updated(const Stored& stored, const JobRequest& request) {
 
 TEST(UpdatedPlan, StateIsLoadedFromTheGroupThatHadIt) {
   const Stored old = submitted("hydfs:a | ./p | 3x count > hydfs:out");  // Tasks 0-1, 2-3, 4-6 and 7.
-  const SubmittedJob job = updated(old, {.text = "hydfs:a | grep x | 3x count | ./q > hydfs:out"}).job;
+  const SubmittedJob job = updated(old, {.text = "hydfs:a | grep x | 3x count | 2x ./q > hydfs:out"}).job;
   EXPECT_EQ(group_sizes(job.graph), (Sizes{2, 3, 2, 1}));
   EXPECT_EQ(job.origins, (Sizes{0, 2, kNewGroup, 3}));
   EXPECT_EQ(former_stage(job, TaskId(2), Epoch(9)).logs, (std::vector{TaskId(8 + 4), TaskId(8 + 5), TaskId(8 + 6)}));
