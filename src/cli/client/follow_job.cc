@@ -98,17 +98,18 @@ class JobFollower {
                       .tuples_in = number_in(job_, "tuples_in"),
                       .tuples_out = number_in(job_, "tuples_out"),
                       .seconds = real_in(job_, "seconds")});
-    const std::string waits = text_in(job_, "state") == "WAITING" ? failure_of(job_).message : "";
+    const std::string waits = text_in(job_, "state") == "WAITING" ? waiting_text(job_) : "";
     const int64_t now_ms = backend_.now_ms();
-    if (waits != waits_) {
-      waits_ = waits;
+    // The wait lasts as long as its cause does, although a program may write something else at each attempt.
+    if (const std::string cause = waits.empty() ? "" : failure_of(job_).message; cause != waits_) {
+      waits_ = cause;
       waits_since_ms_ = now_ms;
       told_ = false;
     }
     if (waits.empty() || told_ || !what_.shows_notes || now_ms - waits_since_ms_ < kWaitingMs) return;
     told_ = true;
     progress_.clear();
-    console_.err("note: " + text_in(job_, "job") + " is waiting for " + waits + "\n");
+    console_.err("note: " + waits + "\n");
   }
 
   const FollowJob& what_;

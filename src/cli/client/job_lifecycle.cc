@@ -180,9 +180,7 @@ class LifecycleCommand {
     RS_RETURN_IF_ERROR(outcome);
     const bool quarantined = number_in(end, "quarantined") > 0;
     if (quarantined && is_verbose()) console_.err(quarantine_line(end));
-    if (flag_in(end, "partial"))
-      return make_error(ErrorId::kPartialResult, partial_text(end),
-                        {{"next", "for a complete result, start a new job with another output"}});
+    if (flag_in(end, "partial")) return partial_error(end);
     return static_cast<int>(quarantined ? Exit::kQuarantined : Exit::kOk);
   }
 

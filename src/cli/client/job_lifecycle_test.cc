@@ -61,7 +61,7 @@ class LifecycleTest : public ClientTest {
 TEST_F(LifecycleTest, ANamedSubmissionSaysWhatItDidAndUploadsOnce) {
   const Words submit = {"submit", "--detach", "--name", "nightly", "file:" + local("in", "1\n") + " > hydfs:out"};
   EXPECT_EQ((*this)(submit), 0) << err;
-  EXPECT_TRUE(said("started j1 (nightly)")) << err;
+  EXPECT_TRUE(said("started j1 (nightly, exactly-once)")) << err;
   EXPECT_EQ((*this)(submit), 0) << err;
   EXPECT_TRUE(said("attached to j1 (nightly)")) << err;
   EXPECT_EQ(last_request(JobOrder::Kind::kSubmit).text, submit.back());
@@ -226,6 +226,7 @@ TEST_F(LifecycleTest, JobsShowsNamesAndDeadlinesAndRemovesEndedJobs) {
   EXPECT_EQ((*this)({"jobs", "ls"}), 0) << err;
   EXPECT_NE(out.find("TUPLES/S  NAME     RESUMABLE UNTIL       TEXT\n"), std::string::npos) << out;
   EXPECT_NE(out.find("nightly  2023-11-14 22:13 UTC  hydfs:a"), std::string::npos) << out;
+  node().grep_pieces = {{GrepPiece::Kind::kEnd, "", "", 1, "", 0}};
   EXPECT_EQ((*this)({"logs", "nightly"}), 0) << err;
   EXPECT_EQ(node().grepped.files, "jobs/j1/*.log*");
   EXPECT_EQ((*this)({"jobs", "rm", "nightly", "j2"}), static_cast<int>(Exit::kConflict));

@@ -25,8 +25,12 @@ std::string expiring_text(const Json& job) {
          text_in(job, "job") + " has not read, which will stop the job";
 }
 
-std::string waiting_line(const Json& job) {
-  return job_label(job) + " is waiting for " + failure_of(job).message + "\n";
+// The value of one detail of the job's reason, or nothing.
+std::string detail_of(const Json& job, std::string_view name) {
+  const JobFailure failure = failure_of(job);
+  for (const auto& [key, value] : failure.details)
+    if (key == name) return value;
+  return "";
 }
 
 // "2026-01-31 23:59 UTC", or nothing if the job cannot be resumed.
@@ -76,8 +80,14 @@ std::string partial_text(const Json& job) {
 std::string resume_hint(const Json& job) {
   if (!has(job, "resumable_until")) return "";
   const std::string command = "rainstorm resume " + text_in(job, has(job, "name") ? "name" : "job");
-  return command + (text_in(job, "state") == "FAILED" ? " [--file CORRECTED-PROGRAM]" : "") +
-         " continues where it stopped, until " + deadline_of(job);
+  const char* const correction = detail_of(job, "program").empty() ? "" : "; add --file PATH for a corrected program";
+  return command + " continues where it stopped (possible until " + deadline_of(job) + ")" + correction;
+}
+
+std::string waiting_text(const Json& job) {
+  const std::string said = detail_of(job, "stderr");
+  const std::string cause = said.empty() ? "" : " (" + on_one_line(said.substr(said.rfind('\n') + 1)) + ")";
+  return job_label(job) + " is waiting for " + failure_of(job).message + cause;
 }
 
 std::vector<std::string> warning_lines(const Json& job) {
@@ -119,7 +129,7 @@ std::string jobs_table(const Json& answer) {
     table.push_back({text_in(job, "job"), text_in(job, "state"), text_in(job, "delivery"), time_of(job),
                      count_in(job, "tuples_in"), count_in(job, "tuples_out"), has_ended(job) ? "-" : rate_of(job),
                      on_one_line(text_in(job, "text"))});
-    if (text_in(job, "state") == "WAITING") waiting += waiting_line(job);
+    if (text_in(job, "state") == "WAITING") waiting += waiting_text(job) + "\n";
     if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
     if (flag_in(job, "partial")) waiting += partial_text(job) + "\n";
   }

@@ -229,6 +229,13 @@ std::string quarantine_line(const Json& job) {
   return "quarantined " + grouped(number_in(job, "quarantined")) + ": rainstorm dlq ls " + text_in(job, "job") + "\n";
 }
 
+Status partial_error(const Json& job) {
+  RS_CHECK(flag_in(job, "partial"), "the job was drained early");
+  const char* const next = has(job, "name") ? "for a complete result, submit it with --fresh --overwrite"
+                                            : "for a complete result, start a new job with another output";
+  return make_error(ErrorId::kPartialResult, partial_text(job), {{"next", next}});
+}
+
 Status judge_end(const Json& job) {
   RS_CHECK(has_ended(job), "a job that runs has not failed yet");
   const std::string id = text_in(job, "job"), state = text_in(job, "state");

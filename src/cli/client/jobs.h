@@ -25,6 +25,8 @@ StatusOr<Json> ask_job(const std::string& id, ApiClient* client);
 Status add_quarantined(Json* job, ApiClient* client);
 std::string quarantine_line(const Json& job);  // Reports that field to the user.
 
+Status partial_error(const Json& job);  // kPartialResult
+
 // Of a job that has ended: kJobUnfinished unless all of its work is done.
 Status judge_end(const Json& job);
 

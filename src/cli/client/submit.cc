@@ -184,7 +184,8 @@ class Submission {
   void announce_start(const Json& job) {
     const uint64_t begin = number_in(job, "output_begin");
     const bool appends = begin > 0 && !job_.sink.csv;
-    const std::string id = job_label(job), delivery = text_in(job, "delivery");
+    const std::string id = text_in(job, "job");
+    const std::string delivery = (has(job, "name") ? text_in(job, "name") + ", " : "") + text_in(job, "delivery");
     if (command_.classic) {
       const std::string behind = appends ? ", behind the " + grouped(begin) + " bytes that it has already" : "";
       console_.err(id + " runs, " + delivery + ", into " + output_text(job) + behind + "\n");
@@ -225,6 +226,8 @@ class Submission {
     if (local_output_) RS_RETURN_IF_ERROR(fetch_output(output));
     if (notes) console_.err(job_end_line(*end, command_.classic));
     if (notes && local_output_) console_.err("copied to " + local_output_->target() + "\n");
+    // A scheduler that repeats a named submission must not take an earlier, partial result for a success.
+    if (text_in(job, "outcome") == "finished" && flag_in(*end, "partial")) return partial_error(*end);
     if (command_.quiet && !command_.json && flag_in(*end, "partial"))
       console_.err("warning: " + partial_text(*end) + "\n");
     if (number_in(*end, "quarantined") == 0) return static_cast<int>(Exit::kOk);
