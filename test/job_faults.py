@@ -17,6 +17,7 @@ from real_cluster import Cluster, check, eventually
 Json = dict[str, Any]
 Heal = Callable[[], object]  # ends a fault
 ENDED = ("FINISHED", "FAILED", "CANCELED")
+ALL_REPLICATED = re.compile("all fully replicated|all whole")  # Releases up to 76c4492 print the second.
 
 
 def read_if_there(path: str) -> bytes:
@@ -90,7 +91,7 @@ class JobFaults:
         """Each node sees all others, and each file has all its replicas."""
         eventually("all are alive", lambda: self.cluster.see(self.cluster.names, self.cluster.names, "alive"))
         eventually("all files are whole", lambda:
-                   "all fully replicated" in (said := self.cluster.run("status").stdout) or said, 120)
+                   bool(ALL_REPLICATED.search(said := self.cluster.run("status").stdout)) or said, 120)
 
     def check_assertions(self) -> None:
         """A task that aborts is replaced like any other, so only its log tells."""

@@ -16,14 +16,12 @@ namespace rs::sim {
 namespace {
 using Coverage = VersionedResult::Coverage;
 using Fold = VersionedJob::Fold;
-using Kind = JobOrder::Kind;
-using Target = storage::Target;
 
-constexpr const char* kOutput = "owned";
-constexpr int64_t kAgainNs = 200 * kMillisecond;
+constexpr const char* kOwnedOutput = "owned";
+constexpr int64_t kOwnerPauseNs = 200 * kMillisecond;
 constexpr int64_t kLongestStopNs = kSecond;
 
-Target file_named(const std::string& name) { return {Target::Kind::kFile, name, derived_uuid(name)}; }
+storage::Target file_named(const std::string& name) { return {storage::Target::Kind::kFile, name, derived_uuid(name)}; }
 
 // The HyDFS file is named after its content.
 UploadedFile rules_file(std::string_view rules) { return {"rules", std::string(rules), hash64(rules)}; }
@@ -31,7 +29,7 @@ UploadedFile rules_file(std::string_view rules) { return {"rules", std::string(r
 bool is_refusal(const StatusOr<JobAnswer>& answer, ErrorId id) { return error_id(answer.status()) == id; }
 }  // namespace
 
-bool is_owned(const JobRecord& record) { return record.output == kOutput; }
+bool is_owned(const JobRecord& record) { return record.output == kOwnedOutput; }
 
 JobOwner::JobOwner(const Weather& workload, io::SimWorld* world, NodeCluster* cluster, Verdict* verdict)
     : workload_(workload),
@@ -56,10 +54,10 @@ void JobOwner::draw_job() {
   corrects_ = random_.coin();
   duration_ns_ = static_cast<int64_t>(knob("seconds")) * kSecond;
   database_.needed_at_start = random_.coin();
-  output_ = {endless_ && random_.coin() ? Target::Kind::kStream : Target::Kind::kFile, kOutput};
+  output_ = {endless_ && random_.coin() ? storage::Target::Kind::kStream : storage::Target::Kind::kFile, kOwnedOutput};
 
   job_.source = endless_ ? "stream:numbered" : "hydfs:numbered";
-  job_.sink = absl::StrCat(output_.kind == Target::Kind::kStream ? "stream:" : "hydfs:", kOutput);
+  job_.sink = absl::StrCat(output_.kind == storage::Target::Kind::kStream ? "stream:" : "hydfs:", kOwnedOutput);
   job_.lines = numbered_lines(knob("lines"), flaw_, &random_);
   job_.fold = chance("operators") ? Fold::kOperator : random_.coin() ? Fold::kCount : Fold::kNone;
   job_.fold_tasks = random_.between(1, 2);
@@ -97,7 +95,7 @@ void JobOwner::draw_actions() {
   if (!endless_ && chance("drains")) actions.push_back(Action::kDrain);
   for (const Action action : actions)
     actions_.insert(actions_.begin() + static_cast<std::ptrdiff_t>(random_.below(actions_.size() + 1)), action);
-  gap_ns_ = std::max(duration_ns_, kAgainNs) / static_cast<int64_t>(actions_.size() + 1);
+  gap_ns_ = std::max(duration_ns_, kOwnerPauseNs) / static_cast<int64_t>(actions_.size() + 1);
 }
 
 // An endless job gets its last line only after all updates.
@@ -105,7 +103,7 @@ void JobOwner::store_input() {
   FeedPlan input{.target = file_named("numbered"), .duration_ns = duration_ns_};
   (endless_ ? input.text : input.before) =
       absl::StrJoin(job_.lines.begin(), job_.lines.end() - (endless_ ? 1 : 0), "\n") + "\n";
-  if (endless_) input.target.kind = Target::Kind::kStream;
+  if (endless_) input.target.kind = storage::Target::Kind::kStream;
   if (brief_retention_) input.retention.bytes = input.text.size() / random_.between(3, 8);
   feeds_.emplace_back(input, &world_, &storage_, &verdict_);
   for (const std::string_view rules : {kStrictRules, kLenientRules})
@@ -143,23 +141,24 @@ bool JobOwner::is_prepared() const { return std::ranges::all_of(feeds_, &Feed::i
 void JobOwner::begin() {
   RS_CHECK(is_prepared() && phase_ == Phase::kSubmitting, "the job is submitted once its input exists");
   submit("first");
-  storage_.later(random_.coin() ? 0 : static_cast<int64_t>(random_.below(kAgainNs)),
+  storage_.later(random_.coin() ? 0 : static_cast<int64_t>(random_.below(kOwnerPauseNs)),
                  [this] { submit(request_.name.empty() ? "first" : "second"); });
 }
 
 void JobOwner::submit(const std::string& request_id) {
-  jobs_.send({.kind = Kind::kSubmit, .request = submission(request_id)}, [=, this](const StatusOr<JobAnswer>& answer) {
-    last_answer_ = answer.status().ToString();
-    if (!answer.ok()) return storage_.later(kAgainNs, [=, this] { submit(request_id); });
-    read_record();
-    if (!record_ || answer->jobs.size() != 1 || answer->jobs[0].id != record_->id)
-      return breach(Invariant::kOneJob, "a submission was answered with another job");
-    ++counts_["submissions that " + answer->outcome];
-    if (--submitters_ > 0) return;
-    phase_ = Phase::kLiving;
-    feeds_.front().begin();
-    wait_up_to(gap_ns_);
-  });
+  jobs_.send({.kind = JobOrder::Kind::kSubmit, .request = submission(request_id)},
+             [=, this](const StatusOr<JobAnswer>& answer) {
+               last_answer_ = answer.status().ToString();
+               if (!answer.ok()) return storage_.later(kOwnerPauseNs, [=, this] { submit(request_id); });
+               read_record();
+               if (!record_ || answer->jobs.size() != 1 || answer->jobs[0].id != record_->id)
+                 return breach(Invariant::kOneJob, "a submission was answered with another job");
+               ++counts_["submissions that " + answer->outcome];
+               if (--submitters_ > 0) return;
+               phase_ = Phase::kLiving;
+               feeds_.front().begin();
+               wait_up_to(gap_ns_);
+             });
 }
 
 void JobOwner::read_record() {
@@ -175,7 +174,7 @@ void JobOwner::read_record() {
       return breach(Invariant::kResult, "it runs again after it has finished");
     if (!has_ended(record.state) || (before && before->ended_wall_ns == record.ended_wall_ns)) continue;
     judge_end();
-    wait_up_to(random_.coin() ? kAgainNs / 10 : kLongestStopNs);
+    wait_up_to(random_.coin() ? kOwnerPauseNs / 10 : kLongestStopNs);
   }
   if (removed_ && !removes_) breach(Invariant::kReason, "its record is gone");
 }
@@ -206,7 +205,7 @@ void JobOwner::look() {
   if (phase_ == Phase::kEnded) {
     busy_ = true;
     return read(output_, "", [this](const std::string& output) {
-      read({Target::Kind::kFile, quarantine_name(record_->id)}, "",
+      read({storage::Target::Kind::kFile, quarantine_name(record_->id)}, "",
            [this, output](const std::string& quarantine) { check_result(output, quarantine); });
     });
   }
@@ -240,10 +239,10 @@ void JobOwner::act(Action action) {
   switch (action) {
     case Action::kStop:
       stop_sent_ = true;
-      return order({.kind = Kind::kStop}, next_action);
+      return order({.kind = JobOrder::Kind::kStop}, next_action);
     case Action::kDrain:
       drain_sent_ = true;
-      return order({.kind = Kind::kStop, .drain = true}, next_action);
+      return order({.kind = JobOrder::Kind::kStop, .drain = true}, next_action);
     case Action::kUpdate:
       return update(job_.text(version_ + 1), true);
     case Action::kIncompatibleUpdate:
@@ -257,7 +256,7 @@ void JobOwner::act(Action action) {
 }
 
 void JobOwner::update(const std::string& text, bool compatible) {
-  JobOrder change{.kind = Kind::kUpdate};
+  JobOrder change{.kind = JobOrder::Kind::kUpdate};
   change.request.text = text;
   order(change, [=, this](const StatusOr<JobAnswer>& answer) {
     const bool refused = is_refusal(answer, ErrorId::kUpdateRefused);
@@ -277,25 +276,25 @@ void JobOwner::finish_endless() {
   read(output_, "", [this](const std::string& output) {
     busy_ = false;
     last_answer_ = "its output has not caught up";
-    next_ns_ = world_.clock.now_ns() + kAgainNs;
-    if (has_caught_up(job_, output)) order({.kind = Kind::kStop, .drain = true}, [](const auto&) {});
+    next_ns_ = world_.clock.now_ns() + kOwnerPauseNs;
+    if (has_caught_up(job_, output)) order({.kind = JobOrder::Kind::kStop, .drain = true}, [](const auto&) {});
   });
 }
 
 // A resume races with a copy of itself, with `jobs rm`, or with the expiry of the state.
 void JobOwner::tend_stopped() {
-  const JobOrder resume{.kind = Kind::kResume, .request = remedy(), .job = record_->id};
+  const JobOrder resume{.kind = JobOrder::Kind::kResume, .request = remedy(), .job = record_->id};
   const bool remedies = needs_remedy();
   amended_ |= remedies || overtaken_;
   const bool plain = !amended_ && !removes_ && request_.keep_state_ms == 0;
   if (plain && !request_.name.empty() && job_.versions.size() == 1 && random_.coin())
-    return order({.kind = Kind::kSubmit, .request = submission(absl::StrCat("again ", random_.next()))},
+    return order({.kind = JobOrder::Kind::kSubmit, .request = submission(absl::StrCat("again ", random_.next()))},
                  [this](const StatusOr<JobAnswer>& answer) {
                    if (answer.ok()) ++counts_["submissions that " + answer->outcome];
                  });
   if (removes_ || random_.below(4) == 0)
-    storage_.later(static_cast<int64_t>(random_.below(kAgainNs / 10)), [this, resume] {
-      jobs_.send(removes_ ? JobOrder{.kind = Kind::kRemove, .job = resume.job} : resume, [](const auto&) {});
+    storage_.later(static_cast<int64_t>(random_.below(kOwnerPauseNs / 10)), [this, resume] {
+      jobs_.send(removes_ ? JobOrder{.kind = JobOrder::Kind::kRemove, .job = resume.job} : resume, [](const auto&) {});
     });
   order(resume, [this, remedies, ended_ns = record_->ended_wall_ns](const StatusOr<JobAnswer>& answer) {
     if (answer.ok()) ++counts_["resumes"];
@@ -312,11 +311,11 @@ void JobOwner::tend_stopped() {
 // A finished job is final, whoever asks.
 void JobOwner::ask_after_end() {
   const bool by_name = !request_.name.empty() && job_.versions.size() == 1 && flaw_.empty();
-  JobOrder again{.kind = Kind::kResume};
-  if (by_name) again = {.kind = Kind::kSubmit, .request = submission("after the end")};
+  JobOrder again{.kind = JobOrder::Kind::kResume};
+  if (by_name) again = {.kind = JobOrder::Kind::kSubmit, .request = submission("after the end")};
   order(again, [this, by_name](const StatusOr<JobAnswer>& answer) {
     if (by_name ? !answer.ok() || answer->outcome != "finished" : !is_refusal(answer, ErrorId::kNotResumable)) return;
-    order({.kind = Kind::kList}, [this](const StatusOr<JobAnswer>& listed) {
+    order({.kind = JobOrder::Kind::kList}, [this](const StatusOr<JobAnswer>& listed) {
       if (!listed.ok() || listed->jobs.at(0).state != "FINISHED") return;
       partial_ = listed->jobs[0].partial;
       phase_ = Phase::kEnded;
@@ -343,7 +342,7 @@ void JobOwner::look_for_files() {
   storage_.insist(storage::ListFiles{absl::StrCat(std::string(kJobFolder), record_->id, "/")},
                   [this](const StatusOr<storage::Reply>& reply) {
                     busy_ = false;
-                    next_ns_ = world_.clock.now_ns() + kAgainNs;
+                    next_ns_ = world_.clock.now_ns() + kOwnerPauseNs;
                     if (!reply.ok()) return;
                     for (const storage::FileChange& file : std::get<storage::FileChanges>(*reply).files) {
                       last_answer_ = file.name + " stays";
@@ -365,18 +364,20 @@ std::string JobOwner::waits_for() const {
 void JobOwner::order(JobOrder order, const Answered& answered) {
   RS_CHECK(!busy_ && record_, "the owner has one order under way, about a job that exists");
   busy_ = true;
-  if (order.kind != Kind::kSubmit) order.job = request_.name.empty() || random_.coin() ? record_->id : request_.name;
+  if (order.kind != JobOrder::Kind::kSubmit)
+    order.job = request_.name.empty() || random_.coin() ? record_->id : request_.name;
   jobs_.send(std::move(order), [this, answered](const StatusOr<JobAnswer>& answer) {
     busy_ = false;
     last_answer_ = answer.status().ToString();
-    if (!answer.ok()) wait_up_to(kAgainNs);
+    if (!answer.ok()) wait_up_to(kOwnerPauseNs);
     read_record();
     answered(answer);
   });
 }
 
 // A file that does not exist counts as empty.
-void JobOwner::read(const Target& target, const std::string& so_far, const std::function<void(std::string)>& done) {
+void JobOwner::read(const storage::Target& target, const std::string& so_far,
+                    const std::function<void(std::string)>& done) {
   storage_.insist(storage::Read{target, so_far.size(), storage::kMaxTextBytes},
                   [=, this](const StatusOr<storage::Reply>& reply) {
                     const std::string more = reply.ok() ? std::get<storage::Bytes>(*reply).text : "";

@@ -41,14 +41,14 @@ std::optional<std::string> trace_of(const VersionedJob& job, size_t version, con
 }
 
 // An output, sorted by the kind of its lines.
-struct Output {
+struct SortedOutput {
   Counts traces;                                          // How often each result of trace_of() occurs.
   std::map<std::string, std::multiset<int64_t>> running;  // By key: the counts that the operator gave to its lines.
   std::map<std::string, std::vector<int64_t>> timers, ends;
 };
 
-Output parse_output(const VersionedJob& job, const std::string& text) {
-  Output output;
+SortedOutput parse_output(const VersionedJob& job, const std::string& text) {
+  SortedOutput output;
   const std::vector<std::string> lines = lines_of(text);
   if (job.fold == Fold::kCount) return {.traces = counts_of(lines)};
   for (const std::string& line : lines) {
@@ -63,14 +63,14 @@ Output parse_output(const VersionedJob& job, const std::string& text) {
   return output;
 }
 
-int64_t reported_by_timers(const Output& output, const std::string& key) {
+int64_t reported_by_timers(const SortedOutput& output, const std::string& key) {
   int64_t sum = 0;
   if (output.timers.contains(key))
     for (const int64_t lines : output.timers.at(key)) sum += lines;
   return sum;
 }
 
-std::string wrong_tally(const Output& output, bool finished) {
+std::string wrong_tally(const SortedOutput& output, bool finished) {
   for (const auto& [key, firings] : output.timers)
     if (!output.running.contains(key) || std::ranges::count(firings, 0) > 0)
       return absl::StrCat("the timer of ", key, " fired without having been set");
@@ -157,13 +157,13 @@ std::string wrong_result(const VersionedJob& job, const VersionedResult& result)
       return "a good line is in the quarantine: " + shown(text);
     if (!quarantined.insert(number_in(field(row->line, 2))).second) return "quarantined twice: " + shown(text);
   }
-  const Output output = parse_output(job, result.output);
+  const SortedOutput output = parse_output(job, result.output);
   std::string wrong = wrong_lines(job, result, quarantined, output.traces);
   return wrong.empty() ? wrong_tally(output, result.finished) : wrong;
 }
 
 bool has_caught_up(const VersionedJob& job, const std::string& text) {
-  const Output output = parse_output(job, text);
+  const SortedOutput output = parse_output(job, text);
   return text.find(absl::StrCat("last", job.lines.size(), ":")) != std::string::npos &&
          std::ranges::all_of(output.running, [&](const auto& of_key) {
            return std::cmp_greater_equal(reported_by_timers(output, of_key.first), of_key.second.size());

@@ -19,7 +19,7 @@ constexpr io::ProgramStep kFails{io::ProgramState::kEnded, 1};
 
 // What decides whether a program fails.
 struct Conditions {
-  const io::SimClock* clock = nullptr;
+  io::SimClock* clock = nullptr;
   const Database* database = nullptr;
   bool strict = false;
 
@@ -28,9 +28,9 @@ struct Conditions {
   bool fails_on(std::string_view line) const { return is_away() || (strict && line.starts_with(kBadKey)); }
 };
 
-Conditions conditions_of(const io::SimWorld& world, const Database* database, const std::string& rules) {
+Conditions conditions_of(io::SimWorld* world, const Database* database, const std::string& rules) {
   RS_CHECK(rules == kStrictRules || rules == kLenientRules, "a program finds the whole file that was shipped");
-  return {&world.clock, database, rules == kStrictRules};
+  return {&world->clock, database, rules == kStrictRules};
 }
 
 io::Program tag(const std::string& version, const Conditions& conditions) {
@@ -47,9 +47,9 @@ io::Program tag(const std::string& version, const Conditions& conditions) {
 }
 
 // Written from the protocol's page alone, so that it shares no mistake with the engine's frames.
-class Tally {
+class TallyOperator {
  public:
-  explicit Tally(const Conditions& conditions) : conditions_(conditions) {}
+  explicit TallyOperator(const Conditions& conditions) : conditions_(conditions) {}
 
   io::ProgramStep operator()(const io::ProgramIo& io) {
     if (conditions_.fails_to_start()) return kFails;
@@ -156,10 +156,10 @@ class Tally {
 
 void add_versioned_programs(io::SimWorld* world, const Database* database) {
   world->children.add("tag", [world, database](const std::vector<std::string>& argv) {
-    return tag(argv.at(1), conditions_of(*world, database, argv.at(2)));
+    return tag(argv.at(1), conditions_of(world, database, argv.at(2)));
   });
   world->children.add("tally", [world, database](const std::vector<std::string>& argv) {
-    return Tally(conditions_of(*world, database, argv.at(1)));
+    return TallyOperator(conditions_of(world, database, argv.at(1)));
   });
 }
 }  // namespace rs::sim
