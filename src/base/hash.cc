@@ -7,6 +7,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/stream_hash.h"
+
 namespace rs {
 namespace {
 // Part of every format that stores a hash or a key group: it never changes.
@@ -61,4 +63,13 @@ uint32_t crc32c_join(uint32_t first, uint32_t second, uint64_t second_bytes) {
     if (second_bytes & 1) first = multiply(kMoves[k], first);
   return first ^ second;
 }
+
+struct StreamHash::State {
+  XXH3_state_t xxh3{};
+};
+
+StreamHash::StreamHash() : state_(std::make_unique<State>()) { XXH3_64bits_reset_withSeed(&state_->xxh3, kSeed); }
+StreamHash::~StreamHash() = default;
+void StreamHash::add(std::string_view bytes) { XXH3_64bits_update(&state_->xxh3, bytes.data(), bytes.size()); }
+uint64_t StreamHash::value() const { return XXH3_64bits_digest(&state_->xxh3); }
 }  // namespace rs

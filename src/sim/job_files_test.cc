@@ -92,6 +92,14 @@ TEST_F(JobFilesTest, WhatACrashLeftIsNotUsedAndGoesWithTheJob) {
   EXPECT_EQ(*node_.directory->list("/node/work"), std::vector<std::string>());
 }
 
+TEST_F(JobFilesTest, ALargeFileArrivesInPieces) {
+  const std::string content = std::string(hydfs::kMaxPayloadBytes, 'a') + std::string(1000, 'b');
+  job_.environment.files = {stored("model", content)};
+  const JobFiles::Found found = find();
+  ASSERT_TRUE(found.job) << found.trouble;
+  EXPECT_TRUE(fs_.world.disk.contents(found.directory + "/files/model") == content);
+}
+
 TEST_F(JobFilesTest, AFileWithOtherContentIsRefused) {
   job_.environment.files = {stored("table", "a")};
   job_.environment.files[0].hash = hash64("b");

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "control/shipment.h"
 #include "io/real/real.h"
 #include "io/real/scratch_folder.h"
 
@@ -40,7 +41,7 @@ class BundleTest : public testing::Test {
   std::string notes() const { return absl::StrJoin(bundle_.notes(), ""); }
 
   io::ScratchFolder scratch_;
-  const std::string here_ = scratch_ / "work";
+  const std::string here_ = normal_path(scratch_ / "work");
   const std::unique_ptr<io::Directory> disk_ = io::real_directory();
   Bundle bundle_{here_, "/usr/bin:/bin", disk_.get()};
 };

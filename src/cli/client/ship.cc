@@ -19,6 +19,8 @@
 
 namespace rs {
 namespace {
+constexpr size_t kSmallFileBytes = size_t{1} << 20, kSmallFilesAtOnce = 16;
+
 std::string hex_text(uint64_t number) {
   char text[20];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
@@ -159,6 +161,7 @@ class Shipping {
       }
       add_to_request(path, file, hashes[file.local]);
     }
+    RS_RETURN_IF_ERROR(send_small_files());
     RS_CHECK(shipped_.programs.size() == bundle_.programs().size(), "each program is a file of the bundle");
     std::ranges::sort(shipped_.programs, {}, [this](const JobProgram& program) {
       return std::ranges::find(bundle_.programs(), program.argv0);
@@ -181,10 +184,37 @@ class Shipping {
                         "could not read " + file.local + ": " + std::string(content.status().message()),
                         {{"next", "check the file's permissions"}});
     const uint64_t hash = hash64(*content);
+    if (content->size() <= kSmallFileBytes) {
+      small_files_[hash] = *std::move(content);
+      if (small_files_.size() == kSmallFilesAtOnce) RS_RETURN_IF_ERROR(send_small_files());
+      return hash;
+    }
     LocalInput input = LocalInput::of(*std::move(content));
     const Status sent = send(content_name(hash), &input);
     if (!sent.ok() && error_id(sent) != ErrorId::kFileExists) return sent;
     return hash;
+  }
+
+  // The time of a small upload is that of its commit, so several go at once, each with its own copy of the client.
+  Status send_small_files() {
+    RS_CHECK(small_files_.size() <= kSmallFilesAtOnce, "the number of threads is bounded");
+    std::vector<Status> results(small_files_.size());
+    std::vector<std::function<void()>> uploads;
+    for (const auto& file : small_files_) {
+      sent_ += file.second.size();
+      uploads.emplace_back([this, &file, result = &results[uploads.size()]] {
+        ApiClient client = *client_;
+        LocalInput input = LocalInput::of(file.second);
+        *result =
+            upload({.name = content_name(file.first), .cancelled = cancelled_}, &input, &client, backend_).status();
+      });
+    }
+    backend_.at_once(uploads);
+    small_files_.clear();
+    meter_.show(sent_, total_);
+    for (const Status& result : results)
+      if (!result.ok() && error_id(result) != ErrorId::kFileExists) return result;
+    return Ok();
   }
 
   void add_to_request(const std::string& path, const BundleFile& file, uint64_t hash) {
@@ -204,7 +234,8 @@ class Shipping {
   const std::function<bool()>& cancelled_;
   Meter meter_;
   Bundle bundle_;
-  uint64_t sent_ = 0, total_ = 0;  // bytes; total: 0 if it is not known
+  std::map<uint64_t, std::string> small_files_;  // The contents that wait for their upload, by their hash.
+  uint64_t sent_ = 0, total_ = 0;                // bytes; total: 0 if it is not known
   ShippedJob shipped_;
 };
 }  // namespace

@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/hash.h"
 #include "control/shipment.h"
 #include "io/path.h"
 
@@ -41,13 +40,18 @@ Status JobDirectory::begin(const SubmittedJob& job, const Uuid& secret) {
   // pip looks for the files that this one includes beside it.
   const std::string name = ".rainstorm-requirements.txt";
   build_ = VirtualEnvironment::Order{deps_.folder + "/venvs", tree.working_directory, name, std::move(variables)};
-  return write(tree.working_directory + "/" + name, job.environment.requirements, false);
+  RS_ASSIGN_OR_RETURN(file, create(tree.working_directory + "/" + name, false));
+  return file->append(job.environment.requirements);
 }
 
 void JobDirectory::step() {
   if (ready_ || !status_.ok()) return;
-  fetch_more();
-  if (!fetches_.empty()) return;
+  std::erase_if(fetches_, [](const Fetch& each) { return each.done; });
+  while (status_.ok() && !missing_.empty() && fetches_.size() < kFileFetchesAtOnce) {
+    const auto next = missing_.extract(missing_.begin());
+    status_.Update(fetch(next.key(), next.mapped()));
+  }
+  if (!status_.ok() || !fetches_.empty()) return;
   RS_CHECK(missing_.empty(), "no program and no pip starts before all files are complete");
   if (build_) builder_.emplace(*build_, &deps_.children);
   build_.reset();
@@ -65,34 +69,30 @@ std::string JobDirectory::waits_for() const {
   return builder_ ? "pip to install the job's requirements" : "the files of the job to arrive";
 }
 
-void JobDirectory::fetch_more() {
-  std::erase_if(fetches_, [](const Fetch& fetch) { return fetch.done; });
-  while (!missing_.empty() && fetches_.size() < kFileFetchesAtOnce) {
-    const auto next = missing_.extract(missing_.begin());
-    Fetch* const fetch = &fetches_.emplace_back();
-    const auto read = [this, fetch, path = next.key(), file = next.mapped()](const StatusOr<std::string>& content) {
-      if (status_.ok()) status_ = keep(path, file, content);
-      fetch->done = true;
-    };
-    fetch->reading = std::make_unique<WholeFile>(deps_.files, next.mapped().file, next.mapped().id, read);
-  }
+Status JobDirectory::fetch(const std::string& path, const ShippedFile& file) {
+  RS_ASSIGN_OR_RETURN(copy, create(path, file.executable));
+  Fetch* const started = &fetches_.emplace_back();
+  started->copy = std::move(copy);
+  const auto take = [started](std::string_view piece) {
+    started->hash.add(piece);
+    return piece.empty() ? Ok() : started->copy->append(piece);
+  };
+  const auto done = [this, started, file](const StatusOr<std::string>& read) {
+    started->done = true;
+    status_.Update(read.status());
+    if (!status_.ok() || started->hash.value() == file.hash) return;
+    status_ = make_error(ErrorId::kStateDamaged, absl::StrCat(file.path, " differs from the file that was submitted"),
+                         {{"next", "remove hydfs:" + file.file + ", and send the file again with resume --file"}});
+  };
+  started->reading = std::make_unique<WholeFile>(deps_.files, file.file, file.id, done, take);
+  return Ok();
 }
 
-Status JobDirectory::keep(const std::string& path, const ShippedFile& file, const StatusOr<std::string>& content) {
-  RS_RETURN_IF_ERROR(content.status());
-  if (hash64(*content) != file.hash)
-    return make_error(ErrorId::kStateDamaged, absl::StrCat(file.path, " differs from the file that was submitted"),
-                      {{"next", "remove hydfs:" + file.file + ", and send the file again with resume --file"}});
-  return write(path, *content, file.executable);
-}
-
-Status JobDirectory::write(const std::string& path, const std::string& content, bool executable) {
+StatusOr<std::unique_ptr<io::File>> JobDirectory::create(const std::string& path, bool executable) {
   RS_CHECK(!ready_, "a directory does not change once tasks may use it");
   RS_CHECK(!deps_.own_path.empty(), "an executable copy gets the mode of this program");
   RS_RETURN_IF_ERROR(deps_.directory.make(io::folder_of(path)));
-  RS_ASSIGN_OR_RETURN(file,
-                      deps_.directory.open_like(path, io::OpenMode::kCreateNew, executable ? deps_.own_path : ""));
-  return content.empty() ? Ok() : file->append(content);
+  return deps_.directory.open_like(path, io::OpenMode::kCreateNew, executable ? deps_.own_path : "");
 }
 
 // A link in a read-only directory cannot be removed, and must not be entered either.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/stream_hash.h"
 #include "node/jobs/job_files.h"
 #include "node/jobs/virtual_environment.h"
 #include "worker/shipped_programs.h"
@@ -32,13 +33,14 @@ class JobDirectory {
 
  private:
   struct Fetch {
+    std::unique_ptr<io::File> copy;  // It is written piece by piece, so that a large file does not stall the loop.
+    StreamHash hash;
     std::unique_ptr<WholeFile> reading;
     bool done = false;
   };
   Status begin(const SubmittedJob& job, const Uuid& secret);
-  void fetch_more();
-  Status keep(const std::string& path, const ShippedFile& file, const StatusOr<std::string>& content);
-  Status write(const std::string& path, const std::string& content, bool executable);
+  Status fetch(const std::string& path, const ShippedFile& file);
+  StatusOr<std::unique_ptr<io::File>> create(const std::string& path, bool executable);
 
   const JobFiles::Deps& deps_;
   const std::string root_;

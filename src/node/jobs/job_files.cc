@@ -16,19 +16,25 @@ std::string spec_name(const std::string& job, uint32_t layout, const Uuid& spec)
   return layout == 1 ? first : absl::StrCat(first, ".", uuid_text(spec));
 }
 
-WholeFile::WholeFile(const files::Deps& deps, std::string name, const Uuid& file, Done done)
-    : calls_(deps, files::kJobPatienceMs), name_(std::move(name)), file_(file), done_(std::move(done)) {
+WholeFile::WholeFile(const files::Deps& deps, std::string name, const Uuid& file, Done done, Take take)
+    : calls_(deps, files::kJobPatienceMs),
+      name_(std::move(name)),
+      file_(file),
+      done_(std::move(done)),
+      take_(std::move(take)) {
   read();
 }
 
 void WholeFile::read() {
-  const hydfs::BytesAsk ask{file_, bytes_.size(), hydfs::kMaxPayloadBytes, token_, false};
+  const hydfs::BytesAsk ask{file_, offset_, hydfs::kMaxPayloadBytes, token_, false};
   calls_.call({0, hydfs::group_of(name_), ask}, [this](StatusOr<hydfs::Reply> reply) {
     if (!reply.ok()) return done_(reply.status());
     if (reply->kind != hydfs::Reply::Kind::kBytes) return done_(hydfs::missing(name_));
     token_ = reply->index;
-    bytes_ += reply->text;
-    if (bytes_.size() < reply->size) return read();
+    offset_ += reply->text.size();
+    if (!take_) bytes_ += reply->text;
+    if (const Status taken = take_ ? take_(reply->text) : Ok(); !taken.ok()) return done_(taken);
+    if (offset_ < reply->size) return read();
     done_(std::move(bytes_));
   });
 }

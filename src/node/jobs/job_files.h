@@ -29,7 +29,8 @@ inline std::string spec_name(const JobRecord& record) { return spec_name(record,
 class WholeFile {
  public:
   using Done = std::function<void(StatusOr<std::string>)>;
-  WholeFile(const files::Deps& deps, std::string name, const Uuid& file, Done done);
+  using Take = std::function<Status(std::string_view piece)>;  // With one, `done` gets no bytes. An error ends it.
+  WholeFile(const files::Deps& deps, std::string name, const Uuid& file, Done done, Take take = nullptr);
 
  private:
   void read();
@@ -37,7 +38,9 @@ class WholeFile {
   const std::string name_;
   const Uuid file_;
   const Done done_;
+  const Take take_;
   std::string bytes_;
+  uint64_t offset_ = 0;
   std::optional<hydfs::LogIndex> token_;
 };
 
