@@ -338,9 +338,15 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   recognize_operators(&run.job, files);
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.working_directory = console.working_directory;
-  if (raw.skip_missing && !run.state)
-    return make_error(ErrorId::kOptionClash, "--skip-missing requires --state",
-                      {{"next", "omit it: a job without a state has no position that retention could overtake"}});
+  if (raw.update || raw.skip_missing) {
+    const std::string option = raw.update ? "--update" : "--skip-missing";
+    if (!run.state)
+      return make_error(ErrorId::kOptionClash, option + " requires --state",
+                        {{"next", "name the state of the job that you want to continue: --state NAME"}});
+    if (raw.fresh)
+      return make_error(ErrorId::kOptionClash, option + " cannot be used with --fresh",
+                        {{"next", "omit --fresh to continue the job, or " + option + " to start over"}});
+  }
   run.fresh = raw.fresh;
   run.update = raw.update;
   run.skip_missing = raw.skip_missing;

@@ -58,6 +58,14 @@ class LifecycleCommand {
     }
   }
 
+  // An older node would refuse the request for its body before it looked at the route, with a misleading error. It is
+  // recognized by a field that every newer node reports.
+  StatusOr<Json> find_changeable_job() {
+    StatusOr<Json> job = find_job();
+    if (!job.ok() || has(*job, "partial")) return job;
+    return older_node_error(make_error(ErrorId::kApiPath, "it cannot resume or update jobs"), client_->node());
+  }
+
   StatusOr<Json> change(const std::string& method, const std::string& job, const std::string& action,
                         const std::string& body) {
     StatusOr<Json> answer = ask_json({.method = method, .target = job_target(job) + action, .body = body}, client_);
@@ -84,7 +92,7 @@ class LifecycleCommand {
 
   Status resume() {
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
-    RS_ASSIGN_OR_RETURN(before, find_job());
+    RS_ASSIGN_OR_RETURN(before, find_changeable_job());
     const std::string line = text_in(before, "text");
     const JobSpec spec = parse_job(line).value_or(JobSpec{});  // Listings truncate a very long job.
     RS_ASSIGN_OR_RETURN(
@@ -121,7 +129,7 @@ class LifecycleCommand {
     RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
     RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_.directory, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
-    RS_ASSIGN_OR_RETURN(before, find_job());
+    RS_ASSIGN_OR_RETURN(before, find_changeable_job());
     RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);

@@ -110,9 +110,18 @@ TEST_F(LifecycleTest, AnOlderNodeGetsAPlainSubmissionButNoNewOption) {
     EXPECT_TRUE(said("older version")) << err;
   }
   EXPECT_EQ(jobs().jobs.size(), 1u);
-  intercept([](const Json&, const auto&) { return refusal(ErrorId::kApiPath); });
-  EXPECT_EQ((*this)({"resume", "j1"}), static_cast<int>(Exit::kUsage));
-  EXPECT_TRUE(said("older version")) << err;
+}
+
+TEST_F(LifecycleTest, AnOlderNodeIsNamedAsTheReasonForARefusal) {
+  backend.call = [](const io::Endpoint&, const io::HttpCall& call, const io::HttpReader&,
+                    const std::function<bool()>&) {
+    return call.method == "GET" ? Answer(io::HttpAnswer{200, {}, R"({"job":"j1","state":"FAILED"})"})
+                                : refusal(ErrorId::kApiPath);
+  };
+  for (const Words& words : std::vector<Words>{{"resume", "j1"}, {"update", "j1", "hydfs:a"}, {"jobs", "rm", "j1"}}) {
+    EXPECT_EQ((*this)(words), static_cast<int>(Exit::kUsage)) << words[0];
+    EXPECT_TRUE(said("older version")) << err;
+  }
 }
 
 TEST_F(LifecycleTest, ARetryNeverDropsItsIdForAnOlderNode) {

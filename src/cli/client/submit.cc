@@ -184,14 +184,15 @@ class Submission {
   void announce_start(const Json& job) {
     const uint64_t begin = number_in(job, "output_begin");
     const bool appends = begin > 0 && !job_.sink.csv;
-    const std::string id = text_in(job, "job");
-    const std::string delivery = (has(job, "name") ? text_in(job, "name") + ", " : "") + text_in(job, "delivery");
+    const std::string delivery = text_in(job, "delivery");
     if (command_.classic) {
       const std::string behind = appends ? ", behind the " + grouped(begin) + " bytes that it has already" : "";
-      console_.err(id + " runs, " + delivery + ", into " + output_text(job) + behind + "\n");
+      console_.err(job_label(job) + " runs, " + delivery + ", into " + output_text(job) + behind + "\n");
     } else {
       const std::string after = appends ? " (appending to the existing " + count_of(begin, "byte", "bytes") + ")" : "";
-      console_.err("started " + id + " (" + delivery + "); output: " + output_text(job) + after + "\n");
+      const std::string name = has(job, "name") ? text_in(job, "name") + ", " : "";
+      console_.err("started " + text_in(job, "job") + " (" + name + delivery + "); output: " + output_text(job) +
+                   after + "\n");
     }
     if (job_.source.unbounded() && output_text(job).starts_with("hydfs:"))
       console_.err(

@@ -94,11 +94,14 @@ StatusOr<int> run_top(const ClientCommand& command, const Console& console, cons
   const std::string only = command.words.empty() ? "" : command.words[0];
   auto jobs = ask_top_jobs(only, client);
   if (!jobs.ok()) return jobs.status();
+  RS_CHECK(only.empty() || jobs->size() == 1, "a job that was asked for is the only one");
   const bool has_screen =
       console.stdout_is_terminal && backend.input_is_terminal && console.environment("TERM").value_or("dumb") != "dumb";
   if (command.json) {
     for (const TopJob& job : *jobs)
       if (!job.ended) console.out(dumped(top_json(job)) + "\n");
+  } else if (!only.empty() && jobs->front().ended) {
+    console.out(only + " is not running: it is " + jobs->front().state + "\n");
   } else if (!has_screen) {
     console.out(top_table(*jobs));
   } else {
