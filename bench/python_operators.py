@@ -22,13 +22,13 @@ from parts import Result, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place, say  # noqa: E402
 from live_chain import AccessLog  # noqa: E402
 from real_cluster import check  # noqa: E402
-from report import flattened, number, percentile, spread, table  # noqa: E402
+from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
 from stream_speed import WARM_UP_S, follower, in_thread, poster, produce, receive  # noqa: E402
 from throughput import embedded  # noqa: E402
 
 PEERS = ("bytewax", "pyflink")
 OPERATORS = [sys.executable, os.path.join(ROOT, "bench", "programs", "operators.py")]
-LINES, SHORT_LINES = 2_000_000, 20_000
+LINES, SHORT_LINES = {"map": 1_000_000, "count": 500_000}, 20_000  # PyFlink needs about half a minute for each.
 RATE, SHORT_RATE = 10_000, 1000
 ROUNDS = 3
 
@@ -62,7 +62,7 @@ def contestants(place: Place, task: str, name: str) -> list[Contestant]:
 
 
 def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
-    lines, rounds = (SHORT_LINES, 1) if options.short else (LINES, ROUNDS)
+    lines, rounds = (SHORT_LINES, 1) if options.short else (LINES[task], ROUNDS)
     with scratch(options) as place:
         if not options.short:
             engines.install(place, PEERS)
@@ -70,19 +70,21 @@ def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
         write_input(place, "scratch/tiny", 2)
         keys = write_input(place, "scratch/input", lines)
         size = os.path.getsize(place.path("scratch/input.log"))
-        starts = race(place, contestants(place, task, "scratch/tiny"), rounds, "scratch/tiny.log")
+        starts = {}
+        for starter in contestants(place, task, "scratch/tiny"):
+            starts |= race(place, [starter], 1 if starter.name.startswith("PyFlink") else rounds, "scratch/tiny.log")
         seconds = race(place, contestants(place, task, "scratch/input"), rounds, "scratch/input.log")
         missing = engines.missing(place, PEERS)
-    # On a short input, noise can exceed the work.
-    working = {name: max(median(seconds[name]) - median(starts[name]), 0.001) for name in seconds}
+    # On the short input, the noise in the start can exceed the work.
+    working = {name: median(seconds[name]) - (0 if options.short else median(starts[name])) for name in seconds}
     ours = next(iter(working.values()))
     rows = [[name, str(rounds), spread(seconds[name]), spread(starts[name]), number(lines / working[name]),
              number(working[name] / ours)] for name in seconds]
     return Result(f"{work.format(keys=keys)} The input is {lines:,} lines of an access log ({size / 1e6:.0f} MB). RainStorm runs "
                   "with `--state`. Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. "
-                  "*Start* is the same job on two lines; it is subtracted in the last two columns. It is also the warm-up."
-                  "\n\n" + table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows),
-                  flattened("s", {"whole": seconds, "start": starts}), missing)
+                  "*Start* is the same job on two lines, which PyFlink runs only once. It serves as the warm-up, and is "
+                  "subtracted in the last two columns.\n\n" +
+                  table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows), labeled("s", seconds), missing)
 
 
 def map(options: argparse.Namespace) -> Result:

@@ -12,10 +12,12 @@ Output = Optional[Iterable[Union[str, bytes, tuple[str, str]]]]
 
 class OperatorError(Exception):
     """The operator has used this package incorrectly, or has called `Context.fail`."""
+    __module__ = "rainstorm"
 
 
 class BatchError(OperatorError):
     """`index` is the line of the batch that caused it. None means that the loop's position says nothing about the cause."""
+    __module__ = "rainstorm"
 
     def __init__(self, reason: str, index: int | None = None) -> None:
         super().__init__(reason)
