@@ -354,8 +354,8 @@ void JobOwner::look_for_files() {
 
 std::string JobOwner::waits_for() const {
   if (phase_ == Phase::kDone) return "";
-  return absl::StrCat(record_ ? record_->id : "no job", ", ", job_.text(version_), ": in phase ",
-                      static_cast<int>(phase_), " with ", actions_.size(),
+  return absl::StrCat(record_ ? record_->id : "no job", ", ", job_.text(version_), ": ", record_ ? record_->reason : "",
+                      "; in phase ", static_cast<int>(phase_), " with ", actions_.size(),
                       " actions left; last answer: ", last_answer_);
 }
 
@@ -378,11 +378,16 @@ void JobOwner::order(JobOrder order, const Answered& answered) {
 // A file that does not exist counts as empty.
 void JobOwner::read(const storage::Target& target, const std::string& so_far,
                     const std::function<void(std::string)>& done) {
-  storage_.insist(storage::Read{target, so_far.size(), storage::kMaxTextBytes},
-                  [=, this](const StatusOr<storage::Reply>& reply) {
-                    const std::string more = reply.ok() ? std::get<storage::Bytes>(*reply).text : "";
-                    more.empty() ? done(so_far) : read(target, so_far + more, done);
-                  });
+  const auto next = [=, this](const StatusOr<storage::Reply>& reply) {
+    if (!reply.ok())
+      return absl::IsNotFound(reply.status()) ? done("") : breach(Invariant::kResult, reply.status().ToString());
+    if (const auto* info = std::get_if<storage::Info>(&*reply))
+      return read({target.kind, target.name, info->id}, "", done);
+    const std::string& more = std::get<storage::Bytes>(*reply).text;
+    more.empty() ? done(so_far) : read(target, so_far + more, done);
+  };
+  if (target.id == Uuid()) return storage_.insist(storage::Stat{target}, next);
+  storage_.insist(storage::Read{target, so_far.size(), storage::kMaxTextBytes}, next);
 }
 
 void JobOwner::wait_up_to(int64_t ns) {

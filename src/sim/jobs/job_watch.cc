@@ -54,7 +54,8 @@ void JobWatch::check_writers() {
     const JobRecord record = decode_record(entry.value).value();
     const JobRecord before = std::exchange(records_[record.id], record);
     const bool decided = (before.minted > 0 && record.minted > before.minted) || record.state == JobState::kFinished;
-    if (!decided || has_ended(before.state) || just_written(kFaultKey)) continue;  // Any node may resume a job.
+    const bool resumed = record.layout == before.layout && record.former_processes > before.former_processes;
+    if (!decided || resumed || has_ended(before.state) || just_written(kFaultKey)) continue;  // Any node may do these.
     const std::optional<io::MetaEntry> key = table.find(std::string(kLeaderKey));
     if (!key || !just_written(io::meta_session_key(jobs_client_of(uuid_of(key->value)))))
       verdict_.breach(Invariant::kLeaderDecides, absl::StrCat(record.id, " at revision ", checked_.value));
