@@ -200,6 +200,7 @@ class OperatorWork : public StatefulOperator {
   Status succeeded(const std::vector<std::string>& output) {
     const bool had_work = part_ != Part::kSearch || !bisection_->input().empty();
     if (had_work) outage_.end();
+    explained_ &= !had_work;
     due_.clear();
     if (part_ == Part::kSearch) {
       bisection_->succeeded();
@@ -254,7 +255,24 @@ class OperatorWork : public StatefulOperator {
     session_.stop();
     RS_ASSIGN_OR_RETURN(at_ns, outage_.retry(now_ns, why));
     again_ns_ = at_ns;
+    if (!std::exchange(explained_, true)) explain(why);
     return Ok();
+  }
+
+  // A job that keeps retrying never shows its error, so the traceback and the record are noted when the wait begins.
+  void explain(const Status& why) const {
+    if (policy_.outage.events == nullptr) return;
+    std::string text;
+    for (const auto& [name, value] : report_of(why).details) {
+      if (name == "stderr") absl::StrAppend(&text, "\n", value);
+      if (name == "tuple") absl::StrAppend(&text, "\nThe record: ", value);
+    }
+    if (text.empty()) return;
+    const char* const or_quarantine =
+        policy_.quarantine == nullptr ? ", or set bad lines aside with --on-error quarantine" : "";
+    policy_.outage.events->task_noted(policy_.outage.task,
+                                      absl::StrCat("`", program_.stage, "` failed:", text,
+                                                   "\nUnless this is an outage, fix the operator", or_quarantine, "."));
   }
 
   std::string search_text(const Chunk& chunk) const { return state_ ? records_of(chunk) : *chunk.payload; }
@@ -332,8 +350,8 @@ class OperatorWork : public StatefulOperator {
 
   Status error_of(const Failure& failure, const std::string& finding) {
     const std::string where = absl::StrCat("epoch ", closed_.epoch.value);
-    ErrorReport report =
-        report_of(program_failed(program_, failure.how + finding, words_of(failure, kErrorTextBytes), where));
+    ErrorReport report = report_of(program_failed(program_, failure.how + finding, words_of(failure, kErrorTextBytes),
+                                                  where, policy_.outage.on_cluster));
     RS_CHECK(!report.details.empty(), "the error ends with advice");
     if (!failure.record.empty()) report.details.emplace(report.details.end() - 1, "tuple", shown_line(failure.record));
     return make_error(report.row->id, report.message, report.details);
@@ -350,6 +368,7 @@ class OperatorWork : public StatefulOperator {
   ProgramHistory history_;
   std::vector<Chunk> open_;
   bool started_ = false;
+  bool explained_ = false;  // The user has seen the cause of the current outage.
   uint64_t retries_ = 0;
   int64_t again_ns_ = 0, poll_until_ns_ = 0, note_at_ns_ = 0;
 
