@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/time.h"
 #include "hydfs/writer.h"
 #include "plan/plan.h"
 #include "sim/files/test_hydfs.h"
@@ -51,12 +52,22 @@ class JobFilesTest : public testing::Test {
     ProcessId process(0);
     while (!runs_program(job_, process)) ++process.value;
     JobFiles::Found found;
-    const bool answered = fs_.run([&] {
-      fs_.order([&] { found = files_.find(record, process); });
-      return found.job || !found.trouble.ok();
-    });
-    RS_CHECK(answered, "the files are fetched in time");
+    for (int tries = 0; !found.job && found.trouble.ok(); ++tries) {
+      RS_CHECK(tries < 1000, "the files are fetched in time");
+      fs_.run_for(10 * kMillisecond);
+      on_node([&] { found = files_.find(record, process); });
+    }
     return found;
+  }
+
+  void on_node(const std::function<void()>& act) {
+    bool done = false;
+    fs_.order([&] {
+      act();
+      done = true;
+    });
+    const bool ran = fs_.run([&] { return done; });
+    RS_CHECK(ran, "the loop of the node runs");
   }
 
   TestHydfs fs_{1};
@@ -88,7 +99,7 @@ TEST_F(JobFilesTest, WhatACrashLeftIsNotUsedAndGoesWithTheJob) {
   fs_.world.disk.put("/node/work/j1.1/files/table", "ha");
   job_.environment.files = {stored("table", "half and the rest")};
   EXPECT_EQ(fs_.world.disk.contents(find().directory + "/files/table"), "half and the rest");
-  fs_.order([&] { files_.step(KnownJobs(), JobChildren(node_.children.get(), "rainstorm")); });
+  on_node([&] { files_.step(KnownJobs(), JobChildren(node_.children.get(), "rainstorm")); });
   EXPECT_EQ(*node_.directory->list("/node/work"), std::vector<std::string>());
 }
 
