@@ -34,7 +34,10 @@ void NodeWorker::hear(int64_t now_ns, ProcessReport report) {
   process->second.heard_ns = now_ns;
   if (report.state == State::kExited) {  // its end comes from who started it
     process->second.failure = std::move(report.failure);
-    process->second.report.failure_kind = report.failure_kind;
+    ProcessReport& last = process->second.report;
+    last.failure_kind = report.failure_kind;
+    last.epoch = std::max(last.epoch, report.epoch);
+    if (!report.tasks.empty()) last.tasks = std::move(report.tasks);  // They are shown while it waits for a retry.
     return;
   }
   changed_ |= tells_news(process->second.report, report);
