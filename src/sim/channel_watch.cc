@@ -6,6 +6,10 @@
 #include "absl/strings/str_cat.h"
 
 namespace rs::sim {
+namespace {
+constexpr Epoch kIgnored(INT64_MAX);  // What an ignored channel has acknowledged.
+}
+
 std::string ChannelWatch::where(ChannelId channel, Epoch epoch) const {
   const ChannelSpec& spec = graph_.channels[channel.value];
   return absl::StrCat("channel ", graph_.tasks[spec.from.value].name, " > ", graph_.tasks[spec.to.value].name,
@@ -14,6 +18,7 @@ std::string ChannelWatch::where(ChannelId channel, Epoch epoch) const {
 
 void ChannelWatch::sent(const Message& message, Flow* flow) {
   const ChannelId channel = message.channel;
+  if (acked_[channel] == kIgnored) return;
   if (const auto* data = std::get_if<Data>(&message.body)) {
     sent_data(message, *data, flow);
   } else if (const auto* end = std::get_if<End>(&message.body)) {
@@ -68,7 +73,7 @@ void ChannelWatch::begin_anew() {
   released_.clear();
 }
 
-void ChannelWatch::ignore(ChannelId channel) { acknowledged(channel, Epoch(INT64_MAX)); }
+void ChannelWatch::ignore(ChannelId channel) { acknowledged(channel, kIgnored); }
 
 void ChannelWatch::begin_behind(Epoch epoch) {
   for (uint32_t channel = 0; channel < graph_.channels.size(); ++channel) acknowledged(ChannelId(channel), epoch);
