@@ -70,7 +70,7 @@ def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
         write_input(place, "scratch/tiny", 2)
         keys = write_input(place, "scratch/input", lines)
         size = os.path.getsize(place.path("scratch/input.log"))
-        starts = {}
+        starts: dict[str, list[float]] = {}
         for starter in contestants(place, task, "scratch/tiny"):
             starts |= race(place, [starter], 1 if starter.name.startswith("PyFlink") else rounds, "scratch/tiny.log")
         seconds = race(place, contestants(place, task, "scratch/input"), rounds, "scratch/input.log")

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """The operators of python_operators.py: operators.py map|count|mark."""
 import sys
+from typing import Any
 
-from rainstorm import Batch, Context, Output, operator, run
+from rainstorm import Batch, Context, Operator, Output, operator, run
 
 
 @operator
@@ -28,4 +29,5 @@ def mark(batch: Batch, ctx: Context[int]) -> Output:
 
 
 if __name__ == "__main__":
-    run({"map": upper, "count": count, "mark": mark}[sys.argv[1]])
+    operators: dict[str, Operator[Any]] = {"map": upper, "count": count, "mark": mark}
+    run(operators[sys.argv[1]])
