@@ -120,8 +120,7 @@ class EmbeddedRun {
     quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(outputs_.lock_further_quarantines(quarantines_));
     RS_RETURN_IF_ERROR(keep_earlier_quarantines());
-    if (adds_quarantine_) RS_RETURN_IF_ERROR(outputs_.claim_quarantine());
-    if (adds_quarantine_) RS_RETURN_IF_ERROR(state_->save_job(record_));
+    if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
@@ -242,6 +241,7 @@ class EmbeddedRun {
                .no_chain = options_.no_chain,
                .packed = site_.packed,
                .files = site_.files};
+    if (record_.quarantine.empty()) set_largest_line_limit();
     RS_RETURN_IF_ERROR(resolve_cluster_ends());
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
@@ -281,6 +281,32 @@ class EmbeddedRun {
     RS_ASSIGN_OR_RETURN(finished, state_->finished());
     finished_ = finished;
     return Ok();
+  }
+
+  uint64_t largest_line_limit() const {
+    return record_.largest_line_limit != 0 ? record_.largest_line_limit : kDefaultLineLimitBytes;
+  }
+  void set_largest_line_limit() {
+    record_.largest_line_limit = options_.max_line_bytes == kDefaultLineLimitBytes ? 0 : options_.max_line_bytes;
+  }
+
+  Status record_line_limit() {
+    if (!record_.quarantine.empty() || options_.max_line_bytes <= largest_line_limit()) return Ok();
+    set_largest_line_limit();
+    return state_->save_job(record_);
+  }
+
+  // A lower limit would quarantine lines that a recorded epoch has passed on, so its replay would differ.
+  Status record_quarantine() {
+    RS_CHECK(record_.quarantine_added, "the plan has the added quarantine");
+    if (options_.max_line_bytes < largest_line_limit())
+      return make_error(ErrorId::kJobChanged,
+                        absl::StrCat("this state has accepted lines of up to ", largest_line_limit(),
+                                     " bytes, so a quarantine cannot be added with a lower limit"),
+                        {{"next", absl::StrCat("use --max-line ", largest_line_limit(), "B")}});
+    RS_RETURN_IF_ERROR(outputs_.claim_quarantine());
+    record_.largest_line_limit = 0;
+    return state_->save_job(record_);
   }
 
   // The plan of a state depends on which numbers of tasks were typed, and not only on the numbers.

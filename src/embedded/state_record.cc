@@ -8,11 +8,24 @@ namespace {
 constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
-constexpr char kQuarantineAdded = 1;  // A second byte of options, which ends the record.
+constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2;  // A second byte of options, near the end of the record.
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
          (!record.files.empty() && record.files[0].id != Uuid());
+}
+
+uint8_t late_options(const StateJob& record) {
+  return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0);
+}
+
+// Returns false unless the bytes are what encode() writes.
+bool take_late_options(ByteReader* in, StateJob* record) {
+  const auto options = in->fixed<uint8_t>();
+  record->quarantine_added = (options & kQuarantineAdded) != 0;
+  if ((options & kLineLimit) != 0) record->largest_line_limit = in->varint();
+  if (record->quarantine_added && record->quarantine.empty()) return false;
+  return options != 0 && options == late_options(*record);
 }
 
 std::string sealed(const std::string& body) {
@@ -60,12 +73,13 @@ std::string encode(const StateJob& record) {
     put_varint(&body, file.head_bytes);
     put_fixed<uint32_t>(&body, file.head_crc);
   }
-  if (uses_cluster(record) || record.quarantine_added) {
+  if (uses_cluster(record) || late_options(record) != 0) {
     put_string(&body, record.source_config);
     put_string(&body, record.sink_config);
     for (const InputFile& file : record.files) put_uuid(&body, file.id);
   }
-  if (record.quarantine_added) body.push_back(kQuarantineAdded);
+  if (late_options(record) != 0) body.push_back(static_cast<char>(late_options(record)));
+  if (record.largest_line_limit != 0) put_varint(&body, record.largest_line_limit);
   return sealed(body);
 }
 
@@ -132,10 +146,7 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
     record.source_config = in.string();
     record.sink_config = in.string();
     for (InputFile& file : record.files) file.id = take_uuid(&in);
-    record.quarantine_added = in.ok() && !in.done();
-    if (record.quarantine_added && (in.fixed<char>() != kQuarantineAdded || record.quarantine.empty()))
-      return std::nullopt;
-    if (!uses_cluster(record) && !record.quarantine_added) return std::nullopt;
+    if (!(in.done() ? uses_cluster(record) : take_late_options(&in, &record))) return std::nullopt;
   }
   if (!in.ok() || !in.done()) return std::nullopt;
   return record;

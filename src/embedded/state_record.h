@@ -28,6 +28,8 @@ struct StateJob {
   std::vector<InputFile> files;
   std::string source_config = {}, sink_config = {};  // What connectors in a cluster resolved at the first start.
   bool quarantine_added = false;  // The state was started without its quarantine (engine/added_quarantine.h).
+  // Without a quarantine: the largest line limit that a run of the state has used. 0 stands for the default.
+  uint64_t largest_line_limit = 0;
 };
 
 struct FinishedRecord {

@@ -25,6 +25,7 @@ std::vector<StateJob> jobs() {
           {.packed = true},
           {.quarantine = "/d/q"},
           {.quarantine = "/d/q", .quarantine_added = true},
+          {.largest_line_limit = 4U << 20},
           {.layout = 1, .sources = 2},
           {.quarantine = "/d/q", .layout = UINT32_MAX, .sources = UINT32_MAX},
           large};
