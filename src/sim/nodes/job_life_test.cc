@@ -16,8 +16,8 @@ class JobLifeCycleTest : public NodesTest {
 
   void SetUp() override {
     for (int i = 1'000; i < 1'500; ++i) absl::StrAppend(&input, i, "\n");
-    // `lookup` copies its input. It fails on all of it during an outage, and on the bad line at any time.
-    world.children.add("lookup", [this](const std::vector<std::string>&) -> io::Program {
+    // `consult` copies its input. It fails on all of it during an outage, and on the bad line at any time.
+    world.children.add("consult", [this](const std::vector<std::string>&) -> io::Program {
       return [this, seen = std::string()](const io::ProgramIo& io) mutable -> io::ProgramStep {
         seen += io.input;
         if (!io.at_end) return {};
@@ -49,6 +49,7 @@ class JobLifeCycleTest : public NodesTest {
       }
     }
     std::vector<StatusOr<JobAnswer>> all;
+    all.reserve(answers.size());
     for (const auto& answer : answers) all.push_back(answer.value_or(absl::DeadlineExceededError("no answer")));
     return all;
   }
@@ -62,12 +63,12 @@ class JobLifeCycleTest : public NodesTest {
   JobOrder submit() const { return {.kind = Kind::kSubmit, .request = request}; }
   JobInfo info(const std::string& job = "j1") { return done({.job = job}).jobs.at(0); }
   bool reaches(const std::string& state, const std::string& job = "j1") {
-    for (int i = 0; i < 600 && info(job).state != state; ++i) pass(100 * kMillisecond);
+    for (int i = 0; i < 600 && !HasFailure() && info(job).state != state; ++i) pass(100 * kMillisecond);
     return info(job).state == state;
   }
   void start() {
     ASSERT_EQ(done(submit()).outcome, "started");
-    for (int i = 0; i < 100 && info().tuples_out < 50; ++i) pass(100 * kMillisecond);
+    for (int i = 0; i < 100 && !HasFailure() && info().tuples_out < 50; ++i) pass(100 * kMillisecond);
   }
   void start_and_stop() {
     start();
@@ -92,7 +93,7 @@ class JobLifeCycleTest : public NodesTest {
     return names;
   }
 
-  JobRequest request{.text = "hydfs:in | 1x lookup > hydfs:out", .rate = 100};
+  JobRequest request{.text = "hydfs:in | 1x consult > hydfs:out", .rate = 100};
   std::string input, bad_line;
   bool outage = false;
   size_t next_node = 0;
@@ -101,7 +102,7 @@ class JobLifeCycleTest : public NodesTest {
 TEST_F(JobLifeCycleTest, ANamedSubmissionAttachesResumesAndReports) {
   request.name = "nightly";
   start();
-  request.text = "hydfs:in   |1x 'lookup' > hydfs:out";
+  request.text = "hydfs:in   |1x 'consult' > hydfs:out";
   EXPECT_EQ(done(submit()).outcome, "attached");
   EXPECT_EQ(done({.kind = Kind::kStop, .job = "nightly"}).jobs.at(0).name, "nightly");
   EXPECT_EQ(done(submit()).outcome, "resumed");
