@@ -27,6 +27,13 @@ TEST(CurrentStage, AProgramIsFoundAfterFiltersWereAddedOrRemoved) {
   EXPECT_EQ(stage_after({"grep a | ./p | ./q", "./p | grep b | ./q"}, 3), 3U);
 }
 
+TEST(CurrentStage, NoStageIsSkippedOrRepeatedAfterStagesHaveMoved) {
+  EXPECT_EQ(stage_after({"./a | ./b", "./b | ./c"}, 2), 0U);
+  EXPECT_EQ(stage_after({"./p | grep x", "grep x | ./p"}, 1), 0U);
+  EXPECT_EQ(stage_after({"replace a b | ./p", "./p | replace a b"}, 2), 0U);
+  EXPECT_EQ(stage_after({"./a | ./b", "./b | ./a"}, 1), 1U);
+}
+
 TEST(CurrentStage, AnAmbiguousStageIsUnknown) {
   EXPECT_EQ(stage_after({"./p | ./q", "grep a | ./p | ./q"}, 2), 0U);
   EXPECT_EQ(stage_after({"./p", "./p | ./q"}, 1), 0U);
