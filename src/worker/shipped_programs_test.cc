@@ -37,11 +37,11 @@ TEST_F(ShippedProgramsTest, AJobOfAnEarlierReleaseStaysInTheNodesDirectory) {
 }
 
 TEST_F(ShippedProgramsTest, OnlyPathsThatWouldNotWorkAreReplaced) {
-  job_.environment.files = {{"/home/x.awk", "f", 1}, {"../up", "f", 1}, {"p", "f", 1}};
+  job_.environment.files = {{"/srv/x.awk", "f", 1}, {"../up", "f", 1}, {"p", "f", 1}};
   start_.environment = {"PATH=/venv/bin"};
-  const std::string copy = "/w/j1.1/absolute/home/x.awk";
-  EXPECT_EQ(started_as({"own", "../up", "-f/home/x.awk", "--file=/home//x.awk", "/home", "gone/../p"}),
-            Argv({"./own", "../up", "-f" + copy, "--file=" + copy, "/home", "/w/j1.1/files/_job/p"}));
+  const std::string copy = "/w/j1.1/absolute/srv/x.awk";
+  EXPECT_EQ(started_as({"own", "../up", "-f/srv/x.awk", "--file=/srv//x.awk", "/srv", "gone/../p"}),
+            Argv({"./own", "../up", "-f" + copy, "--file=" + copy, "/srv", "/w/j1.1/files/_job/p"}));
   EXPECT_EQ(started_.working_directory, "/w/j1.1/files/_job");
   EXPECT_EQ(started_.env, Argv({"PATH=/venv/bin", "LC_ALL=C"}));
 }
