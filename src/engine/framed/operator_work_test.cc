@@ -179,8 +179,9 @@ TEST_F(OperatorWorkTest, ViolationsOfTheProtocolAreNotRetried) {
     start();
     EXPECT_EQ(error_id(run({{"a", line}})), ErrorId::kOperatorProtocol) << line;
   }
-  start(false);
-  EXPECT_EQ(detail(run({{"a", "remember"}}), "next"), "set the key directly before it, as in: by 1 | operator op");
+  start_with_quarantine(false);
+  EXPECT_TRUE(detail(run({{"a", "remember"}}), "next").starts_with("put `by FIELD` before this stage"));
+  EXPECT_TRUE(rows_.empty()) << "no line is to blame";
   EXPECT_EQ(script_.starts, 3);
   spec_.program = ProgramSpec{.argv = {"cat"}, .framed = true};
   start();

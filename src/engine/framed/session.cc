@@ -66,8 +66,7 @@ Status Session::start() {
 Status Session::violation(std::string_view what) const {
   return make_error(ErrorId::kOperatorProtocol,
                     absl::StrCat("stage `", program_.stage, "` violated the operator protocol"),
-                    {{"program", absl::StrJoin(program_.argv, " ")},
-                     {"reason", children_->redact(std::string(what))},
+                    {{"program", absl::StrJoin(program_.argv, " ") + "  " + children_->redact(std::string(what))},
                      {"next", "write everything but frames to standard error; see rainstorm help operators"}});
 }
 
@@ -179,7 +178,7 @@ StatusOr<std::optional<StepOutcome>> Session::finish_step() {
   if (outcome.failure || step_->is_probe) {
     if (!broken(Variant::kOperatorCacheSurvives)) stale_.insert(stale_.end(), keys_.begin(), keys_.end());
   } else {
-    if (!step_->is_end) RS_RETURN_IF_ERROR(apply(result.changes));
+    if (!step_->is_end || state_ == nullptr) RS_RETURN_IF_ERROR(apply(result.changes));
     outcome.output = std::move(result.output);
   }
   lost_ = process_->phase() == Phase::kGone;
@@ -203,14 +202,16 @@ Status Session::apply_frame(const Frame& frame) {
   for (std::string_view body = frame.body; !body.empty();) {
     const std::string_view key = take_line(&body);
     if (state_ == nullptr)
-      return make_error(ErrorId::kOperatorProtocol,
-                        absl::StrCat("stage `", program_.stage, "` uses state or timers, but its lines have no keys"),
-                        {{"next", "set the key directly before it, as in: by 1 | " + program_.stage}});
+      return make_error(
+          ErrorId::kOperatorProtocol,
+          absl::StrCat("stage `", program_.stage, "` uses state or timers, but its lines have no keys"),
+          {{"next",
+            "put `by FIELD` before this stage; a job that has a name or a state must then start over with --fresh"}});
     if (!keys_.contains(key))
       return make_error(ErrorId::kOperatorProtocol,
-                        absl::StrCat("stage `", program_.stage, "` changed a key that it had not received"),
-                        {{"key", children_->redact(excerpt(key))},
-                         {"next", "use only the key of the current line or timer, and choose that key with `by`"}});
+                        absl::StrCat("stage `", program_.stage, "` changed the key ", children_->redact(excerpt(key)),
+                                     ", which it had not received"),
+                        {{"next", "use only the key of the current line or timer, and choose that key with `by`"}});
     if (!is_delete && body.empty()) return violation("a frame `" + frame.name + "` has an odd number of lines");
     const std::string_view second = is_delete ? std::string_view() : take_line(&body);
     int64_t time_ms = 0;
