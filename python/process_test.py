@@ -121,6 +121,11 @@ def test_everything_that_writes_to_stdout_reaches_the_log():
     assert (answers, log) == ([READY, DONE], b"loading\n\\udcff \ndescriptor\nchild\n")
 
 
+def test_a_trailing_newline_is_reported_once():
+    answers, log = converse(python("op = operator(lambda batch, ctx: ['a\\n'])"), HELLO, *[STEP, ("lines", b"x"), FLUSH] * 2)
+    assert answers[1] == ("out", b"a", b"") and log.count(b"ends with a newline") == 1
+
+
 def test_a_forgotten_run_is_reported():
     assert b"without calling rainstorm.run" in converse(python(SUM, ending=""), HELLO)[1]
 

@@ -15,6 +15,11 @@ class OperatorError(Exception):
     __module__ = "rainstorm"
 
 
+class NoKeysError(OperatorError):
+    """The operator has used state or timers in a stage without keys."""
+    __module__ = "rainstorm"
+
+
 class BatchError(OperatorError):
     """`index` is the line of the batch that caused it. None means that the loop's position says nothing about the cause."""
     __module__ = "rainstorm"
@@ -109,8 +114,8 @@ class Context(Generic[State]):
 
 def foreign_key(what: str, key: object, received: Set[str]) -> OperatorError:
     if not received:
-        return OperatorError(f"cannot change the {what} of {key!r}: this stage has no keys. "
-                             "Put `by FIELD` before it in the job, or use Harness(..., by=FIELD) in a test")
+        return NoKeysError(f"cannot change the {what} of {key!r}: this stage has no keys. "
+                           "Put `by FIELD` before it in the job, or use Harness(..., by=FIELD) in a test")
     return OperatorError(f"cannot change the {what} of {key!r}, which is not the key of a line or timer in this call. "
                          "Use the keys of the batch, and choose them with `by` in the job")
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import IO, Any
 
-from ._api import Batch, Operator
+from ._api import Batch, NoKeysError, Operator
 from ._step import Step, decode_lines, encode_lines
 
 BUFFER_BYTES = 1 << 16
@@ -107,8 +107,12 @@ class Session:
                     self.send_changes(step)
             except Exception as error:
                 failed = True
-                text = describe(error).encode("utf-8", "backslashreplace")
-                self.send(b"error", encode_lines([step.record or ""]) + text)
+                if isinstance(error, NoKeysError) and not self.keyed and name != b"end":
+                    # No line is to blame, so none may be quarantined. The engine refuses this change, and says what to do.
+                    self.send_lines(b"delete", [""])
+                else:
+                    text = describe(error).encode("utf-8", "backslashreplace")
+                    self.send(b"error", encode_lines([step.record or ""]) + text)
                 self.sink.flush()
             keys = decode_lines(body) if name == b"keys" else None
             if name == b"flush":

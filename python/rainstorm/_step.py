@@ -2,8 +2,10 @@
 from __future__ import annotations
 
 import pickle
+import sys
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping
+from functools import cache
 from itertools import islice
 from typing import Any, Callable
 
@@ -55,6 +57,11 @@ def encode_output(items: list[Any]) -> bytes:
     except UnicodeEncodeError as error:
         line = error.object.split("\n")[error.object.count("\n", 0, error.start)]
         raise BatchError(f"this output is not valid Unicode: {line!r:.200}") from None
+
+
+@cache
+def warn_of_newline() -> None:
+    print("rainstorm: an output ends with a newline, which adds an empty line; emit lines without one", file=sys.stderr)
 
 
 class Step:
@@ -146,4 +153,7 @@ class Step:
             raise BatchError("an operator returns a list of lines or yields them, but this one returned a single string")
         items = iter(output)
         while lines := list(islice(items, FRAME_LINES)):
+            # Checking every line would be slow, and this mistake usually affects all of them.
+            if isinstance(lines[0], str) and lines[0].endswith("\n"):
+                warn_of_newline()
             self.emit(encode_output(lines))
