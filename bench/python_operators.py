@@ -22,15 +22,19 @@ from parts import Result, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place, say  # noqa: E402
 from live_chain import AccessLog  # noqa: E402
 from real_cluster import check  # noqa: E402
-from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
+from report import flattened, number, percentile, spread, table  # noqa: E402
 from stream_speed import WARM_UP_S, follower, in_thread, poster, produce, receive  # noqa: E402
 from throughput import embedded  # noqa: E402
 
 PEERS = ("bytewax", "pyflink")
 OPERATORS = [sys.executable, os.path.join(ROOT, "bench", "programs", "operators.py")]
-LINES, SHORT_LINES = {"map": 1_000_000, "count": 500_000}, 20_000  # PyFlink needs about half a minute for each.
+LINES, SHORT_LINES = {"map": 1_000_000, "parse": 300_000, "count": 400_000}, 20_000  # PyFlink's time limits these.
 RATE, SHORT_RATE = 10_000, 1000
 ROUNDS = 3
+METHOD = ("Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. The plain loop is one "
+          "process without an engine or recovery. With `--state`, RainStorm writes and syncs its output three times: to the "
+          "operator's log, the sink's log and the file. *Start* is the same job on two lines, which PyFlink runs only once. It "
+          "serves as the warm-up, and is subtracted in the last two columns.")
 
 
 def write_input(place: Place, name: str, lines: int) -> int:
@@ -48,25 +52,26 @@ def write_input(place: Place, name: str, lines: int) -> int:
 
 
 def contestants(place: Place, task: str, name: str) -> list[Contestant]:
-    ours = []
-    for tasks, label in ((2, "RainStorm, 2 tasks"), (1, "RainStorm, 1 task")):
+    everyone = []
+    for tasks, state in ((2, True), (1, True), (2, False)):
         stages = f"{'by 7 | ' if task == 'count' else ''}{tasks}x {shlex.join([*OPERATORS, task])}"
-        ours.append(embedded(place, stages, f"{name}.log", state=True))
-        ours[-1].name = label
+        everyone.append(embedded(place, stages, f"{name}.log", state))
+        everyone[-1].name = f"RainStorm `{tasks}x`, {'`--state`' if state else 'no recovery'}"
     loop = [sys.executable, place.source("programs", "loops.py"), task, f"{name}.log", "scratch/loop"]
-    everyone = [*ours, Contestant("plain loop, no recovery", [loop], "scratch/loop"),
-                *engines.contestants(place, [task], "", name)]
+    everyone += [Contestant("plain loop", [loop], "scratch/loop"),
+                 Contestant("plain loop, output synced", [[*loop, "sync"]], "scratch/loop"),
+                 *engines.contestants(place, [task], "", name)]
     for contestant in everyone:
         contestant.warms_up = False
     return everyone
 
 
-def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
+def throughput(options: argparse.Namespace, task: str, work: str, peers: tuple[str, ...] = PEERS) -> Result:
     lines, rounds = (SHORT_LINES, 1) if options.short else (LINES[task], ROUNDS)
     with scratch(options) as place:
         if not options.short:
-            engines.install(place, PEERS)
-        place.engines = engines.find(place, PEERS)
+            engines.install(place, peers)
+        place.engines = engines.find(place, peers)
         write_input(place, "scratch/tiny", 2)
         keys = write_input(place, "scratch/input", lines)
         size = os.path.getsize(place.path("scratch/input.log"))
@@ -74,28 +79,28 @@ def throughput(options: argparse.Namespace, task: str, work: str) -> Result:
         for starter in contestants(place, task, "scratch/tiny"):
             starts |= race(place, [starter], 1 if starter.name.startswith("PyFlink") else rounds, "scratch/tiny.log")
         seconds = race(place, contestants(place, task, "scratch/input"), rounds, "scratch/input.log")
-        missing = engines.missing(place, PEERS)
+        missing = engines.missing(place, peers)
     # On the short input, the noise in the start can exceed the work.
     working = {name: median(seconds[name]) - (0 if options.short else median(starts[name])) for name in seconds}
     ours = next(iter(working.values()))
     rows = [[name, str(rounds), spread(seconds[name]), spread(starts[name]), number(lines / working[name]),
              number(working[name] / ours)] for name in seconds]
-    return Result(f"{work.format(keys=keys)} The input is {lines:,} lines of an access log ({size / 1e6:.0f} MB). RainStorm runs "
-                  "with `--state`. Bytewax (one worker) and PyFlink (thread mode, parallelism 2) take a snapshot each second. "
-                  "*Start* is the same job on two lines, which PyFlink runs only once. It serves as the warm-up, and is "
-                  "subtracted in the last two columns.\n\n" +
-                  table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows), labeled("s", seconds), missing)
+    return Result(f"{work.format(keys=keys)} The input is {lines:,} lines of an access log ({size / 1e6:.0f} MB).\n\n" +
+                  table(["", "runs", "seconds", "start, s", "lines/s", "relative"], rows),
+                  flattened("s", {task: seconds}), missing)
 
 
 def map(options: argparse.Namespace) -> Result:
     """A map"""
-    return throughput(options, "map", "Each line is converted with `line.upper()`, so nearly all of the time is overhead.")
+    light = throughput(options, "map", "Each line is converted with `line.upper()`, so most of the time is overhead.")
+    heavy = throughput(options, "parse", "With more work for each line: four fields are extracted and written as JSON.", ())
+    return Result(f"{METHOD}\n\n{light.text}\n\n{heavy.text}", light.samples | heavy.samples, light.missing)
 
 
 def count(options: argparse.Namespace) -> Result:
     """A keyed count"""
-    return throughput(options, "count", "Each line yields the running count of its path, which is one of {keys:,}. RainStorm "
-                      "extracts the key with `by 7`, and the others do it in Python.")
+    return throughput(options, "count", "The method is that of the map. Each line yields the running count of its path, which is "
+                      "one of {keys:,}. RainStorm extracts the key with `by 7`, and the others do it in Python.")
 
 
 def delays_ms(cluster: RunningCluster, stages: str, lines: list[bytes], rate: int) -> list[float]:

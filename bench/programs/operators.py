@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""The operators of python_operators.py: operators.py map|count|mark."""
+"""The operators of python_operators.py: operators.py map|parse|count|mark."""
 import sys
 from typing import Any
 
+from loops import record
 from rainstorm import Batch, Context, Operator, Output, operator, run
 
 
@@ -10,6 +11,12 @@ from rainstorm import Batch, Context, Operator, Output, operator, run
 def upper(batch: Batch, ctx: Context[None]) -> Output:
     for line in batch.lines:
         yield line.upper()
+
+
+@operator
+def parse(batch: Batch, ctx: Context[None]) -> Output:
+    for line in batch.lines:
+        yield record(line)
 
 
 @operator
@@ -29,5 +36,5 @@ def mark(batch: Batch, ctx: Context[int]) -> Output:
 
 
 if __name__ == "__main__":
-    operators: dict[str, Operator[Any]] = {"map": upper, "count": count, "mark": mark}
+    operators: dict[str, Operator[Any]] = {"map": upper, "parse": parse, "count": count, "mark": mark}
     run(operators[sys.argv[1]])
