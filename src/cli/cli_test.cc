@@ -293,6 +293,8 @@ TEST(Cli, WrongUseIsToldWithACure) {
        "cannot be used with --fresh",
        "omit --fresh"},
       {{"run", "--retry-for=5", "file:a"}, "RS1002", "the unit is missing", "forever"},
+      {{"run", "--name=x", "file:a"}, "RS1001", "unknown option --name", "use --state NAME"},
+      {{"run", "--env=A", "file:a"}, "RS1001", "unknown option --env", "omit it"},
       {{"frobnicate"}, "RS1001", "unknown command", "`rainstorm help` to list"},
       {{"tap", "x"}, "RS1005", "`tap` is not supported in this version", "rainstorm help"},
       {{"run"}, "RS1001", "run requires a job", "rainstorm run '"},

@@ -140,6 +140,9 @@ Status unknown_option(const std::string& given, const CLI::App& app) {
   const std::vector<std::string_view> views(known.begin(), known.end());
   const std::string near(nearest(name, views));
   const std::string message = "unknown option " + name;
+  if (app.get_name() == "run" && name == "--name") return usage(message, "use --state NAME");
+  if (app.get_name() == "run" && (name == "--env" || name == "--file" || name == "--requirements"))
+    return usage(message, "omit it: under run, programs use this machine's files, variables and packages");
   if (!near.empty()) return usage(message, "did you mean " + near + "?");
   if (app.get_name() == "run" || app.get_name() == "dev" || app.get_name() == "node")
     return usage(message, see_help(app));

@@ -223,7 +223,9 @@ class JobFileReader {
   }
 
   void read_stage(const YAML::Node& map) {
-    constexpr const char* kForm = "run: [grep, -i, science], or by: csv:7 with aggregate: count";
+    constexpr const char* kForm =
+        "run: [grep, -i, science], or by: csv:7 with aggregate: count; to key an operator, put a stage by: csv:7 "
+        "before it";
     if (!map.IsMap()) return fault(map.Mark(), "a stage must be a map", kForm);
     if (!known(map, "a stage", kStageFields, kLaterStageFields)) return;
     StageSpec stage;

@@ -12,6 +12,7 @@
 #include "operators/words/words.h"
 #include "plan/beyond_line.h"
 #include "plan/table/columns.h"
+#include "plan/words.h"
 
 namespace rs {
 namespace {
@@ -319,9 +320,11 @@ class Planner {
       return Ok();
     }
     if (looks_beyond_a_line(argv)) {
+      std::string command;
+      for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
       return make_error(ErrorId::kBeyondLine,
                         absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
-                        {{"next", whole_input_advice(argv[0])}});
+                        {{"next", whole_input_advice(command)}});
     }
     planned().kind = "program, one process for each epoch";
     graph_.policy.live_min_ns = kProgramEpochNs;

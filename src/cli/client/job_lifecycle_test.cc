@@ -70,7 +70,7 @@ TEST_F(LifecycleTest, ANamedSubmissionSaysWhatItDidAndUploadsOnce) {
   EXPECT_TRUE(said("resumed j1 (nightly)")) << err;
   jobs().jobs[0].state = "FINISHED";
   EXPECT_EQ((*this)(submit), 0) << err;
-  EXPECT_TRUE(said("has already finished; use --fresh")) << err;
+  EXPECT_TRUE(said("has already finished; use --fresh --overwrite")) << err;
   EXPECT_EQ(out, "j1\n");
   EXPECT_EQ(node().files.files.size(), 1u);
 }
@@ -204,9 +204,11 @@ TEST_F(LifecycleTest, UpdateReturnsWhenItHasTakenEffect) {
 
 TEST_F(LifecycleTest, WaitExitsWithTheOutcome) {
   JobInfo& job = add_ended("FAILED");
+  job.reason = "the stage failed\nprogram: ./op  exit 1";
   EXPECT_EQ((*this)({"wait", "nightly"}), static_cast<int>(Exit::kJobFailed));
-  EXPECT_TRUE(said("rainstorm resume nightly")) << err;
+  EXPECT_TRUE(said("rainstorm resume nightly --file op ")) << err;
   job.state = "FINISHED";
+  job.resumable_until_wall_ns = 0;
   EXPECT_EQ((*this)({"wait", "nightly", "--timeout=0s"}), 0) << err;
   EXPECT_TRUE(out.starts_with("j1 (nightly) finished")) << out;
   node().files.put(".jobs/j1/quarantine", "a row\n");
@@ -216,6 +218,7 @@ TEST_F(LifecycleTest, WaitExitsWithTheOutcome) {
   EXPECT_NE(out.find("the result is partial"), std::string::npos) << out;
   EXPECT_EQ((*this)({"wait", "j1", "--json"}), static_cast<int>(Exit::kPartial));
   EXPECT_TRUE(flag_in(read_json(out), "partial")) << out;
+  EXPECT_EQ((*this)({"submit", "--detach", "--name=nightly", "hydfs:a > hydfs:out"}), static_cast<int>(Exit::kPartial));
   job.state = "RUNNING";
   EXPECT_EQ((*this)({"wait", "j1", "--timeout=20ms"}), static_cast<int>(Exit::kTimedOut));
   EXPECT_EQ((*this)({"wait", "j2"}), static_cast<int>(Exit::kNotFound));

@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <sstream>
 
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/table.h"
+#include "plan/job.h"
+#include "plan/scripts/command_files.h"
+#include "plan/words.h"
 
 namespace rs {
 namespace {
@@ -31,6 +35,24 @@ std::string detail_of(const Json& job, std::string_view name) {
   for (const auto& [key, value] : failure.details)
     if (key == name) return value;
   return "";
+}
+
+// A resume sends only the files that it names, so after a program has failed, the command names the job's scripts.
+std::string resume_command(const Json& job) {
+  std::string command = "rainstorm resume " + text_in(job, has(job, "name") ? "name" : "job");
+  if (detail_of(job, "program").empty()) return command;
+  const JobSpec spec = parse_job(text_in(job, "text")).value_or(JobSpec{});
+  std::set<std::string> scripts;
+  for (const StageSpec& stage : spec.stages) {
+    if (stage.kind != StageSpec::Kind::kProgram) continue;
+    if (stage.argv[0].starts_with("./") && stage.argv[0].find('/', 2) == std::string::npos)
+      scripts.insert(stage.argv[0].substr(2));
+    for (const CommandFile& file : files_of_command(stage.argv))
+      if (file.role == CommandFile::Role::kScript)
+        scripts.insert(file.word.substr(file.word.starts_with("./") ? 2 : 0));
+  }
+  for (const std::string& script : scripts) command += " --file " + quote_word(script);
+  return command;
 }
 
 // "2026-01-31 23:59 UTC", or nothing if the job cannot be resumed.
@@ -79,9 +101,7 @@ std::string partial_text(const Json& job) {
 
 std::string resume_hint(const Json& job) {
   if (!has(job, "resumable_until")) return "";
-  const std::string command = "rainstorm resume " + text_in(job, has(job, "name") ? "name" : "job");
-  const char* const correction = detail_of(job, "program").empty() ? "" : "; add --file PATH for a corrected program";
-  return command + " continues where it stopped (possible until " + deadline_of(job) + ")" + correction;
+  return resume_command(job) + " continues where it stopped (possible until " + deadline_of(job) + ")";
 }
 
 std::string waiting_text(const Json& job) {
@@ -150,6 +170,8 @@ std::string job_text(const Json& job) {
       {"job", text_in(job, "job")}, {"text", on_one_line(text_in(job, "text"))}, {"state", text_in(job, "state")}};
   if (has(job, "name")) rows.insert(rows.begin() + 1, std::vector<std::string>{"name", text_in(job, "name")});
   if (text_in(job, "state") == "WAITING") add_reason(job, "waits for", &rows);
+  if (text_in(job, "state") == "WAITING" && !detail_of(job, "program").empty())
+    rows.push_back({"next", resume_command(job) + " retries at once; otherwise the job keeps retrying by itself"});
   if (text_in(job, "state") == "FAILED") add_reason(job, "reason", &rows);
   if (has(job, "resumable_until")) rows.push_back({"resumable", resume_hint(job)});
   if (flag_in(job, "partial")) rows.push_back({"result", "partial: the job was drained before the end of its input"});

@@ -1,5 +1,6 @@
 #include "cli/client/jobs.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "api/target.h"
@@ -231,8 +232,9 @@ std::string quarantine_line(const Json& job) {
 
 Status partial_error(const Json& job) {
   RS_CHECK(flag_in(job, "partial"), "the job was drained early");
-  const char* const next = has(job, "name") ? "for a complete result, submit it with --fresh --overwrite"
-                                            : "for a complete result, start a new job with another output";
+  const char* const next = has(job, "name")
+                               ? "for a complete result, repeat the submit command with --fresh --overwrite"
+                               : "for a complete result, start a new job with another output";
   return make_error(ErrorId::kPartialResult, partial_text(job), {{"next", next}});
 }
 
@@ -247,6 +249,10 @@ Status judge_end(const Json& job) {
   JobFailure failure = failure_of(job);
   failure.details.emplace_back("next", "rainstorm logs " + id);
   if (!resume.empty()) failure.details.emplace_back("next", resume);
+  if (!resume.empty() && std::ranges::any_of(failure.details, [](const auto& each) { return each.first == "program"; }))
+    failure.details.emplace_back(
+        "next",
+        "if the program lacks a file, a variable or a package, add --file PATH, --env NAME or --requirements FILE");
   return make_error(ErrorId::kJobUnfinished, job_label(job) + " failed: " + failure.message, failure.details);
 }
 }  // namespace rs

@@ -160,11 +160,17 @@ class Submission {
   }
 
   // The id is the answer: JOB=$(rainstorm submit --detach '...').
-  int leave(const Json& job) {
+  StatusOr<int> leave(const Json& job) {
     const std::string id = text_in(job, "job");
     console_.out(command_.json ? dumped(job) + "\n" : id + "\n");
     if (!command_.json && !command_.quiet) announce(job);
+    if (flag_in(job, "partial")) return partial_error(job);
     return static_cast<int>(Exit::kOk);
+  }
+
+  const char* rerun_advice() const {
+    if (job_.sink.scheme == "hydfs" && !job_.sink.csv) return " --overwrite to run it again";
+    return job_.sink.on_cluster() ? " and a new output to run it again" : " to run it again";
   }
 
   void announce(const Json& job) {
@@ -172,7 +178,7 @@ class Submission {
     if (is_new_job(job)) return announce_start(job);
     const std::string outcome = text_in(job, "outcome"), output = "; output: " + output_text(job) + "\n";
     if (outcome == "finished")
-      console_.err(job_label(job) + " has already finished; use --fresh to run it again\n");
+      console_.err(job_label(job) + " has already finished; use --fresh" + rerun_advice() + "\n");
     else if (outcome == "resumed")
       console_.err("resumed " + job_label(job) + " where it stopped" + output);
     else

@@ -245,6 +245,7 @@ TEST_F(SubmitTest, WhatCannotRunOnACluster) {
   const std::pair<const char*, const char*> rows[] = {
       {"hydfs:a | count > file:b", "> hydfs:NAME"},
       {"tail:a | count", "feed it into a stream with rainstorm run"},
+      {"hydfs:a | uniq -c", "rainstorm submit '...' | uniq -c"},
       {"hydfs:a | | count", "next"},
       {"file:/there/is/no/such/file | sort",
        "pipe the result into the program: rainstorm submit '...' | sort"},  // before it is sent

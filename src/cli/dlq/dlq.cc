@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "api/job_name.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
@@ -228,7 +229,7 @@ class DlqCommand {
     std::string ids;
     for (const DlqEntry& entry : entries_)
       if (entry.status == "replayed" && !entry.appended && entry.stage > 0) absl::StrAppend(&ids, " ", entry.number);
-    if (!ids.empty())
+    if (!ids.empty() && std::ranges::none_of(job_.stages, &StageSpec::framed))
       tell("note: some lines were only printed, or gave no result; to append them: rainstorm dlq replay " + name_ +
            ids);
   }
@@ -259,7 +260,21 @@ class DlqCommand {
       each.parallel = in_batches_ || each.parallel > 0 ? 1 : 0;
       each.parallel_most = 0;
     }
+    if (const StageSpec* key = key_of_operator(stage)) rest.stages.insert(rest.stages.begin(), *key);
     return rest;
+  }
+
+  // If `stage` is an operator, returns the stage that gives it its keys, provided that only filters lie between them.
+  // The key can then be taken from the quarantined line again.
+  const StageSpec* key_of_operator(uint32_t stage) const {
+    RS_CHECK(stage >= 1 && stage <= job_.stages.size(), "stages are numbered from 1");
+    if (!job_.stages[stage - 1].framed) return nullptr;
+    for (size_t i = stage - 1; i-- > 0 && job_.stages[i].kind == StageSpec::Kind::kVerb;) {
+      const std::string& verb = job_.stages[i].argv[0];
+      if (verb == "by" || verb == "words") return &job_.stages[i];
+      if (verb != "grep" && verb != "where" && verb != "identity") break;
+    }
+    return nullptr;
   }
 
   // The `by` stage that keys an operator may come before the stages that are replayed, so the whole job is planned.
@@ -298,6 +313,10 @@ class DlqCommand {
     if (made.ok()) *result += *made;
     if (!error_id(made.status())) return made.status();
     ErrorReport report = report_of(made.status());
+    if (report.row->id == ErrorId::kJobUnfinished) {  // Resuming the replay's own job would not reach the output.
+      std::erase_if(report.details, [](const auto& detail) { return detail.first == "next"; });
+      report.details.emplace_back("next", "fix the program, then repeat this command");
+    }
     report.details.emplace_back(
         "note", "nothing was replayed; rainstorm dlq replay " + name_ + " ID ... replays individual lines");
     return make_error(report.row->id, report.message, report.details);
@@ -361,6 +380,19 @@ StatusOr<std::string> find_quarantine(const std::string& word, const Console& co
       ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
       {{"next", "specify a quarantine file, the name of a job's state, or the id or name of a cluster job"}});
 }
+
+// A job is often tried with `run --state NAME` and then submitted with --name NAME. A cluster that does not answer soon
+// must not keep the user from a local quarantine.
+Status check_unambiguous(const std::string& word, const std::string& path, ApiClient* client) {
+  constexpr int64_t kAnswerMs = 2'000;
+  if (!check_job_name(word).ok() || !client->choose(ApiClient::Whose::kAny).ok()) return Ok();
+  const Json answer = read_json(client->send({.target = "/api/v1/jobs", .answer_ms = kAnswerMs}).value_or(""));
+  for (const Json& job : list_in(answer, "jobs"))
+    if (text_in(job, "name") == word)
+      return make_error(ErrorId::kUsage, word + " names both a local quarantine and a cluster job",
+                        {{"next", "write " + text_in(job, "job") + " for the cluster job, or " + quote_word(path)}});
+  return Ok();
+}
 }  // namespace
 
 Status cannot_append(const std::string& why) {
@@ -380,6 +412,7 @@ StatusOr<int> run_dlq(const ClientCommand& command, const Console& console, cons
   if (looks_like_job_id(word)) {
     store = cluster_dlq(word, command, console, backend, client, cancelled);
   } else if (const StatusOr<std::string> path = find_quarantine(word, console, backend.directory); path.ok()) {
+    RS_RETURN_IF_ERROR(check_unambiguous(word, *path, client));
     store = local_dlq(*path, command, console, backend);
   } else {  // It may be the name of a job on the cluster.
     const Status reached = client->choose(ApiClient::Whose::kAny);

@@ -96,8 +96,9 @@ void stop(JobHost* host, const JobOrder& order, const JobTotals& so_far, const A
   }
   JobRecord next = known->record;
   if (!stop_job(&next, order.drain, host->deps().clock.wall_ns())) {
-    answer->emplace(
-        make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has already ended or is stopping")));
+    answer->emplace(make_error(ErrorId::kJobEnded, absl::StrCat("job ", order.job, " has already ended or is stopping"),
+                               {{"next", order.drain && is_resumable(known->record) ? "resume it, and then drain it"
+                                                                                    : "rainstorm jobs " + order.job}}));
     return;
   }
   JobAnswer stopped;

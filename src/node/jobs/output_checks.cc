@@ -78,7 +78,7 @@ Status check_outputs_remain(const SubmittedJob& job, Resolver* resolver) {
     return make_error(
         ErrorId::kNotResumable,
         absl::StrCat("job ", job.id, " cannot be resumed: its output ", target.name, " was removed or replaced"),
-        {{"next", "start over with rainstorm submit --fresh"}});
+        {{"next", "to start over, repeat the submit command; for a named job, add --fresh"}});
   }
   return Ok();
 }

@@ -22,7 +22,7 @@ Status ended_for_good(const JobRecord& record) {
                           : is_partial(record) || record.endless ? "it was drained, which is final"
                                                                  : "it has finished";
   return make_error(ErrorId::kNotResumable, absl::StrCat("job ", record.id, " cannot be resumed: ", why),
-                    {{"next", "start over with rainstorm submit --fresh"}});
+                    {{"next", "to start over, repeat the submit command; for a named job, add --fresh --overwrite"}});
 }
 
 Status changed_meanwhile(const std::string& job) {
