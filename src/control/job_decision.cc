@@ -55,7 +55,7 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   assign_processes(&next, next.next->processes, facts.usable, std::move(others));
   if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
   if (const std::optional<PlanChange>& update = next.next->update) {
-    next.text = update->text;
+    if (!update->text.empty()) next.text = update->text;
     next.scaling = update->scaling;
   }
   next.reason.clear();
@@ -126,6 +126,8 @@ JobRecord finished(const JobFacts& facts) {
   JobRecord next = facts.record;
   next.totals = totals_of(facts.record, facts.reports);
   const bool partial = next.state == JobState::kDraining && !next.endless && next.totals.bytes_in < next.input_bytes;
+  // An update without a text has already replaced the failing program, so the job has finished as the new one.
+  if (next.next && next.next->update && next.next->update->text.empty()) next.next.reset();
   end_job(&next, JobState::kFinished, partial ? "it was drained before the end of its input" : "", facts.wall_ns);
   return next;
 }

@@ -64,6 +64,15 @@ Status check_programs_exist(const JobPlan& plan) {
   return Ok();
 }
 
+// Replaces the advice of check_same_job() for a state that cannot be updated.
+Status without_update_advice(const Status& changed) {
+  ErrorReport report = report_of(changed);
+  RS_CHECK(!report.details.empty() && report.details.back().first == "next", "the error ends with its advice");
+  report.details.back().second =
+      "run the original job, choose another --state and output, or discard the state and its output with --fresh";
+  return make_error(report.row->id, report.message, report.details);
+}
+
 // True if sort or an aggregate holds the result back until the input ends.
 bool answers_at_the_end(const JobPlan& plan) {
   for (const Graph& segment : plan.segments) {
@@ -255,6 +264,8 @@ class EmbeddedRun {
 
   // Leaves in fixed_ the job that the state last ran, and in next_job_ the one that it is to get.
   Status resume(const JobIdentity& recorded, const JobIdentity& now) {
+    RS_ASSIGN_OR_RETURN(finished, state_->finished());
+    finished_ = finished;
     const bool is_stream = site_.job.source.is_stdin() && record_.files.empty();  // It cannot be read twice.
     const bool rescales = !is_stream && has_other_parallelism(recorded, now);
     updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound().ok());
@@ -263,7 +274,8 @@ class EmbeddedRun {
       if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
       fixed_ = std::move(old);
     } else {
-      if (!rescales) RS_RETURN_IF_ERROR(check_same_job(recorded, now));
+      const Status same = rescales ? Ok() : check_same_job(recorded, now);
+      if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       plan_as_recorded(recorded);
     }
     if (updates_ || rescales) next_job_ = site_.job;
@@ -278,8 +290,6 @@ class EmbeddedRun {
     if (reads_local_files() && !site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
     RS_RETURN_IF_ERROR(check_same_stdin());
     if (reads_local_files()) note_growth();
-    RS_ASSIGN_OR_RETURN(finished, state_->finished());
-    finished_ = finished;
     return Ok();
   }
 

@@ -37,11 +37,13 @@ Status with_drain_note(const Status& status, const RunFacts& run) {
   if (!run.draining) return status;
   ErrorReport report = report_of(status);
   report.details.emplace_back(
-      "note", absl::StrCat("the update has not taken effect, because the old job must first finish the input that it "
-                           "had recorded",
-                           is_program_failure(status)
-                               ? "; an update that only replaces or removes the failing program gets past it"
-                               : ""));
+      "note",
+      absl::StrCat(
+          "the update has not taken effect, because the old job must first finish the input that it "
+          "had recorded",
+          is_program_failure(status)
+              ? "; an update that only replaces or removes the failing program gets past it, and --fresh starts over"
+              : ""));
   return make_error(report.row->id, report.message, report.details);
 }
 

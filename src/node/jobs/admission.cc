@@ -8,6 +8,7 @@
 #include "api/job_name.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "node/jobs/job_answers.h"
 #include "plan/job_text.h"
 
@@ -33,7 +34,10 @@ Status name_taken(const JobRecord& record, const JobRequest& request) {
     return text + (exactly_once ? " (exactly once)" : " (at least once)");
   };
   const bool can_change = !has_ended(record.state) || record.kept;
-  const std::string update = can_change ? absl::StrCat("change it with rainstorm update ", request.name, ", ") : "";
+  const std::string update = can_change
+                                 ? absl::StrCat("change it with rainstorm update ", request.name, " ",
+                                                quote_word(request.typed.empty() ? request.text : request.typed), ", ")
+                                 : "";
   const char* const replace = has_ended(record.state) ? "replace it with --fresh" : "stop it and use --fresh";
   return make_error(ErrorId::kNameTaken,
                     absl::StrCat("the name ", request.name, " belongs to ", record.id, ", which is a different job"),

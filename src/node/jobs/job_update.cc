@@ -9,6 +9,7 @@
 #include "base/variants.h"
 #include "control/job_life.h"
 #include "control/layout.h"
+#include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 
@@ -19,11 +20,11 @@ constexpr int64_t kEarlierChangeNs = 20 * kSecond;  // For an earlier rescale or
 Status check_updatable(const JobRecord& record) {
   if (has_ended(record.state) && !is_resumable(record))
     return make_error(ErrorId::kJobEnded, absl::StrCat("job ", record.id, " has ended and has no state to update"),
-                      {{"next", "submit the new job"}});
+                      {{"next", "submit the new job; to reuse the name of this one, add --fresh"}});
   if (record.state == JobState::kDraining || (record.kept && record.kept->draining))
     return make_error(ErrorId::kJobEnded,
                       absl::StrCat("job ", record.id, " was told to drain, so it reads no new input"),
-                      {{"next", "submit the new job"}});
+                      {{"next", "submit the new job; to reuse the name of this one, add --fresh"}});
   return Ok();
 }
 
@@ -45,6 +46,7 @@ PlanUpdate::PlanUpdate(JobHost* host, std::string job, JobRequest request, Done 
       request_(std::move(request)),
       done_(std::move(done)),
       begun_ns_(host->deps().clock.now_ns()),
+      calls_(host->deps().files, files::kJobPatienceMs),
       client_(&host->deps().storage),
       lookup_(host->deps().files, request_) {
   lookup_.start([this](StatusOr<Shipment> shipment) {
@@ -116,7 +118,11 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   Attempt& attempt = *attempt_;
   RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes));
   attempt.plan = std::move(planned);
-  if (cannot_drain(attempt.seen)) RS_RETURN_IF_ERROR(amend(job));
+  const bool failing = cannot_drain(attempt.seen);
+  if (!failing) attempt.plan.fallback.reset();
+  // The recorded epochs of a stopped job may need these options too.
+  const bool unblocks = has_ended(attempt.seen.state) && (request_.skip_missing || request_.quarantine);
+  if (failing || unblocks) RS_RETURN_IF_ERROR(amend(job));
   if (broken(Variant::kUpdateWithoutDrain) && attempt.plan.job.processes == job.processes) {
     attempt.amended = job;
     attempt.amended->graph = attempt.plan.job.graph;
@@ -131,17 +137,23 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   Attempt& attempt = *attempt_;
   SubmittedJob amended = job;
   const std::optional<Graph>& fallback = attempt.plan.fallback;
-  if (fallback) amended.graph = *fallback;
+  if (fallback) {
+    amended.graph = *fallback;
+    amended.text = attempt.plan.job.text;
+  }
   JobRequest options = request_;
   // Such a line limit would change what recorded epochs contain, so it applies only to the next plan.
   if (job.quarantine || options.max_line_bytes < job.graph.max_line_bytes) options.max_line_bytes = 0;
   RS_RETURN_IF_ERROR(
       amend_plan(options, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
           .status());
-  attempt.warnings.emplace_back(
-      fallback ? "the new job takes over the input that the old one did not finish"
-               : "the old job must first finish the input that it had recorded; if it fails again, use an update that "
-                 "changes only the failing program, or add --on-error quarantine to get past a bad line");
+  if (cannot_drain(attempt.seen))
+    attempt.warnings.emplace_back(
+        fallback
+            ? "the new job takes over the input that the old one did not finish"
+            : "the old job must first finish the input that it had recorded; if it fails again, use an update that "
+              "changes only the failing program, add --on-error quarantine to get past a bad line, or start over with "
+              "submit --fresh");
   if (attempt.seen.next) attempt.warnings.emplace_back("this replaces a change that had not taken effect");
   if (group_sizes(amended.graph) != group_sizes(job.graph)) {  // It has gained a quarantine.
     RS_ASSIGN_OR_RETURN(again, plan_update(amended, attempt.seen, request_, host_.living().size()));
@@ -194,11 +206,13 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
     if (attempt.amended) amended = {attempt.amended_spec, static_cast<uint32_t>(attempt.amended->processes.size())};
     resume_job(&record, amended, usable, host_.process_counts(job_));
   }
-  if (attempt_->plan.changes.empty()) return record;
-  const bool accepted = change_layout(
-      &record, {.spec = attempt.next_spec,
-                .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
-                .update = PlanChange{attempt.plan.job.text.substr(0, kMostRecordText), attempt.plan.scaling}});
+  // With a fallback the new stages run from now on, so the text changes at once, and the next layout carries none.
+  std::string text = attempt.plan.job.text.substr(0, kMostRecordText);
+  if (attempt.plan.fallback) record.text = std::exchange(text, "");
+  if (attempt.plan.changes.empty()) return record;
+  const bool accepted = change_layout(&record, {.spec = attempt.next_spec,
+                                                .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
+                                                .update = PlanChange{std::move(text), attempt.plan.scaling}});
   RS_CHECK(accepted, "a job that can be updated runs, or has just been resumed");
   return record;
 }
@@ -210,15 +224,25 @@ void PlanUpdate::swap_again() {
   });
 }
 
-// The record also changes when a process is replaced, which does not matter here. Plans that no record names are
-// deleted with the job.
+// Deletes the plans that were stored, because the job's cleanup may already be over.
+// REQUIRES: no swap that names them can still succeed.
+void PlanUpdate::start_over() {
+  Attempt& attempt = *attempt_;
+  const Uuid spec = std::exchange(attempt.amended_spec != Uuid() ? attempt.amended_spec : attempt.next_spec, Uuid());
+  attempt.overtaken = spec == Uuid();
+  if (attempt.overtaken) return host_.deps().files.news();
+  calls_.call({0, hydfs::group_of(spec_name(job_, 0, spec)), hydfs::SubmitAsk{hydfs::deletion_of(spec), nullptr}},
+              [this](const auto&) { start_over(); });
+}
+
+// The record also changes when a process is replaced, which does not matter here.
 void PlanUpdate::swap() {
   const JobRecord& seen = attempt_->seen;
   const KnownJob* known = host_.jobs().find(job_);
-  attempt_->overtaken = known == nullptr || !check_updatable(known->record).ok() || known->record.spec != seen.spec ||
-                        known->record.next != seen.next || known->record.secret != seen.secret ||
-                        cannot_drain(known->record) != cannot_drain(seen);
-  if (attempt_->overtaken) return host_.deps().files.news();
+  const bool overtaken = known == nullptr || !check_updatable(known->record).ok() || known->record.spec != seen.spec ||
+                         known->record.next != seen.next || known->record.secret != seen.secret ||
+                         cannot_drain(known->record) != cannot_drain(seen);
+  if (overtaken) return start_over();
   const StatusOr<JobRecord> record = updated_record(known->record);
   if (!record.ok()) return finish(record.status());
   JobAnswer answer;

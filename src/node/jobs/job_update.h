@@ -52,6 +52,7 @@ class PlanUpdate {
   void store_next();
   void swap();
   void swap_again();
+  void start_over();
   StatusOr<JobRecord> updated_record(JobRecord record) const;
   void finish(StatusOr<JobAnswer> answer);
 
@@ -60,6 +61,7 @@ class PlanUpdate {
   const JobRequest request_;
   const Done done_;
   const int64_t begun_ns_;
+  files::Calls calls_;
   ServiceClient client_;
   ShipmentLookup lookup_;
   std::optional<Shipment> shipment_;

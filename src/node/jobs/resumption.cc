@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "control/job_life.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
@@ -104,11 +105,14 @@ void Resumption::attach(const Status& amended) {
   if (wanted.keep_state_ms != record.keep_state_ms) differences.emplace_back("another --keep-state");
   if (differences.empty()) return finish(std::move(attached));
   const std::string listed = absl::StrJoin(differences, "; ");
+  // Only the client knows the paths that were typed, so the options cannot be spelled out here.
+  const std::string update = absl::StrCat("rainstorm update ", job_, " ", quote_word(attempt_->plan.text),
+                                          " with the same --file, --env and other options");
   if (command_ == Command::kResume)
     return finish(make_error(ErrorId::kNotResumable, absl::StrCat("job ", job_, " is running, so nothing was changed"),
-                             {{"not applied", listed}, {"next", "use rainstorm update, or stop the job first"}}));
-  attached.warnings.push_back(absl::StrCat(job_, " is already running, so this was not applied: ", listed,
-                                           ". Use rainstorm ", is_retrying(record) ? "resume" : "update"));
+                             {{"not applied", listed}, {"next", "run " + update + ", or stop the job first"}}));
+  attached.warnings.push_back(
+      absl::StrCat(job_, " is already running, so this was not applied: ", listed, ". To apply it, run ", update));
   finish(std::move(attached));
 }
 
