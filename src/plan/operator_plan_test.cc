@@ -49,10 +49,10 @@ TEST(OperatorPlan, WithoutKeysItKeepsTheOrderAndItsOutputIsLogged) {
   EXPECT_EQ(graph.tasks.back().sink.value_or(SinkSpecPhysical()).mode, SinkMode::kAppend);
 }
 
-TEST(OperatorPlan, EpochsOfAFollowedStreamHaveNoMinimumAge) {
+TEST(OperatorPlan, EpochsOfAFollowedStreamAreShorterThanThoseOfABatchProgram) {
   const auto plan = plan_cluster_job(parsed("stream:a | by 1 | 1-4x operator ./x > stream:b"), {}, {.output = "b"});
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_EQ(plan->graph.policy.live_min_ns, 0);
+  EXPECT_EQ(plan->graph.policy.live_min_ns, 15'000'000);
   EXPECT_TRUE(is_keyed(plan->graph));
 }
 

@@ -36,6 +36,9 @@ constexpr uint64_t kClusterCountedEpochBytes = 32u << 20;  // the same where key
 constexpr uint64_t kClusterSplitBytes = 4u << 20;  // at most
 constexpr uint64_t kClusterSplits = 8;             // for each source, if they are no shorter than kSplitBytes then
 constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
+// Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
+// more latency than this minimum age, which puts two watches into one epoch.
+constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
 constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
 
 class Planner {
@@ -451,7 +454,7 @@ class Planner {
   // A source that follows the cluster spaces its splits itself (connectors/watch_timer.h), so an epoch need not age.
   void pace_followed_cluster() {
     if (job_.source.on_cluster() && job_.source.unbounded() && options_.rate == 0 && !programs_)
-      graph_.policy.live_min_ns = 0;
+      graph_.policy.live_min_ns = cluster_ && operators_ ? kClusterOperatorLiveNs : 0;
   }
 
   void pace_on_cluster() {
