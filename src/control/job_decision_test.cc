@@ -260,10 +260,10 @@ TEST_F(JobDecisionTest, WhatNoRetryCuresEndsAnEndlessJobToo) {
   for (const FailureKind kind : {FailureKind::kPermanent, FailureKind::kEveryLine}) {
     record_ = start;
     record_.endless = true;
-    const auto epoch = [kind](uint64_t attempt) { return kind == FailureKind::kEveryLine ? attempt : 0; };
-    for (uint64_t attempt = 1; attempt < kMostFailures; ++attempt) ASSERT_TRUE(fail(epoch(attempt), kind));
+    // The source commits an epoch in each attempt, which is empty or only quarantines lines.
+    for (uint64_t attempt = 1; attempt < kMostFailures; ++attempt) ASSERT_TRUE(fail(attempt, kind));
     EXPECT_FALSE(is_retrying(record_));
-    EXPECT_FALSE(fail(epoch(kMostFailures), kind));
+    EXPECT_FALSE(fail(kMostFailures, kind));
   }
 }
 

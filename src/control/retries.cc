@@ -25,7 +25,10 @@ Retry retry_after(const JobRecord& record, const Assignment& process, const Proc
   RS_CHECK(report.state == ProcessReport::State::kExited && report.own_failure, "lost nodes and kills do not count");
   Retry retry{.counted = process};
   Assignment& counted = retry.counted;
-  const bool progressed = report.epoch > process.epoch && report.failure_kind != FailureKind::kEveryLine;
+  // A source that is stuck at its input still closes empty epochs for the timers of operators.
+  const bool stuck = report.failure_kind == FailureKind::kEveryLine ||
+                     (report.failure_kind == FailureKind::kPermanent && report.stage == 0);
+  const bool progressed = report.epoch > process.epoch && !stuck;
   counted.failures = progressed ? 1 : process.failures + 1;
   counted.epoch = std::max(process.epoch, report.epoch);
   const std::optional<uint64_t> limit_ms = retry_limit_ms(record);
