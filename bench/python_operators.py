@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares Python operators with Bytewax, PyFlink and a plain loop, and measures their latency (about seven minutes).
+"""Compares Python operators with Bytewax, PyFlink and a plain loop, and measures their latency (about eleven minutes).
 
 The first run also installs Bytewax and PyFlink, which needs Java. --short installs nothing, but uses them if they are there.
 """
