@@ -2,17 +2,10 @@
 #pragma once
 #include "base/fields.h"
 #include "format/field_spec.h"
+#include "format/stored_fields.h"
 #include "format/text/pattern.h"
 
 namespace rs {
-template <class Fields>
-void fields_of(JsonStep& step, Fields& f) {
-  f(step.name, step.index);
-}
-template <class Fields>
-void fields_of(CsvDialect& dialect, Fields& f) {
-  f(dialect.separator, dialect.quote);
-}
 template <class Fields>
 void fields_of(TableColumn& column, Fields& f) {
   f(column.number, column.path);

@@ -1,0 +1,68 @@
+// The functions and operators of expressions. Each is evaluated for a whole column at a time.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "rows/value/arena.h"
+#include "rows/value/value.h"
+
+namespace rs::rows {
+// A column, or a constant that stands for every row.
+struct Argument {
+  const Value* values = nullptr;
+  uint32_t mask = 0;  // UINT32_MAX for a column, and 0 for a constant.
+  const Value& operator[](uint32_t row) const { return values[row & mask]; }
+};
+
+// A value that a function cannot accept. The evaluator names the argument and the value in the refusal.
+struct Fault {
+  uint32_t row = 0;
+  uint32_t argument = 0;
+  std::string problem;  // Follows the quoted value: "is not a number".
+};
+
+struct Call {
+  std::span<const Argument> arguments;
+  Selected rows;
+  Value* result = nullptr;  // Indexed by row. Every selected row gets a value, which is null after a fault.
+  Arena* arena = nullptr;
+  std::vector<Fault>* faults = nullptr;
+};
+
+// One use of a function in one task. It may keep scratch space, and what it has compiled from constant arguments.
+class Kernel {
+ public:
+  virtual ~Kernel() = default;
+  virtual void run(const Call& call) = 0;
+};
+
+// What is known about an argument before any row is read.
+struct ArgumentShape {
+  std::optional<Type> type;       // nullopt: it depends on the data.
+  std::optional<Value> constant;  // Its text stays valid as long as the kernel.
+};
+
+// The reason for which a call can never work, such as a malformed pattern or an unknown time zone.
+struct CallProblem {
+  uint32_t argument = 0;
+  std::string message, next;
+};
+
+struct Function {
+  // Stored in plans. Operators are named by their signs, such as "+", "<=" and "||".
+  std::string_view name;
+  uint32_t least_arguments = 0, most_arguments = 0;
+  std::string_view usage = {}, help = {};  // For the reference; empty for operators and aliases.
+  std::optional<Type> result = {};         // nullopt: it depends on the arguments.
+  // Returns null and sets *problem if these arguments are wrong for every row.
+  std::unique_ptr<Kernel> (*make)(std::span<const ArgumentShape> arguments, CallProblem* problem) = nullptr;
+};
+
+std::span<const Function> all_functions();
+const Function* find_function(std::string_view name);  // In any case. Null if there is none.
+}  // namespace rs::rows

@@ -1,0 +1,71 @@
+// Consecutive stages that work on rows, compiled into one list of steps (docs/design/0045-rows.md). A program takes
+// lines and computes columns. It is a value, so that a plan can store it.
+#pragma once
+#include <cstdint>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/status.h"
+#include "rows/expr/expression.h"
+#include "rows/formats/format.h"
+
+namespace rs::rows {
+constexpr Slot kLineSlot = 0;  // Holds the input line as kText. Every other slot is written by exactly one step.
+
+struct Filter {
+  Expression condition;
+};
+struct Compute {
+  Expression value;
+  Slot slot = 0;
+};
+// Replaces each row with one row for each element of an array.
+struct Unnest {
+  Slot array = 0;
+  std::string name;  // Of the column, for messages.
+  Slot slot = 0;
+};
+// Adds the columns of the table's row whose keys are equal, or nulls if there is none.
+struct Lookup {
+  std::vector<Slot> keys;
+  std::string table;  // Lines of InputFormat::Kind::kTyped: the keys, and then one value for each of `slots`.
+  std::vector<Slot> slots;
+};
+using Step = std::variant<Parse, Write, Filter, Compute, Unnest, Lookup>;
+
+struct Program {
+  uint32_t slots = 1;
+  std::vector<Step> steps = {};
+};
+
+// Removes the columns and steps that neither select rows nor lead to one of `results`. A Parse step always stays,
+// because it refuses malformed records. Slots keep their numbers.
+void prune(Program* program, std::span<const Slot> results);
+
+// Must pass before a program that was read from a plan is run. Errors: kStateDamaged, or kJournalFormat for a function
+// of a newer version.
+Status check_program(const Program& program, std::span<const Slot> results);
+
+template <class Fields>
+void fields_of(Filter& filter, Fields& f) {
+  f(filter.condition);
+}
+template <class Fields>
+void fields_of(Compute& compute, Fields& f) {
+  f(compute.value, compute.slot);
+}
+template <class Fields>
+void fields_of(Unnest& unnest, Fields& f) {
+  f(unnest.array, unnest.name, unnest.slot);
+}
+template <class Fields>
+void fields_of(Lookup& lookup, Fields& f) {
+  f(lookup.keys, lookup.table, lookup.slots);
+}
+template <class Fields>
+void fields_of(Program& program, Fields& f) {
+  f(program.slots, program.steps);
+}
+}  // namespace rs::rows

@@ -1,0 +1,41 @@
+// Runs a program over lines, a batch of rows at a time.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "base/status.h"
+#include "rows/program/program.h"
+
+namespace rs::rows {
+// Borrowed: valid until the call that receives it returns.
+struct RowBatch {
+  std::span<const Column> slots;  // slots[kLineSlot][row] is the line from which the row was made.
+  Selected rows;                  // In the order of the input. Never empty.
+  Arena* arena = nullptr;
+};
+
+class RowReceiver {
+ public:
+  virtual ~RowReceiver() = default;
+  virtual Status take(const RowBatch& batch) = 0;
+  // Called once for a line that a step refuses, with a view into the input. None of that line's rows is passed on.
+  virtual Status refuse(std::string_view line, const Status& why) = 0;
+};
+
+// The rows and refusals of a line do not depend on its neighbours (E3). One runner serves one task.
+class Runner {
+ public:
+  explicit Runner(const Program& program);  // The program must outlive the runner.
+  ~Runner();
+  // `lines` are complete lines, each with its line feed. They are processed when a batch is full, and by flush(), and
+  // must stay valid until then. After an error the runner is empty and can be used again.
+  Status add(std::string_view lines, RowReceiver& to);
+  Status flush(RowReceiver& to);
+
+ private:
+  class State;
+  std::unique_ptr<State> state_;
+};
+}  // namespace rs::rows

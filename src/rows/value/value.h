@@ -1,0 +1,93 @@
+// One value of a row, and a column of them. Every value carries its type, because the same key of JSON or the same
+// column of CSV may hold a number in one record and a text in the next.
+#pragma once
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "format/decimal.h"
+#include "format/table/dialect.h"
+
+namespace rs::rows {
+// The numbers of these types are stored in plans and logs, so new ones go to the end.
+enum class Type : uint8_t {
+  kNull,
+  kBoolean,
+  kInteger,
+  kDecimal,   // Exact, with at most 38 digits.
+  kFloat,     // A number that no decimal holds, or the result of an inexact operation.
+  kTime,      // Microseconds since 1970, in UTC.
+  kDuration,  // Microseconds.
+  kText,
+  kCell,  // Text from a format without types, such as CSV. It is a number or a time wherever it reads as one.
+  kJson,  // The text of an object or an array.
+};
+
+// A value does not own its text, which lies in the input, in the program or in the Arena of the current batch.
+struct Value {
+  Type type = Type::kNull;
+  uint8_t scale = 0;                       // Of kDecimal: the digits after the point.
+  DecimalMark mark = DecimalMark::kPlain;  // Of kCell: how its column writes numbers.
+  uint32_t size = 0;
+  // The content of kText, kCell and kJson. For other types it is the spelling in the input, which is written out
+  // unchanged, or null if the value was computed.
+  const char* data = nullptr;
+  union {
+    __int128 mantissa = 0;  // Of kDecimal.
+    int64_t integer;        // Of kBoolean, kInteger, kTime and kDuration.
+    double real;            // Of kFloat.
+  };
+
+  bool is_null() const { return type == Type::kNull; }
+  bool is_number() const { return type >= Type::kInteger && type <= Type::kFloat; }
+  bool is_true() const { return type == Type::kBoolean && integer != 0; }
+  std::string_view text() const { return {data, size}; }
+  aggregate::Decimal decimal() const { return {mantissa, scale}; }
+
+  Value spelled(std::string_view spelling) const {
+    Value value = *this;
+    value.data = spelling.data() != nullptr ? spelling.data() : "";
+    value.size = static_cast<uint32_t>(spelling.size());
+    return value;
+  }
+  static Value of(Type type, int64_t integer) {
+    Value value;
+    value.type = type;
+    value.integer = integer;
+    return value;
+  }
+  static Value of_boolean(bool truth) { return of(Type::kBoolean, truth ? 1 : 0); }
+  static Value of_integer(int64_t integer) { return of(Type::kInteger, integer); }
+  static Value of_time(int64_t micros) { return of(Type::kTime, micros); }
+  static Value of_duration(int64_t micros) { return of(Type::kDuration, micros); }
+  static Value of_decimal(const aggregate::Decimal& number) {
+    Value value;
+    value.type = Type::kDecimal;
+    value.scale = number.scale;
+    value.mantissa = number.mantissa;
+    return value;
+  }
+  static Value of_float(double real) {
+    Value value;
+    value.type = Type::kFloat;
+    value.real = real;
+    return value;
+  }
+  static Value of_text(std::string_view text) { return of(Type::kText, 0).spelled(text); }
+  static Value of_json(std::string_view text) { return of(Type::kJson, 0).spelled(text); }
+  static Value of_cell(std::string_view text, DecimalMark mark = DecimalMark::kPlain) {
+    Value value = of(Type::kCell, 0).spelled(text);
+    value.mark = mark;
+    return value;
+  }
+};
+static_assert(sizeof(Value) == 32);
+
+// One value for each row of a batch. Only those of selected rows have a meaning.
+using Column = std::vector<Value>;
+// Indexes of rows, ascending.
+using Selected = std::span<const uint32_t>;
+// The index of a column in a batch.
+using Slot = uint32_t;
+}  // namespace rs::rows
