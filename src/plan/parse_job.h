@@ -9,7 +9,9 @@
 namespace rs {
 using TokenSpan = std::span<const Token>;
 
-bool is_verb(std::string_view word);  // also one of a later version
+bool is_verb(std::string_view word);           // also one of a later version
+bool is_assignment(const Token& word);         // NAME=VALUE
+bool has_known_scheme(std::string_view word);  // It begins like a source or a sink.
 
 class JobParser {
  public:

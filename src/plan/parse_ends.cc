@@ -1,0 +1,261 @@
+// The ends of a job: its source and its sink.
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "base/suggest.h"
+#include "plan/parse_job.h"
+
+namespace rs {
+namespace {
+constexpr std::array<std::string_view, 5> kLaterSchemes = {"http", "https", "tcp", "kafka", "s3"};
+constexpr std::array<std::string_view, 23> kDataEndings = {
+    "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
+    "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
+
+template <size_t N>
+bool holds(const std::array<std::string_view, N>& list, std::string_view word) {
+  return std::find(list.begin(), list.end(), word) != list.end();
+}
+
+// "file" of "file:a.txt"; "" where the word has no scheme.
+std::string_view scheme_of(std::string_view word) {
+  const size_t colon = word.find(':');
+  if (colon == std::string_view::npos || colon == 0 || word[0] < 'a' || word[0] > 'z') return {};
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789+-";
+  return word.substr(0, colon).find_first_not_of(kLetters) == std::string_view::npos ? word.substr(0, colon)
+                                                                                     : std::string_view();
+}
+
+// The schemes of all connectors and of the table formats.
+std::vector<std::string_view> known_schemes() {
+  std::vector<std::string_view> schemes = {"csv", "json"};
+  for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
+  for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
+  return schemes;
+}
+
+template <class Connector>
+std::string list_schemes(std::string text, std::span<const Connector* const> connectors, std::string_view formats) {
+  for (const Connector* connector : connectors) text.append(" ").append(connector->scheme).append(":");
+  return text.append(formats);
+}
+
+// The connector with the longest scheme that the word begins with, so `tail:hydfs:` wins over `tail:`.
+const SourceConnector* source_of(std::string_view word) {
+  const SourceConnector* found = nullptr;
+  for (const SourceConnector* source : source_connectors())
+    if (word.starts_with(std::string(source->scheme) + ":") && (!found || source->scheme.size() > found->scheme.size()))
+      found = source;
+  return found;
+}
+
+// A first word that was surely meant as data: nobody has a program of such a name in PATH.
+bool looks_like_data(const Token& word) {
+  const std::string_view text = word.text;
+  if (word.glob || text == "." || text == ".." || text.ends_with('/')) return true;
+  const size_t dot = text.rfind('.');
+  return dot != std::string_view::npos && holds(kDataEndings, text.substr(dot + 1));
+}
+
+// Where the table of `csv:PLACE` lies: `file:PLACE`, `hydfs:NAME`, or for `-` the standard stream.
+Token place_of_table(Token word, const char* stream) {
+  const size_t colon = word.text.find(':') + 1;
+  const std::string_view inner = scheme_of(std::string_view(word.text).substr(colon));
+  const char* const scheme = inner == "hydfs" ? "" : "file:";
+  word.text = word.text.substr(colon) == "-" ? stream : scheme + word.text.substr(colon);
+  word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
+  return word;
+}
+}  // namespace
+
+bool is_assignment(const Token& word) {
+  const size_t equals = word.text.find('=');
+  if (equals == std::string::npos || equals == 0 || word.text[0] == '=') return false;
+  return std::all_of(word.text.begin(), word.text.begin() + equals, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
+  });
+}
+
+bool has_known_scheme(std::string_view word) {
+  const std::string_view scheme = scheme_of(word);
+  return std::ranges::count(known_schemes(), scheme) > 0 || holds(kLaterSchemes, scheme);
+}
+
+Status JobParser::first(TokenSpan element) {
+  const Token& word = element.front();
+  if (word.text == "-" && element.size() == 1) return Ok();
+  const std::string_view scheme = scheme_of(word.text);
+  if (!scheme.empty()) return source(element, scheme);
+  if (!looks_like_data(word)) return stage(element);
+  const bool folder = word.text == "." || word.text == ".." || word.text.ends_with('/');
+  return fail(ErrorId::kNoScheme, word, "`" + word.text + "` looks like a path, but a source requires a scheme",
+              std::string(folder ? "dir:" : "file:") + (word.glob ? word.text : quote_word(word.text)) +
+                  "   (exec NAME, if it is a program)");
+}
+
+Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, bool source) const {
+  const std::string name = "`" + std::string(scheme) + ":`";
+  if (scheme == "tsv" || scheme == "jsonl" || scheme == "json")
+    return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
+                source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
+                       : "use > csv:PATH separator=tab for a table with tabs, or > file:PATH to write lines unchanged");
+  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json:")
+                            : list_schemes("sinks are", sink_connectors(), " csv:");
+  if (holds(kLaterSchemes, scheme))
+    return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
+  const std::string_view near = nearest(scheme, known_schemes());
+  const bool listed = !near.empty() && next.find(" " + std::string(near) + ":") != std::string::npos;
+  if (listed) next = "did you mean " + std::string(near) + ":   (" + next + ")";
+  return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"), next);
+}
+
+Status JobParser::table_option(const Token& word, bool of_sink) {
+  const size_t equals = word.text.find('=');
+  RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
+  const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
+  RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink).status()));
+  if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
+}
+
+Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
+  const std::string head = std::string(scheme) + ":";
+  job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
+  std::vector<Token> places;
+  for (const Token& word : element) {
+    if (word.text.starts_with(head + "stream:") || word.text.starts_with(head + "tail:hydfs:"))
+      return fail(ErrorId::kBadSource, word, head + " reads files and standard input, not live data",
+                  "read it as lines, and refer to fields as in `by json:.user` or `by csv:3`");
+    if (word.text.starts_with(head) && word.text != head)
+      places.push_back(place_of_table(word, "stdin:"));
+    else if (scheme == "csv" && is_assignment(word))
+      RS_RETURN_IF_ERROR(table_option(word, false));
+    else
+      return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
+                  head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
+  }
+  RS_CHECK(!places.empty(), "the first word names a file");
+  return source(places, scheme_of(places.front().text));
+}
+
+Status JobParser::table_sink(TokenSpan words, size_t into) {
+  if (words.front().text.starts_with("csv:stream:"))
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes a file with a header, not a stream", "> stream:NAME");
+  std::vector<Token> rest = {place_of_table(words.front(), "stdout:")};
+  std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
+  RS_RETURN_IF_ERROR(sink(rest, into));
+  if (job_.sink.path.ends_with('/'))
+    return fail(ErrorId::kBadSink, words.front(), "csv: writes a single file", "specify a file");
+  job_.sink.csv = true;
+  for (const Token& word : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(word, true));
+  return Ok();
+}
+
+Status JobParser::source(TokenSpan element, std::string_view scheme) {
+  if (scheme == "csv" || scheme == "json") return table_source(element, scheme);
+  const SourceConnector* connector = source_of(element.front().text);
+  if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
+  job_.source.scheme = connector->scheme;
+  size_t names = 0;
+  for (const Token& word : element) {
+    if (!connector->settings.empty() && is_assignment(word)) {
+      RS_RETURN_IF_ERROR(setting(word, connector->settings, &job_.source.settings));
+      continue;
+    }
+    RS_RETURN_IF_ERROR(add_path(word, *connector));
+    if (++names > 1 && connector->names != SourceConnector::Names::kSeveral)
+      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": must be the only source",
+                  "only file:, tail: and hydfs: may be given several times");
+  }
+  return Ok();
+}
+
+Status JobParser::setting(const Token& word, std::span<const Setting> known, Settings* settings) const {
+  const size_t equals = word.text.find('=');
+  const std::string name = word.text.substr(0, equals), value = word.text.substr(equals + 1);
+  const auto found = std::ranges::find(known, name, &Setting::name);
+  if (found == known.end()) {
+    std::string next = "options are";
+    for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
+    return fail(ErrorId::kBadValue, word, "unknown option " + name, next);
+  }
+  if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
+  if (settings->emplace(name, value).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
+}
+
+Status JobParser::add_path(const Token& word, const SourceConnector& connector) {
+  const std::string head = std::string(connector.scheme) + ":";
+  if (word.text.starts_with(head) && source_of(word.text) != &connector)
+    return fail(ErrorId::kBadSource, word,
+                "a job reads only one kind of source, and this job's source starts with `" + head + "`",
+                "run a separate job for each kind");
+  if (!word.text.starts_with(head)) {
+    std::string next = "quote a path that contains a space; start a stage with `|`";
+    if (connector.names == SourceConnector::Names::kSeveral) next = "start every path with " + head + "; " + next;
+    return fail(ErrorId::kBadSource, word,
+                "`" + word.text + "` follows the source but does not start with `" + head + "`",
+                is_verb(word.text) ? "put a `|` before it" : next);
+  }
+  PathPattern path{word.glob ? word.pattern.substr(head.size()) : word.text.substr(head.size()), word.glob};
+  if (connector.names == SourceConnector::Names::kNone) {
+    if (path.text.empty()) return Ok();
+    return fail(ErrorId::kBadSource, word, head + " does not accept a path", "to read a file, use file:" + path.text);
+  }
+  if (path.text.empty())
+    return fail(ErrorId::kBadSource, word, head + " has no path",
+                "write the path directly after the colon, without a space");
+  if (path.glob && !connector.patterns)
+    return fail(ErrorId::kBadSource, word, "only file: and tail: accept patterns",
+                connector.location == Location::kCluster && connector.names == SourceConnector::Names::kSeveral
+                    ? head + "PREFIX/ reads all files under that prefix; quote the name if it is meant literally"
+                    : "quote the name if it is meant literally");
+  if (connector.check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
+  job_.source.paths.push_back(std::move(path));
+  return Ok();
+}
+
+Status JobParser::sink(TokenSpan words, size_t into) {
+  if (words.empty()) return fail(ErrorId::kJobSyntax, into, "no sink follows this `>`", "> file:PATH, or > stdout:");
+  const Token& word = words.front();
+  if (word.kind != Token::Kind::kWord)
+    return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
+  if (word.text.starts_with("csv:")) return table_sink(words, into);
+  const std::string_view scheme = scheme_of(word.text);
+  const SinkConnector* connector = find_sink(scheme);
+  for (const Token& more : words.subspan(1)) {
+    if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
+      RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
+      continue;
+    }
+    const bool lacks_path = connector != nullptr && connector->location != Location::kStandardStream &&
+                            word.text.size() == scheme.size() + 1;
+    if (lacks_path) break;  // As in `> file: out`. It is reported below.
+    const bool second = more.kind == Token::Kind::kInto;
+    return fail(ErrorId::kBadSink, more, second ? "a job can have only one sink" : "nothing may follow the sink",
+                second ? "remove one of them" : "put the sink last; quote a path that contains a space");
+  }
+  if (word.text == "-") return Ok();
+  if (scheme.empty())
+    return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, but a sink requires one",
+                "> file:" + quote_word(word.text) + "   (on a cluster > hydfs:" + quote_word(word.text) + ")");
+  if (connector == nullptr) return unknown_scheme(word, scheme, false);
+  std::string path = word.text.substr(scheme.size() + 1);
+  if (connector->location == Location::kStandardStream) {
+    if (path.empty()) return Ok();
+    return fail(ErrorId::kBadSink, word, "stdout: does not accept a path", "to write a file, use > file:" + path);
+  }
+  if (word.glob)
+    return fail(ErrorId::kBadSink, word, "a pattern cannot be a sink", "quote the name if it is meant literally");
+  if (path.empty())
+    return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
+                "write the path directly after the colon, without a space");
+  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(path)));
+  if (path.ends_with('/') && !connector->folders)
+    return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
+  job_.sink.scheme = scheme;
+  job_.sink.path = std::move(path);
+  return at_word(word, check_no_feedback(job_.source, job_.sink));
+}
+}  // namespace rs
