@@ -9,7 +9,8 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kReleaseLevel = 1;  // Increases with each release that writes jobs in a new format.
+constexpr uint64_t kReleaseLevel = 2;  // Increases with each release that writes jobs in a new format.
+constexpr uint64_t kRowsLevel = 2;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -19,33 +20,42 @@ std::string release_key(const Uuid& node) {
 
 void NodeReleases::take(const io::MetaEvent& event) {
   if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event); snapshot && snapshot->prefix == kReleaseKeys) {
-    generations_.clear();
+    announced_.clear();
     for (const io::MetaEntry& entry : snapshot->entries) take(entry);
     complete_ = true;
   }
   if (const auto* change = std::get_if<io::MetaChange>(&event); change && change->prefix == kReleaseKeys) {
     RS_CHECK(complete_, "a watch begins with a snapshot");
     for (const io::MetaEntry& entry : change->set) take(entry);
-    for (const std::string& key : change->gone) generations_.erase(key);
+    for (const std::string& key : change->gone) announced_.erase(key);
   }
 }
 
-// The value is "GENERATION LEVEL". Every level so far includes the formats of this release.
+// The value is "GENERATION LEVEL".
 void NodeReleases::take(const io::MetaEntry& entry) {
   const std::vector<std::string> words = absl::StrSplit(entry.value, ' ');
-  if (uint64_t generation = 0; absl::SimpleAtoi(words.front(), &generation)) generations_[entry.key] = generation;
+  Announcement announcement;
+  if (words.size() >= 2 && absl::SimpleAtoi(words[0], &announcement.generation) &&
+      absl::SimpleAtoi(words[1], &announcement.level))
+    announced_[entry.key] = announcement;
 }
 
 bool NodeReleases::is_older(const ClusterNode& node, int64_t now_ns) const {
-  const auto announced = generations_.find(release_key(node.node));
-  if (announced == generations_.end()) return complete_;
-  return announced->second < node.generation && now_ns - node.since_ns >= kAnnounceNs;
+  const auto announced = announced_.find(release_key(node.node));
+  if (announced == announced_.end()) return complete_;
+  return announced->second.generation < node.generation && now_ns - node.since_ns >= kAnnounceNs;
+}
+
+bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
+  const auto announced = announced_.find(release_key(node.node));
+  return is_older(node, now_ns) || (announced != announced_.end() && announced->second.level < kRowsLevel);
 }
 
 std::optional<io::MetaTransaction> NodeReleases::announcement(const ClusterNode& self) const {
   const std::string key = release_key(self.node);
-  const auto announced = generations_.find(key);
-  if (!complete_ || (announced != generations_.end() && announced->second >= self.generation)) return std::nullopt;
+  const auto announced = announced_.find(key);
+  if (!complete_ || (announced != announced_.end() && announced->second.generation >= self.generation))
+    return std::nullopt;
   return io::MetaTransaction{{}, {{key, absl::StrCat(self.generation, " ", kReleaseLevel), {}}}};
 }
 }  // namespace rs

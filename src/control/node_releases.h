@@ -22,13 +22,17 @@ class NodeReleases {
   void take(const io::MetaEvent& event);  // Ignores all but those of the watch of kReleaseKeys.
 
   bool is_older(const ClusterNode& node, int64_t now_ns) const;
+  bool lacks_rows(const ClusterNode& node, int64_t now_ns) const;  // True for every older node too.
   // What this node has to write about itself. nullopt: the key is current, or the watch has not started yet.
   std::optional<io::MetaTransaction> announcement(const ClusterNode& self) const;
 
  private:
   void take(const io::MetaEntry& entry);
 
-  std::map<std::string, uint64_t> generations_;  // By key.
+  struct Announcement {
+    uint64_t generation = 0, level = 0;
+  };
+  std::map<std::string, Announcement> announced_;  // By key.
   bool complete_ = false;
 };
 }  // namespace rs

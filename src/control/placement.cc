@@ -26,10 +26,10 @@ std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& 
   return usable_nodes(nodes);
 }
 
-std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes) {
+std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes, bool ClusterNode::*lacks) {
   std::vector<std::string> names;
   for (const ClusterNode& node : nodes)
-    if (node.older && node.state != ClusterNode::State::kLost) names.push_back(node.name);
+    if (node.*lacks && node.state != ClusterNode::State::kLost) names.push_back(node.name);
   return names;
 }
 

@@ -16,8 +16,9 @@ struct ClusterNode {                                       // as this node sees 
   uint64_t generation = 0;  // rises when it starts or joins again
   int64_t since_ns = 0;     // when its state last changed
   bool drained = false;
-  bool full = false;   // its disk takes no appends, so it starts no process
-  bool older = false;  // It runs an older release, or has not announced its own yet (node_releases.h).
+  bool full = false;        // its disk takes no appends, so it starts no process
+  bool older = false;       // It runs an older release, or has not announced its own yet (node_releases.h).
+  bool lacks_rows = false;  // Its release cannot run the plans for which needs_release_2() is true.
 };
 
 // The nodes that get new processes: those that are alive, not drained and not full. Without any, the drained ones do,
@@ -26,8 +27,9 @@ std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes);
 
 // The same for one job: a job that older nodes cannot read is never placed on them.
 std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& record);
-// The names of the older nodes that are not lost.
-std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes);
+// The names of the nodes that are not lost and have the flag `lacks`.
+std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes,
+                                     bool ClusterNode::*lacks = &ClusterNode::older);
 
 using ProcessCounts = std::map<Uuid, uint32_t>;                        // by node
 void count_processes(const JobRecord& record, ProcessCounts* counts);  // none of a job that has ended

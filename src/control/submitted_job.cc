@@ -11,6 +11,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/graph_fields.h"
 #include "operators/stored_form.h"
+#include "operators/verb.h"
 
 namespace rs {
 namespace {
@@ -98,6 +99,17 @@ bool needs_format_5(const SubmittedJob& job) {
   return job.environment != ProgramEnvironment() || !job.origins.empty() || job.graph.policy.tick_ns != 0 ||
          job.graph.source.skip_missing || (!job.graph.tasks.empty() && has_added_quarantine(job.graph)) ||
          std::ranges::any_of(job.graph.tasks, is_operator);
+}
+
+bool needs_release_2(const SubmittedJob& job) {
+  const auto is_new = [](const OperatorSpecPtr& spec) {
+    const auto* verb = dynamic_cast<const Verb*>(spec.get());
+    return verb != nullptr && !verb->form().tag;
+  };
+  const auto has_new = [&](const TaskSpec& task) {
+    return is_new(task.fold) || std::ranges::any_of(task.chain, is_new);
+  };
+  return format_for(job) > kWithUpdates || std::ranges::any_of(job.graph.tasks, has_new);
 }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {

@@ -79,6 +79,8 @@ Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task);
 
 // True if the plan uses a feature that nodes of earlier releases cannot read (docs/formats/job.md).
 bool needs_format_5(const SubmittedJob& job);
+// True if the plan uses a feature that nodes without the row engine cannot read (ClusterNode::lacks_rows).
+bool needs_release_2(const SubmittedJob& job);
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version
 }  // namespace rs

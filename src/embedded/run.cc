@@ -278,7 +278,11 @@ class EmbeddedRun {
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       plan_as_recorded(recorded);
     }
+    fixed_.former_tables = site_.job.former_tables = record_.former_tables;
     if (updates_ || rescales) next_job_ = site_.job;
+    // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
+    if (updates_ && site_.job.source.format == TableFormat::kNone && !record_.former_text_rules)
+      next_job_->former_tables = false;
     resumed_ = true;
     adds_quarantine_ = record_.quarantine.empty() && !site_.quarantine.empty();
     if (adds_quarantine_) {
@@ -373,6 +377,7 @@ class EmbeddedRun {
     record_.identity = next_->identity.text();
     record_.line = options_.line;
     record_.keys_of_words = next_->plan.keys_of_words;
+    record_.former_tables = next_->job.former_tables;
     record_.max_line_bytes = options_.max_line_bytes;
     return state_->save_job(record_);
   }

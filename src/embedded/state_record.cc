@@ -8,7 +8,8 @@ namespace {
 constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
-constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2;  // A second byte of options, near the end of the record.
+// A second byte of options, near the end of the record.
+constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4;
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
@@ -16,13 +17,15 @@ bool uses_cluster(const StateJob& record) {
 }
 
 uint8_t late_options(const StateJob& record) {
-  return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0);
+  return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
+         (record.former_tables ? 0 : kRowRules);
 }
 
 // Returns false unless the bytes are what encode() writes.
 bool take_late_options(ByteReader* in, StateJob* record) {
   const auto options = in->fixed<uint8_t>();
   record->quarantine_added = (options & kQuarantineAdded) != 0;
+  record->former_tables = (options & kRowRules) == 0;
   if ((options & kLineLimit) != 0) record->largest_line_limit = in->varint();
   if (record->quarantine_added && record->quarantine.empty()) return false;
   return options != 0 && options == late_options(*record);
@@ -102,7 +105,7 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
   const std::optional<std::string_view> body = opened(bytes);
   if (!body) return std::nullopt;
   ByteReader in(*body);
-  StateJob record;
+  StateJob record{.former_tables = true};
   record.job_id = in.fixed<uint64_t>();
   record.identity = in.string();
   record.line = in.string();

@@ -30,6 +30,7 @@ struct StateJob {
   bool quarantine_added = false;  // The state was started without its quarantine (engine/added_quarantine.h).
   // Without a quarantine: the largest line limit that a run of the state has used. 0 stands for the default.
   uint64_t largest_line_limit = 0;
+  bool former_tables = false;  // A version without the row engine began the state (JobSpec::former_tables).
 };
 
 struct FinishedRecord {

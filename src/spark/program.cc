@@ -41,6 +41,7 @@ class ProgramWriter {
       : options_(options), files_(files), launch_(launch), job_(options.job) {}
 
   StatusOr<SparkProgram> write() {
+    job_.former_tables = true;  // The verbs of the row engine have no translation.
     RS_RETURN_IF_ERROR(take_in_patterns(&files_, &job_));
     RS_RETURN_IF_ERROR(look_at_inputs());
     for (StageSpec& stage : job_.stages) stage.parallel_most = 0;  // Spark chooses the number of tasks.

@@ -227,6 +227,7 @@ void JobHost::see_releases(int64_t now_ns) {
   for (ClusterNode& node : nodes_) {
     const bool is_self = node.node == options_.node;
     node.older = !is_self && releases_.is_older(node, now_ns);
+    node.lacks_rows = !is_self && releases_.lacks_rows(node, now_ns);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
     if (!announcement) continue;
@@ -243,8 +244,8 @@ bool JobHost::has_older_leader() const {
   return leadership_.key() && leadership_.key()->holder && is_older(*leadership_.key()->holder);
 }
 
-Status JobHost::check_releases(std::string_view feature) const {
-  const std::vector<std::string> older = older_nodes(nodes_);
+Status JobHost::check_releases(std::string_view feature, bool ClusterNode::*lacks) const {
+  const std::vector<std::string> older = older_nodes(nodes_, lacks);
   if (older.empty()) return Ok();
   return make_error(ErrorId::kPeerVersion, absl::StrCat(std::string(feature), " needs the same release on all nodes"),
                     {{"why", absl::StrCat("an older release runs on ", absl::StrJoin(older, ", "))},

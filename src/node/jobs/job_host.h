@@ -81,7 +81,8 @@ class JobHost {
   const ClusterNode* node_named(const std::string& name) const;  // nullptr: there is none
   std::vector<std::string> warnings() const;                     // for `rainstorm status`
   ProcessCounts process_counts(const std::string& except_job) const;
-  Status check_releases(std::string_view feature) const;  // kPeerVersion if a node of an older release is alive.
+  // Returns kPeerVersion if a node is alive whose release lacks the feature.
+  Status check_releases(std::string_view feature, bool ClusterNode::*lacks = &ClusterNode::older) const;
   bool has_older_leader() const;
   // The number of the last job that was ever submitted, and the revision at which that was so; nullopt: not known yet.
   const std::optional<std::pair<uint64_t, io::Revision>>& last_job() const { return last_job_; }

@@ -96,6 +96,7 @@ void Submission::step() {
                               {"next", "check the meta store with rainstorm status"}}));
   }
   if (source_resolver_ && !finished_) resolve_source();
+  if (choosing_since_ns_ != kNever && !finished_) choose_rules();
   if (planned_ && !finished_) check_releases();
   if (output_resolver_ && !finished_) check_output();
   if (sink_resolver_ && !finished_) resolve_sink();
@@ -135,8 +136,22 @@ void Submission::look_up_shipment() {
   lookup_->start([this](StatusOr<Shipment> shipment) {
     if (!shipment.ok()) return finish(shipment.status());
     shipment_ = *std::move(shipment);
-    plan();
+    choosing_since_ns_ = host_.deps().clock.now_ns();
+    choose_rules();
   });
+}
+
+// During an upgrade, a job that the older nodes can run is planned as they would plan it. A node that has just started
+// only seems older, so it is given time to announce its release.
+void Submission::choose_rules() {
+  const int64_t now_ns = host_.deps().clock.now_ns();
+  const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
+    return node.lacks_rows && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+  });
+  if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
+  choosing_since_ns_ = kNever;
+  parsed_.former_tables = !check_rows().ok() && !needs_rows(parsed_);
+  plan();
 }
 
 void Submission::plan() {
@@ -185,9 +200,12 @@ void Submission::plan() {
   check_releases();
 }
 
+Status Submission::check_rows() const { return host_.check_releases("this job", &ClusterNode::lacks_rows); }
+
 // A job that older nodes cannot read would be lost to their leader, so it is refused while there are any.
 void Submission::check_releases() {
-  const Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
+  Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
+  if (needs_release_2(job_)) same.Update(check_rows());
   if (!same.ok() && host_.deps().clock.now_ns() - begun_ns_ < kNewNodeNs) return;  // step() comes back
   planned_ = false;
   if (!same.ok()) return finish(same);

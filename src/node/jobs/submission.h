@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/time.h"
 #include "control/job_claim.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
@@ -37,6 +38,8 @@ class Submission {
   void look_up_shipment();
   void plan();
   Status scale(const std::vector<PlannedStage>& stages);
+  void choose_rules();
+  Status check_rows() const;
   void check_releases();
   void check_output();
   void delete_outputs(std::vector<storage::FileChange> doomed);
@@ -62,7 +65,8 @@ class Submission {
   ResolvedSource source_;
   std::optional<ShipmentLookup> lookup_;
   Shipment shipment_;
-  bool planned_ = false;  // It waits for nodes to announce their releases.
+  bool planned_ = false;                // It waits for nodes to announce their releases.
+  int64_t choosing_since_ns_ = kNever;  // Since when choose_rules() has been waiting.
   std::optional<JobOutputs> outputs_;
   std::optional<SpecWriter> spec_writer_;
   io::MetaCall committing_;  // the last one

@@ -112,6 +112,11 @@ class UpdatePlanner {
       for (StageSpec& stage : parsed_.stages)
         if (stage.parallel > 0) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
     if (parsed_.source.format == TableFormat::kNone) return Ok();
+    // The row engine can take over a job of an earlier release only if there is no state to convert.
+    const auto has_state = [](const TaskSpec& task) { return task.fold || (task.program && task.program->framed); };
+    old.former_tables = !needs_release_2(old_);
+    parsed_.former_tables =
+        old.former_tables && (!needs_rows(parsed_) || std::ranges::any_of(old_.graph.tasks, has_state));
     RS_ASSIGN_OR_RETURN(table, table_of(parsed_.source.format, parsed_.source.options));
     old.source.table = parsed_.source.table = table;
     // The header of the output is not stored, because the client has written it.
