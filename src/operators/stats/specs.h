@@ -1,0 +1,113 @@
+// The options of stats, top and dedup. Each verb has a program that its combiner runs, and names slots of that program.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operators/verb.h"
+#include "rows/program/program.h"
+
+namespace rs {
+struct Aggregation {
+  // The numbers are stored in plans, so new kinds go to the end.
+  enum class Kind : uint8_t {
+    kCountRows,  // It has no argument.
+    kCount,
+    kCountIf,
+    kSum,
+    kAverage,
+    kDecimalAverage,  // Of the verb `avg`: a decimal with up to six more digits than its input.
+    kMin,
+    kMax,
+    kStddev,
+    kCountDistinct,
+    kApproxDistinct,
+    kQuantile,
+    kContinuousQuantile,  // Interpolates between two values, as a median does.
+    kArgMin,
+    kArgMax,
+  };
+  static constexpr uint32_t kWhole = 1'000'000'000;
+
+  Kind kind = Kind::kCountRows;
+  // Null is skipped. So is a value of the wrong type, which the program must have converted or refused.
+  rows::Slot argument = 0;
+  rows::Slot order = 0;   // Of kArgMin and kArgMax.
+  uint32_t fraction = 0;  // Of a quantile, in parts of kWhole.
+};
+
+// Emits one row for each key: the key's columns, and then one column for each aggregation.
+struct StatsSpec {
+  static constexpr StoredForm kForm = {.name = "stats"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  std::vector<Aggregation> aggregations = {};  // Without any, it emits each key once, on live input too.
+  bool typed = false;                          // It emits InputFormat::Kind::kTyped instead of kResultDialect.
+  // The rules of count, sum, avg, min, max and distinct: a null key equals the empty text, and a row whose argument is
+  // null is left out and counted as a missing number. Empty input has a result only if the aggregation is kCountRows.
+  bool simple_verb = false;
+};
+
+struct RankColumn {
+  rows::Slot slot = 0;
+  bool ascending = false;
+};
+
+// Emits the `limit` first rows of each key in the order of `ranks`, with nulls last.
+struct TopSpec {
+  static constexpr StoredForm kForm = {.name = "top"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops, .needs_end = true};
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  std::vector<RankColumn> ranks = {};
+  // Rows of equal rank are ordered by the bytes of this text, and then by those of `row`.
+  rows::Slot tie_breaker = 0;
+  rows::Slot row = 0;  // The line to emit, as kText.
+  uint64_t limit = 0;
+  bool with_ties = false;  // It also emits the rows that rank as the last one does.
+};
+
+// Emits the first or last row of each key, in the order of the input.
+struct DedupSpec {
+  static constexpr StoredForm kForm = {.name = "dedup"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  rows::Slot row = 0;  // The line to emit, as kText.
+  bool keep_last = false;
+};
+
+// The slots that the verb reads, for rows::prune().
+std::vector<rows::Slot> used_slots(const StatsSpec& spec);
+std::vector<rows::Slot> used_slots(const TopSpec& spec);
+std::vector<rows::Slot> used_slots(const DedupSpec& spec);
+
+// These prune the program.
+VerbPtr stats_verb(StatsSpec spec);
+VerbPtr top_verb(TopSpec spec);
+VerbPtr dedup_verb(DedupSpec spec);
+
+template <class Fields>
+void fields_of(Aggregation& aggregation, Fields& f) {
+  f(choice(aggregation.kind, Aggregation::Kind::kArgMax), aggregation.argument, aggregation.order,
+    aggregation.fraction);
+}
+template <class Fields>
+void fields_of(StatsSpec& spec, Fields& f) {
+  f(spec.program, spec.keys, spec.aggregations, spec.typed, spec.simple_verb);
+}
+template <class Fields>
+void fields_of(RankColumn& column, Fields& f) {
+  f(column.slot, column.ascending);
+}
+template <class Fields>
+void fields_of(TopSpec& spec, Fields& f) {
+  f(spec.program, spec.keys, spec.ranks, spec.tie_breaker, spec.row, spec.limit, spec.with_ties);
+}
+template <class Fields>
+void fields_of(DedupSpec& spec, Fields& f) {
+  f(spec.program, spec.keys, spec.row, spec.keep_last);
+}
+}  // namespace rs
