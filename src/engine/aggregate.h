@@ -15,17 +15,24 @@
 #include "engine/batch.h"
 
 namespace rs {
+struct Origin;
+
 // Pre-combines in the task before the shuffle. Its content is a function of the batches since the last flush, so
 // who calls flush() at fixed input positions gets the same payloads at every replay (E3).
 class Combiner {
  public:
   virtual ~Combiner() = default;
-  // `to` hears of lines without a key or a number. kInvalidArgument: such a line, if it can't be kept aside; overflow.
+  // Announces the source of the next lines. Their order in the input is that of the epoch, the origin's split, task
+  // and piece, and then the order in which they are added.
+  virtual void begin(Epoch /*epoch*/, const Origin& /*origin*/) {}
+  // Bad lines are passed to to.refuse(). Errors: a refusal that ends the job, or an overflow.
   virtual Status add(const Batch& in, Emitter& to) = 0;
   // Appends to (*payloads)[i] the entries whose key group belongs to receiver i; `owner` has kKeyGroups entries,
   // each < payloads->size(). Then forgets everything.
   virtual void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) = 0;
   virtual size_t bytes() const = 0;  // memory held
+  // The size of the first entry of a payload that flush() has written.
+  virtual size_t entry_bytes(std::string_view payload) const;
 };
 
 // The committed state of one aggregate task.

@@ -59,6 +59,7 @@ void ChunkRouter::begin(Epoch epoch, Origin origin) {
   epoch_ = epoch;
   origin_ = origin;
   for (Group& group : groups_) {
+    if (group.combiner) group.combiner->begin(epoch, origin);
     for (Builder& builder : group.builders) {
       RS_CHECK(builder.payload.empty(), "a payload has one origin");
       builder.pieces = 0;
@@ -246,9 +247,10 @@ void ChunkRouter::flush_combined() {
 
 // Cut between entries, at or before kChunkBytes. What a flush gives is canonical (payload.md), so the pieces are too.
 void ChunkRouter::entries(Group& group, size_t channel, const std::string& payload) {
+  const auto measure = [&group](std::string_view rest) { return group.combiner->entry_bytes(rest); };
   Origin origin = origin_;
   for (std::string_view rest = payload; !rest.empty(); ++origin.piece) {
-    const auto [size, count] = aggregate::first_entries(rest, kChunkBytes);
+    const auto [size, count] = aggregate::first_entries(rest, kChunkBytes, measure);
     sink_->made(group.first_out + channel,
                 make_chunk(epoch_, origin, PayloadKind::kEntries, std::string(rest.substr(0, size)), count));
     rest.remove_prefix(size);

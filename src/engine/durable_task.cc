@@ -213,7 +213,7 @@ void DurableTask::commit() {
   }
   EpochRecord record{.epoch = closing_->epoch, .final = closing_->final, .time_ns = closing_->time_ns};
   // An operator need not be deterministic, so only an aggregate can make its final values again.
-  record.outputs_from_state = record.final && spec().fold && !spec().emit_changes;
+  record.outputs_from_state = record.final && spec().fold && !spec().emit_changes && work_->finals_follow_from_state();
   for (const auto& [out, chunk] : outputs_) {
     if (broken(Variant::kOperatorFinalsNotLogged) && record.final && is_operator()) break;
     if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && router_.is_quarantine(out)))

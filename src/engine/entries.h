@@ -1,5 +1,5 @@
-// The framing of entries (docs/formats/payload.md): varint key length, key, number. Every number ends at its first
-// byte below 0x80, so the engine can cut and route entries without knowing what is aggregated.
+// The framing of entries (docs/formats/payload.md). An entry begins with the length of its key and the key, so the
+// engine can route it without knowing what is aggregated. A number or a body with its length follows.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -55,6 +55,19 @@ inline size_t entry_bytes(std::string_view payload) {
   return 0;
 }
 
+// The same for entries that have a body instead of a number.
+inline size_t sized_entry_bytes(std::string_view payload) {
+  const char* const end = payload.data() + payload.size();
+  const char* at = payload.data();
+  for (int part = 0; part < 2; ++part) {
+    uint64_t length = 0;
+    at = get_varint(at, end, &length);
+    if (at == nullptr || length > static_cast<size_t>(end - at)) return 0;
+    at += length;
+  }
+  return static_cast<size_t>(at - payload.data());
+}
+
 // Of the first entry, which is a whole one.
 inline std::string_view entry_key(std::string_view payload) {
   uint64_t length = 0;
@@ -68,15 +81,19 @@ struct Entries {
   size_t bytes = 0;
   uint64_t count = 0;
 };
-inline Entries first_entries(std::string_view payload, size_t most) {
+template <class Measure>
+Entries first_entries(std::string_view payload, size_t most, Measure measure) {
   Entries first;
   while (first.bytes < payload.size()) {
-    const size_t next = entry_bytes(payload.substr(first.bytes));
+    const size_t next = measure(payload.substr(first.bytes));
     RS_CHECK(next > 0, "what is cut is whole entries");
     if (first.bytes > 0 && first.bytes + next > most) break;
     first.bytes += next;
     ++first.count;
   }
   return first;
+}
+inline Entries first_entries(std::string_view payload, size_t most) {
+  return first_entries(payload, most, entry_bytes);
 }
 }  // namespace rs::aggregate

@@ -27,6 +27,8 @@ struct OperatorTraits {
   bool writes_rows = false;        // It ends a chain, and kCellBreak in its output becomes a line feed.
   bool needs_end = false;          // It has a result only at the end of the input.
   const char* one_task = nullptr;  // If it can only run as one task: what messages call it.
+  bool one_task_by_default = false;  // It keeps the order of its input only as one task, but the user may ask for more.
+  bool passes_rows = false;          // It is stateful, yet emits in every epoch, and no row replaces an earlier one.
 };
 
 // Immutable, so all tasks and threads share one. Calling a factory of the wrong kind is a bug.

@@ -42,7 +42,9 @@ class StatefulOperator {
   // For an operator without state(): recovery passes it the changes() of the logged epochs instead, oldest first.
   virtual void recall(std::string_view /*change*/) {}
   virtual AggregateState* state() { return nullptr; }  // Null if nothing is kept between epochs, as with a program.
-  virtual uint64_t held_bytes() const { return 0; }    // Without a state: the size of the closing epoch's output.
+  // True if run() on the final state, without input, emits an aggregate's results again, so that they need no logging.
+  virtual bool finals_follow_from_state() const { return true; }
+  virtual uint64_t held_bytes() const { return 0; }  // Without a state: the size of the closing epoch's output.
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs
