@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""Compares queries on JSON Lines, an access log and CSV with DuckDB and Polars. It takes about ten minutes.
+
+The inputs are generated once, into data/ of the working directory. All contestants must give the same answer.
+"""
+from __future__ import annotations
+
+import argparse
+import dataclasses
+import os
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from statistics import geometric_mean, median
+
+sys.dont_write_bytecode = True
+import engines  # noqa: E402
+from contest import Contestant, Failed, race, run_once  # noqa: E402
+from inputs import MEGABYTE  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT, Place  # noqa: E402
+from report import flattened, number, spread, table  # noqa: E402
+from row_inputs import write_access_log, write_bids, write_sales  # noqa: E402
+from throughput import BATCH_PEERS, embedded, rounds_of, workspace  # noqa: E402
+
+Races = dict[str, dict[str, list[float]]]
+Writer = Callable[[str, int], None]
+INPUTS: dict[str, tuple[str, Writer]] = {  # By the scheme of the source.
+    "json": ("bids.jsonl", write_bids),
+    "file": ("access.log", write_access_log),
+    "csv": ("sales.csv", partial(write_sales, excel=False)),
+}
+QUANTILE_ERROR = 0.011  # The stated 1 %, and the distance between neighbouring values.
+
+
+@dataclass
+class Query:
+    task: str  # Its name in the peers' scripts.
+    title: str
+    source: str
+    stages: str
+    sink: str = "file"
+
+
+QUERIES = [
+    Query("count", "JSON: count by channel", "json", "by channel | count"),
+    Query("max", "JSON: highest price by auction", "json", "by auction | max price"),
+    Query("sum", "JSON: two conditions, sum by two keys", "json",
+          'where price > 10000 and channel = "Google" | by auction,bidder | sum price'),
+    Query("export", "JSON: five columns to CSV", "json", "select auction,bidder,price,channel,date_time", "csv"),
+    Query("log", "access log: errors and p95 by path, top 10", "file",
+          "parse combined | by path | stats n=count(), errors=count_if(status >= 500), p95=quantile(bytes, 0.95) "
+          "| top 10 errors"),
+    Query("sales", "CSV: five aggregates by city", "csv",
+          "by city | stats n=count(), total=sum(amount), mean=avg(amount), low=min(amount), most=max(quantity)"),
+]
+
+
+def input_of(place: Place, source: str, megabytes: int) -> str:
+    name, write = INPUTS[source]
+    path = f"data/{megabytes}mb-{name}"
+    if not os.path.exists(place.path(path)):
+        write(place.path("scratch/input"), megabytes * MEGABYTE)
+        os.rename(place.path("scratch/input"), place.path(path))
+    return path
+
+
+def round_numbers(output: Path) -> None:
+    """The engines write different numbers of digits, and Polars adds floats."""
+    rows = [line.split("\t") for line in output.read_text().splitlines()]
+    output.write_text("".join("\t".join([key, *(f"{float(cell):.2f}" for cell in cells)]) + "\n" for key, *cells in rows))
+
+
+def drop_quantiles(output: Path, seen: dict[str, float]) -> None:
+    """Checks the last column against the first contestant's, and removes it, because it is approximate."""
+    rows = [line.rsplit("\t", 1) for line in output.read_text().splitlines()]
+    for rest, quantile in rows:
+        if abs(seen.setdefault(rest, float(quantile)) - float(quantile)) > QUANTILE_ERROR * float(quantile):
+            raise Failed(f"{output.name} gives the quantile {quantile} instead of {seen[rest]}")
+    output.write_text("".join(rest + "\n" for rest, _ in rows))
+
+
+def contestants_of(place: Place, query: Query, path: str) -> list[Contestant]:
+    contestants = [embedded(place, query.stages, path, source=query.source, sink=query.sink),
+                   *engines.contestants(place, [query.task], path)]
+    quantiles: dict[str, float] = {}
+    for contestant in contestants:
+        output = Path(place.path(contestant.output))
+        if query.task == "sales":
+            contestant.fetch = partial(round_numbers, output)
+        if query.task == "log":
+            contestant.fetch = partial(drop_quantiles, output, quantiles)
+    return contestants
+
+
+def comparison(races: Races) -> str:
+    """The first contestant is RainStorm, and the others are peers."""
+    ours, *peers = next(iter(races.values()))
+    lines, ratios = [], {peer: [median(each[peer]) / median(each[ours]) for each in races.values()] for peer in peers}
+    for row, (title, seconds) in enumerate(races.items()):
+        fastest = min(peers, key=lambda peer: ratios[peer][row], default="")
+        lines.append([title, *map(spread, seconds.values()), f"{fastest}: {number(ratios[fastest][row])}" if fastest else ""])
+    means = " and ".join(f"{peer} takes {number(geometric_mean(ratios[peer]))} times as long" for peer in peers)
+    text = table(["job", *(f"{name}, s" for name in (ours, *peers)), "fastest peer, relative"], lines)
+    return f"{text}\n\nIn the geometric mean, {means}." if peers else text
+
+
+def queries(options: argparse.Namespace) -> Result:
+    """Six queries on JSON Lines, an access log and CSV"""
+    megabytes, rounds, threads = options.mb or (8 if options.short else 1000), rounds_of(options, 5), str(os.cpu_count())
+    races: Races = {}
+    with workspace(options, BATCH_PEERS) as (place, _):
+        place.engines = {package: (dataclasses.replace(engine, script=f"{package}_rows.py"), version)
+                         for package, (engine, version) in place.engines.items()}
+        for query in QUERIES:
+            if options.only_task in (None, query.task):
+                path = input_of(place, query.source, megabytes)
+                races[query.title] = race(place, contestants_of(place, query, path), rounds, path)
+        bare = Contestant("simdjson", [[options.simdjson, "--simdjson", input_of(place, "json", megabytes), threads]])
+        parses = [run_once(place, bare) for _ in range(rounds + 1)][1:]
+    text = (f"Each input has {megabytes:,} MB of generated records, and each contestant ran {rounds} times. The peers are given "
+            f"the types of the columns.\n\n{comparison(races)} For reference, simdjson alone takes {spread(parses)} s to parse "
+            f"the JSON and read three fields on {threads} threads.")
+    return Result(text, flattened("s", races | {"bare parse": {"simdjson": parses}}), engines.missing(place, BATCH_PEERS))
+
+
+def main() -> int:
+    parser = command_line("rows", __doc__, [queries])
+    parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5)")
+    parser.add_argument("--mb", type=int, default=0, help="size of each input (1000)")
+    parser.add_argument("--only-task", choices=[query.task for query in QUERIES])
+    parser.add_argument("--simdjson", type=os.path.abspath, default=os.path.join(ROOT, "build", "release", "micro_json"))
+    options = parser.parse_args()
+    return measure_parts("rows", options, is_standard=not options.mb and not options.only_task)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
