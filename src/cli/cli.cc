@@ -9,11 +9,14 @@
 #include "cli/completion.h"
 #include "cli/dev.h"
 #include "cli/exit_codes.h"
+#include "cli/format.h"
 #include "cli/help.h"
+#include "cli/notes.h"
 #include "cli/options.h"
 #include "cli/progress.h"
 #include "cli/render.h"
 #include "cli/render_profile.h"
+#include "cli/result/display.h"
 #include "cli/values.h"
 #include "node/variables.h"
 #include "plan/words.h"
@@ -45,7 +48,9 @@ class Commands {
   int remove_state();
   int run_node();
   int dev();
-  RunWatch watch(ProgressLine* line);
+  std::unique_ptr<ResultDisplay> take_display();  // Null if the output is printed as lines.
+  RunWatch watch(ProgressLine* line, ResultDisplay* display);
+  void report_omissions(const RunReport& report);
   int end_of_run(const RunReport& report);
   int show_profile(const RunReport& report);  // 0, or the exit code of what was told
   int fail(const Status& status);
@@ -143,8 +148,12 @@ int Commands::version() {
 }
 
 int Commands::plan() {
-  const auto plan = backend_.plan(invocation_.run);
+  const std::unique_ptr<ResultDisplay> display = take_display();
+  auto plan = backend_.plan(invocation_.run);
   if (!plan.ok()) return fail(plan.status());
+  for (const StageSpec& stage : display ? display->final_stages() : std::vector<StageSpec>())
+    plan->stages.push_back(
+        {.text = stage.text, .kind = "verb, applied by the table on this terminal", .chained = true});
   return say(invocation_.json ? plan_json(*plan) : plan_text(*plan));
 }
 
@@ -162,9 +171,7 @@ int Commands::save() {
 int Commands::export_spark() {
   const auto program = spark_program(invocation_.run, *backend_.client.directory);
   if (!program.ok()) return fail(program.status());
-  ProgressLine line(console_);
-  if (!invocation_.quiet)
-    for (const std::string& note : program->notes) watch(&line).note(note);
+  for (const std::string& note : program->notes) console_.err(warning_line(note, invocation_.json));
   return say(invocation_.json ? JsonObject().text("program", program->text).str() + "\n" : program->text);
 }
 
@@ -187,28 +194,50 @@ Status Commands::write_file(const std::string& path, const std::string& name, st
   return file->publish();
 }
 
-RunWatch Commands::watch(ProgressLine* line) {
-  RunWatch watch;
-  if (invocation_.quiet) return watch;
-  watch.note = [this, line](const std::string& text) {
+std::unique_ptr<ResultDisplay> Commands::take_display() {
+  if (invocation_.json || invocation_.run.emit_changes || !invocation_.spark_master.empty()) return nullptr;
+  return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client.now_ms);
+}
+
+RunWatch Commands::watch(ProgressLine* line, ResultDisplay* display) {
+  const auto tell = [this, line, display](const std::string& message) {
     line->clear();
-    console_.err(invocation_.json ? JsonObject().text("note", text).str() + "\n" : "note: " + text + "\n");
+    if (display != nullptr) display->clear();
+    console_.err(message);
   };
+  RunWatch watch;
+  watch.warn = [this, tell](const std::string& text) { tell(warning_line(text, invocation_.json)); };
+  if (display != nullptr) {
+    watch.open_result = [display, warn = watch.warn](const ResultShape& shape) {
+      const StatusOr<std::vector<std::string>> warnings = display->open(shape);
+      if (warnings.ok()) std::ranges::for_each(*warnings, warn);
+      return warnings.status();
+    };
+    watch.result = [line, display](std::string_view bytes) {
+      if (!bytes.empty()) line->clear();
+      return display->take(bytes);
+    };
+  }
+  if (invocation_.quiet) return watch;
+  watch.note = [this, tell](const std::string& text) { tell(note_line(text, invocation_.json)); };
+  if (invocation_.json || !console_.may_animate()) return watch;
   const bool data_on_terminal = invocation_.run.job.sink.is_stdout() && console_.stdout_is_terminal;
-  if (!invocation_.json && !data_on_terminal && console_.may_animate())
-    watch.progress = [line](const Progress& now) { line->show(now); };
+  if (!data_on_terminal) watch.progress = [line](const Progress& now) { line->show(now); };
+  if (display != nullptr) watch.progress = [line, display](const Progress& now) { display->show_progress(now, line); };
   return watch;
 }
 
 int Commands::run() {
   ProgressLine line(console_);
+  const std::unique_ptr<ResultDisplay> display = take_display();
   invocation_.run.connect = cluster_connector(invocation_.run_cluster, invocation_.run_node, console_, backend_.client);
   const auto report = invocation_.spark_master.empty()
-                          ? backend_.run(invocation_.run, watch(&line))
-                          : run_on_spark(invocation_.run, invocation_.spark_master, watch(&line));
+                          ? backend_.run(invocation_.run, watch(&line, display.get()))
+                          : run_on_spark(invocation_.run, invocation_.spark_master, watch(&line, nullptr));
   line.clear();
+  const Status shown = display ? display->finish(report.ok() && report->end == RunEnd::kFinished) : Ok();
   if (!report.ok()) return fail(report.status());
-  return end_of_run(*report);
+  return shown.ok() ? end_of_run(*report) : fail(shown);
 }
 
 int Commands::end_of_run(const RunReport& report) {
@@ -218,13 +247,23 @@ int Commands::end_of_run(const RunReport& report) {
     (data_on_stdout ? console_.err : console_.out)(end_json(invocation_.run, report, invocation_.profile.has_value()));
   else if (!invocation_.quiet && report.end != RunEnd::kReaderGone)
     console_.err(end_line(invocation_.run, report));
-  if (report.quarantined > 0 && !invocation_.json && !invocation_.quiet && !invocation_.run.quarantine.empty())
-    console_.err("list the quarantined lines with: rainstorm dlq ls " + quote_word(invocation_.run.quarantine) + "\n");
+  if (!invocation_.json) report_omissions(report);
   if (invocation_.profile && !report.profile.empty())
     if (const int failed = show_profile(report)) return failed;
   if (report.end == RunEnd::kStopped) return kSignalBase + report.signal;
   if (report.end == RunEnd::kReaderGone) return static_cast<int>(Exit::kReaderGone);
   return static_cast<int>(report.quarantined > 0 ? Exit::kQuarantined : Exit::kOk);
+}
+
+// With -q there is no summary, which otherwise has these counts.
+void Commands::report_omissions(const RunReport& report) {
+  if (invocation_.quiet) console_.err(missing_numbers_warning(report.missing_numbers));
+  if (report.quarantined == 0 || invocation_.run.quarantine.empty()) return;
+  const std::string command = "rainstorm dlq ls " + quote_word(invocation_.run.quarantine);
+  if (invocation_.quiet)
+    console_.err(warning_line("quarantined " + count_of(report.quarantined, "line", "lines") + ": " + command, false));
+  else
+    console_.err("list the quarantined lines with: " + command + "\n");
 }
 
 int Commands::show_profile(const RunReport& report) {

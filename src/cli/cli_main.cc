@@ -67,6 +67,7 @@ int cli_main(int argc, char** argv) {
   console.out_fault = [&out] { return out.fault(); };
   console.reader_left = [&out] { return out.reader_left(); };
   console.environment = io::environment;
+  console.screen_size = io::stdout_size;
   const auto found = io::look_around();
   if (!found.ok()) {
     const Status error = make_error(ErrorId::kNoInput, std::string(found.status().message()),

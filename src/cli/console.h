@@ -8,6 +8,8 @@
 #include <system_error>
 #include <vector>
 
+#include "io/terminal.h"
+
 namespace rs {
 struct Console {
   std::function<void(std::string_view)> out;   // data
@@ -20,7 +22,8 @@ struct Console {
   std::string working_directory;
   bool stdout_is_terminal = false;
   bool stderr_is_terminal = false;
-  int columns = 80;  // of stderr
+  int columns = 80;                                                               // of stderr
+  std::function<io::ScreenSize()> screen_size = [] { return io::ScreenSize(); };  // Of stdout, at this moment.
 
   // NO_COLOR and TERM=dumb are honoured; nothing moves or shines unless stderr is a terminal.
   bool may_animate() const;

@@ -68,8 +68,8 @@ std::string count_of(uint64_t number, const char* one, const char* many) {
   return grouped(number) + " " + (number == 1 ? one : many);
 }
 
-std::string missing_numbers_note(uint64_t lines) {
+std::string missing_numbers_warning(uint64_t lines) {
   if (lines == 0) return "";
-  return "note: " + count_of(lines, "line had no number and was", "lines had no number and were") + " skipped\n";
+  return "warning: " + count_of(lines, "line had no number and was", "lines had no number and were") + " skipped\n";
 }
 }  // namespace rs

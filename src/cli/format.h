@@ -9,5 +9,5 @@ std::string bytes_text(double bytes);       // "999 B", "1.23 MB", "45.6 GB"
 std::string count_text(double number);      // "999", "1.23 k", "45.6 M"
 std::string duration_text(double seconds);  // "12 ms", "2.31 s", "3 min 07 s", "2 h 05 min"
 std::string count_of(uint64_t number, const char* one, const char* many);  // "1 file", "2 files"
-std::string missing_numbers_note(uint64_t lines);                          // A whole line, or nothing for 0.
+std::string missing_numbers_warning(uint64_t lines);                       // A whole line, or nothing for 0.
 }  // namespace rs

@@ -11,6 +11,7 @@
 #include "base/suggest.h"
 #include "cli/client/classic.h"
 #include "cli/client/failure_options.h"
+#include "cli/local_programs.h"
 #include "cli/values.h"
 #include "embedded/check.h"
 #include "engine/place.h"
@@ -18,7 +19,6 @@
 #include "plan/job_file.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
-#include "plan/recognize_operators.h"
 
 namespace rs {
 namespace {
@@ -338,7 +338,7 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
     return usage("unexpected argument `" + raw.words[1] + "` after the job",
                  "put the whole job in single quotes: rainstorm run 'SOURCE | STAGE > SINK'");
   RS_RETURN_IF_ERROR(read_job(console, files, &raw, &run));
-  recognize_operators(&run.job, files);
+  resolve_local_programs(&run.job, console, files);
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.working_directory = console.working_directory;
   if (raw.update || raw.skip_missing) {
@@ -393,7 +393,7 @@ Status read_check(Raw raw, const Console& console, io::Directory* files, Invocat
   RunOptions& run = to->run;
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.job = file.job;
-  recognize_operators(&run.job, files);
+  resolve_local_programs(&run.job, console, files);
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
   const Status wrong = check_whole(run);

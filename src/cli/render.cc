@@ -124,7 +124,7 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
                                      {"quarantined", report.quarantined}})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (report.spilled_bytes > 0) text += ", spilled to disk " + bytes_text(static_cast<double>(report.spilled_bytes));
-  return missing_numbers_note(report.missing_numbers) + text + "\n";
+  return missing_numbers_warning(report.missing_numbers) + text + "\n";
 }
 
 std::string end_json(const RunOptions& options, const RunReport& report, bool profile) {

@@ -79,6 +79,10 @@ EmbeddedJob::~EmbeddedJob() = default;
 Status EmbeddedJob::start() {
   started_ns_ = world_.clock->now_ns();
   next_progress_ns_ = started_ns_ + kProgressNs;
+  if (watch_.open_result && watch_.result && !plan_.result.columns.empty()) {
+    RS_RETURN_IF_ERROR(watch_.open_result(plan_.result));
+    world_.stream_out = &result_.emplace();
+  }
   for (const ProgramSpec& spec : plan_.programs) {
     StatusOr<std::unique_ptr<ProgramPipe>> program =
         ProgramPipe::start(spec, world_.children, world_.line_by_line, options_.program_limits);
@@ -112,6 +116,7 @@ io::Wake EmbeddedJob::step() {
   for (const JobEvent& event : events_.take()) {
     if (!stopping_) take(event);
   }
+  if (!stopping_) show_result();
   if (!stopping_) check_signals();
   if (!stopping_) check_memory();
   if (!stopping_ && drained_ && has_settled()) {
@@ -141,9 +146,12 @@ void EmbeddedJob::take(const JobEvent& event) {
       if (all_finished()) finish();
       return;
     }
-    case JobEvent::Kind::kNoted:
-      if (watch_.note) watch_.note(event.note);
+    case JobEvent::Kind::kNoted: {
+      // Sources report input that is missing, lost or read twice. Other tasks only report that they wait.
+      const auto& show = segment.graph().tasks[event.task.value].kind == TaskKind::kSource ? watch_.warn : watch_.note;
+      if (show) show(event.note);
       return;
+    }
     case JobEvent::Kind::kDrained:  // of a job with a state, which has one segment
       drained_ = true;
       return world_.drains && signals_seen_ == 0 ? void() : stop_all();
@@ -162,7 +170,7 @@ void EmbeddedJob::take(const JobEvent& event) {
 
 // A program reads no further: what stands before it has nothing left to do.
 void EmbeddedJob::end_segment(size_t last) {
-  notes_.push_back(left_unread(plan_.programs[last]));  // told at the end: if it fails, the error says enough
+  warnings_.push_back(left_unread(plan_.programs[last]));  // told at the end: if it fails, the error says enough
   programs_[last]->close_input();
   for (size_t i = 0; i <= last; ++i) {
     if (i < last && !segments_[i]->ended) programs_[i]->kill();
@@ -192,6 +200,11 @@ bool EmbeddedJob::all_finished() const {
   return std::all_of(segments_.begin(), segments_.end(), [](const auto& segment) {
     return segment->ended || segment->finished.size() == segment->tasks().size();
   });
+}
+
+void EmbeddedJob::show_result() {
+  if (!result_) return;
+  if (const Status shown = watch_.result(result_->take()); !shown.ok()) fail(shown);
 }
 
 void EmbeddedJob::fail(const Status& why) {
@@ -232,7 +245,7 @@ void EmbeddedJob::check_grace(int64_t now_ns) {
   }
   if (now_ns < grace_until_ns_) return;
   if (!options_.state)
-    notes_.push_back(working_stage() + " did not finish within --grace; the lines that it held are lost");
+    warnings_.push_back(working_stage() + " did not finish within --grace; the lines that it held are lost");
   stop_all();
 }
 
@@ -271,6 +284,8 @@ void EmbeddedJob::stop_all() {
   }
   for (auto& segment : segments_) segment->stop();
   if (world_.close_logs) world_.close_logs();
+  if (result_) result_->close();
+  if (result_ && failure_.ok()) failure_ = watch_.result(result_->take());
 }
 
 Progress EmbeddedJob::progress() const {
@@ -347,7 +362,7 @@ std::vector<TaskProfile> EmbeddedJob::profile(double seconds) const {
 StatusOr<RunReport> EmbeddedJob::report() const {
   RS_CHECK(stopping_, "the job has ended");
   if (!failure_.ok()) return failure_;
-  std::vector<std::string> notes = notes_;
+  std::vector<std::string> warnings = warnings_;
   Progress last = progress();
   RunReport report{
       .end = end_, .tuples_in = last.tuples_in, .tuples_out = last.tuples_out, .bytes_in = last.bytes_done};
@@ -368,14 +383,14 @@ StatusOr<RunReport> EmbeddedJob::report() const {
         const uint64_t refused = task->counters().tuples_out.get();
         if (!segment->ended) report.quarantined += refused;
         if (segment->ended && refused > 0)
-          notes.push_back(
+          warnings.push_back(
               absl::StrCat(refused, " rejected lines were not quarantined: the next stage closed its input"));
       }
       if (task->counters().unread.get() > 0)
-        notes.push_back(left_unread(*segment->graph().tasks[task->id().value].program));
+        warnings.push_back(left_unread(*segment->graph().tasks[task->id().value].program));
     }
   }
-  for (size_t i = 0; i < notes.size() && watch_.note; ++i) watch_.note(notes[i]);
+  if (watch_.warn) std::ranges::for_each(warnings, watch_.warn);
   return report;
 }
 }  // namespace rs

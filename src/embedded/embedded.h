@@ -3,11 +3,13 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "connectors/job_connectors.h"
 #include "embedded/event_queue.h"
 #include "embedded/program_pipe.h"
+#include "embedded/result_queue.h"
 #include "embedded/run.h"
 #include "engine/task.h"
 #include "io/runner.h"
@@ -50,6 +52,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   Incarnation current(TaskId) override { return self_; }
   void take(const JobEvent& event);
   void fail(const Status& why);
+  void show_result();
   void check_signals();
   void check_grace(int64_t now_ns);
   void check_memory();
@@ -70,8 +73,9 @@ class EmbeddedJob : public io::Loop, Incarnations {
   EventQueue events_;
   std::vector<std::unique_ptr<Segment>> segments_;
   std::vector<std::unique_ptr<ProgramPipe>> programs_;  // [i] stands between segments i and i + 1
+  std::optional<ResultQueue> result_;                   // Replaces stream_out if the watch shows the result.
   Status failure_;
-  std::vector<std::string> notes_;
+  std::vector<std::string> warnings_;
   RunEnd end_ = RunEnd::kFinished;
   bool stopping_ = false, drained_ = false, settled_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;

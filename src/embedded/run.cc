@@ -16,6 +16,7 @@
 #include "embedded/journal/null_log.h"
 #include "embedded/new_layout.h"
 #include "embedded/own_output.h"
+#include "embedded/pinned_tables.h"
 #include "embedded/run_advice.h"
 #include "embedded/run_outputs.h"
 #include "embedded/run_site.h"
@@ -123,7 +124,7 @@ class EmbeddedRun {
                         "an earlier version ignored `words` in this job, so its state holds wrong results",
                         {{"next", "add --fresh to discard the state and its output"}});
     if (next_job_) RS_RETURN_IF_ERROR(plan_change());
-    if (watch_.note) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.note);
+    if (watch_.warn) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.warn);
     note_line_ends();
     note_limits();
     quarantines_ = plan_.quarantines();
@@ -173,6 +174,7 @@ class EmbeddedRun {
 
   // Plans the job as a first start would, and touches nothing.
   Status plan_as_new() {
+    RS_RETURN_IF_ERROR(site_.unread_table);
     RS_RETURN_IF_ERROR(site_.missing);
     record_.files = site_.files;
     record_.packed = site_.packed;
@@ -231,6 +233,9 @@ class EmbeddedRun {
       if (!parsed.ok()) return parsed.status();
       recorded = *std::move(parsed);
     }
+    if (recorded && !options_.update)
+      RS_RETURN_IF_ERROR(use_pinned_tables(*recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
+    if (!recorded) RS_RETURN_IF_ERROR(site_.unread_table);
     fix_parallelism_for_plan(recorded ? &*recorded : nullptr);
     JobIdentity now = identity_of(fixed_, options_.working_directory);
     if (recorded) {
@@ -259,6 +264,7 @@ class EmbeddedRun {
     if (reads_local_files() && !site_.job.source.unbounded())
       RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
     RS_RETURN_IF_ERROR(outputs_.remove_foreign());
+    RS_RETURN_IF_ERROR(pin_tables(fixed_, state_->path(), directory_.get()));
     return state_->save_job(record_);
   }
 
@@ -273,6 +279,7 @@ class EmbeddedRun {
       RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_.line, site_.job, options_.working_directory));
       if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
       fixed_ = std::move(old);
+      RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), nullptr, &fixed_));
     } else {
       const Status same = rescales ? Ok() : check_same_job(recorded, now);
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
@@ -379,7 +386,10 @@ class EmbeddedRun {
     record_.keys_of_words = next_->plan.keys_of_words;
     record_.former_tables = next_->job.former_tables;
     record_.max_line_bytes = options_.max_line_bytes;
-    return state_->save_job(record_);
+    RS_RETURN_IF_ERROR(pin_tables(next_->job, state_->path(), directory_.get()));
+    RS_RETURN_IF_ERROR(state_->save_job(record_));
+    unpin_other_tables(next_->job, state_->path(), directory_.get());
+    return Ok();
   }
 
   // A finished state is never planned again, so it needs no new logs. Naming the new job lets the command be repeated.
@@ -455,13 +465,13 @@ class EmbeddedRun {
 
   // Progress bars write a CR without LF too, so it does not end a line. Only the first file is looked at.
   void note_line_ends() const {
-    if (!watch_.note || table_ || record_.packed || record_.files.empty() || !reads_local_files()) return;
+    if (!watch_.warn || table_ || record_.packed || record_.files.empty() || !reads_local_files()) return;
     const std::string& path = record_.files[0].path;
     const StatusOr<std::unique_ptr<io::File>> file = directory_->open(path, io::OpenMode::kRead);
     char bytes[4096];
     const std::string_view head(bytes, file.ok() ? (*file)->read(0, bytes).value_or(io::ReadResult{}).size : 0);
     if (head.find('\n') == head.npos && std::ranges::count(head, '\r') > 1)
-      watch_.note(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
+      watch_.warn(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
   }
 
   void note_limits() const {
@@ -504,19 +514,19 @@ class EmbeddedRun {
 
   void note_growth() {
     if (site_.job.source.unbounded()) {
-      if (watch_.note && error_id(site_.missing) == ErrorId::kNoInput)
-        watch_.note(report_of(site_.missing).message + "; reading what remains of the log and waiting for a new file");
+      if (watch_.warn && error_id(site_.missing) == ErrorId::kNoInput)
+        watch_.warn(report_of(site_.missing).message + "; reading what remains of the log and waiting for a new file");
       return;
     }
     const bool listed = !site_.job.source.is_stdin();
-    if (watch_.note && listed && site_.files.size() > record_.files.size()) {
-      watch_.note(absl::StrCat("there are ", site_.files.size(), " input files now; reading only the ",
+    if (watch_.warn && listed && site_.files.size() > record_.files.size()) {
+      watch_.warn(absl::StrCat("there are ", site_.files.size(), " input files now; reading only the ",
                                record_.files.size(), " that existed when the job first started"));
     }
     for (const InputFile& file : record_.files) {
       StatusOr<io::FileStat> now = directory_->stat(file.path);
-      if (watch_.note && now.ok() && now->size > file.at_start.size) {
-        watch_.note(absl::StrCat(file.path, " has grown since the job first started; reading only its original ",
+      if (watch_.warn && now.ok() && now->size > file.at_start.size) {
+        watch_.warn(absl::StrCat(file.path, " has grown since the job first started; reading only its original ",
                                  file.at_start.size, " bytes"));
       }
     }
@@ -614,8 +624,7 @@ class EmbeddedRun {
   StatusOr<RunReport> execute() {
     std::unique_ptr<io::Children> children;
     if (!all_programs(plan_).empty()) {
-      const bool sorts =
-          std::any_of(plan_.programs.begin(), plan_.programs.end(), [](const auto& program) { return program.spills; });
+      const bool sorts = std::ranges::any_of(all_programs(plan_), &ProgramSpec::spills);
       if (sorts) RS_RETURN_IF_ERROR(directory_->make(sort_folder_));
       StatusOr<std::unique_ptr<io::Children>> guardian = io::start_guardian(sorts ? sort_folder_ : "");
       if (!guardian.ok()) return guardian.status();

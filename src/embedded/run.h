@@ -11,6 +11,7 @@
 #include "engine/program_limits.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
+#include "plan/result_shape.h"
 #include "storage/protocol.h"
 
 namespace rs {
@@ -54,10 +55,15 @@ struct Progress {
   std::string waits_for = {};  // Once all input is read: the stage that still works.
 };
 
-// Called from one thread, never after run_job returned. Either may be empty.
+// Called from one thread, never after run_job returned. Any of the functions may be empty.
 struct RunWatch {
-  std::function<void(const Progress&)> progress;      // about every 200 ms
-  std::function<void(const std::string& text)> note;  // one sentence that a person should know
+  std::function<void(const Progress&)> progress = nullptr;      // About every 200 ms.
+  std::function<void(const std::string& text)> note = nullptr;  // One sentence about what the job does.
+  std::function<void(const std::string& text)> warn = nullptr;  // The result may be wrong or incomplete.
+  // If both are set and the result has columns, it goes to `result` instead of standard output. That is called about
+  // every 50 ms, also without bytes. An error from either fails the job.
+  std::function<Status(const ResultShape& shape)> open_result = nullptr;
+  std::function<Status(std::string_view bytes)> result = nullptr;
 };
 
 enum class RunEnd {

@@ -82,8 +82,8 @@ Status RunOutputs::give_up(StateFolder* state) {
   if (job && job->sink_path == site_.job.sink.path && wrote_output(*job, state, directory_))
     site_.output_exists = false;
   RS_RETURN_IF_ERROR(check_foreign());
-  if (job && !job->sink_config.empty() && watch_.note)
-    watch_.note("the output of the discarded state remains on the cluster, and this job appends to it");
+  if (job && !job->sink_config.empty() && watch_.warn)
+    watch_.warn("the output of the discarded state remains on the cluster, and this job appends to it");
   return state->give_up();
 }
 

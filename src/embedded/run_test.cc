@@ -34,7 +34,8 @@ class RunTest : public testing::Test {
   }
   StatusOr<RunReport> run(const RunOptions& options) {
     notes_.clear();
-    return run_job(options, {.note = [this](const std::string& text) { notes_.push_back(text); }});
+    const auto keep = [this](const std::string& text) { notes_.push_back(text); };
+    return run_job(options, {.note = keep, .warn = keep});
   }
   StatusOr<RunReport> run(const std::string& line, const std::string& state = "") { return run(options(line, state)); }
   std::optional<ErrorId> error(const RunOptions& options) { return error_id(run(options).status()); }

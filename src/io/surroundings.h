@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "io/terminal.h"
 
 namespace rs::io {
 struct Surroundings {
@@ -18,4 +19,5 @@ struct Surroundings {
 StatusOr<Surroundings> look_around();                             // kNotFound: the working directory was removed
 std::optional<std::string> environment(const std::string& name);  // set and empty is not the same as not set
 bool stdout_reader_left();                                        // of a pipe or socket: its other end is closed
+ScreenSize stdout_size();  // The default size unless it is a terminal that knows its own.
 }  // namespace rs::io

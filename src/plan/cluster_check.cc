@@ -4,10 +4,10 @@
 #include "plan/table/columns.h"
 
 namespace rs {
-Status check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
+StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
   if (!job.source.on_cluster()) job.source.scheme = "hydfs";  // Local input is uploaded.
   const ClusterOptions options{.classic = classic, .emit_changes = emit_changes, .output = "output"};
-  return plan_cluster_job(job, {InputFile{.path = "input"}}, options).status();
+  return plan_cluster_job(job, {InputFile{.path = "input"}}, options);
 }
 
 StatusOr<TableOutline> outline_table(const JobSpec& job) {

@@ -2,9 +2,11 @@
 #pragma once
 #include "base/status.h"
 #include "plan/job.h"
+#include "plan/plan.h"
 
 namespace rs {
-Status check_cluster_job(JobSpec job, bool classic, bool emit_changes);  // the errors of plan_cluster_job()
+// Plans the job with a stand-in for its input, so only the errors, the notes and the result of the plan are meaningful.
+StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes);
 
 // What the submitter of a job over a table has to write and to say itself.
 struct TableOutline {

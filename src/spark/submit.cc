@@ -105,7 +105,8 @@ class SparkRun {
       RS_RETURN_IF_ERROR(copy_stdin(launch.stdin_copy));
     }
     RS_ASSIGN_OR_RETURN(program, spark_program(options_, *directory_, launch));
-    for (const std::string& text : program.notes) note(text);
+    for (const std::string& text : program.notes)
+      if (watch_.warn) watch_.warn(text);
     if (options_.state) note("the checkpoint is in " + launch.checkpoint);
     RS_ASSIGN_OR_RETURN(file, directory_->open(scratch_ + "/job.py", io::OpenMode::kCreateNew));
     return file->append(program.text);

@@ -22,6 +22,7 @@
 #include "cli/dlq/dlq.h"
 #include "cli/exit_codes.h"
 #include "cli/json.h"
+#include "cli/notes.h"
 #include "cli/render.h"
 #include "cli/stream/stream.h"
 
@@ -223,11 +224,9 @@ class Client {
     Status bad;
     const auto read = [&](std::string_view piece) {
       failover->progressed();
-      if (!lost->empty() && !command_.quiet) {
-        const std::string note =
-            "lost " + *lost + ", watching " + api_.node() + " now; events in between are not shown";
-        console_.err((command_.json ? JsonObject().text("note", note).str() : "note: " + note) + "\n");
-      }
+      if (!lost->empty())
+        console_.err(warning_line(
+            "lost " + *lost + ", watching " + api_.node() + " now; events in between are not shown", command_.json));
       lost->clear();
       events.feed(piece, [&](std::string_view data) {
         const auto shown = command_.json ? StatusOr<std::string>(std::string(data) + "\n") : event_text(data);

@@ -8,6 +8,7 @@
 #include "cli/client/failover.h"
 #include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
+#include "cli/notes.h"
 #include "cli/progress.h"
 
 namespace rs {
@@ -41,6 +42,8 @@ class JobFollower {
       // What the job committed before it ended is in the output when that is read behind its end.
       const bool ended = is_over();
       Status round = what_.shows_output ? read_output() : Ok();
+      if (what_.display != nullptr && shown_.ok()) shown_ = what_.display->take("");
+      RS_RETURN_IF_ERROR(shown_);
       if (console_.out_fault()) return job_;
       if (round.ok() && ended) return job_;
       if (round.ok()) round = ask();
@@ -61,7 +64,8 @@ class JobFollower {
                            .bytes = [this](std::string_view bytes) {
                              RS_CHECK(!bytes.empty(), "a beat of the stream is no output");
                              progress_.clear();
-                             console_.out(bytes);
+                             if (what_.display == nullptr) console_.out(bytes);
+                             if (what_.display != nullptr && shown_.ok()) shown_ = what_.display->take(bytes);
                              at_ += bytes.size();
                              return Ok();
                            }};
@@ -92,12 +96,13 @@ class JobFollower {
   }
 
   void show() {
-    if (what_.shows_progress)
-      progress_.show({.bytes_done = number_in(job_, "bytes_in"),
-                      .bytes_total = number_in(job_, "bytes_total"),
-                      .tuples_in = number_in(job_, "tuples_in"),
-                      .tuples_out = number_in(job_, "tuples_out"),
-                      .seconds = real_in(job_, "seconds")});
+    const Progress now{.bytes_done = number_in(job_, "bytes_in"),
+                       .bytes_total = number_in(job_, "bytes_total"),
+                       .tuples_in = number_in(job_, "tuples_in"),
+                       .tuples_out = number_in(job_, "tuples_out"),
+                       .seconds = real_in(job_, "seconds")};
+    if (what_.shows_progress && what_.display != nullptr) what_.display->show_progress(now, &progress_);
+    if (what_.shows_progress && what_.display == nullptr) progress_.show(now);
     const std::string waits = text_in(job_, "state") == "WAITING" ? waiting_text(job_) : "";
     const int64_t now_ms = backend_.now_ms();
     // The wait lasts as long as its cause does, although a program may write something else at each attempt.
@@ -109,7 +114,8 @@ class JobFollower {
     if (waits.empty() || told_ || !what_.shows_notes || now_ms - waits_since_ms_ < kWaitingMs) return;
     told_ = true;
     progress_.clear();
-    console_.err("note: " + waits + "\n");
+    if (what_.display != nullptr) what_.display->clear();
+    console_.err(note_line(waits, false));
   }
 
   const FollowJob& what_;
@@ -123,6 +129,7 @@ class JobFollower {
   const int64_t begun_ms_;
   int64_t heard_ms_;
   ProgressLine progress_;
+  Status shown_;  // The display's error, which no other node can cure.
   std::string waits_;
   int64_t waits_since_ms_ = 0;
   bool told_ = false;  // what it waits for

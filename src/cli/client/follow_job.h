@@ -2,6 +2,7 @@
 #pragma once
 #include "cli/client/api_client.h"
 #include "cli/client/fields.h"
+#include "cli/result/display.h"
 
 namespace rs {
 struct FollowJob {
@@ -9,7 +10,8 @@ struct FollowJob {
   bool shows_output = false;  // to standard output, from where the job began to write
   bool shows_progress = false;
   bool shows_notes = false;
-  bool until_changed = false;  // Also return once no update or rescale is pending.
+  bool until_changed = false;        // Also return once no update or rescale is pending.
+  ResultDisplay* display = nullptr;  // If set, it is open and gets the output.
 };
 
 // Returns the job once it has ended, or earlier if nobody reads our output any more. `client` has chosen its node, and

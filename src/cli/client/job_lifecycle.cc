@@ -75,7 +75,7 @@ class LifecycleCommand {
       return make_error(*id,
                         "it is not known whether the request took effect: " + std::string(answer.status().message()),
                         {{"next", "repeat the command, or check with rainstorm jobs " + job}});
-    if (answer.ok()) print_notes(warning_lines(*answer), command_, console_);
+    if (answer.ok()) print_warnings(*answer, command_, console_);
     return answer;
   }
 
@@ -188,6 +188,7 @@ class LifecycleCommand {
     RS_RETURN_IF_ERROR(outcome);
     const bool quarantined = number_in(end, "quarantined") > 0;
     if (quarantined && is_verbose()) console_.err(quarantine_line(end));
+    warn_of_omissions(end, command_, console_);
     if (flag_in(end, "partial")) return partial_error(end);
     return static_cast<int>(quarantined ? Exit::kQuarantined : Exit::kOk);
   }

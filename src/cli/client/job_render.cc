@@ -222,6 +222,6 @@ std::string job_end_line(const Json& job, bool classic) {
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
   if (flag_in(job, "partial")) text += "; the result is partial (drained before the end of the input)";
   text += classic ? "; in " : "; output: ";
-  return missing_numbers_note(number_in(job, "missing_numbers")) + text + output_text(job) + "\n";
+  return missing_numbers_warning(number_in(job, "missing_numbers")) + text + output_text(job) + "\n";
 }
 }  // namespace rs

@@ -7,10 +7,15 @@
 #include "api/job_name.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/job_render.h"
+#include "cli/client/jobs.h"
+#include "cli/format.h"
 #include "cli/json.h"
+#include "cli/local_programs.h"
 #include "cli/options.h"
 #include "cli/values.h"
 #include "plan/job_text.h"
+#include "plan/lookup_tables.h"
 #include "plan/recognize_operators.h"
 
 namespace rs {
@@ -118,10 +123,12 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
     definition.job = std::move(job);
     definition.typed = argument;
   }
-  recognize_operators(&definition.job, files);
+  RS_RETURN_IF_ERROR(read_lookup_tables(files, &definition.job));
+  resolve_local_programs(&definition.job, console, files);
   if (command->classic) add_classic_keys(&definition.job);
-  const bool has_operator = std::ranges::any_of(definition.job.stages, &StageSpec::framed);
-  definition.line = has_operator ? one_line(definition.job) : definition.typed;
+  // A node must not need this machine's scripts or PATH to read the job as this machine does.
+  const bool resolved = !definition.job.notes.empty() || std::ranges::any_of(definition.job.stages, &StageSpec::framed);
+  definition.line = resolved ? one_line(definition.job) : definition.typed;
   if (!definition.job.sink.is_local_file() || definition.job.sink.csv) return definition;
   return make_error(
       ErrorId::kBadSink, "a cluster job cannot write a local file",
@@ -179,6 +186,17 @@ Status add_shipped_fields(const ShippedJob& shipped, Json* body) {
 void print_notes(const std::vector<std::string>& notes, const ClientCommand& command, const Console& console) {
   if (command.json || command.quiet) return;
   for (const std::string& note : notes) console.err(note);
+}
+
+void print_warnings(const Json& job, const ClientCommand& command, const Console& console) {
+  if (command.json) return;
+  for (const std::string& line : warning_lines(job)) console.err(line);
+}
+
+void warn_of_omissions(const Json& job, const ClientCommand& command, const Console& console) {
+  if (!command.quiet || command.json) return;
+  console.err(missing_numbers_warning(number_in(job, "missing_numbers")));
+  if (number_in(job, "quarantined") > 0) console.err("warning: " + quarantine_line(job));
 }
 
 Status older_node_error(const Status& refusal, const std::string& node) {

@@ -33,6 +33,11 @@ Status add_shipped_fields(const ShippedJob& shipped, Json* body);
 // Prints lines that each end with a newline, unless the command is quiet or prints JSON.
 void print_notes(const std::vector<std::string>& notes, const ClientCommand& command, const Console& console);
 
+// Prints the warnings of a node's answer, even with -q. With --json they are part of the answer.
+void print_warnings(const Json& job, const ClientCommand& command, const Console& console);
+// With -q, reports the lines that an ended job has skipped or quarantined. Otherwise its summary does.
+void warn_of_omissions(const Json& job, const ClientCommand& command, const Console& console);
+
 // The error for a node that does not know a route or a field, which `refusal` names.
 Status older_node_error(const Status& refusal, const std::string& node);
 }  // namespace rs

@@ -146,6 +146,7 @@ class JobCommands {
       (*answer)["tasks"] = 0;
     }
     if (command_.json) console_.out(dumped(*answer) + "\n");
+    if (!command_.undo) print_warnings(*answer, command_, console_);
     if (command_.json || command_.quiet) return Ok();
     if (command_.undo) {
       console_.out(node + " accepts tasks again\n");
@@ -153,7 +154,6 @@ class JobCommands {
     }
     console_.out(node + " has no tasks and accepts none until it is restarted\n");
     console_.err("note: it still stores files; stop it only when rainstorm status reports them all fully replicated\n");
-    if (answer->contains("warning")) console_.err("warning: " + text_in(*answer, "warning") + "\n");
     return Ok();
   }
 
@@ -164,7 +164,7 @@ class JobCommands {
                          .target = job_target(command_.words[0]) + "/stop",
                          .body = dumped({{"drain", command_.drain}})},
                         client_);
-    if (job.ok()) print_notes(warning_lines(*job), command_, console_);
+    if (job.ok()) print_warnings(*job, command_, console_);
     while (job.ok() && !has_ended(*job)) {
       if (cancelled_ && cancelled_()) return absl::CancelledError("the job continues to drain");
       backend_.nap(kDrainPollMs);
@@ -178,6 +178,9 @@ class JobCommands {
       if (text_in(*job, "state") == "CANCELED" && has(*job, "resumable_until"))
         console_.err("note: " + resume_hint(*job) + "\n");
     }
+    warn_of_omissions(*job, command_, console_);
+    if (command_.quiet && !command_.json && flag_in(*job, "partial"))
+      console_.err("warning: " + partial_text(*job) + "\n");
     return text_in(*job, "state") == "FAILED" ? judge_end(*job) : Ok();
   }
 

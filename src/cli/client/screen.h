@@ -17,7 +17,9 @@ struct ScreenLine {
 
 // The text in exactly so many columns: cut, or with blanks behind it. Control bytes become blanks.
 std::string fitted(std::string_view text, size_t columns);
-size_t columns_of_text(std::string_view text);  // East Asian characters take two
+size_t columns_of_text(std::string_view text);  // East Asian characters take two, and combining marks none.
+// Any bytes as UTF-8 that a terminal shows and does not obey. Control characters become escapes such as \t and \x1b.
+std::string printable(std::string_view text);
 
 // What makes `now` out of the lines that stand there; `before` of another number of lines: everything is drawn.
 std::string redraw(const std::vector<ScreenLine>& before, const std::vector<ScreenLine>& now, bool colour);

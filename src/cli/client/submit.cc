@@ -17,8 +17,11 @@
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
+#include "cli/notes.h"
+#include "cli/result/display.h"
 #include "connectors/file/output.h"
 #include "plan/cluster_check.h"
+#include "plan/job_text.h"
 
 namespace rs {
 namespace {
@@ -58,6 +61,9 @@ class Submission {
     print_notes(shipped.notes, command_, console_);
     const auto submitted = submit(shipped);
     if (!submitted.ok()) return submitted.status();
+    print_warnings(*submitted, command_, console_);
+    if (!is_new_job(*submitted) && !job_.source.on_cluster() && !command_.json)
+      console_.err(warning_line("the job keeps the input that was uploaded when it started", false));
     const bool starts = is_new_job(*submitted) || text_in(*submitted, "outcome") == "resumed";
     if (starts && body_.contains("quarantine"))  // The job runs even if this fails.
       begin_cluster_ledger(
@@ -85,10 +91,23 @@ class Submission {
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
+    if (!command_.json && !command_.detach && !command_.classic && command_.emit.empty())
+      display_ = ResultDisplay::for_job(&job_, console_, backend_.now_ms);
+    if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
     return job_.source.format == TableFormat::kNone ? check() : Ok();
   }
 
-  Status check() const { return check_cluster_job(job_, command_.classic, !command_.emit.empty()); }
+  // Plans the job as a node will, to report its mistakes and warnings before anything is uploaded.
+  Status check() {
+    RS_ASSIGN_OR_RETURN(plan, check_cluster_job(job_, command_.classic, !command_.emit.empty()));
+    if (plan.result.columns.empty()) display_.reset();
+    if (display_) {
+      RS_ASSIGN_OR_RETURN(warnings, display_->open(plan.result));
+      plan.notes.insert(plan.notes.end(), warnings.begin(), warnings.end());
+    }
+    for (const std::string& warning : plan.notes) console_.err(warning_line(warning, command_.json));
+    return Ok();
+  }
 
   // A named job that exists already has its input and the header of its sink, so neither is uploaded again.
   StatusOr<bool> continues_named_job() {
@@ -106,8 +125,6 @@ class Submission {
     auto table = prepare_table(&job_, backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
-    for (const std::string& note : table_.outline.notes)
-      if (!command_.json && !command_.quiet) console_.err("note: " + note + "\n");
     if (job_.sink.is_local_file()) RS_RETURN_IF_ERROR(open_local_output());
     return check();
   }
@@ -154,7 +171,7 @@ class Submission {
     if (sent.job.ok() && sent.lacks_files) {  // The job will probably fail, so even -q reports this.
       const std::string warning =
           client_->node() + " runs an older version, so the job has only its programs and no other files";
-      console_.err(command_.json ? dumped({{"note", warning}}) + "\n" : "warning: " + warning + "\n");
+      console_.err(warning_line(warning, command_.json));
     }
     return std::move(sent.job);
   }
@@ -174,7 +191,6 @@ class Submission {
   }
 
   void announce(const Json& job) {
-    print_notes(warning_lines(job), command_, console_);
     if (is_new_job(job)) return announce_start(job);
     const std::string outcome = text_in(job, "outcome"), output = "; output: " + output_text(job) + "\n";
     if (outcome == "finished")
@@ -183,7 +199,6 @@ class Submission {
       console_.err("resumed " + job_label(job) + " where it stopped" + output);
     else
       console_.err("attached to " + job_label(job) + ", which is already running" + output);
-    if (!job_.source.on_cluster()) console_.err("note: the job keeps the input that was uploaded when it started\n");
   }
 
   // A job that is submitted twice appends its output twice, so the line mentions what the file already holds.
@@ -213,9 +228,12 @@ class Submission {
     if (shows_output() && job_.sink.csv) console_.out(table_.outline.header);
     const FollowJob what{.job = job,
                          .shows_output = shows_output(),
-                         .shows_progress = moves() && !(shows_output() && console_.stdout_is_terminal),
-                         .shows_notes = notes};
+                         .shows_progress = moves() && (display_ || !(shows_output() && console_.stdout_is_terminal)),
+                         .shows_notes = notes,
+                         .display = display_.get()};
     auto end = follow_job(what, console_, backend_, client_, cancelled_);
+    const Status shown = display_ ? display_->finish(end.ok() && text_in(*end, "state") == "FINISHED") : Ok();
+    if (end.ok() && !shown.ok()) end = shown;
     if (!end.ok() || !has_ended(*end)) {
       if (notes)
         console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + viewer(job) +
@@ -237,6 +255,7 @@ class Submission {
     if (text_in(job, "outcome") == "finished" && flag_in(*end, "partial")) return partial_error(*end);
     if (command_.quiet && !command_.json && flag_in(*end, "partial"))
       console_.err("warning: " + partial_text(*end) + "\n");
+    warn_of_omissions(*end, command_, console_);
     if (number_in(*end, "quarantined") == 0) return static_cast<int>(Exit::kOk);
     if (notes) console_.err(quarantine_line(*end));
     return static_cast<int>(Exit::kQuarantined);
@@ -252,6 +271,7 @@ class Submission {
   Json body_;
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
+  std::unique_ptr<ResultDisplay> display_;   // Null if the output is printed as lines.
   uint64_t tuples_in_ = 0;
 };
 }  // namespace

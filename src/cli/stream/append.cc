@@ -33,7 +33,7 @@ class StreamAppender {
       return status;
     }
     if (absl::IsCancelled(status)) {
-      session_.note(absl::StrCat("interrupted; committed: ", committed_text(), doubt_text("; in doubt: ")));
+      session_.warn(absl::StrCat("interrupted; committed: ", committed_text(), doubt_text("; in doubt: ")));
       return status;
     }
     ErrorReport error = report_of(status);

@@ -115,7 +115,7 @@ class StreamPrinter {
     if (info.range.first <= offset_) return Ok();
     const uint64_t from = offset_ - std::exchange(unfinished_, "").size();
     offset_ = info.range.first;
-    session_.note(absl::StrCat("retention deleted ", count_of(offset_ - from, "byte", "bytes"), " of ", target_.name,
+    session_.warn(absl::StrCat("retention deleted ", count_of(offset_ - from, "byte", "bytes"), " of ", target_.name,
                                " before they were read (offsets ", from, " to ", offset_, "); continuing at line ",
                                grouped(info.first_line + 1)));
     return Ok();

@@ -1,6 +1,6 @@
 #include "cli/stream/session.h"
 
-#include "cli/json.h"
+#include "cli/notes.h"
 
 namespace rs {
 StatusOr<storage::Reply> StreamSession::send(storage::Request request) {
@@ -34,7 +34,5 @@ Uuid StreamSession::new_id() const {
   return random_uuid(high, client_.backend().random());
 }
 
-void StreamSession::note(const std::string& text) const {
-  if (!command_.quiet) console_.err((command_.json ? JsonObject().text("note", text).str() : "note: " + text) + "\n");
-}
+void StreamSession::warn(const std::string& text) const { console_.err(warning_line(text, command_.json)); }
 }  // namespace rs

@@ -26,7 +26,7 @@ class StreamSession {
   bool was_repeated() const { return repeated_; }  // An earlier try of the last request may have taken effect.
 
   Uuid new_id() const;
-  void note(const std::string& text) const;  // On standard error, unless the command is quiet.
+  void warn(const std::string& text) const;  // On standard error, even if the command is quiet.
   const ClientCommand& command() const { return command_; }
   const Console& console() const { return console_; }
   ApiClient& client() const { return client_; }

@@ -30,6 +30,12 @@ StatusOr<Surroundings> look_around() {
   return found;
 }
 
+ScreenSize stdout_size() {
+  winsize size = {};
+  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0) return {};
+  return {.rows = size.ws_row, .columns = size.ws_col};
+}
+
 bool stdout_reader_left() {
   pollfd out = {STDOUT_FILENO, 0, 0};
   return ::poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;

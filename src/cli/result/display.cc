@@ -1,0 +1,240 @@
+#include "cli/result/display.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "cli/format.h"
+#include "cli/result/final_stages.h"
+#include "cli/result/layout.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMeasuredRows = 10'000, kMeasuredBytes = size_t{4} << 20;  // Of a finite result, before it is printed.
+constexpr size_t kFinalRows = 1'000;                                        // Of the table that a live job leaves.
+constexpr int64_t kRefreshMs = 200;
+constexpr int64_t kRefreshShare = 5;  // A large table is drawn less often, so that it takes a fifth of the time.
+
+// Calls visit(line) for each line that `bytes` completes, and keeps the rest in *partial.
+template <class Visit>
+void for_each_complete_line(std::string_view bytes, std::string* partial, Visit&& visit) {
+  for (size_t end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
+    *partial += bytes.substr(0, end);
+    visit(std::exchange(*partial, {}));
+    bytes.remove_prefix(end + 1);
+  }
+  *partial += bytes;
+}
+
+std::string in_result_dialect(std::string line, const ResultShape& shape) {
+  return shape.quoted ? std::move(line) : quoted_row(line, shape.columns.size());
+}
+
+std::string styled_header(const TableLayout& layout, const Console& console) {
+  return console.may_colour() ? "\x1b[1m" + layout.header() + "\x1b[0m" : layout.header();
+}
+
+// Measures the first rows, and prints later ones as they come. Those can only widen the columns.
+class FiniteDisplay : public ResultDisplay {
+ public:
+  explicit FiniteDisplay(const Console& console) : console_(console) {}
+
+  StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
+    layout_.emplace(shape.columns);
+    shape_ = shape;
+    return std::vector<std::string>();
+  }
+
+  Status take(std::string_view bytes) override {
+    for_each_complete_line(bytes, &partial_, [this](std::string line) {
+      held_bytes_ += line.size();
+      held_.push_back(in_result_dialect(std::move(line), shape_));
+      if (held_.size() > kMeasuredRows || held_bytes_ > kMeasuredBytes) print();
+    });
+    return Ok();
+  }
+
+  void show_progress(const Progress& now, ProgressLine* line) override {
+    if (layout_) line->show(now);
+  }
+
+  Status finish(bool complete) override {
+    if (!layout_) return Ok();
+    if (!has_header_ && shape_.keys > 0) sort_by_key();
+    if (complete || !held_.empty()) print();
+    return Ok();
+  }
+
+ private:
+  void sort_by_key() {
+    std::multimap<std::string, std::string> sorted;
+    for (const std::string& line : held_) sorted.emplace(row_order_key(line, shape_.keys), line);
+    held_.clear();
+    for (auto& [key, line] : sorted) held_.push_back(std::move(line));
+  }
+
+  void print() {
+    RS_CHECK(layout_.has_value(), "the display is open");
+    std::vector<Cells> rows;
+    for (const std::string& line : held_) layout_->measure(rows.emplace_back(printable_cells(line, layout_->size())));
+    std::string text = std::exchange(has_header_, true) ? "" : styled_header(*layout_, console_) + "\n";
+    for (const Cells& row : rows) absl::StrAppend(&text, layout_->line(row), "\n");
+    console_.out(text);
+    held_.clear();
+    held_bytes_ = 0;
+  }
+
+  const Console& console_;
+  ResultShape shape_;
+  std::optional<TableLayout> layout_;
+  std::string partial_;
+  std::vector<std::string> held_;
+  size_t held_bytes_ = 0;
+  bool has_header_ = false;
+};
+
+// Keeps the latest row of each key. Between two frames the cursor rests at the top of the table. Drawing therefore
+// needs no count of the lines on the screen, which a terminal changes when it is resized.
+class LiveDisplay : public ResultDisplay {
+ public:
+  LiveDisplay(std::vector<StageSpec> stages, const Console& console, Clock now_ms)
+      : stages_(std::move(stages)), console_(console), now_ms_(std::move(now_ms)) {}
+
+  std::vector<StageSpec> final_stages() const override { return stages_; }
+
+  StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
+    RS_CHECK(shape.keys < shape.columns.size(), "the job ends with stats, which has an aggregate");
+    shape_ = shape;
+    columns_ = shape.columns;
+    if (stages_.empty()) return std::vector<std::string>();
+    RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, shape.columns));
+    columns_ = planned.columns();
+    return final_stages_.emplace(std::move(planned)).warnings();
+  }
+
+  Status take(std::string_view bytes) override {
+    for_each_complete_line(bytes, &partial_, [this](std::string line) {
+      line = in_result_dialect(std::move(line), shape_);
+      std::string& row = rows_[row_order_key(line, shape_.keys)];
+      row = std::move(line);
+      changed_ = true;
+    });
+    const int64_t begin_ms = now_ms_();
+    if (begin_ms < due_ms_) return Ok();
+    RS_RETURN_IF_ERROR(select_rows());
+    const int64_t end_ms = now_ms_();
+    due_ms_ = end_ms + std::max(kRefreshMs, (end_ms - begin_ms) * (kRefreshShare - 1));
+    draw();
+    return Ok();
+  }
+
+  void show_progress(const Progress& now, ProgressLine* line) override { progress_ = line->text(now); }
+
+  void clear() override {
+    if (!std::exchange(frame_, {}).empty()) console_.out("\r\x1b[J");
+  }
+
+  Status finish(bool /*complete*/) override {
+    const bool was_shown = !frame_.empty();
+    clear();
+    RS_RETURN_IF_ERROR(select_rows());
+    if (!was_shown && rows_.empty()) return Ok();
+    std::string text;
+    for (const std::string& line : table_lines(shown_.size(), 0)) absl::StrAppend(&text, line, "\n");
+    if (row_count_ > shown_.size()) absl::StrAppend(&text, hidden_text(shown_.size()), "\n");
+    console_.out(text);
+    return Ok();
+  }
+
+ private:
+  // Sets shown_ to the first rows of the result.
+  Status select_rows() {
+    if (!std::exchange(changed_, false)) return Ok();
+    shown_.clear();
+    if (!final_stages_) {
+      row_count_ = rows_.size();
+      for (auto row = rows_.begin(); row != rows_.end() && shown_.size() < kFinalRows; ++row)
+        shown_.push_back(row->second);
+      return Ok();
+    }
+    row_count_ = 0;
+    std::string input, partial;
+    for (const auto& [key, line] : rows_) absl::StrAppend(&input, line, "\n");
+    RS_ASSIGN_OR_RETURN(output, final_stages_->run(std::move(input)));
+    for_each_complete_line(output, &partial, [this](std::string line) {
+      if (++row_count_ <= kFinalRows) shown_.push_back(std::move(line));
+    });
+    return Ok();
+  }
+
+  // The header and the first `count` rows. They are cut to `width` unless that is 0.
+  std::vector<std::string> table_lines(size_t count, size_t width) const {
+    RS_CHECK(count <= shown_.size(), "only selected rows are shown");
+    TableLayout layout(columns_);
+    std::vector<Cells> rows;
+    for (size_t i = 0; i < count; ++i) layout.measure(rows.emplace_back(printable_cells(shown_[i], layout.size())));
+    if (width > 0) layout.fit(width);
+    std::vector<std::string> lines = {styled_header(layout, console_)};
+    for (const Cells& row : rows) lines.push_back(layout.line(row));
+    return lines;
+  }
+
+  std::string hidden_text(size_t visible) const {
+    RS_CHECK(row_count_ > visible, "some rows are hidden");
+    return "… " + count_of(row_count_ - visible, "more row", "more rows");
+  }
+
+  // The last column stays empty, because terminals differ in what follows a full line.
+  void draw() {
+    const io::ScreenSize size = console_.screen_size();
+    const auto width = static_cast<size_t>(std::max(size.columns - 1, 1));
+    const size_t visible = std::min(shown_.size(), static_cast<size_t>(std::max(size.rows - 2, 0)));
+    std::vector<std::string> lines = table_lines(visible, width);
+    std::string footer = row_count_ > visible ? hidden_text(visible) : "";
+    absl::StrAppend(&footer, footer.empty() || progress_.empty() ? "" : "  ", progress_);
+    if (!footer.empty() && size.rows > 1) lines.push_back(abbreviated(footer, width));
+    std::string frame = "\r";
+    for (const std::string& line : lines) absl::StrAppend(&frame, line, &line == &lines.back() ? "\x1b[J" : "\x1b[K\n");
+    absl::StrAppend(&frame, "\r", lines.size() > 1 ? absl::StrCat("\x1b[", lines.size() - 1, "A") : "");
+    if (frame != frame_ || size.rows != size_.rows || size.columns != size_.columns) console_.out(frame);
+    frame_ = std::move(frame);
+    size_ = size;
+  }
+
+  const std::vector<StageSpec> stages_;
+  const Console& console_;
+  const Clock now_ms_;
+  ResultShape shape_;
+  std::optional<FinalStages> final_stages_;
+  std::vector<std::string> columns_;  // After the final stages.
+  std::string partial_;
+  std::map<std::string, std::string> rows_;  // By row_order_key().
+  bool changed_ = false;                     // Since shown_ was selected.
+  std::vector<std::string> shown_;
+  size_t row_count_ = 0;  // After the final stages, including those beyond shown_.
+  std::string progress_;
+  std::string frame_;  // What is on the screen, if anything is.
+  io::ScreenSize size_;
+  int64_t due_ms_ = INT64_MIN;
+};
+}  // namespace
+
+std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console, Clock now_ms) {
+  if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
+  std::vector<StageSpec>& stages = job->stages;
+  const auto is_stats = [](const StageSpec& stage) {
+    return stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "stats";
+  };
+  const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_stats).base();
+  if (after_stats == stages.begin()) return nullptr;
+  if (!job->source.unbounded()) return std::make_unique<FiniteDisplay>(console);
+  const bool moves_cursor = console.environment("TERM").value_or("dumb") != "dumb";
+  if (!moves_cursor || !std::all_of(after_stats, stages.end(), can_be_final_stage)) return nullptr;
+  std::vector<StageSpec> moved(after_stats, stages.end());
+  stages.erase(after_stats, stages.end());
+  return std::make_unique<LiveDisplay>(std::move(moved), console, std::move(now_ms));
+}
+}  // namespace rs

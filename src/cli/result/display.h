@@ -1,0 +1,36 @@
+// Shows the result of `stats` on a terminal as an aligned table. One thread uses a display.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "cli/console.h"
+#include "cli/progress.h"
+#include "plan/job.h"
+#include "plan/result_shape.h"
+
+namespace rs {
+class ResultDisplay {
+ public:
+  using Clock = std::function<int64_t()>;  // In milliseconds.
+
+  // Returns null if the output of the job is to be printed as lines. If its source never ends, the stages after its
+  // last `stats` move from *job to the display.
+  static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, Clock now_ms);
+  virtual ~ResultDisplay() = default;
+
+  virtual std::vector<StageSpec> final_stages() const { return {}; }  // Those that were moved.
+  // `shape` has columns. Returns warnings, or a mistake in the final stages. Until then, the display shows nothing.
+  virtual StatusOr<std::vector<std::string>> open(const ResultShape& shape) = 0;
+  // Takes the next bytes of the output, divided anywhere. Call it regularly, also without bytes, so that it can draw.
+  virtual Status take(std::string_view bytes) = 0;
+  virtual void show_progress(const Progress& now, ProgressLine* line) = 0;  // On that line, or below a live table.
+  virtual void clear() {}  // Before anything else is written to the terminal.
+  // Leaves the table on the terminal. `complete` is true if the job has finished, so that even no rows are a result.
+  virtual Status finish(bool complete) = 0;
+};
+}  // namespace rs

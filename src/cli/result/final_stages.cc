@@ -1,0 +1,94 @@
+#include "cli/result/final_stages.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "base/check.h"
+#include "engine/chunk_router.h"
+#include "format/text/scan.h"
+#include "plan/plan.h"
+
+namespace rs {
+namespace {
+// Stands in for the shuffle and the fold of the next task, or collects the lines if no aggregate follows.
+class TaskEnd : public Emitter {
+ public:
+  explicit TaskEnd(OperatorSpecPtr fold)
+      : fold_(std::move(fold)), combiner_(fold_ ? fold_->make_combiner() : nullptr) {}
+
+  Status emit(const Batch& batch) override {
+    if (combiner_) return combiner_->add(batch, *this);
+    for (const Run& run : batch.runs) lines_ += batch.text.substr(run.begin, run.end - run.begin);
+    return Ok();
+  }
+
+  StatusOr<std::string> finish() && {
+    if (!combiner_) return std::move(lines_);
+    std::vector<std::string> payloads(1);
+    combiner_->flush(std::vector<uint32_t>(kKeyGroups, 0), &payloads);
+    const std::unique_ptr<AggregateState> state = fold_->make_state();
+    RS_RETURN_IF_ERROR(state->fold(payloads[0]));
+    state->finals([this](std::string_view lines) { lines_ += lines; });
+    return std::move(lines_);
+  }
+
+ private:
+  const OperatorSpecPtr fold_;
+  const std::unique_ptr<Combiner> combiner_;
+  std::string lines_;
+};
+
+StatusOr<std::string> run_task_in_place(const TaskSpec& task, std::string_view lines) {
+  RS_CHECK(task.outputs.size() == 1, "a task without a quarantine has one output");
+  TaskEnd end(task.outputs[0].combine);
+  Chain chain(task, &end);
+  while (!lines.empty()) {
+    const size_t size = line_end(lines, std::min(kChunkBytes, lines.size()) - 1);
+    const Run all{0, static_cast<uint32_t>(size)};
+    RS_RETURN_IF_ERROR(chain.process(Batch{lines.substr(0, size), {&all, 1}}));
+    lines.remove_prefix(size);
+  }
+  return std::move(end).finish();
+}
+}  // namespace
+
+bool can_be_final_stage(const StageSpec& stage) {
+  constexpr std::array<std::string_view, 7> kVerbs = {"where", "set", "select", "lookup", "grep", "by", "top"};
+  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in && std::ranges::count(kVerbs, stage.argv[0]) > 0;
+}
+
+StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns) {
+  RS_CHECK(!columns.empty() && std::ranges::all_of(stages, can_be_final_stage), "verbs work on the rows of stats");
+  SourceTable table;
+  table.dialect = kResultDialect;
+  table.encoding = Encoding::kUtf8;
+  table.names = columns;
+  table.decimals.assign(columns.size(), DecimalMark::kPlain);
+  JobSpec job;
+  job.source.format = TableFormat::kCsv;
+  job.source.table = std::move(table);
+  job.stages = std::move(stages);
+  job.reads_results = true;
+  for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
+  RS_ASSIGN_OR_RETURN(planned, plan_job(job, {}, {.cores = 1, .state = true}));
+  RS_CHECK(planned.segments.size() == 1 && !planned.result.columns.empty(), "these verbs keep rows as rows");
+  FinalStages result;
+  result.tasks_ = std::move(planned.segments[0].tasks);
+  RS_CHECK(result.tasks_.back().kind == TaskKind::kSink, "a plan ends with its sink");
+  result.tasks_.pop_back();
+  result.columns_ = std::move(planned.result.columns);
+  result.warnings_ = std::move(planned.notes);
+  return result;
+}
+
+StatusOr<std::string> FinalStages::run(std::string lines) const {
+  RS_CHECK(lines.empty() || lines.back() == '\n', "the input consists of complete lines");
+  for (const TaskSpec& task : tasks_) {
+    RS_ASSIGN_OR_RETURN(output, run_task_in_place(task, lines));
+    lines = std::move(output);
+  }
+  return lines;
+}
+}  // namespace rs
