@@ -6,6 +6,7 @@ from rainstorm.testing import Harness
 
 from aggregate_by_key import aggregate
 from failed_logins import alert
+from pauses import add_pause
 from sentiment import score
 
 FAILED = "bob failed 203.0.113.7"
@@ -50,3 +51,9 @@ def test_a_malformed_login_fails():
 def test_the_model_scores_each_line():
     reviews = Path(__file__).with_name("reviews.txt").read_text().splitlines()
     assert Harness(score).send(*reviews) == [f"{p}\t{line}" for p, line in zip(("0.96", "0.03", "0.50"), reviews)]
+
+
+def test_a_pause_is_measured_for_each_user():
+    job = Harness(add_pause, by="user.name")
+    events = [{"ts": f"2026-03-02T10:00:{second}Z", "user": {"name": name}} for second, name in ((10, "a"), (20, "b"), (45, "a"))]
+    assert [row["pause"] for event in events for row in job.send(event)] == [None, None, 35]

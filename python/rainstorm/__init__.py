@@ -13,9 +13,10 @@
         run(count)
 
 Use it as a stage: `rainstorm run 'file:access.log | by 7 | ./count.py'`. `rainstorm.testing` runs it without the engine.
-`rainstorm help operators` has an overview.
+With `@row_operator`, the function gets and yields rows as dicts instead. `rainstorm help operators` has an overview.
 """
-from ._api import Batch, Context, Operator, OperatorError, Output, operator
+from ._api import Batch, Context, Operator, OperatorError, Output, Row, RowBatch, RowOutput, operator, row_operator
 from ._process import run
 
-__all__ = ["Batch", "Context", "Operator", "OperatorError", "Output", "operator", "run"]
+__all__ = ["Batch", "Context", "Operator", "OperatorError", "Output", "Row", "RowBatch", "RowOutput", "operator",
+           "row_operator", "run"]

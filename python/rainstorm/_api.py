@@ -1,13 +1,17 @@
 """The types that an operator's code sees."""
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Set
-from typing import Callable, Final, Generic, NoReturn, Optional, TypeVar, Union, overload
+from collections.abc import Iterable, Iterator, Mapping, Set
+from typing import Any, Callable, Final, Generic, NoReturn, Optional, TypeVar, Union, overload
 
 State = TypeVar("State")
+Item = TypeVar("Item")
 
 # What an operator's functions return or yield: lines without their line ends. Of a (key, line) pair, only the line is emitted.
 Output = Optional[Iterable[Union[str, bytes, tuple[str, str]]]]
+
+Row = dict[str, Any]
+RowOutput = Optional[Iterable[Union[Mapping[str, Any], tuple[str, Row]]]]  # The same for a row operator.
 
 
 class OperatorError(Exception):
@@ -29,11 +33,11 @@ class BatchError(OperatorError):
         self.index = index
 
 
-class TrackedList(list[str]):
+class TrackedList(list[Item]):
     """Remembers its latest iterator, so that an exception can be traced to a line at no cost for each line."""
     __slots__ = ("_iterator",)
 
-    def __iter__(self) -> Iterator[str]:
+    def __iter__(self) -> Iterator[Item]:
         self._iterator = super().__iter__()
         return self._iterator
 
@@ -67,9 +71,27 @@ class Batch:
         # The spare key makes zip() run off the end of the lines, which marks the loop as finished.
         return zip([*self.keys, ""], self.lines)
 
-    def _current_line(self) -> str | None:
-        index = 0 if len(self) == 1 else self._tracked.position()
-        return self.lines[index] if index is not None and index < len(self) else None
+
+class RowBatch:
+    """Consecutive rows of input, as a sequence of (key, row) pairs. `rows` and `keys` are the same data as two lists.
+
+    A row is a dict that belongs to the operator, which may change and emit it. In a stage without keys, each key is "".
+    """
+    __slots__ = ("keys", "rows", "_tracked")
+
+    def __init__(self, rows: Iterable[Row], keys: list[str] | None = None) -> None:
+        self._tracked = TrackedList(rows)
+        self.rows: Final[list[Row]] = self._tracked
+        self.keys: Final[list[str]] = [""] * len(self.rows) if keys is None else keys
+
+    def __len__(self) -> int:
+        return len(self.rows)
+
+    def __getitem__(self, index: int) -> tuple[str, Row]:
+        return self.keys[index], self.rows[index]
+
+    def __iter__(self) -> Iterator[tuple[str, Row]]:
+        return zip([*self.keys, ""], self.rows)  # See Batch.
 
 
 class Context(Generic[State]):
@@ -121,17 +143,21 @@ def foreign_key(what: str, key: object, received: Set[str]) -> OperatorError:
 
 
 BatchFunction = Callable[[Batch, Context[State]], Output]
-TimerFunction = Callable[[str, Context[State]], Output]
-EndFunction = Callable[[Context[State]], Output]
+RowFunction = Callable[[RowBatch, Context[State]], RowOutput]
+TimerFunction = Callable[[str, Context[State]], Union[Output, RowOutput]]
+EndFunction = Callable[[Context[State]], Union[Output, RowOutput]]
 
 
 class Operator(Generic[State]):
     """A function for batches, and optionally functions for timers and for the end of the input. `@operator` creates one."""
 
-    def __init__(self, function: BatchFunction[State], expire: float | None = None) -> None:
+    def __init__(self, function: BatchFunction[State] | RowFunction[State], expire: float | None = None, *,
+                 rows: bool = False, decimals: bool = False) -> None:
         if expire is not None and not expire >= 0.001:
             raise ValueError(f"expire must be a positive number of seconds, not {expire!r}")
-        self.batch_function = function
+        self.batch_function: Callable[[Any, Context[State]], Output | RowOutput] = function
+        self.rows = rows
+        self.decimals = decimals
         self.timer_function: TimerFunction[State] | None = None
         self.end_function: EndFunction[State] | None = None
         self.expire_ms = None if expire is None else round(expire * 1000)
@@ -169,3 +195,27 @@ def operator(function: BatchFunction[State] | None = None, *,
     if not callable(function):
         raise TypeError("operator() takes a function; for an expiry, write @operator(expire=SECONDS)")
     return Operator(function, expire)
+
+
+@overload
+def row_operator(function: RowFunction[State]) -> Operator[State]:
+    ...
+
+
+@overload
+def row_operator(*, expire: float | None = None, decimals: bool = False) -> Callable[[RowFunction[State]], Operator[State]]:
+    ...
+
+
+def row_operator(function: RowFunction[State] | None = None, *, expire: float | None = None,
+                 decimals: bool = False) -> Operator[State] | Callable[[RowFunction[State]], Operator[State]]:
+    """Decorates `function(batch, ctx)`, which gets rows as dicts, and returns or yields any number of dicts.
+
+    A number with a point or an exponent arrives as a float, or with `decimals=True` as an exact `decimal.Decimal`.
+    `expire` is as for `operator`.
+    """
+    if function is None:
+        return lambda decorated: Operator(decorated, expire, rows=True, decimals=decimals)
+    if not callable(function):
+        raise TypeError("row_operator() takes a function; for an expiry, write @row_operator(expire=SECONDS)")
+    return Operator(function, expire, rows=True, decimals=decimals)

@@ -67,7 +67,7 @@ class Session:
             if name == b"hello":
                 self.keyed = settings(body).get("keyed") == "1"
                 expire = [f"expire={self.operator.expire_ms}"] if self.operator.expire_ms else []
-                self.send_lines(b"ready", ["version=1", *expire])
+                self.send_lines(b"ready", ["version=1", *expire, *(["rows=1"] if self.operator.rows else [])])
                 self.sink.flush()
             elif name == b"state":
                 pairs = decode_lines(body)
@@ -151,16 +151,16 @@ def run_alone(operator: Operator[Any]) -> None:
     from .testing import Harness
     field = os.environ.get("RAINSTORM_BY")
     try:
-        harness = Harness(operator, by=field or (lambda line: line), time=time.time())
+        harness = Harness(operator, by=field or str, time=time.time())
     except ValueError as error:
         sys.exit(f"RAINSTORM_BY: {error}")
     source, sink = take_standard_streams()
     try:
         for block in blocks_of_lines(source):
-            sink.write(encode_lines(harness.advance(max(0, time.time() - harness.time))))
-            sink.write(encode_lines(harness.send(*decode_lines(block))))
+            sink.write(encode_lines(harness._advance(max(0, time.time() - harness.time))))
+            sink.write(encode_lines(harness._epoch(decode_lines(block))))
             sink.flush()
-        sink.write(encode_lines(harness.finish()))
+        sink.write(encode_lines(harness._epoch([], is_last=True)))
         sink.flush()
         if not field and harness.state:
             print("rainstorm: each line was its own key; to use a field, set RAINSTORM_BY, for example to csv:2", file=sys.stderr)
@@ -176,7 +176,7 @@ def run(operator: Operator[Any]) -> None:
 
     Without the engine, as in `python op.py < sample`, it reads and writes plain lines and keeps the state in memory. The
     variable RAINSTORM_BY then stands in for the job's `by`: `RAINSTORM_BY=csv:2 python op.py < sample`. By default, each
-    line is its own key.
+    line is its own key. A row operator reads and writes JSON Lines, and RAINSTORM_BY names a column.
     """
     atexit.unregister(warn_never_run)
     if not isinstance(operator, Operator):

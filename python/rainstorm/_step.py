@@ -4,12 +4,12 @@ from __future__ import annotations
 import pickle
 import sys
 from binascii import a2b_base64, b2a_base64
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import cache
 from itertools import islice
 from typing import Any, Callable
 
-from ._api import Batch, BatchError, Context, Operator, OperatorError, Output, foreign_key
+from ._api import Batch, BatchError, Context, Operator, OperatorError, Output, RowBatch, RowOutput, foreign_key
 
 FRAME_LINES = 4096  # Output is passed on in pieces of this many lines, so a generator can be of any length.
 PICKLED = "p:"
@@ -44,6 +44,8 @@ def output_line(item: object) -> str:
         return line
     if isinstance(line, bytes):
         return line.decode("utf-8", "surrogateescape")
+    if isinstance(line, dict):
+        raise BatchError("an operator emits lines of text, not dicts. To take and emit rows, decorate it with @row_operator")
     raise BatchError(f"an operator emits lines of text, not {item!r:.200}. Format it, for example with an f-string")
 
 
@@ -84,13 +86,18 @@ class Step:
     def process(self, batch: Batch, keyed: bool) -> None:
         if keyed:
             self.load(set(batch.keys) - self.keys)
+        given: Batch | RowBatch = batch
         try:
-            self.send(self.operator.batch_function(batch, self.context))
+            if self.operator.rows:
+                from ._rows import decode_rows  # Operators on lines start faster without it.
+                given = RowBatch(decode_rows(batch.lines, self.operator.decimals), batch.keys if keyed else None)
+            self.send(self.operator.batch_function(given, self.context))
         except BatchError as error:
             self.record = None if error.index is None else batch.lines[error.index]
             raise
         except Exception:
-            self.record = batch._current_line()
+            index = 0 if len(batch) == 1 else given._tracked.position()
+            self.record = batch.lines[index] if index is not None and index < len(batch) else None
             raise
 
     def fire(self, keys: list[str]) -> None:
@@ -146,12 +153,17 @@ class Step:
                 except Exception as error:
                     raise OperatorError(f"the stored state of {key!r} cannot be loaded: {error}") from None
 
-    def send(self, output: Output) -> None:
+    def send(self, output: Output | RowOutput) -> None:
         if output is None:
             return
-        if isinstance(output, (str, bytes)):
+        items: Iterator[Any] = iter(output)
+        if self.operator.rows:
+            from ._rows import encode_row
+            if isinstance(output, Mapping):
+                raise BatchError("a row operator returns a list of rows or yields them, but this one returned a single dict")
+            items = map(encode_row, items)  # Each row is encoded at once, because the operator may reuse its dict.
+        elif isinstance(output, (str, bytes)):
             raise BatchError("an operator returns a list of lines or yields them, but this one returned a single string")
-        items = iter(output)
         while lines := list(islice(items, FRAME_LINES)):
             # Checking every line would be slow, and this mistake usually affects all of them.
             if isinstance(lines[0], str) and lines[0].endswith("\n"):

@@ -13,6 +13,7 @@ import re
 from typing import Any, Callable, Generic
 
 from ._api import Batch, Operator, OperatorError, State
+from ._rows import decode_rows, encode_row
 from ._step import Step, decode_lines, decode_state
 
 __all__ = ["Harness"]
@@ -24,13 +25,17 @@ class Harness(Generic[State]):
     `by` stands in for the job's `by`. It is a field such as 3, "csv:2", "tsv:2" or "json:.user.name", or a function that returns
     the key of a line. Without it the operator has no state, as in a job. `time` is the clock's start, in seconds since 1970.
 
+    For a row operator, input and output are dicts, and `by` lists columns such as "user.name,path" or is a function of the row.
+
     Each call is an epoch, and state is serialized between epochs as it is in a job. An exception from the operator
     propagates, and discards the changes of its epoch.
     """
 
-    def __init__(self, operator: Operator[State], by: int | str | Callable[[str], str] | None = None, time: float = 0) -> None:
+    def __init__(self, operator: Operator[State], by: int | str | Callable[[Any], str] | None = None, time: float = 0) -> None:
         self._operator = operator
-        self._key_of = by if by is None or callable(by) else key_function(str(by))
+        self._key_of: Callable[[str], str] | None = None
+        if by is not None:
+            self._key_of = row_key_function(by) if operator.rows else by if callable(by) else key_function(str(by))
         self._time_ms = round(time * 1000)
         self._stored: dict[str, str] = {}
         self._timers: dict[str, int] = {}
@@ -51,14 +56,28 @@ class Harness(Generic[State]):
         """When each pending timer is due."""
         return {key: time_ms / 1000 for key, time_ms in self._timers.items()}
 
-    def send(self, *lines: str) -> list[str]:
-        """Passes the lines to the operator as one batch, after any timers that are due, and returns the output."""
+    def send(self, *lines: Any) -> list[Any]:
+        """Passes the lines or rows to the operator as one batch, after any timers that are due, and returns the output."""
+        if self._operator.rows:
+            return self._decoded(self._epoch([encode_row(row) for row in lines]))
         if any("\n" in line for line in lines):
             raise ValueError("a line cannot contain a newline")
         return self._epoch(list(lines))
 
-    def advance(self, seconds: float) -> list[str]:
+    def advance(self, seconds: float) -> list[Any]:
         """Moves the clock forward. Timers fire at their own times on the way, and state expires. Returns the output."""
+        return self._decoded(self._advance(seconds))
+
+    def finish(self) -> list[Any]:
+        """Ends the input, which fires all remaining timers and calls `on_end`. Returns the output."""
+        return self._decoded(self._epoch([], is_last=True))
+
+    def _decoded(self, lines: list[str]) -> list[Any]:
+        if self._operator.rows:
+            return decode_rows(lines, self._operator.decimals)
+        return lines
+
+    def _advance(self, seconds: float) -> list[str]:
         if seconds < 0:
             raise ValueError("the clock cannot go back")
         output, target_ms = [], self._time_ms + round(seconds * 1000)
@@ -68,10 +87,6 @@ class Harness(Generic[State]):
             output += self._epoch([])
             if self._time_ms == target_ms:
                 return output
-
-    def finish(self) -> list[str]:
-        """Ends the input, which fires all remaining timers and calls `on_end`. Returns the output."""
-        return self._epoch([], is_last=True)
 
     def _epoch(self, lines: list[str], is_last: bool = False) -> list[str]:
         if self._finished:
@@ -126,6 +141,15 @@ def key_function(field: str) -> Callable[[str], str]:
         raise ValueError(f"{field!r} is not a field such as 3, csv:2, tsv:2 or json:.user.name")
     split, index = splitters[kind], int(column) - 1
     return lambda line: "".join(split(line)[index:index + 1])
+
+
+def row_key_function(by: int | str | Callable[[Any], str]) -> Callable[[str], str]:
+    """The values of several columns are joined by tabs."""
+    if callable(by):
+        function = by
+        return lambda line: function(decode_rows([line], decimals=False)[0])
+    columns = [key_function("json:." + name.strip().removeprefix("json:.")) for name in str(by).split(",")]
+    return lambda line: "\t".join(column(line) for column in columns)
 
 
 def json_field(line: str, path: list[Any]) -> str:

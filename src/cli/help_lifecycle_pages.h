@@ -103,6 +103,10 @@ and the package is always available to it:
   @count.on_end             marks f(ctx), called at the end of the input with
                             the state of all keys of the task
 
+With @row_operator instead, the loop is `for key, row in batch`. Each row is a
+dict, and the function yields dicts, whose keys later stages use as columns. To
+say so in the job, write the stage as `operator --rows PROGRAM`.
+
 print writes to the log. An exception shows its traceback and its line. Test an
 operator without the engine with rainstorm.testing.Harness, or with
 `RAINSTORM_BY=7 python3 count.py < sample`; both need the wheel.

@@ -99,6 +99,15 @@ TEST(RecognizeOperators, OnlyAnImportOfThePackageCounts) {
     EXPECT_FALSE(imports_rainstorm(source)) << source;
 }
 
+TEST(RecognizeOperators, OnlyThePackagesRowOperatorCounts) {
+  for (const char* source :
+       {"@row_operator\ndef f(): ...", "x\r\n  @rs.row_operator(expire=1)", "run(row_operator(f))"})
+    EXPECT_TRUE(uses_row_operator(source)) << source;
+  for (const char* source : {"@operator", "# @row_operator", "x  # row_operator(f)", "my_row_operator(f)",
+                             "from rainstorm import row_operator", "def row_operator(f): ...\n@row_operator"})
+    EXPECT_FALSE(uses_row_operator(source)) << source;
+}
+
 TEST(RecognizeOperators, TheScriptIsFoundInTheCommand) {
   io::SimWorld world(1);
   const std::unique_ptr<io::Directory> files = world.disk.view(world.processes.start());

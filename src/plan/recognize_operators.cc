@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "operators/registry.h"
 #include "plan/words.h"
+#include "re2/re2.h"
 
 namespace rs {
 namespace {
@@ -63,6 +64,22 @@ bool is_import_statement(absl::string_view statement) {
   }
   return false;
 }
+
+// The text of the local Python script that the command runs, or nothing.
+std::string python_source(Command argv, io::Directory* files) {
+  RS_CHECK(!argv.empty(), "a stage has a name");
+  const Command command = without_env(argv);
+  if (command.empty()) return "";
+  if (is_python(command[0])) {
+    const std::string script = script_of(command);
+    return script.empty() ? "" : read_script(script, files);
+  }
+  const std::string& path = command[0];
+  if (path.find('/') == std::string::npos && !path.ends_with(".py")) return "";
+  std::string source = read_script(path, files);
+  const bool runs_python = source.starts_with("#!") && source.find("python") < source.find('\n');
+  return runs_python || path.ends_with(".py") ? source : "";
+}
 }  // namespace
 
 bool imports_rainstorm(std::string_view source) {
@@ -75,24 +92,22 @@ bool imports_rainstorm(std::string_view source) {
   return false;
 }
 
-bool is_python_operator(Command argv, io::Directory* files) {
-  RS_CHECK(!argv.empty(), "a stage has a name");
-  const Command command = without_env(argv);
-  if (command.empty()) return false;
-  if (is_python(command[0])) {
-    const std::string script = script_of(command);
-    return !script.empty() && imports_rainstorm(read_script(script, files));
-  }
-  const std::string& path = command[0];
-  if (path.find('/') == std::string::npos && !path.ends_with(".py")) return false;
-  const std::string source = read_script(path, files);
-  const bool runs_python = source.starts_with("#!") && source.find("python") < source.find('\n');
-  return (runs_python || path.ends_with(".py")) && imports_rainstorm(source);
+bool uses_row_operator(std::string_view source) {
+  // A script of an earlier release may have a decorator of its own with this name.
+  static const RE2 kOwn(R"(\bdef[ \t]+row_operator\b)", RE2::Latin1);
+  static const RE2 kUse(R"((?m)^[ \t]*@(?:\w+\.)?row_operator\b|^[^#\n]*\brow_operator\()", RE2::Latin1);
+  const re2::StringPiece text(source.data(), source.size());
+  return RE2::PartialMatch(text, kUse) && !RE2::PartialMatch(text, kOwn);
 }
+
+bool is_python_operator(Command argv, io::Directory* files) { return imports_rainstorm(python_source(argv, files)); }
 
 void recognize_operators(JobSpec* job, io::Directory* files) {
   for (StageSpec& stage : job->stages) {
-    if (stage.kind == StageSpec::Kind::kProgram && !stage.framed) stage.framed = is_python_operator(stage.argv, files);
+    if (stage.kind != StageSpec::Kind::kProgram || stage.framed) continue;
+    const std::string source = python_source(stage.argv, files);
+    stage.framed = imports_rainstorm(source);
+    stage.rows = stage.framed && uses_row_operator(source);
   }
 }
 

@@ -13,9 +13,9 @@ constexpr size_t kQueueBytes = size_t{1} << 20;  // Enough to fill the pipe.
 constexpr int64_t kGraceNs = 5 * kSecond;        // To exit after closing its output, or to end a step after `error`.
 }  // namespace
 
-OperatorProcess::OperatorProcess(std::unique_ptr<io::Child> child, bool keyed, BatchBounds bounds)
-    : child_(std::move(child)), bounds_(bounds) {
-  send("hello", absl::StrCat("version=1\nkeyed=", keyed ? 1 : 0, "\n"));
+OperatorProcess::OperatorProcess(std::unique_ptr<io::Child> child, Hello hello, BatchBounds bounds)
+    : child_(std::move(child)), hello_(hello), bounds_(bounds) {
+  send("hello", absl::StrCat("version=1\nkeyed=", hello.keyed ? 1 : 0, "\n", hello.rows ? "rows=1\n" : ""));
 }
 
 void OperatorProcess::queue(std::shared_ptr<const std::string> bytes) {
@@ -143,6 +143,7 @@ Status OperatorProcess::receive_ready(const Frame& frame) {
   const std::optional<std::string_view> expire = find_setting(frame.body, "expire");
   if (expire && (!absl::SimpleAtoi(std::string(*expire), &expire_ms_) || expire_ms_ <= 0))
     return absl::InvalidArgumentError("`expire` must be a positive number of milliseconds, not " + excerpt(*expire));
+  takes_rows_ = find_setting(frame.body, "rows") == "1";
   answered_hello_ = true;
   return Ok();
 }

@@ -16,6 +16,13 @@
 #include "io/child.h"
 
 namespace rs::framed {
+// In ProgramSpec::env, this marks an operator whose lines are JSON objects in both directions.
+constexpr char kRowsVariable[] = "RAINSTORM_ROWS=1";
+
+struct Hello {
+  bool keyed = false, rows = false;
+};
+
 struct StepResult {
   std::vector<std::string> output;  // Blocks of complete lines.
   std::vector<Frame> changes;       // The frames `put`, `delete` and `timer`, in order.
@@ -40,10 +47,12 @@ class OperatorProcess {
   };
 
   // Queues `hello`. The bounds apply to each step.
-  OperatorProcess(std::unique_ptr<io::Child> child, bool keyed, BatchBounds bounds);
+  OperatorProcess(std::unique_ptr<io::Child> child, Hello hello, BatchBounds bounds);
 
   Phase phase() const { return phase_; }
   bool was_ready() const { return was_ready_; }
+  // True if it takes rows although `hello` announced lines, or the reverse.
+  bool disagrees() const { return answered_hello_ && takes_rows_ != hello_.rows; }
   int64_t expire_ms() const { return expire_ms_; }  // 0: keys never expire.
 
   void send(std::string_view name, std::string body);
@@ -73,13 +82,14 @@ class OperatorProcess {
   void lose(std::string how);
 
   const std::unique_ptr<io::Child> child_;
+  const Hello hello_;
   const BatchBounds bounds_;
   Phase phase_ = Phase::kStarting;
   std::deque<std::shared_ptr<const std::string>> queue_;  // Shared, so that a chunk is sent without a copy.
   size_t written_ = 0;                                    // Of the first part in the queue.
   size_t queued_bytes_ = 0;
   FrameReader reader_;
-  bool answered_hello_ = false, was_ready_ = false, step_ended_ = false;
+  bool answered_hello_ = false, was_ready_ = false, takes_rows_ = false, step_ended_ = false;
   int64_t expire_ms_ = 0, step_began_ns_ = 0;
   std::optional<int64_t> kill_at_ns_;  // Set once it has reported an error or closed its output.
   StepResult result_;

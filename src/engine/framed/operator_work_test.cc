@@ -6,6 +6,7 @@
 #include "base/broken.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "engine/framed/operator_process.h"
 #include "engine/framed/test_operator.h"
 #include "format/text/scan.h"
 
@@ -88,6 +89,15 @@ TEST_F(OperatorWorkTest, OneProcessKeepsStateAcrossEpochsAndSeesAllKeysAtTheEnd)
   EXPECT_EQ(ran({{"c", "c"}}, true), "c 1\n=1\na=3\nc=1\n");
   EXPECT_EQ(script_.starts, 1);
   EXPECT_EQ(children_.counts().killed, 0u) << "it exits by itself";
+}
+
+TEST_F(OperatorWorkTest, AnOperatorOnLinesIsNeverGivenRows) {
+  spec_.program = ProgramSpec{.argv = {"op"}, .env = {kRowsVariable}, .framed = true};
+  start_with_quarantine();
+  const Status refused = run({{"a", "{}"}});
+  EXPECT_EQ(error_id(refused), ErrorId::kOperatorProtocol);
+  EXPECT_EQ(detail(refused, "next"), "write the stage as: operator op");
+  EXPECT_EQ(script_.steps, 0);
 }
 
 TEST_F(OperatorWorkTest, LinesComeInTheOrderOfTheSplits) {

@@ -21,6 +21,18 @@ constexpr int64_t kExitNs = 2 * kSecond;
 // The pipes are polled. A small step is answered within a fraction of a millisecond, so the first naps are short.
 constexpr int64_t kShortNapNs = kMillisecond / 4, kNapNs = kMillisecond;
 
+bool sends_rows(const ProgramSpec& program) { return std::ranges::count(program.env, kRowsVariable) > 0; }
+
+Status wrong_kind_of_input(const ProgramSpec& program) {
+  RS_CHECK(program.framed, "only an operator has a handshake");
+  const bool rows = sends_rows(program);
+  return make_error(ErrorId::kOperatorProtocol,
+                    absl::StrCat("stage `", program.stage, "` gets ", rows ? "rows" : "lines",
+                                 ", but its program works on ", rows ? "lines" : "rows"),
+                    {{"next", absl::StrCat("write the stage as: operator ", rows ? "" : "--rows ",
+                                           absl::StrJoin(program.argv, " "))}});
+}
+
 // Sends a list of keys or pairs in frames of about one chunk.
 class ListSender {
  public:
@@ -54,7 +66,8 @@ Status Session::start() {
   command.stderr_tail_bytes = kStderrTailBytes;
   StatusOr<std::unique_ptr<io::Child>> child = children_->start(command);
   if (!child.ok()) return program_not_started(program_, child.status());
-  process_.emplace(*std::move(child), state_ != nullptr, BatchBounds{limits_.timeout_ms, output_bytes_});
+  const Hello hello{.keyed = state_ != nullptr, .rows = sends_rows(program_)};
+  process_.emplace(*std::move(child), hello, BatchBounds{limits_.timeout_ms, output_bytes_});
   stale_.clear();
   if (state_ == nullptr) return Ok();
   ListSender values(&*process_, "state");
@@ -73,6 +86,7 @@ Status Session::violation(std::string_view what) const {
 StatusOr<bool> Session::pump(int64_t now_ns) {
   const StatusOr<bool> moved = process_->pump(now_ns, buffer_);
   if (absl::IsInvalidArgument(moved.status())) return violation(std::string(moved.status().message()));
+  if (process_->disagrees()) return wrong_kind_of_input(program_);
   if (moved.value_or(false)) moved_ns_ = now_ns;
   return moved;
 }
