@@ -10,6 +10,7 @@
 #include "cli/connector_help.h"
 #include "cli/help.h"
 #include "cli/options.h"
+#include "operators/registry.h"
 
 namespace rs {
 namespace {
@@ -25,7 +26,7 @@ std::string joined(const List& words, std::string_view before = "") {
 
 constexpr std::string_view kBash = R"(# rainstorm completion bash > ~/.local/share/bash-completion/completions/rainstorm
 _rainstorm() {
-  local word=${COMP_WORDS[COMP_CWORD]} before= each next= options= sources=
+  local word=${COMP_WORDS[COMP_CWORD]} before= each next= options= head= sources= verbs= sinks=
   for each in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     [[ $each == -* ]] || before="$before${before:+ }$each"
   done
@@ -34,10 +35,19 @@ _rainstorm() {
 constexpr std::string_view kBashEnd = R"(  esac
   [[ $word == -* ]] && next=$options
   if [[ $sources && $word == [\'\"]* ]]; then
-    next=$sources word=${word:1}
+    head=${word:1}
+    word=${head##*[ |>]}
+    head=${head%"$word"}
+    case ${head// } in
+      '') next=$sources ;;
+      *\|) next=$verbs ;;
+      *\>) next=$sinks ;;
+      *) next= ;;
+    esac
     compopt -o nospace 2>/dev/null
   fi
-  COMPREPLY=($(compgen -W "$next" -- "$word"))
+  COMPREPLY=()
+  for each in $(compgen -W "$next" -- "$word"); do COMPREPLY+=("$head$each"); done
 }
 complete -o default -F _rainstorm rainstorm
 )";
@@ -45,7 +55,7 @@ complete -o default -F _rainstorm rainstorm
 constexpr std::string_view kZsh = R"(#compdef rainstorm
 # rainstorm completion zsh > "${fpath[1]}/_rainstorm"
 _rainstorm() {
-  local before= each next= options= sources=
+  local before= each next= options= sources= verbs= sinks=
   for each in ${words[2,CURRENT-1]}; do
     [[ $each == -* ]] || before="$before${before:+ }$each"
   done
@@ -55,7 +65,12 @@ constexpr std::string_view kZshEnd = R"(  esac
   if [[ $PREFIX == -* ]]; then
     compadd -- ${=options}
   elif [[ -n $sources && -n $compstate[quote] ]]; then
-    compadd -S '' -- ${=sources}
+    compset -P '*[ |>]'
+    case ${IPREFIX// } in
+      '') compadd -S '' -- ${=sources} ;;
+      *\|) compadd -S '' -- ${=verbs} ;;
+      *\>) compadd -S '' -- ${=sinks} ;;
+    esac
   elif [[ -n $next ]]; then
     compadd -- ${=next}
   else
@@ -70,14 +85,20 @@ bool starts_job(const CommandNode& node) {
   return node.words == "run" || node.words == "submit" || node.words == "update";
 }
 
+// Further assignments for the words that can begin a part of a job. The caller closes the last quote.
+std::string job_words() {
+  const std::vector<std::string_view> verbs = verb_names();
+  return absl::StrCat("\"\n      sources=\"", joined(source_prefixes()), "\"\n      verbs=\"",
+                      joined(List(verbs.begin(), verbs.end())), "\"\n      sinks=\"", joined(sink_prefixes()));
+}
+
 // bash and zsh agree on `case`.
 std::string cases() {
   std::string text;
   for (const CommandNode& node : command_tree()) {
     const std::string pattern = node.words.empty() ? "''" : absl::StrCat("'", node.words, "' | '", node.words, " '*");
     absl::StrAppend(&text, "    ", pattern, ")\n      next=\"", joined(node.next), "\"\n      options=\"",
-                    joined(node.options), starts_job(node) ? "\"\n      sources=\"" + joined(source_prefixes()) : "",
-                    "\" ;;\n");
+                    joined(node.options), starts_job(node) ? job_words() : "", "\" ;;\n");
   }
   return text;
 }

@@ -34,6 +34,10 @@ TEST(Completion, OffersWhatMayFollow) {
   EXPECT_EQ(offered("rainstorm node run --confi"), "--config\n");
   EXPECT_EQ(offered("rainstorm run fil"), "\n") << "then files are offered";
   EXPECT_EQ(offered("rainstorm submit \"'str\""), "stream:\n");
+  EXPECT_EQ(offered("rainstorm run \"'js\""), "json:\n");
+  EXPECT_EQ(offered("rainstorm run \"'json:a | by b | sta\""), "json:a | by b | stats\n");
+  EXPECT_EQ(offered("rainstorm run \"'csv:a | count >js\""), "csv:a | count >json:\n");
+  EXPECT_EQ(offered("rainstorm run \"'csv:a | by s\""), "\n");
   EXPECT_EQ(offered("rainstorm jobs r"), "rm\n");
   EXPECT_EQ(offered("rainstorm resume j1 --skip"), "--skip-missing\n");
   EXPECT_EQ(offered("rainstorm completion z"), "zsh\n");

@@ -70,6 +70,13 @@ SchemaPart schema_part(std::span<const Connector* const> connectors) {
   }
   return part;
 }
+
+template <class Connector>
+std::vector<std::string> prefixes_of(std::span<const Connector* const> connectors) {
+  std::vector<std::string> prefixes = {"csv:", "json:"};
+  for (const Connector* connector : connectors) prefixes.push_back(std::string(connector->scheme) + ":");
+  return prefixes;
+}
 }  // namespace
 
 std::string sources_help() { return help_rows(source_connectors()); }
@@ -86,9 +93,6 @@ std::string job_schema() {
                                          {"$SINKS", sinks.fields}});
 }
 
-std::vector<std::string> source_prefixes() {
-  std::vector<std::string> prefixes;
-  for (const SourceConnector* connector : source_connectors()) prefixes.push_back(std::string(connector->scheme) + ":");
-  return prefixes;
-}
+std::vector<std::string> source_prefixes() { return prefixes_of(source_connectors()); }
+std::vector<std::string> sink_prefixes() { return prefixes_of(sink_connectors()); }
 }  // namespace rs
