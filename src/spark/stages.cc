@@ -24,7 +24,7 @@ class StageTranslator {
       const StageSpec& stage = job_.stages[i];
       StatusOr<ParsedVerb> parsed = ParsedVerb(StandIn{stage.argv});
       if (stage.kind == StageSpec::Kind::kVerb)
-        parsed = table_.verbs[i] ? ParsedVerb(table_.verbs[i]) : parse_verb(stage.argv);
+        parsed = table_.verbs[i] ? ParsedVerb(table_.verbs[i]) : parse_verb(stage.argv, false, true);
       RS_RETURN_IF_ERROR(parsed.status());
       parsed_.push_back(*std::move(parsed));
     }

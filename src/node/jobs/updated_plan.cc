@@ -62,8 +62,9 @@ std::string scaling_text(const std::optional<Scaling>& scaling) {
 
 class UpdatePlanner {
  public:
-  UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request, size_t nodes)
-      : old_(job), record_(record), request_(request), nodes_(nodes) {}
+  UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request, size_t nodes,
+                const PinnedTables& tables)
+      : old_(job), record_(record), request_(request), nodes_(nodes), tables_(tables) {}
 
   // Which stage continues which is known only from a plan, so the job is planned twice.
   StatusOr<UpdatedPlan> plan() {
@@ -104,6 +105,7 @@ class UpdatePlanner {
     retyped_ = one_line(typed) != one_line(parse_job(old_.text).value());
     old_stages_ = old.stages;
     parsed_ = std::move(job);
+    RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     parsed_.sink = typed.sink;
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     parsed_.source.scheme = old_.graph.source.connector;
@@ -111,18 +113,28 @@ class UpdatePlanner {
     if (old_.classic && base_scaling().policy == Scaling::Policy::kMarks)
       for (StageSpec& stage : parsed_.stages)
         if (stage.parallel > 0) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
-    if (parsed_.source.format == TableFormat::kNone) return Ok();
+    if (parsed_.source.format == TableFormat::kNone) return compare_headers(old);
     // The row engine can take over a job of an earlier release only if there is no state to convert.
-    const auto has_state = [](const TaskSpec& task) { return task.fold || (task.program && task.program->framed); };
+    const auto has_state = [](const TaskSpec& task) {
+      return task.fold || (task.program && (task.program->framed || task.program->whole_input));
+    };
     old.former_tables = !needs_release_2(old_);
     parsed_.former_tables =
         old.former_tables && (!needs_rows(parsed_) || std::ranges::any_of(old_.graph.tasks, has_state));
     RS_ASSIGN_OR_RETURN(table, table_of(parsed_.source.format, parsed_.source.options));
     old.source.table = parsed_.source.table = table;
-    // The header of the output is not stored, because the client has written it.
-    RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
+    return compare_headers(old);
+  }
+
+  // The tables of the old job's lookups are no longer at hand, so its stored header counts if it has any.
+  Status compare_headers(const JobSpec& old) {
+    if (!parsed_.sink.csv) return Ok();
     RS_ASSIGN_OR_RETURN(new_columns, resolve_columns(parsed_));
-    same_header_ = columns.header == new_columns.header;
+    header_ = new_columns.header;
+    same_header_ = header_ == old_.header;
+    if (std::ranges::any_of(old.stages, is_lookup)) return Ok();
+    RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
+    same_header_ = header_ == columns.header;
     return Ok();
   }
 
@@ -177,6 +189,7 @@ class UpdatePlanner {
   SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
     job.text = typed_text();
+    job.header = header_;
     job.graph = plan.graph;
     job.processes = plan.processes;
     job.former = group_sizes(old_.graph);
@@ -200,7 +213,7 @@ class UpdatePlanner {
 
   std::optional<Graph> fallback(const ComparedJob& before, const ComparedJob& after) const {
     const auto same = [](const StageIdentity& a, const StageIdentity& b) {
-      return a.kind == b.kind && a.framed == b.framed && a.argv == b.argv;
+      return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv;
     };
     if (std::ranges::equal(old_identity_.stages, identity_.stages, same)) return old_.graph;
     return with_replaced_program(before, after);
@@ -231,6 +244,8 @@ class UpdatePlanner {
   const JobRecord& record_;
   const JobRequest& request_;
   const size_t nodes_;
+  const PinnedTables& tables_;
+  std::string header_;  // Of the new job's csv: sink.
   JobIdentity old_identity_, identity_;
   std::vector<StageSpec> old_stages_;
   JobSpec parsed_;
@@ -240,8 +255,8 @@ class UpdatePlanner {
 }  // namespace
 
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  size_t nodes) {
+                                  size_t nodes, const PinnedTables& tables) {
   RS_CHECK(job.id == record.id && nodes > 0, "the plan is this job's, and the node is a member of the cluster");
-  return UpdatePlanner(job, record, request, nodes).plan();
+  return UpdatePlanner(job, record, request, nodes, tables).plan();
 }
 }  // namespace rs
