@@ -3,6 +3,7 @@ find_package(benchmark QUIET)
 if(benchmark_FOUND)
   add_custom_target(micro)
   file(GLOB sources CONFIGURE_DEPENDS micro_*.cc)
+  list(FILTER sources EXCLUDE REGEX "micro_json")
   foreach(source ${sources})
     cmake_path(GET source STEM name)
     add_executable(${name} EXCLUDE_FROM_ALL ${source})
@@ -10,6 +11,10 @@ if(benchmark_FOUND)
     add_dependencies(micro ${name})
   endforeach()
 endif()
+
+# Our JSON scanner beside simdjson, which is also the reference of bench/rows.py. The product does not use simdjson.
+add_executable(micro_json micro_json.cc)
+target_link_libraries(micro_json PRIVATE format simdjson)
 
 # Clusters in virtual time, measured by bench/nodes.py.
 add_executable(bench_nodes nodes.cc)
@@ -34,6 +39,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_python_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/python_operators.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_rows_short TIMEOUT 300 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/rows.py --short --binary $<TARGET_FILE:rainstorm>
+          --simdjson $<TARGET_FILE:micro_json> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_short TIMEOUT 300 LABEL bench ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/run --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_queries_short TIMEOUT 300 LABEL bench LONG ALONE

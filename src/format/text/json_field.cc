@@ -5,11 +5,11 @@
 #include <charconv>
 
 #include "base/check.h"
+#include "format/json/scanner.h"
+#include "format/json/text.h"
 
 namespace rs {
 namespace {
-constexpr size_t kMostDepth = 1000;  // of objects and arrays in each other
-
 using JsonText = boost::json::string_view;
 using JsonError = boost::json::error_code;
 
@@ -135,7 +135,7 @@ class JsonPathFinder {
 namespace {
 boost::json::parse_options options() {
   boost::json::parse_options options;
-  options.max_depth = kMostDepth;
+  options.max_depth = kJsonDepthLimit;
   options.allow_invalid_utf8 = true;  // lines are bytes
   return options;
 }
@@ -192,6 +192,14 @@ std::optional<JsonPath> parse_json_path(std::string_view text) {
 class JsonField::Parser : public boost::json::basic_parser<JsonPathFinder> {
  public:
   Parser(const JsonPath& path, bool dotted_keys) : basic_parser(options(), path, dotted_keys) {}
+
+  // Returns why the line is not one value, or the empty text.
+  std::string parse(std::string_view line) {
+    reset();
+    JsonError error;
+    const size_t read = write_some(false, line.data(), line.size(), error);
+    return error ? error.message() : read < line.size() ? "unexpected text after the value" : "";
+  }
 };
 
 JsonField::JsonField(const JsonPath& path, Use use)
@@ -204,15 +212,16 @@ std::optional<std::string_view> JsonField::read(std::string_view line) {
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
   if (is_blank_line(line)) return std::string_view();  // an empty line has no fields
   RS_CHECK(line.find('\n') == line.npos, "one line is read");
-  parser_->reset();
-  JsonError error;
-  const size_t read = parser_->write_some(false, line.data(), line.size(), error);
-  fault_.clear();
-  if (error)
-    fault_ = error.message();
-  else if (read < line.size())
-    fault_ = "unexpected text after the value";
-  else if (parser_->handler().is_container)
+  fault_ = parser_->parse(line);
+  if (!fault_.empty() && use_ == Use::kLenientField) {
+    if (!scanner_) scanner_ = std::make_unique<JsonScanner>(std::vector<JsonPath>());
+    if (!scanner_->scan(line)) return std::nullopt;
+    std::string strict;
+    put_strict_json(line, &strict);
+    fault_ = parser_->parse(strict);
+  }
+  if (!fault_.empty()) return std::nullopt;
+  if (parser_->handler().is_container)
     fault_ = "the path refers to an object or an array";
   else if (parser_->handler().is_records && use_ != Use::kFormerField)
     fault_ = "it is an array of records; use the source json:FILE";

@@ -11,6 +11,8 @@
 #include "format/text/utf8_bytes.h"
 
 namespace rs {
+class JsonScanner;
+
 // Ctrl-Z counts as blank: old Windows programs end a file with it.
 inline bool is_blank_line(std::string_view line) { return line.find_first_not_of(" \t\r\x1a") == line.npos; }
 
@@ -24,8 +26,9 @@ class JsonField {
  public:
   enum class Use {
     kField,
-    kCell,         // A line feed in a text becomes kCellBreak.
-    kFormerField,  // Keys with dots and arrays of records give empty values (Graph::former_text_rules).
+    kLenientField,  // Also accepts what JsonScanner does. NaN and the infinities are read as null.
+    kCell,          // A line feed in a text becomes kCellBreak.
+    kFormerField,   // Keys with dots and arrays of records give empty values (Graph::former_text_rules).
   };
   // `path` is not empty. `.a.b` finds the key "a.b" too, unless an object "a" has a key "b".
   explicit JsonField(const JsonPath& path, Use use = Use::kField);
@@ -38,6 +41,7 @@ class JsonField {
  private:
   class Parser;
   std::unique_ptr<Parser> parser_;
+  std::unique_ptr<JsonScanner> scanner_;  // Made for the first line that the parser refuses.
   const Use use_;
   std::string fault_;
 };

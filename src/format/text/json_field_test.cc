@@ -46,6 +46,15 @@ TEST(JsonField, TellsWhatIsNoWholeValue) {
   EXPECT_EQ(get(".a", "{\"a\":\"\xff\"}"), "\xff") << "lines are bytes";
 }
 
+TEST(JsonField, LenientUseAcceptsWhatPythonWrites) {
+  const std::string line = R"({"a":NaN,"b":-Infinity,"c":"\ud800x","d":"NaN"})";
+  for (const auto& [key, value] : {std::pair{"a", ""}, {"b", ""}, {"c", "\ufffdx"}, {"d", "NaN"}}) {
+    EXPECT_EQ(JsonField({{key}}, JsonField::Use::kLenientField).read(line), value);
+    EXPECT_FALSE(JsonField({{key}}).read(line)) << "a replay of an earlier release must refuse the same lines";
+  }
+  EXPECT_FALSE(JsonField({{"a"}}, JsonField::Use::kLenientField).read(R"({"a":NaN)"));
+}
+
 TEST(JsonPathText, IsOfTheFormOfJq) {
   for (const char* bad : {"", "a", ".", "..a", ".a.", ".a[", ".a[]", ".a[-1]", ".a[x]", ".\"a", ".a b", "[0]x"})
     EXPECT_FALSE(parse_json_path(bad)) << bad;

@@ -2,7 +2,6 @@
 #pragma once
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -59,15 +58,17 @@ struct Write {
   Kind kind = Kind::kCsv;
   CsvDialect dialect = {};  // Of kCsv, which writes a line feed within a cell as kCellBreak.
   std::vector<WrittenColumn> columns = {};
-  // Of kJson: an object whose members are written first. A column replaces the member with its name in place.
-  std::optional<Slot> object = {};
+  // Of kJson: objects whose members are written first; other values are skipped. A member of a later object, and then
+  // a column, replaces the member with its name in place. A name such as user.id refers to a member of `user`.
+  std::vector<Slot> objects = {};
   Slot slot = 0;  // Receives the line as kText, without a line feed.
 };
 
 // The names of the columns of kCombined, kSyslog and kRegex, by position. Errors: kVerbUse for a malformed pattern.
 StatusOr<std::vector<std::string>> column_names(const InputFormat& format);
 
-// Both kinds of step fill their slots for the selected rows. Each slot has room for all rows of the batch.
+// Both kinds of step fill their slots for the selected rows. Each slot has room for all rows of the batch. A parser
+// skips a blank input line by adding a Refusal whose status is OK; the caller drops that row without a message.
 class FormatStep {
  public:
   virtual ~FormatStep() = default;
@@ -76,9 +77,20 @@ class FormatStep {
 std::unique_ptr<FormatStep> make_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_writer(const Write& write);
 
-// These read a value of the type kJson. Each returns false if it is not of the expected kind.
-bool json_elements(const Value& array, Arena* arena, std::vector<Value>* elements);      // Appends them.
-bool json_member(const Value& json, const JsonPath& path, Arena* arena, Value* member);  // Null if there is none.
+// Reads into values of the type kJson. It keeps what it has learned about their keys, so use one for many rows.
+class JsonReader {
+ public:
+  explicit JsonReader(const JsonPath& path = {});
+  ~JsonReader();
+  // Finds the value at the path, which is null if there is none. Returns false unless `json` is an object or an array.
+  bool member(const Value& json, Arena* arena, Value* member);
+  // Appends the elements. Returns false unless `array` is an array.
+  bool elements(const Value& array, Arena* arena, std::vector<Value>* elements);
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
 
 template <class Fields>
 void fields_of(InputFormat& format, Fields& f) {
@@ -98,6 +110,6 @@ void fields_of(WrittenColumn& column, Fields& f) {
 }
 template <class Fields>
 void fields_of(Write& write, Fields& f) {
-  f(choice(write.kind, Write::Kind::kTyped), write.dialect, write.columns, write.object, write.slot);
+  f(choice(write.kind, Write::Kind::kTyped), write.dialect, write.columns, write.objects, write.slot);
 }
 }  // namespace rs::rows

@@ -1,0 +1,55 @@
+#include "rows/formats/format.h"
+
+#include "base/error.h"
+#include "format/text/field.h"
+#include "rows/formats/parse_step.h"
+
+namespace rs::rows {
+Status no_match(std::string_view text, std::string_view expected, std::string_view advice) {
+  return make_error(
+      ErrorId::kNoMatch, "a line is not " + std::string(expected),
+      {{"tuple", shown_line(text)},
+       {"next", std::string(advice) + "; remove other lines with grep before parse, or set them aside with "
+                                      "--on-error quarantine"}});
+}
+
+std::string_view with_line_feeds(std::string_view text, Arena* arena) {
+  if (text.find(kCellBreak) == text.npos) return text;
+  return arena->commit(std::replace_copy(text.begin(), text.end(), arena->reserve(text.size()), kCellBreak, '\n'));
+}
+
+StatusOr<std::vector<std::string>> column_names(const InputFormat& format) {
+  if (format.kind == InputFormat::Kind::kCombined) return combined_columns();
+  if (format.kind == InputFormat::Kind::kSyslog) return syslog_columns();
+  if (format.kind == InputFormat::Kind::kRegex) return regex_columns(format.pattern);
+  return std::vector<std::string>();
+}
+
+std::unique_ptr<FormatStep> make_parser(const Parse& parse) {
+  switch (parse.format.kind) {
+    case InputFormat::Kind::kJson:
+      return make_json_parser(parse);
+    case InputFormat::Kind::kLogfmt:
+      return make_logfmt_parser(parse);
+    case InputFormat::Kind::kCsv:
+      return make_csv_parser(parse);
+    case InputFormat::Kind::kCombined:
+      return make_combined_parser(parse);
+    case InputFormat::Kind::kSyslog:
+      return make_syslog_parser(parse);
+    case InputFormat::Kind::kRegex:
+      return make_regex_parser(parse);
+    case InputFormat::Kind::kTyped:
+      break;
+  }
+  RS_CHECK(parse.format.kind == InputFormat::Kind::kTyped, "each format has a parser");
+  return make_typed_parser(parse);
+}
+
+std::unique_ptr<FormatStep> make_writer(const Write& write) {
+  if (write.kind == Write::Kind::kCsv) return make_csv_writer(write);
+  if (write.kind == Write::Kind::kJson) return make_json_writer(write);
+  RS_CHECK(write.kind == Write::Kind::kTyped, "each format has a writer");
+  return make_typed_writer(write);
+}
+}  // namespace rs::rows

@@ -1,0 +1,132 @@
+// Reads JSON records, and the members and elements of JSON values.
+#include <limits>
+
+#include "base/error.h"
+#include "format/json/scanner.h"
+#include "format/json/text.h"
+#include "format/table/row_errors.h"
+#include "format/text/field.h"
+#include "rows/formats/parse_step.h"
+
+namespace rs::rows {
+namespace {
+// Reads one to eight digits. Eight bytes must be readable.
+inline int64_t up_to_eight_digits(const char* digits, size_t count) {
+  uint64_t word = 0;
+  std::memcpy(&word, digits, sizeof word);
+  word = (word << 8 * (8 - count)) & 0x0f0f0f0f0f0f0f0f;
+  word = (word * 10 + (word >> 8)) & 0x00ff00ff00ff00ff;
+  word = (word * 100 + (word >> 16)) & 0x0000ffff0000ffff;
+  return static_cast<int64_t>((word * 10000 + (word >> 32)) & 0xffffffff);
+}
+
+Value uncommon_json_value(JsonSpan::Kind kind, std::string_view text, Arena* arena) {
+  switch (kind) {
+    case JsonSpan::Kind::kFalse:
+    case JsonSpan::Kind::kTrue:
+      return Value::of_boolean(kind == JsonSpan::Kind::kTrue).spelled(text);
+    case JsonSpan::Kind::kInteger:
+    case JsonSpan::Kind::kNumber: {
+      const std::optional<Value> number = as_number(Value::of_text(text));
+      return number ? *number : Value::of_cell(text);
+    }
+    case JsonSpan::Kind::kNotFinite: {
+      constexpr double kInfinity = std::numeric_limits<double>::infinity();
+      const double real = text[0] == 'N' ? std::numeric_limits<double>::quiet_NaN() : kInfinity;
+      return Value::of_float(text[0] == '-' ? -real : real).spelled(text);
+    }
+    case JsonSpan::Kind::kEscapedString:
+      return Value::of_text(arena->commit(unescape_json(text.substr(1, text.size() - 2), arena->reserve(text.size()))));
+    case JsonSpan::Kind::kObject:
+    case JsonSpan::Kind::kArray:
+      return Value::of_json(text);
+    default:
+      RS_CHECK(kind == JsonSpan::Kind::kAbsent || kind == JsonSpan::Kind::kNull, "the caller reads plain strings");
+      return {};
+  }
+}
+
+// `json` is the text that the scanner has just accepted.
+[[gnu::always_inline]] inline void read_json_value(const JsonScanner& scanner, const JsonSpan& span,
+                                                   std::string_view json, Arena* arena, Value* value) {
+  const std::string_view text = span.in(json);
+  if (span.kind == JsonSpan::Kind::kString) {
+    *value = Value::of_text({text.data() + 1, text.size() - 2});
+  } else if (span.kind == JsonSpan::Kind::kInteger && text.size() <= 16) {
+    const bool negative = text[0] == '-';
+    const char* const digits = scanner.padded() + span.begin + negative;
+    const size_t count = text.size() - negative;
+    const int64_t size =
+        count <= 8 ? up_to_eight_digits(digits, count)
+                   : up_to_eight_digits(digits, count - 8) * 100'000'000 + up_to_eight_digits(digits + count - 8, 8);
+    *value = Value::of_integer(negative ? -size : size).spelled(text);
+  } else {
+    *value = uncommon_json_value(span.kind, text, arena);
+  }
+}
+
+std::vector<JsonPath> paths_of_columns(const Parse& parse) {
+  std::vector<JsonPath> paths;
+  for (const ParsedColumn& column : parse.columns) paths.push_back(column.path);
+  return paths;
+}
+
+class JsonFormat {
+ public:
+  explicit JsonFormat(const Parse& parse) : columns_(parse.columns.size()), scanner_(paths_of_columns(parse)) {}
+
+  bool read(std::string_view text, ParsedRow row, Arena* arena) {
+    if (!scanner_.scan(text) || scanner_.whole().kind != JsonSpan::Kind::kObject) return false;
+    for (size_t i = 0; i < columns_; ++i) read_json_value(scanner_, scanner_.found(i), text, arena, &row[i]);
+    return true;
+  }
+
+  Status refusal(std::string_view text) const {
+    constexpr std::string_view kSpace = " \t\r\n\v";
+    const size_t first = text.find_first_not_of(kSpace);
+    if (first == text.npos || text[first] != '{' || text[text.find_last_not_of(kSpace)] != '}')
+      return incomplete_object(text);
+    return make_error(ErrorId::kBrokenJson, "could not read a value from a line of JSON: " + scanner_.fault(),
+                      {{"tuple", shown_line(text)}, {"next", "set such lines aside with --on-error quarantine"}});
+  }
+
+ private:
+  const size_t columns_;
+  JsonScanner scanner_;
+};
+
+bool may_hold_json(const Value& value) {
+  return value.type == Type::kJson || value.type == Type::kText || value.type == Type::kCell;
+}
+}  // namespace
+
+std::unique_ptr<FormatStep> make_json_parser(const Parse& parse) {
+  return std::make_unique<ParseStep<JsonFormat>>(parse);
+}
+
+struct JsonReader::State {
+  JsonScanner scanner;
+  std::vector<JsonSpan> children = {};
+};
+
+JsonReader::JsonReader(const JsonPath& path) : state_(new State{JsonScanner(std::vector<JsonPath>{path})}) {}
+JsonReader::~JsonReader() = default;
+
+bool JsonReader::member(const Value& json, Arena* arena, Value* member) {
+  JsonScanner& scanner = state_->scanner;
+  const std::string_view text = json.text();
+  if (!may_hold_json(json) || !scanner.scan(text)) return false;
+  if (scanner.whole().kind != JsonSpan::Kind::kObject && scanner.whole().kind != JsonSpan::Kind::kArray) return false;
+  read_json_value(scanner, scanner.found(0), text, arena, member);
+  return true;
+}
+
+bool JsonReader::elements(const Value& array, Arena* arena, std::vector<Value>* elements) {
+  JsonScanner& scanner = state_->scanner;
+  const std::string_view text = array.text();
+  if (!may_hold_json(array) || !scanner.scan_children(text, &state_->children)) return false;
+  if (scanner.whole().kind != JsonSpan::Kind::kArray) return false;
+  for (const JsonSpan& span : state_->children) read_json_value(scanner, span, text, arena, &elements->emplace_back());
+  return true;
+}
+}  // namespace rs::rows
