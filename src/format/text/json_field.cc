@@ -10,6 +10,8 @@
 
 namespace rs {
 namespace {
+constexpr std::string_view kContainerFault = "the path refers to an object or an array";
+
 using JsonText = boost::json::string_view;
 using JsonError = boost::json::error_code;
 
@@ -208,6 +210,8 @@ JsonField::JsonField(const JsonPath& path, Use use)
 }
 JsonField::~JsonField() = default;
 
+bool JsonField::found_container() const { return fault_ == kContainerFault; }
+
 std::optional<std::string_view> JsonField::read(std::string_view line) {
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
   if (is_blank_line(line)) return std::string_view();  // an empty line has no fields
@@ -222,7 +226,7 @@ std::optional<std::string_view> JsonField::read(std::string_view line) {
   }
   if (!fault_.empty()) return std::nullopt;
   if (parser_->handler().is_container)
-    fault_ = "the path refers to an object or an array";
+    fault_ = kContainerFault;
   else if (parser_->handler().is_records && use_ != Use::kFormerField)
     fault_ = "it is an array of records; use the source json:FILE";
   if (!fault_.empty()) return std::nullopt;

@@ -37,6 +37,8 @@ class JsonField {
   // line end stays JSON, in its quotes, for it is to be a part of a line. Good until the next call. nullopt: fault().
   std::optional<std::string_view> read(std::string_view line);
   const std::string& fault() const { return fault_; }
+  bool found_container()
+      const;  // After read() has failed: the line is valid, and the path leads to an object or array.
 
  private:
   class Parser;
