@@ -20,6 +20,9 @@ PathStates::PathStates(std::vector<JsonPath> paths) : paths_(std::move(paths)) {
   elsewhere_ = state_of_next();
   for (uint32_t path = 0; path < paths_.size(); ++path) next_.push_back({path, 0, false, paths_[path].empty()});
   root_ = state_of_next();
+  if (root_->has_results) return;
+  root_->is_simple = true;  // Nothing has been found before the root, so there is nothing to discard.
+  root_->result = elsewhere_->result;
 }
 
 PathState* PathStates::state_of_next() {

@@ -22,7 +22,7 @@ struct PathPosition {
 struct PathState {
   std::vector<PathPosition> positions;
   // The usual cases need no look at `positions`: `result` is the one path that ends here, or the number of paths if
-  // none comes here.
+  // there is nothing to record.
   bool is_simple = false;
   uint32_t result = 0;
   bool has_results = false;                              // Some path ends here.

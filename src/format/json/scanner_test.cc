@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "format/json/text.h"
 #include "format/text/json_field.h"
+#include "format/text/regex.h"
 
 namespace rs {
 namespace {
@@ -89,6 +90,7 @@ TEST(JsonScanner, AcceptsWhatSimdjsonAccepts) {
   constexpr std::string_view kBytes("{}[],:\"\\ \t0-.etn\0\x1f", 18);
   JsonScanner scanner({path_of(".a.b"), path_of(".b[1]")});
   std::vector<JsonSpan> children;
+  const Regex huge_exponent("[0-9]e[0-9]{3}", Regex::Prefer::kFirst);
   std::mt19937_64 dice(2);
   for (int round = 0; round < 30'000; ++round) {
     std::string json = "[" + random_value(dice, 3) + "]";
@@ -98,7 +100,7 @@ TEST(JsonScanner, AcceptsWhatSimdjsonAccepts) {
     const bool accepted = scanner.scan(json);
     ASSERT_EQ(scanner.scan_children(json, &children), accepted) << json;
     // simdjson also refuses numbers that are too large for it.
-    if (json.find("345678901") != json.npos || json.find("E+") != json.npos) continue;
+    if (huge_exponent.matches(json)) continue;
     ASSERT_EQ(accepted, simdjson_accepts(json)) << json;
   }
 }
