@@ -129,7 +129,7 @@ uint64_t RangeCache::held_bytes() const {
 }
 
 StatusOr<RangeCache::Lines> RangeCache::lines_from(uint64_t offset, uint64_t end, size_t max_line_bytes,
-                                                   std::string* buffer) {
+                                                   std::string* buffer, const Multiline* records, bool quiet) {
   RS_CHECK(offset < end, "there is something to read");
   for (uint64_t length = kReadBytes;; length *= 2) {
     const uint64_t upto = std::min(end, offset + length);
@@ -142,7 +142,10 @@ StatusOr<RangeCache::Lines> RangeCache::lines_from(uint64_t offset, uint64_t end
     if (find_newline(offset, upto) - offset > max_line_bytes)
       return line_too_long(absl::StrCat(target_.name, ", byte ", offset), max_line_bytes);
     copy(offset, upto, buffer);
-    const size_t whole = buffer->rfind('\n') + 1;  // Zero if there is no newline.
+    const size_t whole =
+        records != nullptr ? records->complete_bytes(*buffer, quiet && upto == end) : buffer->rfind('\n') + 1;
+    if (whole == 0 && buffer->size() > max_line_bytes + Multiline::kHeadBytes)
+      return record_too_long(absl::StrCat(target_.name, ", byte ", offset), max_line_bytes);
     if (whole > 0 || upto == end) return Lines{true, std::string_view(*buffer).substr(0, whole)};
   }
 }

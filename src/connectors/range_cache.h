@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "connectors/multiline.h"
 #include "connectors/storage_client.h"
 
 namespace rs {
@@ -42,7 +43,10 @@ class RangeCache {
     bool fetched = false;        // If false, the task is woken when the bytes have arrived.
     std::string_view text = {};  // In `buffer`. Empty if no line ends before `end`.
   };
-  StatusOr<Lines> lines_from(uint64_t offset, uint64_t end, size_t max_line_bytes, std::string* buffer);
+  // With `records`, the lines are those of complete records, not yet joined. `quiet` says that nothing has followed
+  // `end` for a while.
+  StatusOr<Lines> lines_from(uint64_t offset, uint64_t end, size_t max_line_bytes, std::string* buffer,
+                             const Multiline* records = nullptr, bool quiet = false);
 
  private:
   struct Piece {

@@ -8,6 +8,7 @@
 
 #include "control/submitted_job.h"
 #include "io/clock.h"
+#include "plan/lookup_tables.h"
 
 namespace rs {
 // The limits of one job, after all resumes and updates.
@@ -23,6 +24,7 @@ struct Shipment {
   std::vector<ShippedFile> files;
   std::string requirements;  // Empty: the job keeps its own.
   Variables variables;
+  PinnedTables tables = {};  // Of lookups. They become part of the plan, so they are not among `files`.
 };
 
 // Removes ".", doubled slashes and each ".." that follows a name, without looking at a disk. The result is absolute,

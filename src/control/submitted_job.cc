@@ -20,6 +20,7 @@ constexpr char kWithPolicy = 3;                // ends with that, the quarantine
 
 constexpr char kWithConnectors = 4;  // ends with those, and what its source and sinks have resolved
 constexpr char kWithUpdates = 5;     // Adds the programs' environment, operators, and the origins of groups.
+constexpr char kWithRows = 6;        // Adds multiline and sort, and stores the operators of a group of tasks once.
 
 bool has_hydfs_files_only(const Graph& graph) {
   const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
@@ -28,12 +29,47 @@ bool has_hydfs_files_only(const Graph& graph) {
 
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
+  if (needs_release_2(job)) return kWithRows;
   if (needs_format_5(job)) return kWithUpdates;
   if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
   if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
       job.graph.program_limits != ProgramLimits())
     return kWithPolicy;
   return job.former.empty() ? kFormat : kLaterLayout;
+}
+
+bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
+  return a.chain == b.chain && a.fold == b.fold &&
+         std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
+}
+
+// An operator may hold a large table. Removes the operators of each task that shares them with the task before it, and
+// returns those tasks.
+std::vector<uint32_t> remove_shared_operators(std::vector<TaskSpec>* tasks) {
+  std::vector<uint32_t> sharing;
+  for (auto id = static_cast<uint32_t>(tasks->size()); id-- > 1;) {
+    TaskSpec& task = (*tasks)[id];
+    if (!has_same_operators(task, (*tasks)[id - 1])) continue;
+    sharing.push_back(id);
+    task.chain.clear();
+    task.fold = nullptr;
+    for (OutputSpec& output : task.outputs) output.combine = nullptr;
+  }
+  std::ranges::reverse(sharing);
+  return sharing;
+}
+
+bool restore_shared_operators(const std::vector<uint32_t>& sharing, std::vector<TaskSpec>* tasks) {
+  for (const uint32_t id : sharing) {
+    if (id == 0 || id >= tasks->size()) return false;
+    TaskSpec& task = (*tasks)[id];
+    const TaskSpec& before = (*tasks)[id - 1];
+    if (task.outputs.size() != before.outputs.size()) return false;
+    task.chain = before.chain;
+    task.fold = before.fold;
+    for (size_t i = 0; i < task.outputs.size(); ++i) task.outputs[i].combine = before.outputs[i].combine;
+  }
+  return true;
 }
 
 Status of_newer_version() {
@@ -92,6 +128,10 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
   f(job.environment, job.origins, job.graph.policy.tick_ns, source.skip_missing);
   for (TaskSpec& task : job.graph.tasks)
     if (task.program) f(task.program->framed);
+  if (format < kWithRows) return;
+  f(source.multiline, job.header);
+  for (TaskSpec& task : job.graph.tasks)
+    if (task.program) f(task.program->whole_input);
 }
 
 bool needs_format_5(const SubmittedJob& job) {
@@ -107,9 +147,9 @@ bool needs_release_2(const SubmittedJob& job) {
     return verb != nullptr && !verb->form().tag;
   };
   const auto has_new = [&](const TaskSpec& task) {
-    return is_new(task.fold) || std::ranges::any_of(task.chain, is_new);
+    return is_new(task.fold) || (task.program && task.program->whole_input) || std::ranges::any_of(task.chain, is_new);
   };
-  return format_for(job) > kWithUpdates || std::ranges::any_of(job.graph.tasks, has_new);
+  return !job.graph.source.multiline.empty() || std::ranges::any_of(job.graph.tasks, has_new);
 }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
@@ -147,19 +187,26 @@ std::string encode_job(const SubmittedJob& job) {
   std::string bytes(1, format_for(job));
   StructWriter writer(&bytes);
   SubmittedJob fields = job;
-  fields_in_format(format_for(job), fields, writer);
+  const char format = bytes.front();
+  std::vector<uint32_t> sharing;
+  if (format >= kWithRows) sharing = remove_shared_operators(&fields.graph.tasks);
+  fields_in_format(format, fields, writer);
+  if (format >= kWithRows) writer(sharing);
   return bytes;
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithUpdates) return of_newer_version();
+  if (!bytes.empty() && bytes.front() > kWithRows) return of_newer_version();
   SubmittedJob job;
   ByteReader in(bytes);
   const char format = in.fixed<char>();
   StructReader reader(&in);
   fields_in_format(format, job, reader);
+  std::vector<uint32_t> sharing;
+  if (format >= kWithRows) reader(sharing);
   if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
-  if (!reader.ok() || !in.done() || format != format_for(job) || !is_whole(job))
+  if (!reader.ok() || !in.done() || !restore_shared_operators(sharing, &job.graph.tasks) || format != format_for(job) ||
+      !is_whole(job))
     return make_error(ErrorId::kStateDamaged, "could not decode the job specification");
   if (!has_cluster_connectors(job.graph)) return of_newer_version();
   for (size_t i = 0; i < job.inputs.size(); ++i) job.graph.files[i].id = job.inputs[i];

@@ -64,6 +64,7 @@ struct SubmittedJob {
   // For each of its groups, the index in `former` of the group that it continues, or kNewGroup. Empty: each group
   // continues the one with the same index, as after a rescale.
   std::vector<uint32_t> origins = {};
+  std::string header = {};  // Of a csv: sink. The submitter has written it, and only format 6 keeps it.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";

@@ -55,6 +55,21 @@ TEST(SubmittedJob, OnlyAQuarantineOrLimitsNeedTheThirdFormat) {
   EXPECT_EQ(read.quarantine.value().file, job.quarantine->file);
 }
 
+TEST(SubmittedJob, TheSixthFormatKeepsRecordsAndSortAndSharesOperators) {
+  const JobSpec spec = parse_job("hydfs:a multiline=indent | grep x | sort > hydfs:out").value();
+  ClusterPlan plan = plan_cluster_job(spec, {{.path = "a"}}, {.tasks = 3, .output = "out"}).value();
+  SubmittedJob job = submitted_job();
+  job.graph = std::move(plan.graph);
+  job.processes = std::move(plan.processes);
+  const std::string bytes = encode_job(job);
+  EXPECT_EQ(bytes[0], 6);
+  const SubmittedJob read = decode_job(bytes).value();
+  EXPECT_EQ(encode_job(read), bytes);
+  EXPECT_EQ(read.graph.source.multiline, "indent");
+  EXPECT_EQ(read.graph.tasks[2].chain.at(0), read.graph.tasks[0].chain.at(0));
+  EXPECT_TRUE(read.graph.tasks[3].program.value_or(ProgramSpec()).whole_input);
+}
+
 TEST(SubmittedJob, OtherConnectorsNeedTheFourthFormat) {
   auto plan = plan_cluster_job(parse_job("stream:a | count > stream:b").value(), {}, {.output = "b"}).value();
   SubmittedJob job{.id = "j1", .key = "secret", .graph = std::move(plan.graph), .processes = std::move(plan.processes)};

@@ -10,6 +10,7 @@
 #include "format/packed_file.h"
 #include "io/path.h"
 #include "io/real/real.h"
+#include "plan/lookup_tables.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/recognize_operators.h"
@@ -27,6 +28,8 @@ Status RunSite::look() {
   RS_RETURN_IF_ERROR(check_streams());
   RS_RETURN_IF_ERROR(check_temp_folder());
   RS_RETURN_IF_ERROR(take_in_patterns(&directory_, &job));
+  unread_table = read_lookup_tables(&directory_, &job);
+  if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
   RS_RETURN_IF_ERROR(look_at_inputs());
   if (job.source.is_stdin() && stdin_path_) RS_RETURN_IF_ERROR(look_at_stdin());

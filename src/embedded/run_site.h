@@ -24,6 +24,7 @@ class RunSite {
   // Filled by look(); who removes an output notes it here.
   JobSpec job;  // the output's path is absolute, and what stands in pattern files is a part of it
   std::vector<InputFile> files;
+  Status unread_table;  // Why the table of a lookup could not be read. A state may have a copy.
   Status missing;       // why the inputs could not be listed
   bool packed = false;  // some are compressed
   bool output_exists = false, sink_is_stream = false;

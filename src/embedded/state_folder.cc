@@ -7,6 +7,7 @@
 #include "io/durable_file.h"
 #include "io/lock_file.h"
 #include "io/real/signals.h"
+#include "operators/lookup/lookup.h"
 
 namespace rs {
 namespace {
@@ -21,6 +22,8 @@ bool is_left_over(const std::string& name) {
   const bool unborn = stem.ends_with(".new");
   if (unborn) stem.remove_suffix(4);
   if (stem == kFinished || stem == kOutput || stem == kQuarantine || (unborn && stem == kJob)) return true;
+  constexpr std::string_view kTable = "/table";  // See pinned_tables.h.
+  if (stem.starts_with(kTable) && is_table_pin(stem.substr(kTable.size()))) return true;
   constexpr std::string_view kJournal = "/journal-";
   return stem.starts_with(kJournal) && stem.size() == kJournal.size() + 16 &&
          stem.find_first_not_of("0123456789abcdef", kJournal.size()) == std::string_view::npos;
@@ -121,7 +124,7 @@ bool is_unused_state(const std::string& folder, io::Directory* directory) {
   return std::all_of(names->begin(), names->end(), [&](const std::string& name) {
     const std::string file = "/" + name;
     return file == kLock || file == kDiscarded || file == absl::StrCat(kJob, ".new") ||
-           (was_discarded && is_left_over(file));
+           ((was_discarded || file.starts_with("/table")) && is_left_over(file));
   });
 }
 

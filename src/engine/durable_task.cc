@@ -8,6 +8,7 @@
 #include "engine/framed/operator_work.h"
 #include "engine/place.h"
 #include "engine/program_work.h"
+#include "engine/whole_input_work.h"
 
 namespace rs {
 namespace {
@@ -36,6 +37,7 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
   if (spec().fold) return spec().fold->make_stateful(spec().emit_changes, &chain_);
+  if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
   const ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);
   if (!is_operator()) return make_program_work(spec(), &chain_, world_.children, world_.clock, policy);
   return make_operator_work(spec(), has_keyed_operator(graph_, id_), &chain_, world_.children, world_.clock, policy);

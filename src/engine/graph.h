@@ -44,6 +44,8 @@ struct ProgramSpec {
   std::string meant;    // what was perhaps meant, if there is no such program
   bool spills = false;  // what it writes to disks is what its memory does not hold
   bool framed = false;  // An operator: one long-lived process that speaks the framed protocol and may have state.
+  // Its task keeps all input as its state, and runs the program once at the end (engine/whole_input_work.h).
+  bool whole_input = false;
 };
 
 enum class SinkMode {
@@ -108,7 +110,9 @@ struct SourceBinding {
   std::string config = {};              // Only the connector reads it.
   bool packed = false;                  // Some of the files are compressed, so the pacer reads all of them in order.
   bool endless = false;
-  bool skip_missing = false;  // Input that retention has removed is skipped and reported instead of failing the job.
+  bool skip_missing = false;   // Input that retention has removed is skipped and reported instead of failing the job.
+  std::string multiline = {};  // The rule that joins lines into records (connectors/multiline.h), or empty.
+  bool resent = false;         // A pipe must give the same records at each start, so a pause never ends one.
 };
 
 struct Graph {

@@ -12,7 +12,9 @@ constexpr uint64_t kMostStretchedSplits = 16384;  // A rate makes up to 2,000 a 
 
 // Each task that takes its turn with whole epochs needs one to work on, and one that waits.
 uint32_t epochs_ahead(const Graph& graph, TaskId task) {
-  const auto runs_batches = [](const TaskSpec& later) { return later.program && !later.program->framed; };
+  const auto runs_batches = [](const TaskSpec& later) {
+    return later.program && !later.program->framed && !later.program->whole_input;
+  };
   if (std::none_of(graph.tasks.begin() + task.value + 1, graph.tasks.end(), runs_batches)) return 0;
   size_t turns = 1;
   for (const TaskSpec& sender : graph.tasks)

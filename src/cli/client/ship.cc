@@ -15,7 +15,9 @@
 #include "cli/client/upload.h"
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
+#include "operators/lookup/lookup.h"
 #include "plan/job_text.h"
+#include "plan/lookup_tables.h"
 
 namespace rs {
 namespace {
@@ -54,6 +56,8 @@ class Shipping {
     JobSpec there = job;
     for (StageSpec& stage : there.stages) RS_RETURN_IF_ERROR(bundle_.add_stage(&stage));
     RS_RETURN_IF_ERROR(send_bundle());
+    for (StageSpec& stage : there.stages)
+      if (stage.table) RS_RETURN_IF_ERROR(send_lookup_table(&stage));
     const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
     shipped_.text = same && !job.source.table ? line : one_line(there);
     if (!options_.inputs || (job.source.on_cluster() && !job.source.table)) return Ok();
@@ -193,6 +197,19 @@ class Shipping {
     const Status sent = send(content_name(hash), &input);
     if (!sent.ok() && error_id(sent) != ErrorId::kFileExists) return sent;
     return hash;
+  }
+
+  // The node reads the table while it plans the job, and finds it by the pin at the end of the stage.
+  Status send_lookup_table(StageSpec* stage) {
+    std::string encoded = encode_lookup_table(*stage->table);
+    const uint64_t hash = hash64(encoded);
+    stage->argv.push_back(stage->reads);
+    const std::string path = std::string(kShippedTablePath) + stage->reads;
+    if (std::ranges::count(shipped_.files, path, &UploadedFile::path) > 0) return Ok();
+    shipped_.files.push_back({path, content_name(hash), hash, false});
+    LocalInput input = LocalInput::of(std::move(encoded));
+    const Status sent = send(content_name(hash), &input);
+    return error_id(sent) == ErrorId::kFileExists ? Ok() : sent;
   }
 
   // The time of a small upload is that of its commit, so several go at once, each with its own copy of the client.

@@ -15,6 +15,7 @@ const SourceConnector kFileSource = {
     .argument = "PATH",
     .summary = "a file, or all files that match a pattern (* ? [a-z] **), read one after another",
     .patterns = true,
+    .settings = kMultilineSettings,
     .list = list_files,
     .open = open_files,
 };
@@ -24,6 +25,7 @@ const SourceConnector kDirSource = {
     .argument = "PATH",
     .summary = "the files in a directory, sorted by name, except dot files and subdirectories",
     .names = SourceConnector::Names::kOne,
+    .settings = kMultilineSettings,
     .list = list_folder,
     .open = open_files,
 };

@@ -14,7 +14,7 @@ constexpr std::string_view kPositionMark = "FSP1";
 
 SplitReader reader_of(const Graph& graph, io::Directory* directory) {
   const auto kind = graph.source.packed ? SplitReader::Kind::kPacked : SplitReader::Kind::kWhole;
-  return {&graph.files, directory, kind, graph.read_line_bytes};
+  return {&graph.files, directory, kind, graph.read_line_bytes, graph.source.multiline};
 }
 }  // namespace
 

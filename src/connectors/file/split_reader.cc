@@ -20,8 +20,12 @@ Status changed(const InputFile& input, const char* how) {
 }  // namespace
 
 SplitReader::SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind,
-                         size_t max_line_bytes)
-    : files_(files), directory_(directory), kind_(kind), max_line_bytes_(max_line_bytes) {}
+                         size_t max_line_bytes, std::string_view multiline)
+    : files_(files),
+      directory_(directory),
+      kind_(kind),
+      max_line_bytes_(max_line_bytes),
+      multiline_(Multiline::of(multiline)) {}
 
 Status SplitReader::open(uint32_t file) {
   if (open_ && open_index_ == file) return Ok();
@@ -37,6 +41,9 @@ Status SplitReader::open(uint32_t file) {
   }
   open_ = unpacked(*std::move(opened), packing_, (*files_)[file].path);
   if (!counts_lines_) open_ = record_view(std::move(open_), (*files_)[file].records);
+  if (!counts_lines_ && multiline_)
+    open_ = joined_file(std::move(open_), multiline_.get(),
+                        packing_ == Packing::kNone ? (*files_)[file].at_start.size : kUnknown);
   open_index_ = file;
   return unchanged(file);
 }
@@ -169,6 +176,6 @@ std::string SplitReader::place(uint32_t file, uint64_t offset) {
 }
 
 Status SplitReader::too_long(uint32_t file, uint64_t offset) {
-  return line_too_long(place(file, offset), max_line_bytes_);
+  return (multiline_ ? record_too_long : line_too_long)(place(file, offset), max_line_bytes_);
 }
 }  // namespace rs

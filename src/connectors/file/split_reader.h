@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "connectors/multiline.h"
 #include "engine/chunk.h"
 #include "engine/source.h"
 #include "format/packed_file.h"
@@ -20,7 +21,7 @@ class SplitReader {
     kPacked,  // so do these, and some are compressed: all that follows speaks of their text
   };
   SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind = Kind::kWhole,
-              size_t max_line_bytes = kDefaultLineLimitBytes);
+              size_t max_line_bytes = kDefaultLineLimitBytes, std::string_view multiline = {});
   // Calls `lines` with blocks of complete lines, valid during the call.
   Status read(const Split& split, const std::function<Status(std::string_view lines)>& lines);
   uint64_t block_offset() const { return block_offset_; }  // of what `lines` is called with
@@ -46,6 +47,7 @@ class SplitReader {
   io::Directory* directory_;
   const Kind kind_;
   const size_t max_line_bytes_;
+  std::unique_ptr<const Multiline> multiline_;  // If it is set, each record is read as one line.
   uint64_t block_offset_ = 0;
   std::unique_ptr<io::File> open_;
   uint32_t open_index_ = 0;

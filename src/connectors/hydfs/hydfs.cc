@@ -88,6 +88,7 @@ const SourceConnector kHydfsSource = {
     .argument = "NAME",
     .summary = "a HyDFS file or, with a trailing slash, all files under that prefix",
     .location = Location::kCluster,
+    .settings = kMultilineSettings,
     .resolve = resolve_files,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
       return std::make_unique<HydfsSource>(context.graph,

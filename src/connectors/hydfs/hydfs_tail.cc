@@ -39,7 +39,10 @@ std::optional<HydfsTailPosition> decode_hydfs_tail_position(std::string_view byt
 }
 
 HydfsTail::HydfsTail(const SourceContext& context, StorageClient* client)
-    : context_(context), client_(*client), files_at_next_search_(kFewFiles) {
+    : context_(context),
+      client_(*client),
+      multiline_(Multiline::of(context.graph.source.multiline)),
+      files_at_next_search_(kFewFiles) {
   watch_.names = context.graph.source.names;
   watch_.watcher = derived_uuid(absl::StrCat(context.graph.source.config, context.incarnation.value));
 }
@@ -97,6 +100,8 @@ void HydfsTail::take_changes(const storage::FileChanges& changes) {
     File& file = known != numbers_.end() ? files_.at(known->second) : file_of({next_number_, change.id, change.name});
     if (file.removed || change.size <= file.size) continue;
     lag_ += change.size - std::exchange(file.size, change.size);
+    file.quiet = false;
+    holding_.erase(file.mark.number);
     if (!std::exchange(file.queued, true)) turns_.push_back(file.mark.number);
   }
   context_.counters->lag_bytes.set(lag_);
@@ -123,6 +128,7 @@ void HydfsTail::forget_removed() {
       lag_ -= file.size - file.acknowledged;
       numbers_.erase(file.mark.id);
       changed_.erase(number);
+      holding_.erase(number);
       files_.erase(number);
     }
     files_at_next_search_ = std::max(kFewFiles, 2 * files_.size());
@@ -134,7 +140,20 @@ void HydfsTail::forget_removed() {
   listing_ = client_.send(storage::ListFiles{watch_.names.front()}, context_.woken);
 }
 
+void HydfsTail::release_quiet() {
+  const int64_t now_ns = context_.clock->now_ns();
+  std::erase_if(holding_, [&](const auto& held) {
+    if (now_ns < held.second) return false;
+    File& file = files_.at(held.first);
+    file.quiet = true;
+    file.unfinished = 0;
+    if (!std::exchange(file.queued, true)) turns_.push_back(held.first);
+    return true;
+  });
+}
+
 StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
+  release_quiet();
   while (!turns_.empty()) {
     File& file = files_.at(turns_.front());
     if (!file.has_lines() || turn_bytes_ >= kTurnBytes) {
@@ -142,7 +161,8 @@ StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
       continue;
     }
     const uint64_t begin = file.mark.offset;
-    const auto lines = file.cache.lines_from(begin, file.size, context_.graph.read_line_bytes, &buffer_);
+    const auto lines =
+        file.cache.lines_from(begin, file.size, context_.graph.read_line_bytes, &buffer_, multiline_.get(), file.quiet);
     if (error_id(lines.status()) == ErrorId::kFileMissing) {
       lose(&file);
       continue;
@@ -152,8 +172,10 @@ StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
     if (begin == 0) RS_RETURN_IF_ERROR(check_plain_text(file.mark.name, buffer_));
     if (lines->text.empty()) {
       file.unfinished = file.size;
+      if (multiline_ && !file.quiet) holding_[file.mark.number] = context_.clock->now_ns() + Multiline::kQuietNs;
       continue;
     }
+    if (multiline_) multiline_->join({buffer_.data(), lines->text.size()}, true);
     const std::string_view text = first_lines(lines->text, demand.lines);
     file.mark.offset += text.size();
     turn_bytes_ += text.size();
@@ -161,7 +183,7 @@ StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
     unacknowledged_.push_back({0, file.mark.number, begin, file.mark.offset});
     return Offer{Offer::Kind::kSplit, file.mark.number, begin, file.mark.offset, text};
   }
-  return Offer{.kind = Offer::Kind::kWait};
+  return Offer{.kind = holding_.empty() ? Offer::Kind::kWait : Offer::Kind::kRetry};
 }
 
 void HydfsTail::end_turn() {
@@ -226,6 +248,7 @@ Status HydfsTail::read(const Split& split, Purpose, const Lines& lines) {
   const RangeCache& cache = files_.at(split.file).cache;
   RS_RETURN_IF_ERROR(cache.status());
   cache.copy(split.begin, split.end, &buffer_);
+  if (multiline_) multiline_->join(buffer_, true);
   return lines(split.begin, buffer_);
 }
 
@@ -259,6 +282,7 @@ const SourceConnector kHydfsTailSource = {
     .location = Location::kCluster,
     .parallel = false,
     .repeatable = false,
+    .settings = kMultilineSettings,
     .is_endless = [](const SourceAddress&) { return true; },
     .reads = follows_output,
     .resolve = resolve_followed,

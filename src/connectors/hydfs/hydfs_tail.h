@@ -56,6 +56,7 @@ class HydfsTail final : public Source {
     uint64_t acknowledged = 0;  // Of its bytes.
     bool queued = false;        // It is in turns_.
     bool removed = false;       // It is kept until its splits are acknowledged.
+    bool quiet = false;         // It has not grown for so long that its last record is complete.
     bool has_lines() const { return !removed && size > std::max(mark.offset, unfinished); }
   };
   File& file_of(const FollowedOffset& mark);
@@ -63,9 +64,12 @@ class HydfsTail final : public Source {
   void forget_removed();
   void lose(File* file);
   void end_turn();
+  void release_quiet();
 
   const SourceContext context_;
   StorageClient& client_;
+  const std::unique_ptr<const Multiline> multiline_;
+  std::map<uint32_t, int64_t> holding_;  // The files whose last record may go on, with the time at which it ends.
   std::map<uint32_t, File> files_;
   std::map<Uuid, uint32_t> numbers_;
   uint32_t next_number_ = 0;

@@ -48,7 +48,7 @@ class RemoteFiles::InputView final : public io::File {
 };
 
 RemoteFiles::RemoteFiles(const Graph& graph, StorageClient* client, const std::function<void()>& woken)
-    : graph_(graph) {
+    : graph_(graph), multiline_(Multiline::of(graph.source.multiline)) {
   for (const InputFile& file : graph.files) {
     const storage::Target target{storage::Target::Kind::kFile, file.path, file.id};
     inputs_.try_emplace(file.path, Input{RangeCache(client, target, woken), file.at_start.size});
@@ -70,20 +70,35 @@ bool RemoteFiles::ready(uint32_t file, uint64_t begin, uint64_t end) {
   }
 }
 
+// The first line feed in [from, upto) that is known to end a line or record, or `upto` if there is none.
+uint64_t RemoteFiles::find_end(const Input& input, uint64_t from, uint64_t upto, uint64_t fetched) const {
+  RS_CHECK(upto <= fetched, "only fetched bytes are searched");
+  std::string head;
+  for (;; ++from) {
+    from = input.cache.find_newline(from, upto);
+    if (from == upto || !multiline_) return from;
+    const uint64_t head_end = std::min(input.size, from + 1 + Multiline::kHeadBytes);
+    if (head_end > fetched) return upto;
+    input.cache.copy(from + 1, head_end, &head);
+    if (head.empty() || multiline_->starts_record(head)) return from;
+  }
+}
+
 // SplitReader continues in blocks of kReadBytes until the last line is whole, and doubles them for a longer line.
 void RemoteFiles::extend(const Input& input, uint64_t end, Extent* extent) const {
   RS_CHECK(extent->from < extent->upto && extent->upto <= input.size, "a range within its file");
   const bool too_long = extent->upto - end > 2 * (graph_.read_line_bytes + kReadBytes);  // The reader stops there.
   extent->whole = extent->upto == input.size || too_long;
   if (extent->whole) return;
-  const uint64_t line = input.cache.find_newline(end - 1, extent->upto);
+  const uint64_t line = find_end(input, end - 1, extent->upto, extent->upto);
   if (line == extent->upto) {
     extent->upto = std::min(input.size, extent->upto + std::max(extent->upto - end, kLineRoomBytes));
     return;
   }
   const uint64_t block = line - std::min<uint64_t>(line - extent->from, kReadBytes);
-  const bool is_short = block == extent->from || input.cache.find_newline(block, line) < line;
-  const uint64_t needed = std::min(input.size, line + 1 + (is_short ? kReadBytes : line - extent->from));
+  const bool is_short = block == extent->from || find_end(input, block, line, extent->upto) < line;
+  const uint64_t head = multiline_ ? 2 * Multiline::kHeadBytes : 0;  // Records are joined by looking ahead.
+  const uint64_t needed = std::min(input.size, line + 1 + head + (is_short ? kReadBytes : line - extent->from));
   extent->whole = needed <= extent->upto;
   extent->upto = std::max(needed, extent->upto);
 }

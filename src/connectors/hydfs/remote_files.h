@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/multiline.h"
 #include "connectors/range_cache.h"
 #include "engine/graph.h"
 
@@ -50,8 +51,10 @@ class RemoteFiles final : public io::Directory {
   class InputView;
 
   void extend(const Input& input, uint64_t end, Extent* extent) const;
+  uint64_t find_end(const Input& input, uint64_t from, uint64_t upto, uint64_t fetched) const;
 
   const Graph& graph_;
-  std::map<std::string, Input> inputs_;  // By name: a file that a job names twice is kept once.
+  const std::unique_ptr<const Multiline> multiline_;  // If it is set, "line" means a whole record.
+  std::map<std::string, Input> inputs_;               // By name: a file that a job names twice is kept once.
 };
 }  // namespace rs

@@ -22,6 +22,14 @@ std::string checksum_field(uint32_t crc) {
 }
 }  // namespace
 
+PipeSource::PipeSource(const SourceContext& context)
+    : graph_(context.graph),
+      multiline_(Multiline::of(graph_.source.multiline)),
+      joined_(multiline_ ? joined_pipe(context.stream, multiline_.get(), graph_.source.resent ? nullptr : context.clock)
+                         : nullptr),
+      pipe_(joined_ ? joined_.get() : context.stream),
+      resent_(context.resent) {}
+
 Status PipeSource::restore(std::span<const LoggedSource> records) {
   for (const LoggedSource& logged : records) {
     const std::vector<Split>& splits = logged.record.shares[0].splits;
@@ -111,7 +119,8 @@ StatusOr<std::string_view> PipeSource::fill() {
     }
   }
   if (whole_ == 0 && held_ > graph_.read_line_bytes && !ended_)  // else what stands before it comes first
-    return line_too_long(absl::StrCat(graph_.stream, ", byte ", offset_), graph_.read_line_bytes);
+    return (multiline_ ? record_too_long : line_too_long)(absl::StrCat(graph_.stream, ", byte ", offset_),
+                                                          graph_.read_line_bytes);
   return std::string_view(buffer_.data(), whole_);
 }
 
@@ -123,6 +132,6 @@ Status PipeSource::read(const Split& split, Purpose, const Lines& lines) {
 
 std::string PipeSource::place(const Split& split, const Fault& fault) {
   if (!fault.offset) return absl::StrCat("split ", split.number, " of ", graph_.stream);
-  return absl::StrCat("line ", fault.line, " of ", graph_.stream);
+  return absl::StrCat(multiline_ ? "record " : "line ", fault.line, " of ", graph_.stream);
 }
 }  // namespace rs

@@ -3,15 +3,16 @@
 #pragma once
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 
+#include "connectors/multiline.h"
 #include "engine/source.h"
 
 namespace rs {
 class PipeSource final : public Source {
  public:
-  explicit PipeSource(const SourceContext& context)
-      : graph_(context.graph), pipe_(context.stream), resent_(context.resent) {}
+  explicit PipeSource(const SourceContext& context);
 
   SourceTraits traits() const override { return {.sequential = true, .resends = true}; }
   Status restore(std::span<const LoggedSource> records) override;
@@ -29,6 +30,8 @@ class PipeSource final : public Source {
   StatusOr<std::string_view> fill();
 
   const Graph& graph_;
+  const std::unique_ptr<const Multiline> multiline_;
+  const std::unique_ptr<io::File> joined_;  // Null without multiline_.
   io::File* const pipe_;
   const std::function<void(std::string_view)> resent_;
   std::string buffer_;

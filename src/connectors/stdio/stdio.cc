@@ -19,6 +19,7 @@ const SourceConnector kStdinSource = {
     .names = SourceConnector::Names::kNone,
     .parallel = false,
     .names_logs = false,
+    .settings = kMultilineSettings,
     .open = open_stdin,
 };
 

@@ -117,18 +117,28 @@ StatusOr<std::string_view> FollowedFile::checked(std::string_view lines, bool un
   return intact ? lines : std::string_view();
 }
 
-StatusOr<std::string_view> FollowedFile::peek(bool finish, size_t max_line_bytes, std::string* buffer) {
+// Bytes that were written after the last look show that the file is no longer quiet.
+size_t FollowedFile::complete_bytes(std::string_view text, bool is_all, const Wanted& how) const {
+  if (how.records == nullptr) return text.rfind('\n') + 1;
+  const bool was_seen = packed_ || mark.read + text.size() <= stat_.size;
+  return how.records->complete_bytes(text, is_all && (how.finish || (how.quiet && was_seen)));
+}
+
+StatusOr<std::string_view> FollowedFile::peek(Wanted how, std::string* buffer) {
   RS_CHECK(!is_blank(), "only text is read");
-  finish |= broken(Variant::kTailHalfLine);
-  if (!text_ || (at_end_ && !(finish && mark.size > mark.read))) return std::string_view();
+  how.finish |= broken(Variant::kTailHalfLine);
+  const bool rest_is_due = how.finish || (how.quiet && holds_record_);
+  if (!text_ || (at_end_ && !(rest_is_due && mark.size > mark.read))) return std::string_view();
+  holds_record_ = how.records != nullptr && !how.quiet;
   at_end_ = false;
   for (size_t most = kReadBytes;;) {
     if (buffer->size() <= most) buffer->resize(most + 1);
     RS_ASSIGN_OR_RETURN(got, read_into(*text_, mark.read, {buffer->data(), most}));
     const size_t gap = find_gap({buffer->data(), got}, got < most);
     const std::string_view text(buffer->data(), std::min(gap, got));
-    const size_t whole = text.rfind('\n') + 1;
-    const bool too_long = std::min(text.find('\n'), text.size()) > max_line_bytes;
+    const size_t whole = complete_bytes(text, text.size() < most, how);
+    const bool too_long = std::min(text.find('\n'), text.size()) > how.max_line_bytes ||
+                          (whole == 0 && text.size() > how.max_line_bytes + Multiline::kHeadBytes);
     if (whole > 0 && !too_long) return checked(text.substr(0, whole), false);
     if (text.size() == most && !too_long) {
       most *= 2;
@@ -140,7 +150,9 @@ StatusOr<std::string_view> FollowedFile::peek(bool finish, size_t max_line_bytes
     if (!intact || (next && *next < end + kGapBytes)) return std::string_view();  // It has changed meanwhile.
     if (too_long) return absl::OutOfRangeError("a line is too long");
     mark.size = std::max(mark.size, next.value_or(end));
-    if (!text.empty() && (finish || next)) {
+    if (!text.empty() && (how.finish || next)) {
+      if (const size_t ended = complete_bytes(text, true, {.finish = true, .records = how.records}); ended > 0)
+        return checked(text.substr(0, ended), false);
       (*buffer)[text.size()] = '\n';
       return checked({buffer->data(), text.size() + 1}, true);
     }

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "connectors/multiline.h"
 #include "connectors/tail/mark.h"
 #include "connectors/tail/search.h"
 
@@ -22,8 +23,15 @@ class FollowedFile {
   StatusOr<bool> is_intact();
 
   // Whole lines from mark.read on, in `buffer`; empty if there are none now. `finish` ends an unfinished last line.
-  // kOutOfRange: the next line is longer than `max_line_bytes`.
-  StatusOr<std::string_view> peek(bool finish, size_t max_line_bytes, std::string* buffer);
+  // With `records` they are the lines of complete records, and the last record is complete if the file is `quiet`.
+  // kOutOfRange: the next line or record is longer than `max_line_bytes`.
+  struct Wanted {
+    bool finish = false;
+    size_t max_line_bytes = 0;
+    const Multiline* records = nullptr;
+    bool quiet = false;
+  };
+  StatusOr<std::string_view> peek(Wanted how, std::string* buffer);
   void consume(std::string_view lines, int64_t now_ns);  // The first lines of the last peek.
   // The lines that were consumed between these offsets, as far as it still has them.
   StatusOr<std::string> read_again(uint64_t begin, uint64_t end);
@@ -52,15 +60,17 @@ class FollowedFile {
   Status find_text();
   Status take_stat(const io::FileStat& stat, int64_t now_ns);
   StatusOr<std::optional<uint64_t>> text_behind_gap(uint64_t gap);
+  size_t complete_bytes(std::string_view text, bool is_all, const Wanted& how) const;
   StatusOr<std::string_view> checked(std::string_view lines, bool unfinished);
 
   std::unique_ptr<io::File> text_;
   io::FileStat stat_;
   std::string head_;
   bool packed_ = false, copy_ = false, at_end_ = false;
-  bool suspect_ = false;     // A check after a read has failed.
-  bool padded_ = false;      // It ends in NULs. Filling them through a memory map changes neither size nor time.
-  bool unfinished_ = false;  // The last peek added a '\n'.
+  bool suspect_ = false;       // A check after a read has failed.
+  bool padded_ = false;        // It ends in NULs. Filling them through a memory map changes neither size nor time.
+  bool holds_record_ = false;  // The last peek left a record that ends when the file has been quiet.
+  bool unfinished_ = false;    // The last peek added a '\n'.
   std::optional<uint64_t> padded_size_;  // At this size nothing but NULs followed its text.
 };
 }  // namespace rs

@@ -4,6 +4,7 @@
 #pragma once
 #include <functional>
 #include <list>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@ struct TailContext {
   size_t max_line_bytes = 0;
   std::function<void(const std::string&)> note;  // Tells the user.
   LogSearch::IsOpen is_open;                     // Whether any log has this file open.
+  std::unique_ptr<const Multiline> multiline = nullptr;
   int64_t now_ns = 0;
   uint32_t next_number = 0;          // For the next new file.
   uint64_t acknowledged_splits = 0;  // No split below this number is needed again.

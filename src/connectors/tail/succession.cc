@@ -41,8 +41,12 @@ StatusOr<std::string_view> FollowedLog::read(FollowedFile& file) {
   RS_CHECK(file.queued && !file.wanted, "a file is read when its place in the log is known");
   const bool over = &file != present_ && is_quiet(file, &file != &files_.back() ? kLingerNs : kAbandonNs);
   const bool finish = (file.finishing || over) && file.mark.stage != FileStage::kContinued;
-  const StatusOr<std::string_view> lines = file.peek(finish, context_.max_line_bytes, &context_.buffer);
-  if (absl::IsOutOfRange(lines.status())) return line_too_long(place(file, file.mark.read), context_.max_line_bytes);
+  // The file that continues this one has its last record too.
+  const bool quiet = is_quiet(file, Multiline::kQuietNs) && file.mark.stage != FileStage::kContinued;
+  const StatusOr<std::string_view> lines =
+      file.peek({finish, context_.max_line_bytes, context_.multiline.get(), quiet}, &context_.buffer);
+  if (absl::IsOutOfRange(lines.status()))
+    return (context_.multiline ? record_too_long : line_too_long)(place(file, file.mark.read), context_.max_line_bytes);
   if (!lines.ok() || !lines->empty() || !file.at_end() || !finish) return lines;
   file.finishing = false;
   if (file.mark.size > file.mark.read) {

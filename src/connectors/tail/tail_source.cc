@@ -15,7 +15,8 @@ constexpr int64_t kStalledLookNs = 10 * kMillisecond;  // Logs are watched also 
 
 class TailSource final : public Source {
  public:
-  explicit TailSource(const SourceContext& context) : context_(context) {}
+  explicit TailSource(const SourceContext& context)
+      : context_(context), multiline_(Multiline::of(context.graph.source.multiline)) {}
 
   SourceTraits traits() const override { return {.sequential = true}; }
 
@@ -42,8 +43,8 @@ class TailSource final : public Source {
     RS_ASSIGN_OR_RETURN(whole, tail().peek());
     silent_ = whole.empty();
     if (silent_) return Offer{.kind = Offer::Kind::kRetry};
-    const std::string_view lines = first_lines(whole, demand.lines);
-    const Split split = tail().consume(lines);
+    const std::string_view lines = first_lines(joined(whole), demand.lines);
+    const Split split = tail().consume(whole.substr(0, lines.size()));
     return Offer{Offer::Kind::kSplit, split.file, split.begin, split.end, lines};
   }
 
@@ -62,9 +63,10 @@ class TailSource final : public Source {
 
   // A split has no lines any more only if its file is gone.
   Status read(const Split& split, Purpose purpose, const Lines& lines) override {
-    if (const auto kept = texts_.find(split.number); kept != texts_.end()) return lines(split.begin, kept->second);
+    if (const auto kept = texts_.find(split.number); kept != texts_.end())
+      return lines(split.begin, joined(kept->second));
     RS_ASSIGN_OR_RETURN(text, tail().read_again(split, purpose == Purpose::kProcess));
-    return text.empty() ? Ok() : lines(split.begin, text);
+    return text.empty() ? Ok() : lines(split.begin, joined(text));
   }
 
   const std::string& name(uint32_t file) override { return tail().name(file); }
@@ -78,7 +80,17 @@ class TailSource final : public Source {
     return *tail_;
   }
 
+  // A split holds whole records, so its own bytes decide how they are joined. The result lasts until the next call.
+  std::string_view joined(std::string_view lines) {
+    if (!multiline_) return lines;
+    joined_ = lines;
+    multiline_->join(joined_, true);
+    return joined_;
+  }
+
   const SourceContext context_;
+  const std::unique_ptr<const Multiline> multiline_;
+  std::string joined_;
   std::optional<Tail> tail_;
   bool silent_ = false;                    // The last poll found no line.
   std::map<uint64_t, std::string> texts_;  // The recorded lines of small splits that are not acknowledged, by number.
@@ -92,6 +104,7 @@ const SourceConnector kTailSource = {
     .patterns = true,
     .parallel = false,
     .repeatable = false,
+    .settings = kMultilineSettings,
     .is_endless = [](const SourceAddress&) { return true; },
     .list = list_plain_files,
     .open = [](const SourceContext& context, StorageClient*) -> std::unique_ptr<Source> {

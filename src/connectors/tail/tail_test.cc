@@ -611,5 +611,48 @@ TEST(Tail, TheRecordOfAnEarlierVersionIsResumed) {
   EXPECT_EQ(rig.replay(0), "one\n");
   EXPECT_EQ(rig.take(), "three\nfour\n");
 }
+
+struct RecordsRig : TailRig {
+  explicit RecordsRig(const std::string& content) : TailRig(content) {
+    graph.source.multiline = "indent";
+    restart();
+  }
+};
+
+TEST(TailRecords, TheLastRecordWaitsForTheQuietTimeAlsoAfterARestart) {
+  RecordsRig rig("first\nsecond\n at a\n");
+  EXPECT_EQ(rig.take(kSecond / 2), "first\n");
+  rig.restart();
+  rig.disk.append(rig.log, " at b\n");
+  EXPECT_EQ(rig.take(kSecond / 2), "");
+  EXPECT_EQ(rig.take(), "second\n at a\n at b\n");
+  rig.disk.append(rig.log, " late\n");
+  rig.restart();
+  EXPECT_EQ(rig.replay(1), "second\n at a\n at b\n");
+  EXPECT_EQ(rig.take(), " late\n");
+}
+
+TEST(TailRecords, AnUnfinishedLineHoldsItsRecordBack) {
+  RecordsRig rig("first\n at a\n at");
+  EXPECT_EQ(rig.take(), "");
+  rig.disk.append(rig.log, " b\n");
+  EXPECT_EQ(rig.take(), "first\n at a\n at b\n");
+}
+
+TEST(TailRecords, TheLastRecordOfARotatedFileComesBeforeTheNextFile) {
+  for (const bool copies : {false, true}) {
+    const std::string old = numbered(0, 9) + "last\n at a\n";
+    RecordsRig rig(old);
+    EXPECT_EQ(rig.take(kSecond / 5), numbered(0, 9));
+    if (copies) {
+      rig.put(rig.log + ".1", old);
+      rig.rewrite("new\n at b\nnewer\n");
+    } else {
+      rig.disk.move(rig.log, rig.log + ".1");
+      rig.put(rig.log, "new\n at b\nnewer\n");
+    }
+    EXPECT_EQ(rig.take(), "last\n at a\nnew\n at b\nnewer\n") << copies;
+  }
+}
 }  // namespace
 }  // namespace rs

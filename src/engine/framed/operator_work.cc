@@ -16,6 +16,7 @@
 #include "engine/framed/session.h"
 #include "engine/place.h"
 #include "engine/program_error.h"
+#include "engine/whole_input_work.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 
@@ -396,6 +397,7 @@ bool has_keyed_operator(const Graph& graph, TaskId task) {
 
 std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task) {
   if (const OperatorSpecPtr& fold = graph.tasks[task.value].fold) return fold->make_state();
+  if (has_whole_input(graph.tasks[task.value])) return make_collected_lines();
   return has_keyed_operator(graph, task) ? std::make_unique<framed::KeyedState>() : nullptr;
 }
 

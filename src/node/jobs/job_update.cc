@@ -116,7 +116,7 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   const size_t nodes = host_.living().size();
   if (nodes == 0) return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster");
   Attempt& attempt = *attempt_;
-  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes));
+  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes, shipment_->tables));
   if (needs_release_2(planned.job)) RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_rows));
   attempt.plan = std::move(planned);
   const bool failing = cannot_drain(attempt.seen);

@@ -1,5 +1,6 @@
 #include "node/jobs/shipment_lookup.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -14,7 +15,9 @@ constexpr size_t kShipmentLookupsAtOnce = 32;
 }  // namespace
 
 ShipmentLookup::ShipmentLookup(const files::Deps& files, const JobRequest& request)
-    : calls_(files, kShipmentPatienceMs), shipment_{.requirements = request.requirements, .variables = request.env} {
+    : files_(files),
+      calls_(files, kShipmentPatienceMs),
+      shipment_{.requirements = request.requirements, .variables = request.env} {
   for (const JobProgram& program : request.programs)
     shipment_.programs.push_back({program.argv0, program.file, program.hash, Uuid()});
   for (const UploadedFile& file : request.files)
@@ -37,7 +40,27 @@ void ShipmentLookup::look_up_more() {
     else
       look_up(shipment_.files[at - programs].file, &shipment_.files[at - programs].id);
   }
-  if (done_ && calls_.open() == 0) finish(shipment_);
+  if (done_ && calls_.open() == 0) read_next_table();
+}
+
+void ShipmentLookup::read_next_table() {
+  const auto is_table = [](const ShippedFile& file) { return file.path.starts_with(kShippedTablePath); };
+  const auto next = std::ranges::find_if(shipment_.files, is_table);
+  if (next == shipment_.files.end()) return finish(std::move(shipment_));
+  const ShippedFile file = *next;
+  shipment_.files.erase(next);
+  std::string& table = shipment_.tables[file.path.substr(kShippedTablePath.size())];
+  const auto take = [this, &table](std::string_view piece) {
+    table += piece;
+    table_bytes_ += piece.size();
+    if (table_bytes_ <= kMostEncodedLookupBytes) return Ok();
+    return make_error(ErrorId::kLookupTable, "together, the tables of this job's lookups are too large for a cluster",
+                      {{"next", "reduce the tables to the rows and columns that the job needs"}});
+  };
+  const auto done = [this](const StatusOr<std::string>& read) {
+    read.ok() ? read_next_table() : finish(read.status());
+  };
+  readers_.emplace_back(files_, file.file, file.id, done, take);
 }
 
 void ShipmentLookup::look_up(const std::string& name, Uuid* id) {
@@ -55,7 +78,7 @@ void ShipmentLookup::look_up(const std::string& name, Uuid* id) {
 }
 
 void ShipmentLookup::finish(StatusOr<Shipment> result) {
-  RS_CHECK(!result.ok() || next_ == shipment_.programs.size() + shipment_.files.size(), "each file has its id");
+  RS_CHECK(!result.ok() || calls_.open() == 0, "each file has its id");
   if (const Done done = std::exchange(done_, nullptr)) done(std::move(result));
 }
 }  // namespace rs

@@ -1,11 +1,13 @@
-// Checks the programs, files and variables of a request, and finds the ids of the HyDFS files that it names. Belongs
-// to the node's loop.
+// Checks the programs, files and variables of a request, finds the ids of the HyDFS files that it names, and reads
+// the tables of its lookups. Belongs to the node's loop.
 #pragma once
 #include <functional>
+#include <list>
 
 #include "api/job_service.h"
 #include "control/shipment.h"
 #include "node/files/deps.h"
+#include "node/jobs/job_files.h"
 
 namespace rs {
 class ShipmentLookup {
@@ -19,11 +21,15 @@ class ShipmentLookup {
  private:
   void look_up_more();
   void look_up(const std::string& name, Uuid* id);
+  void read_next_table();
   void finish(StatusOr<Shipment> result);
 
+  const files::Deps& files_;
+  std::list<WholeFile> readers_;  // One for each table. None is destroyed during its own callback.
   files::Calls calls_;
   Shipment shipment_;
-  Done done_;        // Null before start() and after the result.
+  Done done_;  // Null before start() and after the result.
+  size_t table_bytes_ = 0;
   size_t next_ = 0;  // Counts the programs, and then the files.
 };
 }  // namespace rs

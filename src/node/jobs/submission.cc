@@ -15,6 +15,7 @@
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
 #include "plan/plan.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -136,6 +137,7 @@ void Submission::look_up_shipment() {
   lookup_->start([this](StatusOr<Shipment> shipment) {
     if (!shipment.ok()) return finish(shipment.status());
     shipment_ = *std::move(shipment);
+    if (const Status given = give_shipped_tables(shipment_.tables, &parsed_); !given.ok()) return finish(given);
     choosing_since_ns_ = host_.deps().clock.now_ns();
     choose_rules();
   });
@@ -186,6 +188,7 @@ void Submission::plan() {
   job_.text = request_.typed.empty() ? request_.text : request_.typed;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
+  if (parsed_.sink.csv) job_.header = resolve_columns(parsed_).value_or(TableStages()).header;
   job_.graph = std::move(plan->graph);
   job_.processes = std::move(plan->processes);
   if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);

@@ -8,6 +8,7 @@
 #include "api/job_service.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
+#include "plan/lookup_tables.h"
 
 namespace rs {
 struct UpdatedPlan {
@@ -23,5 +24,5 @@ struct UpdatedPlan {
 // `job` is the plan that `record` names, and `nodes` counts the live nodes. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  size_t nodes);
+                                  size_t nodes, const PinnedTables& tables = {});
 }  // namespace rs

@@ -1,0 +1,129 @@
+#include "operators/lookup/lookup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "operators/descriptor.h"
+#include "operators/parse_words.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+template <class Fields>
+void fields_of(LookupTable::Column& column, Fields& f) {
+  f(column.name, choice(column.mark, DecimalMark::kPlain));
+}
+template <class Fields>
+void fields_of(LookupTable& table, Fields& f) {
+  f(table.keys, table.columns, table.rows);
+}
+
+namespace {
+constexpr std::string_view kLookupMark = "RSL1";
+constexpr size_t kPinBytes = 17;
+
+Status wrong_lookup(std::string_view what) {
+  return wrong_use("lookup", what, "lookup csv:rates.csv on currency, or lookup json:users.jsonl on user=id, site");
+}
+
+std::string lookup_column_name(const std::string& text) {
+  std::string name(absl::StripAsciiWhitespace(text));
+  return name.size() > 2 && name.starts_with('`') && name.ends_with('`') ? name.substr(1, name.size() - 2) : name;
+}
+
+StatusOr<std::vector<std::string>> lookup_key_names(VerbWords argv) {
+  RS_ASSIGN_OR_RETURN(words, parse_lookup_words(argv));
+  std::vector<std::string> names;
+  for (const LookupWords::Key& key : words.keys) names.push_back(key.of_row);
+  return names;
+}
+
+Status lookup_name_clash(const std::string& name, const LookupWords& words) {
+  return make_error(
+      ErrorId::kLookupTable,
+      absl::StrCat("the rows already have a column `", name, "`, which ", words.source[0], " would replace"),
+      {{"next", "add prefix=t_ before `on` to rename the table's columns, or drop the column with select"}});
+}
+
+StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
+  RS_ASSIGN_OR_RETURN(words, parse_lookup_words(call.argv));
+  if (call.table == nullptr || call.table->keys != words.keys.size())
+    return make_error(ErrorId::kLookupTable, "the table " + words.source[0] + " did not come with the job",
+                      {{"next", "start the job with rainstorm run or rainstorm submit, which read the table"}});
+  rows::Lookup step{.keys = {}, .table = call.table->rows, .slots = {}};
+  for (const LookupWords::Key& key : words.keys) {
+    RS_ASSIGN_OR_RETURN(column, builder->find(key.of_row));
+    step.keys.push_back(column.slot);
+  }
+  std::vector<RowColumn> added;
+  for (const LookupTable::Column& column : call.table->columns) {
+    added.push_back({.name = words.prefix + column.name, .slot = builder->new_slot(), .mark = column.mark});
+    if (builder->has_column(added.back().name)) return lookup_name_clash(added.back().name, words);
+    step.slots.push_back(added.back().slot);
+  }
+  builder->add_step(std::move(step));
+  for (const RowColumn& column : added) builder->set(column);
+  return VerbPtr();
+}
+}  // namespace
+
+StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
+  RS_CHECK(!argv.empty(), "a stage has a name");
+  LookupWords words;
+  if (is_table_pin(argv.back())) {
+    words.pin = argv.back();
+    argv = argv.first(argv.size() - 1);
+  }
+  if (argv.size() < 2 || !(argv[1].starts_with("csv:") || argv[1].starts_with("json:")))
+    return wrong_lookup("expected a table, csv:PATH or json:PATH");
+  const auto on = std::ranges::find(argv, "on");
+  if (on == argv.end()) return wrong_lookup("expected `on` and the key after the table");
+  for (auto word = argv.begin() + 1; word != on; ++word) {
+    if (word->starts_with("prefix="))
+      words.prefix = word->substr(word->find('=') + 1);
+    else
+      words.source.push_back(*word);
+  }
+  const std::vector<std::string> keys = absl::StrSplit(absl::StrJoin(on + 1, argv.end(), " "), ',');
+  for (const std::string& key : keys) {
+    const std::vector<std::string> names = absl::StrSplit(key, '=');
+    words.keys.push_back({lookup_column_name(names.front()), lookup_column_name(names.back())});
+    if (names.size() > 2 || words.keys.back().of_row.empty() || words.keys.back().of_table.empty())
+      return wrong_lookup("expected COLUMN or COLUMN=TABLE_COLUMN after `on`, with commas between several");
+  }
+  RS_CHECK(!words.source.empty() && !words.keys.empty(), "a lookup has a table and a key");
+  return words;
+}
+
+std::string encode_lookup_table(const LookupTable& table) { return std::string(kLookupMark) + write_fields(table); }
+
+std::optional<LookupTable> decode_lookup_table(std::string_view bytes) {
+  LookupTable table;
+  if (!bytes.starts_with(kLookupMark) || !read_fields(bytes.substr(kLookupMark.size()), &table)) return std::nullopt;
+  return table;
+}
+
+std::string table_pin(std::string_view encoded) {
+  return absl::StrCat("@", absl::Hex(hash64(encoded), absl::kZeroPad16));
+}
+
+bool is_table_pin(std::string_view word) {
+  return word.size() == kPinBytes && word[0] == '@' && word.find_first_not_of("0123456789abcdef", 1) == word.npos;
+}
+
+OperatorDescriptor describe_lookup() {
+  return {.verbs = {{.name = "lookup",
+                     .example = {"lookup", "csv:rates.csv", "on", "currency"},
+                     .traits = {},
+                     .columns = ColumnRule::kNames,
+                     .column_names = lookup_key_names,
+                     .plan_rows = plan_lookup}},
+          .help = {{"lookup TABLE on A", "adds the columns of a csv: or json: file, as a left join"}}};
+}
+}  // namespace rs

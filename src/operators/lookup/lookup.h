@@ -1,0 +1,41 @@
+// `lookup TABLE on a[=b], ...`: the words of the stage, and the table in the form in which it is pinned to a job.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "format/table/dialect.h"
+#include "operators/verb.h"
+
+namespace rs {
+struct LookupWords {
+  struct Key {
+    std::string of_row, of_table;
+  };
+  std::vector<std::string> source;  // csv:PATH or json:PATH, and the options of that source.
+  std::string prefix;               // For the names of the added columns.
+  std::vector<Key> keys;            // Never empty.
+  std::string pin;                  // The last word if it is a pin, as in the text that a node gets.
+};
+StatusOr<LookupWords> parse_lookup_words(VerbWords argv);  // Errors: kVerbUse.
+
+struct LookupTable {
+  struct Column {
+    std::string name;
+    DecimalMark mark = DecimalMark::kPlain;
+  };
+  uint32_t keys = 0;
+  std::vector<Column> columns = {};  // Those that are not keys.
+  std::string rows = {};             // See rows::Lookup::table.
+};
+// The format is described in docs/formats/job.md.
+std::string encode_lookup_table(const LookupTable& table);
+std::optional<LookupTable> decode_lookup_table(std::string_view bytes);
+
+// A pin names a table by the hash of its encoding: @ and 16 hexadecimal digits.
+std::string table_pin(std::string_view encoded);
+bool is_table_pin(std::string_view word);
+}  // namespace rs

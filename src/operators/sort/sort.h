@@ -1,0 +1,12 @@
+// `sort COLUMNS`: each row gets a prefix whose bytes have the order of its values, the system's sort orders the lines,
+// and the prefix is removed again.
+#pragma once
+#include "operators/descriptor.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+// Adds the steps that compute the prefixed line from RowBuilder::pack(), and returns its slot.
+StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder);
+StandIn sort_by_keys();      // The program that orders those lines.
+VerbPtr remove_sort_keys();  // Turns its output back into the packed rows.
+}  // namespace rs

@@ -1,0 +1,14 @@
+// What the option multiline= of a source adds to a plan (docs/design/0046-multiline-records.md).
+#pragma once
+#include "base/status.h"
+#include "engine/graph.h"
+#include "operators/verb.h"
+#include "plan/job.h"
+
+namespace rs {
+// Sets the source's rule for records, if the job has one. Fails with kOptionClash if the source is a table.
+Status bind_multiline(const JobSpec& job, bool has_state, SourceBinding* source);
+
+// The last step before the sink, which gives records their line feeds back. Null if the job needs none.
+VerbPtr record_writer(const JobSpec& job);
+}  // namespace rs
