@@ -1,9 +1,11 @@
-// Errors that point at a place in the text of an expression.
+// Errors that point at a place in the text of an expression. The planner, which knows the job's text, draws the caret.
 #pragma once
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "base/error.h"
 #include "base/status.h"
 
 namespace rs::rows {
@@ -11,9 +13,11 @@ namespace rs::rows {
 Status expression_error(size_t offset, std::string_view message, std::string_view next = {});
 // Gives any error an offset, unless it has one.
 Status with_offset(const Status& error, size_t offset);
-std::optional<size_t> error_offset(const Status& error);
 
-// Replaces the offset with details that show `text` and a caret under it. The expression starts at byte `start` of
-// `text`. A long text is cut to the part around the caret. A status without an offset is returned unchanged.
-Status with_caret(const Status& error, std::string_view text, size_t start = 0);
+struct PlacedError {
+  ErrorId id = ErrorId::kExpression;
+  size_t offset = 0;
+  std::string message, next;
+};
+std::optional<PlacedError> placed_error(const Status& error);  // nullopt: it has no offset.
 }  // namespace rs::rows

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,7 @@ StatusOr<std::vector<ListItem>> parse_list(std::string_view text, size_t* end = 
 
 // True for the names of the aggregates of `stats`, and for their aliases.
 bool is_aggregate_name(std::string_view name);
+std::span<const std::string_view> aggregate_names();
 // The calls of aggregates and the columns in a tree, from left to right. Aggregates within aggregates are left out.
 std::vector<const Syntax*> aggregates_in(const Syntax& tree);
 std::vector<const Syntax*> columns_in(const Syntax& tree);

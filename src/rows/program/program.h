@@ -13,6 +13,9 @@
 
 namespace rs::rows {
 constexpr Slot kLineSlot = 0;  // Holds the input line as kText. Every other slot is written by exactly one step.
+constexpr uint32_t kMaxSlots = 100'000;
+constexpr size_t kMaxUnnests = 64;           // Unnest steps in one program.
+constexpr size_t kMaxRowsPerLine = 100'000;  // A line from which an Unnest step would make more rows is refused.
 
 struct Filter {
   Expression condition;
@@ -39,6 +42,11 @@ struct Program {
   uint32_t slots = 1;
   std::vector<Step> steps = {};
 };
+
+// The slots that a step reads, and those that it writes.
+std::vector<Slot> slots_read(const Step& step);
+std::vector<Slot> slots_written(const Step& step);
+const Expression* expression_of(const Step& step);  // Null unless it is a Filter or a Compute.
 
 // Removes the columns and steps that neither select rows nor lead to one of `results`. A Parse step always stays,
 // because it refuses malformed records. Slots keep their numbers.

@@ -1,0 +1,62 @@
+// Any bytes as an expression: it is refused with an offset, or it is evaluated without a crash. The same bytes as a
+// stored program: it fails its check, or it runs.
+#include <cstdint>
+
+#include "base/check.h"
+#include "base/fields.h"
+#include "rows/expr/bind.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/short_form.h"
+#include "rows/program/runner.h"
+
+namespace {
+using namespace rs::rows;
+
+constexpr std::string_view kRecords = R"({"a":1,"b":-2.5,"c":"text","d":[1,{"e":null}]}
+{"a":-9223372036854775808,"b":1e300,"c":"2026-03-01T10:00:00Z","d":{"e":"5m"}}
+{"a":"7","b":true,"c":""}
+)";
+
+struct Discard : RowReceiver {
+  rs::Status take(const RowBatch&) override { return rs::Ok(); }
+  rs::Status refuse(std::string_view, const rs::Status&) override { return rs::Ok(); }
+};
+
+void run(const Program& program) {
+  Discard discard;
+  Runner runner(program);
+  RS_CHECK(runner.add(kRecords, discard).ok() && runner.flush(discard).ok(), "only the receiver can fail a batch");
+}
+
+void check_placed(const rs::Status& error, std::string_view text) {
+  const auto placed = placed_error(error);
+  RS_CHECK(placed && placed->offset <= text.size(), "an error points into the text");
+}
+
+void evaluate(const Syntax& tree, std::string_view text) {
+  Program program;
+  Parse parse;
+  const auto column = [&](const Syntax& name) -> rs::StatusOr<BoundColumn> {
+    parse.columns.push_back({.path = {name.path.front()}, .slot = program.slots});
+    return BoundColumn{.slot = program.slots++, .rest = rs::JsonPath(name.path.begin() + 1, name.path.end())};
+  };
+  const auto bound = bind_expression(tree, text, {.column = column});
+  if (!bound.ok()) return check_placed(bound.status(), text);
+  const Slot result[] = {program.slots++};
+  program.steps = {parse, Compute{bound->expression, result[0]}, Filter{bound->expression}};
+  RS_CHECK(check_program(program, result).ok(), "what the binder accepts can be stored");
+  run(program);
+}
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  condition_form(text, [](std::string_view name) { return name.size() == 1; });
+  if (const auto items = parse_list(text); items.ok()) {
+    for (const ListItem& item : *items) evaluate(item.value, text);
+  } else {
+    check_placed(items.status(), text);
+  }
+  if (Program stored; rs::read_fields(text, &stored) && check_program(stored, {}).ok()) run(stored);
+  return 0;
+}

@@ -1,0 +1,269 @@
+#include "rows/expr/evaluator.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/check.h"
+#include "format/text/field.h"
+#include "rows/expr/syntax.h"
+#include "rows/value/convert.h"
+
+namespace rs::rows {
+namespace {
+// The binder adds a level for each step of a path, and the planner wraps expressions in conversions.
+constexpr uint32_t kMaxStoredDepth = 3 * kMaxExpressionDepth;
+
+// The constant nodes have been checked. Returns null if the arguments are wrong for every row.
+std::unique_ptr<Kernel> make_kernel(const std::vector<Node>& nodes, const Node& call, Arena* constants) {
+  const Function* function = find_function(call.text);
+  RS_CHECK(function != nullptr, "the function has been checked");
+  std::vector<ArgumentShape> shapes(call.arguments.size());
+  for (size_t i = 0; i < shapes.size(); ++i) {
+    const Node& argument = nodes[call.arguments[i]];
+    if (argument.kind != Node::Kind::kConstant) continue;
+    shapes[i].constant = read_typed(argument.text, constants);
+    RS_CHECK(shapes[i].constant.has_value(), "the constant has been checked");
+    shapes[i].type = shapes[i].constant->type;
+  }
+  CallProblem problem;
+  return function->make(shapes, &problem);
+}
+
+Status damaged_expression(const std::string& what) {
+  return make_error(ErrorId::kStateDamaged, "an expression of the stored plan has " + what);
+}
+
+Status check_node(const std::vector<Node>& nodes, const Node& node, Arena* arena) {
+  const size_t count = node.arguments.size();
+  if (node.kind == Node::Kind::kConstant && !read_typed(node.text, arena))
+    return damaged_expression("a malformed constant");
+  if (node.kind != Node::Kind::kCall) {
+    const bool is_leaf = node.kind == Node::Kind::kColumn || node.kind == Node::Kind::kConstant;
+    return is_leaf == (count == 0) ? Ok() : damaged_expression("a node with the wrong number of arguments");
+  }
+  const Function* function = find_function(node.text);
+  if (function == nullptr)
+    return make_error(ErrorId::kJournalFormat,
+                      "the plan uses the function `" + shown_line(node.text) + "` of a newer version",
+                      {{"next", "upgrade RainStorm"}});
+  if (count < function->least_arguments || count > function->most_arguments || !make_kernel(nodes, node, arena))
+    return damaged_expression("a call of `" + node.text + "` with wrong arguments");
+  return Ok();
+}
+
+void add_column_names(const std::vector<Node>& nodes, uint32_t index, std::vector<std::string_view>* names) {
+  constexpr size_t kMostNames = 3;
+  const Node& node = nodes[index];
+  if (names->size() == kMostNames) return;
+  if (node.kind == Node::Kind::kColumn && std::ranges::count(*names, node.text) == 0) names->push_back(node.text);
+  for (const uint32_t argument : node.arguments) add_column_names(nodes, argument, names);
+}
+}  // namespace
+
+Status check_expression(const Expression& expression) {
+  const std::vector<Node>& nodes = expression.nodes;
+  if (nodes.empty()) return damaged_expression("no nodes");
+  Arena arena;
+  // A node's height is reset when a parent takes it. A shared node could make evaluation exponential.
+  std::vector<uint32_t> heights(nodes.size(), 1);
+  for (size_t index = 0; index < nodes.size(); ++index) {
+    for (const uint32_t argument : nodes[index].arguments) {
+      if (argument >= index || heights[argument] == 0) return damaged_expression("nodes that do not form a tree");
+      heights[index] = std::max(heights[index], heights[argument] + 1);
+      heights[argument] = 0;
+    }
+    if (heights[index] > kMaxStoredDepth) return damaged_expression("too many levels");
+    RS_RETURN_IF_ERROR(check_node(nodes, nodes[index], &arena));
+  }
+  return Ok();
+}
+
+std::string shown_value(const Value& value) {
+  if (value.is_null()) return "null";
+  Arena arena;
+  const std::string text = shown_line(to_text(value, &arena));
+  return value.type == Type::kText || value.type == Type::kCell ? '"' + text + '"' : text;
+}
+
+Status value_error(const BadValue& bad, std::string_view line) {
+  RS_CHECK(!bad.problem.empty(), "a refusal says what is wrong");
+  constexpr std::string_view kGeneralAdvice =
+      "filter out such rows with `where`, turn such values into null with try_cast, or use --on-error quarantine";
+  std::string message(bad.subject);
+  if (!message.empty()) message += ": ";
+  message.append(shown_value(bad.value)).append(" ").append(bad.problem);
+  return make_error(bad.id, message,
+                    {{"tuple", shown_line(line)}, {"next", std::string(bad.next.empty() ? kGeneralAdvice : bad.next)}});
+}
+
+Evaluator::Evaluator(const Expression& expression) : nodes_(expression.nodes), states_(nodes_.size()) {
+  RS_CHECK(!nodes_.empty(), "an expression has a root");
+  for (size_t index = 0; index < nodes_.size(); ++index) {
+    const Node& node = nodes_[index];
+    NodeState& state = states_[index];
+    if (node.kind == Node::Kind::kConstant) {
+      const std::optional<Value> constant = read_typed(node.text, &constants_);
+      RS_CHECK(constant.has_value(), "the constant has been checked");
+      state.constant = *constant;
+    } else if (node.kind == Node::Kind::kCall) {
+      state.kernel = make_kernel(nodes_, node, &constants_);
+      RS_CHECK(state.kernel != nullptr, "the call has been checked");
+      state.arguments.resize(node.arguments.size());
+    }
+  }
+}
+
+void Evaluator::compute(const Input& input, Selected rows, Value* result) {
+  input_ = input;
+  evaluate_into(static_cast<uint32_t>(nodes_.size() - 1), rows, result);
+}
+
+void Evaluator::filter(const Input& input, std::vector<uint32_t>* rows) {
+  input_ = input;
+  keep_true(static_cast<uint32_t>(nodes_.size() - 1), rows);
+}
+
+// A filter drops null as well as false, so each term of `and` is a filter of its own.
+void Evaluator::keep_true(uint32_t index, std::vector<uint32_t>* rows) {
+  if (rows->empty()) return;
+  if (nodes_[index].kind == Node::Kind::kAnd) {
+    for (const uint32_t term : nodes_[index].arguments) keep_true(term, rows);
+    return;
+  }
+  const Argument values = evaluate(index, *rows);
+  uint32_t* kept = rows->data();
+  for (const uint32_t row : *rows) {
+    *kept = row;
+    kept += truth(index, row, values[row]) == Truth::kTrue;
+  }
+  rows->resize(static_cast<size_t>(kept - rows->data()));
+}
+
+Argument Evaluator::evaluate(uint32_t index, Selected rows) {
+  RS_CHECK(!rows.empty(), "nothing is evaluated for no rows");
+  const Node& node = nodes_[index];
+  NodeState& state = states_[index];
+  if (node.kind == Node::Kind::kConstant) return {.values = &state.constant, .mask = 0};
+  if (node.kind == Node::Kind::kColumn) {
+    RS_CHECK(rows.back() < input_.slots[node.slot].size(), "a column has a value for every row");
+    return {.values = input_.slots[node.slot].data(), .mask = UINT32_MAX};
+  }
+  if (state.values.size() <= rows.back()) state.values.resize(rows.back() + size_t{1});
+  evaluate_into(index, rows, state.values.data());
+  return {.values = state.values.data(), .mask = UINT32_MAX};
+}
+
+void Evaluator::evaluate_into(uint32_t index, Selected rows, Value* result) {
+  if (rows.empty()) return;
+  switch (nodes_[index].kind) {
+    case Node::Kind::kCall:
+      return call(index, rows, result);
+    case Node::Kind::kAnd:
+    case Node::Kind::kOr:
+      return junction(index, rows, result);
+    case Node::Kind::kCase:
+      return choose(index, rows, result);
+    case Node::Kind::kCoalesce:
+      return coalesce(index, rows, result);
+    case Node::Kind::kColumn:
+    case Node::Kind::kConstant:
+      break;
+  }
+  const Argument values = evaluate(index, rows);
+  for (const uint32_t row : rows) result[row] = values[row];
+}
+
+void Evaluator::call(uint32_t index, Selected rows, Value* result) {
+  const std::vector<uint32_t>& arguments = nodes_[index].arguments;
+  NodeState& state = states_[index];
+  for (size_t i = 0; i < arguments.size(); ++i) state.arguments[i] = evaluate(arguments[i], rows);
+  state.kernel->run(
+      {.arguments = state.arguments, .rows = rows, .result = result, .arena = input_.arena, .faults = &faults_});
+  for (const Fault& fault : faults_) {
+    RS_CHECK(fault.argument < arguments.size(), "a fault names an argument");
+    // A constant tells the user less than the columns that it was combined with.
+    const bool is_constant = nodes_[arguments[fault.argument]].kind == Node::Kind::kConstant;
+    refuse(is_constant ? index : arguments[fault.argument], fault.row,
+           {{}, state.arguments[fault.argument][fault.row], fault.problem, fault.next, fault.id});
+  }
+  faults_.clear();
+}
+
+// One false term decides `and`, and one true term decides `or`. Otherwise a null term makes the result null.
+void Evaluator::junction(uint32_t index, Selected rows, Value* result) {
+  const bool is_or = nodes_[index].kind == Node::Kind::kOr;
+  const Truth decisive = is_or ? Truth::kTrue : Truth::kFalse;
+  std::vector<uint32_t>& undecided = states_[index].undecided;
+  undecided.assign(rows.begin(), rows.end());
+  for (const uint32_t row : rows) result[row] = Value::of_boolean(!is_or);
+  for (const uint32_t term : nodes_[index].arguments) {
+    if (undecided.empty()) return;
+    const Argument values = evaluate(term, undecided);
+    std::erase_if(undecided, [&](uint32_t row) {
+      const Truth found = truth(term, row, values[row]);
+      if (found == Truth::kUnknown) result[row] = Value();
+      if (found == decisive) result[row] = Value::of_boolean(is_or);
+      return found == decisive;
+    });
+  }
+}
+
+void Evaluator::choose(uint32_t index, Selected rows, Value* result) {
+  const std::vector<uint32_t>& arguments = nodes_[index].arguments;
+  NodeState& state = states_[index];
+  state.undecided.assign(rows.begin(), rows.end());
+  for (size_t i = 0; i + 1 < arguments.size() && !state.undecided.empty(); i += 2) {
+    const Argument condition = evaluate(arguments[i], state.undecided);
+    state.taken.clear();
+    std::erase_if(state.undecided, [&](uint32_t row) {
+      const bool holds = truth(arguments[i], row, condition[row]) == Truth::kTrue;
+      if (holds) state.taken.push_back(row);
+      return holds;
+    });
+    evaluate_into(arguments[i + 1], state.taken, result);
+  }
+  if (arguments.size() % 2 == 1) return evaluate_into(arguments.back(), state.undecided, result);
+  for (const uint32_t row : state.undecided) result[row] = Value();
+}
+
+void Evaluator::coalesce(uint32_t index, Selected rows, Value* result) {
+  std::vector<uint32_t>& undecided = states_[index].undecided;
+  undecided.assign(rows.begin(), rows.end());
+  for (const uint32_t argument : nodes_[index].arguments) {
+    evaluate_into(argument, undecided, result);
+    std::erase_if(undecided, [&](uint32_t row) { return !is_missing(result[row]); });
+  }
+  for (const uint32_t row : undecided) result[row] = Value();
+}
+
+Evaluator::Truth Evaluator::converted_truth(uint32_t index, uint32_t row, const Value& value) {
+  if (const std::optional<Value> converted = as_boolean(value)) {
+    RS_CHECK(converted->is_null() || converted->type == Type::kBoolean, "the conversion yields a boolean");
+    return truth(index, row, *converted);
+  }
+  const Reason reason = why_not(Type::kBoolean, value);
+  refuse(index, row, {{}, value, reason.problem, reason.next});
+  return Truth::kUnknown;
+}
+
+void Evaluator::refuse(uint32_t index, uint32_t row, BadValue bad) {
+  RS_CHECK(!input_.slots.empty() && row < input_.slots[0].size(), "every row has its line");
+  const std::string subject = subject_of(index);
+  bad.subject = subject;
+  input_.refusals->push_back({row, value_error(bad, input_.slots[0][row].text())});
+}
+
+std::string Evaluator::subject_of(uint32_t index) const {
+  const Node& node = nodes_[index];
+  if (node.kind == Node::Kind::kColumn) return "column " + node.text;
+  if (node.kind == Node::Kind::kCall && node.text == "field") {
+    const uint32_t number = node.arguments.back();
+    if (nodes_[number].kind == Node::Kind::kConstant) return "field " + shown_value(states_[number].constant);
+  }
+  std::vector<std::string_view> names;
+  add_column_names(nodes_, index, &names);
+  std::string subject;
+  for (const std::string_view name : names) subject.append(subject.empty() ? "an expression of " : ", ").append(name);
+  return subject;
+}
+}  // namespace rs::rows

@@ -1,0 +1,116 @@
+#include "rows/program/lookup_table.h"
+
+#include <optional>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "format/text/scan.h"
+#include "rows/value/convert.h"
+
+namespace rs::rows {
+namespace {
+// True for -?(0|[1-9][0-9]*)(.[0-9]*)?.
+bool is_plain_number(std::string_view text, char point) {
+  if (text.starts_with('-')) text.remove_prefix(1);
+  size_t digits = 0;
+  while (digits < text.size() && text[digits] >= '0' && text[digits] <= '9') ++digits;
+  if (digits == 0 || (digits > 1 && text[0] == '0')) return false;
+  if (digits == text.size()) return true;
+  return text[digits] == point && text.find_first_not_of("0123456789", digits + 1) == std::string_view::npos;
+}
+
+// What a key stands for. Numbers that no decimal holds stay text, because a float would confuse long identifiers.
+Value lookup_value(const Value& value, Arena* arena) {
+  std::optional<Value> read;
+  if (value.type == Type::kFloat) {
+    read = as_number(Value::of_text(to_text(value, arena)));
+  } else if (value.type == Type::kText || value.type == Type::kCell) {
+    const std::string_view text = value.text();
+    if (is_plain_number(text, value.mark == DecimalMark::kComma ? ',' : '.'))
+      read = as_number(value);
+    else if (text.size() >= 10 && text[4] == '-' && text[7] == '-')
+      read = as_time(value);
+  }
+  return read && !read->is_null() && read->type != Type::kFloat ? *read : value;
+}
+
+void put_number_key(aggregate::Decimal number, std::string* out) {
+  for (; number.scale > 0 && number.mantissa % 10 == 0; --number.scale) number.mantissa /= 10;
+  const auto low = static_cast<int64_t>(number.mantissa);
+  const bool is_integer = number.scale == 0 && low == number.mantissa;
+  out->push_back(is_integer ? 'i' : 'd');
+  put_fixed(out, static_cast<uint64_t>(low));
+  if (is_integer) return;
+  put_fixed(out, static_cast<uint64_t>(number.mantissa >> 64));
+  out->push_back(static_cast<char>(number.scale));
+}
+
+// Replaces *values with those of one line of the table.
+bool read_table_row(std::string_view line, Arena* arena, std::vector<Value>* values) {
+  values->clear();
+  while (true) {
+    const size_t tab = line.find('\t');
+    const std::optional<Value> value = read_typed(line.substr(0, tab), arena);
+    if (!value) return false;
+    values->push_back(*value);
+    if (tab == std::string_view::npos) return true;
+    line.remove_prefix(tab + 1);
+  }
+}
+}  // namespace
+
+bool put_lookup_key(const Value& value, std::string* out) {
+  if (is_absent(value)) return false;
+  Arena arena;  // Only computed floats, durations and booleans need it.
+  const Value key = lookup_value(value, &arena);
+  if (key.type == Type::kInteger || key.type == Type::kDecimal) {
+    put_number_key(key.type == Type::kInteger ? aggregate::Decimal{key.integer, 0} : key.decimal(), out);
+  } else if (key.type == Type::kTime) {
+    out->push_back('t');
+    put_fixed(out, static_cast<uint64_t>(key.integer));
+  } else {
+    out->push_back('s');
+    put_string(out, to_text(key, &arena));
+  }
+  return true;
+}
+
+bool is_valid_table(const Lookup& lookup) {
+  Arena arena;
+  std::vector<Value> row;
+  bool valid = !lookup.keys.empty();
+  for_each_line(lookup.table, [&](std::string_view line) {
+    arena.clear();
+    valid = valid && read_table_row(line, &arena, &row) && row.size() == lookup.keys.size() + lookup.slots.size();
+  });
+  return valid;
+}
+
+LookupTable::LookupTable(const Lookup& lookup) : lookup_(lookup), values_(lookup.slots.size()) {
+  const size_t keys = lookup.keys.size();
+  RS_CHECK(keys > 0, "a lookup has a key");
+  positions_.reserve(count_newlines(lookup.table));
+  std::vector<Value> row;
+  for_each_line(lookup.table, [&](std::string_view line) {
+    const bool readable = read_table_row(line, &texts_, &row);
+    RS_CHECK(readable && row.size() == keys + lookup.slots.size(), "the table has been checked");
+    key_.clear();
+    for (size_t i = 0; i < keys; ++i)
+      if (!put_lookup_key(row[i], &key_)) return;
+    if (positions_.try_emplace(key_, values_.size()).second)
+      values_.insert(values_.end(), row.begin() + static_cast<ptrdiff_t>(keys), row.end());
+  });
+}
+
+void LookupTable::run(std::span<Column> slots, Selected rows) {
+  for (const uint32_t row : rows) {
+    key_.clear();
+    bool complete = true;
+    for (const Slot key : lookup_.keys) complete = complete && put_lookup_key(slots[key][row], &key_);
+    const auto found = complete ? positions_.find(key_) : positions_.end();
+    size_t position = found == positions_.end() ? 0 : found->second;
+    for (const Slot slot : lookup_.slots) slots[slot][row] = values_[position++];
+  }
+}
+}  // namespace rs::rows

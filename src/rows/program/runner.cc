@@ -1,0 +1,297 @@
+// A program is cut into frames at its Unnest steps. Each frame has its own batch of rows, which the previous frame
+// fills and runs as often as it needs to, so memory does not depend on the length of an array.
+#include "rows/program/runner.h"
+
+#include <algorithm>
+#include <deque>
+#include <numeric>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "format/text/scan.h"
+#include "rows/expr/evaluator.h"
+#include "rows/program/lookup_table.h"
+#include "rows/value/convert.h"
+
+namespace rs::rows {
+namespace {
+// A batch's lines and columns fit into the second-level cache.
+constexpr size_t kMostBatchRows = 512, kFewestBatchRows = 8;
+constexpr size_t kBatchValues = size_t{32} << 10;
+constexpr size_t kBatchLineBytes = size_t{256} << 10;
+// Each row of an Unnest counts with its whole line, because a later step may copy that line.
+constexpr size_t kUnnestedLineBytes = size_t{16} << 20;
+
+size_t batch_rows_of(const Program& program) {
+  size_t columns = 1;
+  for (const Step& step : program.steps) {
+    columns += slots_written(step).size();
+    if (const Expression* expression = expression_of(step))
+      for (const Node& node : expression->nodes) columns += node.arguments.empty() ? 0 : 1;
+  }
+  return std::clamp(kBatchValues / columns, kFewestBatchRows, kMostBatchRows);
+}
+
+// A step other than Unnest. The member for its kind is set.
+struct ReadyStep {
+  std::unique_ptr<FormatStep> format = {};
+  std::unique_ptr<Evaluator> evaluator = {};
+  std::optional<Slot> result = {};  // Of a Compute; a Filter has none.
+  std::unique_ptr<LookupTable> table = {};
+};
+
+ReadyStep prepare_step(const Step& step) {
+  if (const auto* parse = std::get_if<Parse>(&step)) return {.format = make_parser(*parse)};
+  if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
+  if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
+  const Expression* expression = expression_of(step);
+  RS_CHECK(expression != nullptr, "the remaining steps evaluate an expression");
+  ReadyStep ready{.evaluator = std::make_unique<Evaluator>(*expression)};
+  if (const auto* compute = std::get_if<Compute>(&step)) ready.result = compute->slot;
+  return ready;
+}
+
+struct RowFrame {
+  const Unnest* source = nullptr;  // Null in the first frame, whose rows are the lines.
+  std::vector<Slot> inherited;     // The slots that a row copies from its parent.
+  std::vector<ReadyStep> steps;
+
+  std::vector<Column> slots;
+  std::vector<uint32_t> lines;  // For each row, its line's row in the first frame.
+  size_t size = 0, line_bytes = 0;
+  std::vector<uint32_t> selected;
+  Arena arena;
+
+  // The elements of one line that are on their way into this frame, each with its parent's row.
+  std::vector<Value> elements;
+  std::vector<uint32_t> parents;
+  // The rows that `source` has made of a line so far, since one line may fill the previous frame several times.
+  std::optional<uint32_t> counted_line;
+  size_t counted_rows = 0;
+};
+
+// None of a refused line's rows may be passed on. A line whose rows do not fit into one batch therefore runs twice.
+enum class RowPass : uint8_t {
+  kWholeLines,  // The frame holds all rows of its lines.
+  kTrial,       // It holds some rows of one line, only to find out whether the line is refused.
+  kProven,      // It holds some rows of one line that has passed the trial.
+};
+}  // namespace
+
+class Runner::State {
+ public:
+  explicit State(const Program& program) : capacity_(batch_rows_of(program)), refused_(capacity_) {
+    std::vector<Slot> written = {kLineSlot};
+    frames_.emplace_back();
+    for (const Step& step : program.steps) {
+      if (const auto* unnest = std::get_if<Unnest>(&step)) {
+        allocate(&frames_.back(), program.slots, written);
+        frames_.emplace_back().source = unnest;
+        frames_.back().inherited = written;
+      } else {
+        frames_.back().steps.push_back(prepare_step(step));
+      }
+      for (const Slot slot : slots_written(step)) written.push_back(slot);
+    }
+    allocate(&frames_.back(), program.slots, written);
+    std::iota(frames_.front().lines.begin(), frames_.front().lines.end(), 0);
+  }
+
+  Status add(std::string_view lines, RowReceiver& to) {
+    RS_CHECK(lines.empty() || lines.back() == '\n', "lines are complete");
+    RowFrame& first = frames_.front();
+    Value* const column = first.slots[kLineSlot].data();
+    Status status;
+    for_each_line(lines, [&](std::string_view line) {
+      if (!status.ok()) return;
+      column[first.size++] = Value::of_text(line);
+      first.line_bytes += line.size();
+      if (first.size == capacity_ || first.line_bytes >= kBatchLineBytes) status = flush(to);
+    });
+    return status;
+  }
+
+  Status flush(RowReceiver& to) {
+    const size_t lines = frames_.front().size;
+    if (lines == 0) return Ok();
+    RS_CHECK(to_ == nullptr, "a receiver does not call its runner");
+    to_ = &to;
+    Status status = run(0, RowPass::kWholeLines);
+    if (status.ok()) status = report_refusals(lines);
+    if (any_refused_) std::fill_n(refused_.begin(), lines, Ok());
+    any_refused_ = false;
+    reported_ = 0;
+    for (RowFrame& frame : frames_) {
+      frame.size = frame.line_bytes = 0;
+      frame.counted_line.reset();
+    }
+    to_ = nullptr;
+    return status;
+  }
+
+ private:
+  void allocate(RowFrame* frame, size_t slots, const std::vector<Slot>& written) const {
+    frame->slots.resize(slots);
+    frame->lines.resize(capacity_);
+    for (const Slot slot : written) {
+      RS_CHECK(slot < slots && frame->slots[slot].empty(), "each slot is written by one step");
+      frame->slots[slot].resize(capacity_);
+    }
+  }
+
+  // Runs the frame's rows to the end of the program, and leaves the frame empty.
+  Status run(size_t index, RowPass pass) {
+    RowFrame& frame = frames_[index];
+    RS_CHECK(frame.size <= capacity_, "a batch fits into its columns");
+    frame.selected.resize(frame.size);
+    std::iota(frame.selected.begin(), frame.selected.end(), 0);
+    frame.size = frame.line_bytes = 0;
+    frame.arena.clear();
+    for (ReadyStep& step : frame.steps) {
+      if (frame.selected.empty()) break;
+      run_step(step, &frame);
+      if (!refusals_.empty()) drop_refused(&frame);
+    }
+    if (frame.selected.empty()) return Ok();
+    if (index + 1 < frames_.size()) return unnest(index + 1, pass);
+    if (pass == RowPass::kTrial) return Ok();
+    RS_RETURN_IF_ERROR(report_refusals(index == 0 ? capacity_ : frame.lines[frame.selected.back()]));
+    return to_->take({.slots = frame.slots, .rows = frame.selected, .arena = &frame.arena});
+  }
+
+  void run_step(ReadyStep& step, RowFrame* frame) {
+    if (step.format) return step.format->run(frame->slots, frame->selected, &frame->arena, &refusals_);
+    if (step.table) return step.table->run(frame->slots, frame->selected);
+    const Evaluator::Input input{.slots = frame->slots, .arena = &frame->arena, .refusals = &refusals_};
+    if (step.result) return step.evaluator->compute(input, frame->selected, frame->slots[*step.result].data());
+    step.evaluator->filter(input, &frame->selected);
+  }
+
+  // Removes the rows that a parser has skipped, and all rows of the lines that a step has refused.
+  void drop_refused(RowFrame* frame) {
+    skipped_.assign(capacity_, false);
+    for (Refusal& refusal : refusals_) {
+      RS_CHECK(refusal.row < capacity_, "a step refuses a row of its batch");
+      if (refusal.why.ok())
+        skipped_[refusal.row] = true;
+      else
+        refuse(frame->lines[refusal.row], std::move(refusal.why));
+    }
+    refusals_.clear();
+    std::erase_if(frame->selected, [&](uint32_t row) { return skipped_[row] || is_refused(frame->lines[row]); });
+  }
+
+  bool is_refused(uint32_t line) const { return !refused_[line].ok(); }
+  void refuse(uint32_t line, Status why) {
+    if (!is_refused(line)) refused_[line] = std::move(why);
+    any_refused_ = true;
+  }
+  std::string_view line_text(size_t line) const { return frames_.front().slots[kLineSlot][line].text(); }
+
+  // Reports in the order of the input, so that a job that stops at a bad line names the first one.
+  Status report_refusals(size_t end) {
+    for (; any_refused_ && reported_ < end; ++reported_)
+      if (!refused_[reported_].ok()) RS_RETURN_IF_ERROR(to_->refuse(line_text(reported_), refused_[reported_]));
+    return Ok();
+  }
+
+  // Turns the selected rows of the previous frame into rows of this one, a line at a time.
+  Status unnest(size_t index, RowPass pass) {
+    const RowFrame& parent = frames_[index - 1];
+    RowFrame& frame = frames_[index];
+    for (size_t begin = 0, end = 0; begin < parent.selected.size(); begin = end) {
+      const uint32_t line = parent.lines[parent.selected[begin]];
+      while (end < parent.selected.size() && parent.lines[parent.selected[end]] == line) ++end;
+      if (!read_elements(index, Selected(parent.selected).subspan(begin, end - begin), pass)) continue;
+      const size_t count = frame.elements.size(), bytes = count * line_text(line).size();
+      if (frame.size + count > capacity_ || frame.line_bytes + bytes > kUnnestedLineBytes)
+        RS_RETURN_IF_ERROR(run(index, pass));
+      if (count <= capacity_ && bytes <= kUnnestedLineBytes) {
+        append_rows(index, 0, count);
+        continue;
+      }
+      if (pass != RowPass::kProven) RS_RETURN_IF_ERROR(run_in_parts(index, line, RowPass::kTrial));
+      if (pass != RowPass::kTrial) RS_RETURN_IF_ERROR(run_in_parts(index, line, RowPass::kProven));
+    }
+    return run(index, pass);
+  }
+
+  // Reads the arrays of `rows`, which belong to one line. Returns false if that line is refused.
+  bool read_elements(size_t index, Selected rows, RowPass pass) {
+    RowFrame& parent = frames_[index - 1];
+    RowFrame& frame = frames_[index];
+    const uint32_t line = parent.lines[rows.front()];
+    if (frame.counted_line != line || pass == RowPass::kProven) frame.counted_rows = 0;
+    frame.counted_line = line;
+    frame.elements.clear();
+    frame.parents.clear();
+    for (const uint32_t row : rows) {
+      const Value& array = parent.slots[frame.source->array][row];
+      if (is_missing(array)) continue;
+      const bool is_array = arrays_.elements(array, &parent.arena, &frame.elements);
+      if (!is_array || frame.counted_rows + frame.elements.size() > kMaxRowsPerLine) {
+        refuse(line, unnest_error(*frame.source, array, is_array, line_text(line)));
+        return false;
+      }
+      frame.parents.resize(frame.elements.size(), row);
+    }
+    frame.counted_rows += frame.elements.size();
+    return true;
+  }
+
+  static Status unnest_error(const Unnest& step, const Value& array, bool is_array, std::string_view line) {
+    const std::string subject = "column " + step.name;
+    if (!is_array)
+      return value_error(
+          {subject, array, "is not an array",
+           "split a text first, as in set tags = split(tags, ','), or filter out such rows with `where`"},
+          line);
+    const std::string problem = "would make more than " + std::to_string(kMaxRowsPerLine) + " rows of one record";
+    return value_error({subject, array, problem, "turn the elements into records first: jq -c '.NAME[]'"}, line);
+  }
+
+  Status run_in_parts(size_t index, uint32_t line, RowPass pass) {
+    const RowFrame& frame = frames_[index];
+    RS_CHECK(frame.size == 0, "the parts of a line do not depend on its neighbours");
+    const size_t part = std::clamp<size_t>(kUnnestedLineBytes / (line_text(line).size() + 1), 1, capacity_);
+    for (size_t begin = 0; begin < frame.elements.size() && !is_refused(line); begin += part) {
+      append_rows(index, begin, std::min(begin + part, frame.elements.size()));
+      RS_RETURN_IF_ERROR(run(index, pass));
+    }
+    return Ok();
+  }
+
+  void append_rows(size_t index, size_t begin, size_t end) {
+    const RowFrame& parent = frames_[index - 1];
+    RowFrame& frame = frames_[index];
+    RS_CHECK(frame.size + (end - begin) <= capacity_, "the caller has made room");
+    for (size_t i = begin; i < end; ++i) {
+      const size_t row = frame.size++;
+      const uint32_t from = frame.parents[i];
+      for (const Slot slot : frame.inherited) frame.slots[slot][row] = parent.slots[slot][from];
+      frame.slots[frame.source->slot][row] = frame.elements[i];
+      frame.lines[row] = parent.lines[from];
+      frame.line_bytes += parent.slots[kLineSlot][from].size;
+    }
+  }
+
+  const size_t capacity_;  // Rows in a batch.
+  std::deque<RowFrame> frames_;
+  JsonReader arrays_;
+  Refusals refusals_;  // Of the step that has just run.
+  std::vector<bool> skipped_;
+
+  RowReceiver* to_ = nullptr;    // During flush().
+  std::vector<Status> refused_;  // By line: the first reason, or OK.
+  bool any_refused_ = false;
+  size_t reported_ = 0;  // The refusals of all earlier lines have been reported.
+};
+
+Runner::Runner(const Program& program) : state_(std::make_unique<State>(program)) {}
+Runner::~Runner() = default;
+Status Runner::add(std::string_view lines, RowReceiver& to) { return state_->add(lines, to); }
+Status Runner::flush(RowReceiver& to) { return state_->flush(to); }
+}  // namespace rs::rows
