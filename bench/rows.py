@@ -118,7 +118,8 @@ def queries(options: argparse.Namespace) -> Result:
             if options.only_task in (None, query.task):
                 path = input_of(place, query.source, megabytes)
                 races[query.title] = race(place, contestants_of(place, query, path), rounds, path)
-        bare = Contestant("simdjson", [[options.simdjson, "--simdjson", input_of(place, "json", megabytes), threads]])
+        bare = Contestant("simdjson", [[options.simdjson, "simdjson", threads, input_of(place, "json", megabytes), "auction",
+                                        "price", "channel"]])
         parses = [run_once(place, bare) for _ in range(rounds + 1)][1:]
     text = (f"Each input has {megabytes:,} MB of generated records, and each contestant ran {rounds} times. The peers are given "
             f"the types of the columns.\n\n{comparison(races)} For reference, simdjson alone takes {spread(parses)} s to parse "
