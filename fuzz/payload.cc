@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/payload.h"
+#include "operators/stats/specs.h"
 
 namespace {
 std::string all_finals(rs::AggregateState* folder) {
@@ -33,12 +34,36 @@ void try_fold(rs::AggregateSpec::Fold fold, std::string_view payload) {
   folder->take_changed([&](std::string_view piece) { changed += piece; });
   RS_CHECK(changed == all_finals(folder.get()), "each key has changed");
 }
+
+// Accumulator 0 is the key's type, and the others are the aggregations in the order of their kinds.
+rs::VerbPtr all_aggregations() {
+  rs::StatsSpec spec{.keys = {0}};
+  for (int kind = 0; kind <= static_cast<int>(rs::Aggregation::Kind::kArgMax); ++kind)
+    spec.aggregations.push_back({.kind = static_cast<rs::Aggregation::Kind>(kind), .fraction = 300'000'000});
+  return rs::stats_verb(spec);
+}
+
+void try_groups(const rs::VerbPtr& verb, std::string_view payload) {
+  const auto folder = verb->make_state();
+  if (const rs::Status status = folder->fold(payload); !status.ok()) {
+    RS_CHECK(absl::IsDataLoss(status), "only a malformed payload is refused");
+    return;
+  }
+  const auto restored = verb->make_state();
+  folder->snapshot(
+      [&](rs::KeyGroup, std::string_view piece) { RS_CHECK(restored->fold(piece).ok(), "our own bytes are valid"); });
+  RS_CHECK(all_finals(restored.get()) == all_finals(folder.get()), "a snapshot holds everything");
+}
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view payload(reinterpret_cast<const char*>(data), size);
   using Fold = rs::AggregateSpec::Fold;
   for (const Fold fold : {Fold::kCount, Fold::kSum, Fold::kMin, Fold::kMax, Fold::kTop}) try_fold(fold, payload);
+  static const rs::VerbPtr kRowVerbs[] = {all_aggregations(), rs::top_verb({.limit = 2, .with_ties = true}),
+                                          rs::dedup_verb({.keep_last = true}), rs::dedup_verb({})};
+  for (const rs::VerbPtr& verb : kRowVerbs) try_groups(verb, payload);
+  RS_CHECK(rs::aggregate::sized_entry_bytes(payload) <= payload.size(), "an entry lies in its payload");
 
   for (std::string_view rest = payload; !rest.empty();) {
     const size_t entry = rs::aggregate::entry_bytes(rest);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "sim/faulty_operators.h"
+#include "sim/row_folds.h"
 
 namespace rs::sim {
 namespace {
@@ -79,7 +80,40 @@ Lines fold(const std::string& what, const Lines& in) {
   return with_keys(sums);
 }
 
+// The stages of sim/row_folds.cc. Their key is the first word.
+Lines row_fold(const std::string& what, const Lines& in) {
+  std::map<std::string, std::vector<size_t>> groups;
+  for (size_t i = 0; i < in.size(); ++i) groups[words_of(in[i]).empty() ? "" : words_of(in[i])[0]].push_back(i);
+  Lines lines;
+  std::set<size_t> kept;
+  for (auto& [key, members] : groups) {
+    if (what == "first" || what == "last") {
+      kept.insert(what == "first" ? members.front() : members.back());
+      continue;
+    }
+    std::sort(members.begin(), members.end(), [&](size_t a, size_t b) {
+      return in[a].size() != in[b].size() ? in[a].size() > in[b].size() : in[a] < in[b];
+    });
+    if (what == "best") {
+      kept.insert(members.begin(), members.begin() + std::min<ptrdiff_t>(2, std::ssize(members)));
+      continue;
+    }
+    RS_CHECK(what == "stats", "the reference knows the stage");
+    size_t bytes = 0;
+    std::set<std::string> different;
+    for (const size_t i : members) {
+      bytes += in[i].size();
+      different.insert(in[i]);
+    }
+    lines.push_back(
+        absl::StrCat(key, "\t", members.size(), "\t", bytes, "\t", different.size(), "\t", in[members[0]].size()));
+  }
+  for (const size_t i : kept) lines.push_back(in[i]);
+  return lines;
+}
+
 bool keeps_order(const StageSpec& stage) {
+  if (stage.what == "first" || stage.what == "last") return stage.tasks == 1;
   return stage.kind != StageSpec::Kind::kFold && stage.what != "bykey" && stage.what != "lie";
 }
 }  // namespace
@@ -124,7 +158,10 @@ std::vector<Expected> compute_reference(const Workload& workload, const std::vec
     if (stage.what == "lie") expected.compare = Compare::kUnion;
     if (stage.kind == StageSpec::Kind::kFold && expected.compare == Compare::kUnion) expected.compare = Compare::kTotal;
     if (stage.kind == StageSpec::Kind::kFold) {
-      expected.lines = fold(stage.what, in);
+      expected.lines = is_row_fold(stage.what) ? row_fold(stage.what, in) : fold(stage.what, in);
+    } else if (stage.what == "sort") {
+      expected.lines = in;
+      std::sort(expected.lines.begin(), expected.lines.end());
     } else {
       for (const std::string& line : in) {
         const bool refuses = (stage.what == "picky" && line.find('b') != std::string::npos) ||

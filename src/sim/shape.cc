@@ -11,6 +11,7 @@
 #include "operators/by/by.h"
 #include "operators/registry.h"
 #include "sim/faulty_operators.h"
+#include "sim/row_folds.h"
 
 namespace rs::sim {
 namespace {
@@ -204,12 +205,16 @@ class Builder {
         break;
       case Kind::kFold:
         task.kind = TaskKind::kDurable;
-        task.fold = aggregate_verb(fold_spec(stage.what));
+        if (is_row_fold(stage.what))
+          plan_row_fold(stage.what, &task);
+        else
+          task.fold = aggregate_verb(fold_spec(stage.what));
         task.emit_changes = stage.what == "changes" || stage.what == "new";
         break;
       case Kind::kProgram:
         task.kind = TaskKind::kDurable;
         task.program = ProgramSpec{.argv = {stage.what}, .stage = stage.what};
+        task.program->whole_input = stage.what == "sort";
         if (stage.what == "fragile") world_.children.add(stage.what, make_fragile_program());
         break;
       case Kind::kSink:
@@ -253,7 +258,7 @@ class Builder {
     for (TaskId sender : groups_[edge.from]) {
       OutputSpec output;
       if (to.kind == Kind::kFold) {
-        output = {.routing = Routing::kHash, .combine = aggregate_verb(fold_spec(to.what))};
+        output = {.routing = Routing::kHash, .combine = job_.graph.tasks[groups_[edge.to][0].value].fold};
       } else if (to.what == "refused") {
         output.refused = true;
       } else if (from.what == "bykey" || from.what == "lie") {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "operators/descriptor.h"
 #include "operators/verb.h"
 #include "rows/program/program.h"
 
@@ -21,6 +22,9 @@ struct Aggregation {
     kMin,
     kMax,
     kStddev,
+    kPopulationStddev,
+    kVariance,
+    kPopulationVariance,
     kCountDistinct,
     kApproxDistinct,
     kQuantile,
@@ -37,14 +41,13 @@ struct Aggregation {
   uint32_t fraction = 0;  // Of a quantile, in parts of kWhole.
 };
 
-// Emits one row for each key: the key's columns, and then one column for each aggregation.
+// Emits one line of InputFormat::Kind::kTyped for each key: the key's columns, and then one for each aggregation.
 struct StatsSpec {
   static constexpr StoredForm kForm = {.name = "stats"};
   static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
   rows::Program program = {};
   std::vector<rows::Slot> keys = {};
   std::vector<Aggregation> aggregations = {};  // Without any, it emits each key once, on live input too.
-  bool typed = false;                          // It emits InputFormat::Kind::kTyped instead of kResultDialect.
   // The rules of count, sum, avg, min, max and distinct: a null key equals the empty text, and a row whose argument is
   // null is left out and counted as a missing number. Empty input has a result only if the aggregation is kCountRows.
   bool simple_verb = false;
@@ -79,15 +82,18 @@ struct DedupSpec {
   bool keep_last = false;
 };
 
-// The slots that the verb reads, for rows::prune().
+// The slots that the verb reads, to which its program can be pruned.
 std::vector<rows::Slot> used_slots(const StatsSpec& spec);
 std::vector<rows::Slot> used_slots(const TopSpec& spec);
 std::vector<rows::Slot> used_slots(const DedupSpec& spec);
 
-// These prune the program.
 VerbPtr stats_verb(StatsSpec spec);
 VerbPtr top_verb(TopSpec spec);
 VerbPtr dedup_verb(DedupSpec spec);
+
+VerbDecoder stats_decoder();
+VerbDecoder top_decoder();
+VerbDecoder dedup_decoder();
 
 template <class Fields>
 void fields_of(Aggregation& aggregation, Fields& f) {
@@ -96,7 +102,7 @@ void fields_of(Aggregation& aggregation, Fields& f) {
 }
 template <class Fields>
 void fields_of(StatsSpec& spec, Fields& f) {
-  f(spec.program, spec.keys, spec.aggregations, spec.typed, spec.simple_verb);
+  f(spec.program, spec.keys, spec.aggregations, spec.simple_verb);
 }
 template <class Fields>
 void fields_of(RankColumn& column, Fields& f) {

@@ -143,6 +143,7 @@ class JobsRun {
     const bool scales = workload_.knob("mark").high > 0;
     return {.classic = knob("classic"),
             .programs = knob("programs"),
+            .rows = workload_.knob("rows").high,
             .rate = rate,
             .mark = scales ? knob("mark") : 0,
             .oddity = oddity,

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "operators/replace/replace.h"
 #include "sim/faulty_operators.h"
+#include "sim/row_folds.h"
 
 namespace rs::sim {
 namespace {
@@ -28,6 +30,30 @@ std::string as_typed(const std::string& what) {
   if (what == "grep") return "grep a";
   if (what == "replace") return "replace ab xyz";
   return what == "changes" ? "count" : what;
+}
+
+// A change of the layout may spread any of these stages, so the order of the result is not compared.
+RandomJob row_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
+                  io::SimRandom* random) {
+  const StageSpec before = line_stage(false, habits, random);
+  const std::string what = random->pick(row_folds());
+  const uint64_t tasks_before = random->between(1, habits.size), tasks = random->between(1, habits.size);
+  RandomJob job;
+  job.request.exactly_once = true;
+  job.request.rate = habits.rate;
+  job.request.text = absl::StrCat(source, " | ", tasks_before, "x ", as_typed(before.what), " | ",
+                                  row_fold_text(what, tasks), " > hydfs:out/");
+  job.totals = what != "first";
+  const Workload as_reference{
+      .stages = {{.kind = Kind::kSource, .what = "identity"}, before, {.kind = Kind::kFold, .what = what, .tasks = 2}},
+      .edges = {{0, 1}, {1, 2}}};
+  std::vector<std::string> contents;
+  for (const InputText& input : inputs) contents.push_back(input.content);
+  const std::vector<Expected> reference = compute_reference(as_reference, contents);
+  RS_CHECK(reference.back().compare == Compare::kMultiset, "several tasks keep no order");
+  job.input_lines = reference.front().lines.size();
+  job.expected = reference.back();
+  return job;
 }
 }  // namespace
 
@@ -65,6 +91,8 @@ std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random) {
 
 RandomJob random_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
                      io::SimRandom* random) {
+  const bool may_have_rows = habits.rows > 0 && !habits.endless && habits.oddity == Oddity::kNone;
+  if (may_have_rows && random->below(100) < habits.rows) return row_job(source, inputs, habits, random);
   RandomJob job;
   job.lies = habits.oddity == Oddity::kLying;
   job.request.classic = job.lies || random->below(100) < habits.classic;

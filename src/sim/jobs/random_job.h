@@ -35,6 +35,7 @@ struct RandomJob {
 struct JobHabits {
   uint64_t classic = 0;   // percent
   uint64_t programs = 0;  // percent of the stages
+  uint64_t rows = 0;      // Percent of the jobs that end in stats, top or dedup.
   double rate = 0;
   uint64_t mark = 0;  // a classic job scales: each task gets at most so many tuples/s, and half of it at least
   Oddity oddity = Oddity::kNone;

@@ -16,6 +16,7 @@ const WeatherTable& table() {
           {"window_epochs", {2, 8}},
           {"classic", {30, 30}},   // percent of the jobs
           {"programs", {10, 10}},  // percent of the stages
+          {"rows", {0, 0}},        // Percent of the finite jobs that end in stats, top or dedup.
           {"live", {0, 0}},        // Percent of the jobs that never end.
           {"mark", {0, 0}},  // tuples/s for each task, above which a classic job gets more of them; 0: it does not
           {"change_step", {0, 5}},   // of the fault in_change: a ChangeStep

@@ -1,0 +1,152 @@
+// Accumulators hold one partial result for each group of rows. They know groups only by number, and nothing of keys or
+// of the table that assigns the numbers.
+#pragma once
+#include <algorithm>
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "rows/value/arena.h"
+#include "rows/value/value.h"
+
+namespace rs::stats {
+using GroupId = uint32_t;  // Dense, from 0.
+
+// The place of a row in the input of its stage. It is the same in every replay.
+struct Position {
+  uint64_t epoch = 0, split = 0, task = 0, piece = 0, row = 0;
+  auto operator<=>(const Position&) const = default;
+};
+
+struct GroupedRows {
+  std::span<const rows::Column> slots;
+  rows::Selected rows;
+  std::span<const GroupId> groups;  // One for each of `rows`.
+  rows::Arena* arena = nullptr;
+  Position first = {};  // Of rows[0]; the others follow it.
+};
+
+// Writes the entries of one group (docs/formats/payload.md). A large state is spread over several entries.
+class PartWriter {
+ public:
+  void begin(std::string_view key, std::string* out) {
+    RS_CHECK(body_.empty(), "the previous group has ended");
+    key_ = key;
+    out_ = out;
+  }
+  void set_accumulator(size_t index) { index_ = index; }
+  // Starts a part, which is everything that one call of Accumulator::merge() reads. The caller appends it to the
+  // result.
+  std::string* part() {
+    if (body_.size() >= kEntryBytes) end();
+    put_varint(&body_, index_);
+    return &body_;
+  }
+  void end() {
+    put_string(out_, key_);
+    put_string(out_, body_);
+    body_.clear();
+  }
+  static constexpr size_t kEntryBytes = size_t{32} << 10;  // No part is added to a body of this size.
+
+ private:
+  std::string_view key_;
+  std::string body_;
+  std::string* out_ = nullptr;
+  size_t index_ = 0;
+};
+
+// The state of a group depends only on its rows, not on their order or on how they were divided among merges.
+class Accumulator {
+ public:
+  virtual ~Accumulator() = default;
+  virtual void grow(size_t groups) = 0;  // New groups are empty.
+  virtual void clear() = 0;
+  virtual void prefetch(std::span<const GroupId> groups) const = 0;
+  virtual size_t bytes() const = 0;  // An estimate.
+  // An upper bound for its parts since clear(), if their size depends on the input.
+  virtual size_t longest_part() const = 0;
+
+  virtual void add(const GroupedRows& in) = 0;
+  virtual void write(GroupId group, PartWriter& out) const = 0;  // Equal states give equal parts; an empty one, none.
+  virtual bool merge(GroupId group, ByteReader& in) = 0;         // Reads one part. Returns false if it is malformed.
+};
+
+// An accumulator whose result is one column.
+class Aggregate : public Accumulator {
+ public:
+  // The value refers to the state or to the arena. nullopt: the group has both durations and plain numbers.
+  virtual std::optional<rows::Value> result(GroupId group, rows::Arena* arena) const = 0;
+};
+
+// The base of an accumulator that has one State for each group.
+template <class State, class Interface = Aggregate>
+class PerGroup : public Interface {
+ public:
+  void grow(size_t groups) final {
+    RS_CHECK(groups >= states_.size(), "groups are not removed one by one");
+    states_.resize(groups);
+  }
+  void clear() final {
+    if (states_.size() < states_.capacity() / 16) states_ = std::vector<State>();
+    states_.clear();
+    heap_bytes_ = longest_part_ = 0;
+  }
+  void prefetch(std::span<const GroupId> groups) const final {
+    for (const GroupId group : groups) __builtin_prefetch(&states_[group]);
+  }
+  size_t bytes() const final { return states_.capacity() * sizeof(State) + heap_bytes_; }
+  size_t longest_part() const final { return longest_part_; }
+
+ protected:
+  // Calls visit(State&, const rows::Value&) for each row.
+  template <class Visit>
+  void for_each_value(const GroupedRows& in, rows::Slot slot, Visit visit) {
+    const rows::Value* const values = in.slots[slot].data();
+    State* const states = states_.data();
+    for (size_t i = 0; i < in.rows.size(); ++i) visit(states[in.groups[i]], values[in.rows[i]]);
+  }
+  // Records that a text of `after` bytes has replaced one of `before` bytes.
+  void count_text(size_t before, size_t after) {
+    heap_bytes_ = heap_bytes_ + after - before;
+    longest_part_ = std::max(longest_part_, after);
+  }
+
+  std::vector<State> states_;
+  size_t heap_bytes_ = 0;
+
+ private:
+  size_t longest_part_ = 0;
+};
+
+// The accumulators of one verb, which share their groups.
+class Accumulators {
+ public:
+  // Returns the accumulator, which lives as long as this object. Its index is stored in payloads.
+  template <class Kind>
+  Kind* append(std::unique_ptr<Kind> accumulator) {
+    Kind* const added = accumulator.get();
+    all_.push_back(std::move(accumulator));
+    return added;
+  }
+  void grow(size_t groups);
+  void clear();
+  void prefetch(std::span<const GroupId> groups) const;
+  size_t bytes() const;
+  size_t longest_part() const;
+
+  void add(const GroupedRows& in);
+  void write(std::string_view key, GroupId group, PartWriter& writer, std::string* out) const;  // One or more entries.
+  bool merge(GroupId group, std::string_view body);  // Returns false if the body of the entry is malformed.
+
+ private:
+  std::vector<std::unique_ptr<Accumulator>> all_;
+};
+}  // namespace rs::stats

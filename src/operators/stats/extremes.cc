@@ -1,0 +1,162 @@
+// min, max, arg_min and arg_max.
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "base/check.h"
+#include "operators/stats/aggregates.h"
+#include "operators/stats/exact_sum.h"
+#include "rows/value/convert.h"
+
+namespace rs::stats {
+namespace {
+using rows::Value;
+
+// Of two candidates, the one with the lesser rank wins, and among equal ranks the one with the lesser value.
+struct Candidate {
+  std::string rank;   // It begins with the order key.
+  std::string value;  // As rows::put_typed() writes it.
+  auto operator<=>(const Candidate&) const = default;
+  size_t bytes() const { return rank.size() + value.size(); }
+};
+
+// Exact numbers of up to 64 bits compete without order keys. Their winner meets that of the other values at the end.
+struct Best {
+  int64_t mantissa = 0;
+  std::unique_ptr<Candidate> other;
+  uint8_t scale = 0;
+  bool has_number = false;
+};
+
+// Such a cell, like a postal code, is ordered as a number but keeps its spelling.
+bool has_leading_zero(std::string_view cell) {
+  return cell.size() > 1 && cell[0] == '0' && absl::ascii_isdigit(static_cast<unsigned char>(cell[1]));
+}
+
+class Extreme final : public PerGroup<Best> {
+ public:
+  explicit Extreme(const Aggregation& aggregation)
+      : spec_(aggregation),
+        greatest_(spec_.kind == Aggregation::Kind::kMax || spec_.kind == Aggregation::Kind::kArgMax),
+        has_order_(spec_.kind == Aggregation::Kind::kArgMin || spec_.kind == Aggregation::Kind::kArgMax) {}
+
+  void add(const GroupedRows& in) override {
+    if (!has_order_) return for_each_value(in, spec_.argument, [this](Best& best, const Value& x) { add(best, x); });
+    for (size_t i = 0; i < in.rows.size(); ++i) {
+      const Value &value = in.slots[spec_.argument][in.rows[i]], &order = in.slots[spec_.order][in.rows[i]];
+      if (!rows::is_absent(value) && !rows::is_missing(order)) offer(states_[in.groups[i]], order, value);
+    }
+  }
+
+  void write(GroupId group, PartWriter& out) const override {
+    const Best& best = states_[group];
+    if (!best.has_number && !best.other) return;
+    std::string* const part = out.part();
+    if (number_wins(best)) {
+      part->push_back(static_cast<char>(best.scale));
+      put_varint(part, zigzag(best.mantissa));
+    } else {
+      part->push_back(static_cast<char>(kOtherValue));
+      put_string(part, best.other->rank);
+      put_string(part, best.other->value);
+    }
+  }
+
+  bool merge(GroupId group, ByteReader& in) override {
+    const auto scale = in.fixed<uint8_t>();
+    if (scale != kOtherValue) {
+      if (scale > aggregate::kMaxDigits || has_order_) return false;
+      offer_number(states_[group], unzigzag(in.varint()), scale);
+      return in.ok();
+    }
+    next_.rank = in.string();
+    next_.value = in.string();
+    scratch_.clear();
+    if (!in.ok() || !rows::read_typed(next_.value, &scratch_)) return false;
+    offer_next(states_[group]);
+    return true;
+  }
+
+  std::optional<Value> result(GroupId group, rows::Arena* arena) const override {
+    const Best& best = states_[group];
+    if (number_wins(best)) return exact_value({best.mantissa, best.scale});
+    if (!best.other) return Value();
+    const std::optional<Value> value = rows::read_typed(best.other->value, arena);
+    RS_CHECK(value.has_value(), "merge() has checked the value");
+    return value;
+  }
+
+ private:
+  static constexpr uint8_t kOtherValue = 0xff;  // In a part, in place of a scale.
+
+  void add(Best& best, const Value& value) {
+    if (value.type == rows::Type::kInteger) return offer_number(best, value.integer, 0);
+    if (value.type == rows::Type::kDecimal && fits_64_bits(value.mantissa))
+      return offer_number(best, static_cast<int64_t>(value.mantissa), value.scale);
+    if (value.type == rows::Type::kCell && !has_leading_zero(value.text())) {
+      if (const std::optional<Value> number = rows::as_number(value)) return add(best, *number);
+    }
+    if (!value.is_null()) offer(best, value, value);
+  }
+
+  // Of equal numbers, the one with more digits after the point wins.
+  void offer_number(Best& best, int64_t mantissa, uint8_t scale) const {
+    if (best.has_number && scale == best.scale) {
+      best.mantissa = greatest_ ? std::max(best.mantissa, mantissa) : std::min(best.mantissa, mantissa);
+      return;
+    }
+    if (best.has_number) {
+      const int order = aggregate::compare_value({mantissa, scale}, {best.mantissa, best.scale});
+      if (order == 0 ? scale < best.scale : (order > 0) != greatest_) return;
+    }
+    best.mantissa = mantissa;
+    best.scale = scale;
+    best.has_number = true;
+  }
+
+  // Completes a candidate whose rank holds the order key.
+  void complete(const Value& value, Candidate* candidate) const {
+    if (has_order_) rows::put_order_key(value, false, &candidate->rank);
+    candidate->rank.push_back(static_cast<char>(0xff - (value.type == rows::Type::kDecimal ? value.scale : 0)));
+    candidate->value.clear();
+    rows::put_typed(value, &candidate->value);
+  }
+
+  void offer(Best& best, const Value& order, const Value& value) {
+    next_.rank.clear();
+    rows::put_order_key(order, greatest_, &next_.rank);
+    if (best.other && best.other->rank.compare(0, next_.rank.size(), next_.rank) < 0) return;
+    complete(value, &next_);
+    offer_next(best);
+  }
+
+  void offer_next(Best& best) {
+    if (best.other && *best.other <= next_) return;
+    if (!best.other) {
+      best.other = std::make_unique<Candidate>();
+      heap_bytes_ += sizeof(Candidate);
+    }
+    count_text(best.other->bytes(), next_.bytes());
+    *best.other = next_;
+  }
+
+  bool number_wins(const Best& best) const {
+    if (!best.has_number || !best.other) return best.has_number;
+    const Value number = exact_value({best.mantissa, best.scale});
+    Candidate candidate;
+    rows::put_order_key(number, greatest_, &candidate.rank);
+    complete(number, &candidate);
+    return candidate <= *best.other;
+  }
+
+  const Aggregation spec_;
+  const bool greatest_, has_order_;
+  Candidate next_;
+  rows::Arena scratch_;
+};
+}  // namespace
+
+std::unique_ptr<Aggregate> make_extreme(const Aggregation& aggregation) {
+  return std::make_unique<Extreme>(aggregation);
+}
+}  // namespace rs::stats

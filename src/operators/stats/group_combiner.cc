@@ -1,0 +1,131 @@
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "base/variants.h"
+#include "engine/entries.h"
+#include "operators/stats/group_key.h"
+#include "operators/stats/groups.h"
+#include "rows/program/runner.h"
+
+namespace rs::stats {
+namespace {
+// An entry is never cut, so its key and its longest part must fit into a frame between tasks.
+constexpr size_t kLongestKeyAndPart = kLongestMadeLineBytes - 2 * PartWriter::kEntryBytes;
+
+class GroupCombiner final : public Combiner, private rows::RowReceiver {
+ public:
+  GroupCombiner(Grouping grouping, Accumulators accumulators)
+      : grouping_(std::move(grouping)),
+        runner_(grouping_.program),
+        keys_(grouping_.keys, grouping_.null_is_empty),
+        accumulators_(std::move(accumulators)) {}
+
+  void begin(Epoch epoch, const Origin& origin) override {
+    next_ = {.epoch = epoch.value, .split = origin.split, .task = origin.task.value, .piece = origin.piece};
+  }
+
+  Status add(const Batch& in, Emitter& to) override {
+    to_ = &to;
+    input_ = in.text;
+    for (const Run& run : in.runs)
+      RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
+    return runner_.flush(*this);
+  }
+
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
+    RS_CHECK(owner.size() == kKeyGroups, "each key group has an owner");
+    const auto payload_of = [&](uint64_t hash) { return &payloads->at(owner[key_group(hash).value]); };
+    std::vector<const Slot*> sorted;
+    sorted.reserve(table_.size());
+    table_.for_each_sorted([&](const Slot& slot) { sorted.push_back(&slot); });
+    if (std::exchange(has_flushed_, true) && broken(Variant::kStatsFlushUnordered)) std::ranges::reverse(sorted);
+    PartWriter writer;
+    visit_groups<Slot>(sorted, accumulators_, [&](const Slot& slot) {
+      accumulators_.write(slot.key.bytes(), slot.value, writer, payload_of(slot.key.hash()));
+    });
+    if (missing_ > 0) put_missing_numbers(std::exchange(missing_, 0), payload_of(hash64(kMissingNumbersKey)));
+    table_.clear();
+    accumulators_.clear();
+  }
+
+  size_t bytes() const override { return table_.bytes() + accumulators_.bytes(); }
+  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
+
+ private:
+  using Slot = aggregate::Table<GroupId>::Slot;
+
+  Status refuse(std::string_view line, const Status& why) override { return to_->refuse(line, why); }
+
+  Status take(const rows::RowBatch& batch) override {
+    const rows::Selected selected = grouping_.required ? without_missing(batch, *grouping_.required) : batch.rows;
+    if (selected.empty()) return Ok();
+    find_groups(batch, selected);
+    accumulators_.grow(table_.size());
+    accumulators_.add({batch.slots, selected, groups_, batch.arena, next_});
+    next_.row += selected.size();
+    if (keys_.longest_key() + accumulators_.longest_part() <= kLongestKeyAndPart) return Ok();
+    return make_error(ErrorId::kLineTooLong,
+                      absl::StrCat("a key and the row or value that is kept for it have more than ", kLongestKeyAndPart,
+                                   " bytes together"),
+                      {{"next", "shorten them first, as in: set text = left(text, 1000)"}});
+  }
+
+  rows::Selected without_missing(const rows::RowBatch& batch, rows::Slot slot) {
+    const rows::Column& values = batch.slots[slot];
+    const auto has_value = [&values](uint32_t row) { return !values[row].is_null(); };
+    if (std::ranges::all_of(batch.rows, has_value)) return batch.rows;
+    present_.clear();
+    std::ranges::copy_if(batch.rows, std::back_inserter(present_), has_value);
+    missing_ += batch.rows.size() - present_.size();
+    return present_;
+  }
+
+  void find_groups(const rows::RowBatch& batch, rows::Selected selected) {
+    RS_CHECK(table_.size() + selected.size() < std::numeric_limits<GroupId>::max(), "a group's number has 32 bits");
+    aggregate::StagedKey staged[kGroupBatch];
+    if (grouping_.keys.empty()) {
+      staged[0] = aggregate::stage_at_end("");
+      table_.upsert(staged, 1, [](size_t, Slot&, bool) {});
+      groups_.assign(selected.size(), 0);
+      return;
+    }
+    groups_.resize(selected.size());
+    for (size_t begin = 0; begin < selected.size(); begin += kGroupBatch) {
+      const size_t count = std::min(kGroupBatch, selected.size() - begin);
+      keys_.build(batch.slots, selected.subspan(begin, count), input_, batch.arena, staged);
+      const auto prefetch = table_.prefetcher();
+      for (size_t i = 0; i < count; ++i) prefetch(staged[i].place);
+      GroupId* const groups = &groups_[begin];
+      table_.upsert(staged, count, [&](size_t i, Slot& slot, bool is_new) {
+        if (is_new) slot.value = static_cast<GroupId>(table_.size() - 1);
+        groups[i] = slot.value;
+      });
+    }
+  }
+
+  const Grouping grouping_;
+  rows::Runner runner_;
+  KeyBuilder keys_;
+  aggregate::Table<GroupId> table_;
+  Accumulators accumulators_;
+  uint64_t missing_ = 0;
+  Position next_;
+  bool has_flushed_ = false;
+
+  // These are valid during add().
+  Emitter* to_ = nullptr;
+  std::string_view input_;
+  std::vector<uint32_t> present_;
+  std::vector<GroupId> groups_;
+};
+}  // namespace
+
+std::unique_ptr<Combiner> make_group_combiner(const Grouping& grouping, Accumulators accumulators) {
+  return std::make_unique<GroupCombiner>(grouping, std::move(accumulators));
+}
+}  // namespace rs::stats

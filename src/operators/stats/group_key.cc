@@ -1,0 +1,158 @@
+#include "operators/stats/group_key.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/check.h"
+#include "format/table/cells.h"
+#include "format/text/field.h"
+#include "rows/value/convert.h"
+
+namespace rs::stats {
+namespace {
+using aggregate::StagedKey;
+using rows::Type;
+using rows::Value;
+
+constexpr std::string_view kNullCell = "\"\"";
+constexpr int kMarkBits = 2;
+
+// True if a byte lies between 8 and 11, as tab, line feed and vertical tab do.
+[[gnu::always_inline]] inline bool has_break(uint64_t word) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  const uint64_t masked = (word ^ 8 * kOnes) & 0xfc * kOnes;
+  return ((masked - kOnes) & ~masked & 0x80 * kOnes) != 0;
+}
+
+[[gnu::always_inline]] inline bool has_plain_ends(std::string_view text) {
+  return text.empty() || (text.front() != '"' && text.front() != ' ' && text.back() != ' ');
+}
+
+// True only if the text is its own cell.
+bool is_plain(std::string_view text) {
+  if (!has_plain_ends(text)) return false;
+  if (text.size() < 8) return std::ranges::none_of(text, [](char c) { return (c & 0xfc) == 8; });
+  bool found = has_break(aggregate::load_word(text.data() + text.size() - 8));
+  for (size_t at = 0; at + 8 < text.size(); at += 8) found |= has_break(aggregate::load_word(text.data() + at));
+  return !found;
+}
+
+void exchange_breaks(char* begin, char* end) {
+  for (char* at = begin; at != end; ++at) *at = *at == '\n' ? kCellBreak : *at == kCellBreak ? '\n' : *at;
+}
+
+void put_key_cell(const Value& value, rows::Arena* arena, std::string* out) {
+  const std::string_view text = value.data != nullptr ? value.text() : rows::to_text(value, arena);
+  const size_t begin = out->size();
+  if (is_plain(text)) {
+    *out += text;
+    return;
+  }
+  put_cell(text, kResultDialect, out);
+  if (value.type == Type::kCell)
+    std::replace(out->data() + begin, out->data() + out->size(), '\n', kCellBreak);
+  else
+    exchange_breaks(out->data() + begin, out->data() + out->size());
+}
+
+// The value of this type that is spelled so. A text that does not read as that type stays text.
+Value typed_as(Type type, DecimalMark mark, std::string_view text) {
+  const Value plain = Value::of_text(text);
+  std::optional<Value> value;
+  if (type == Type::kNull) return {};
+  if (type == Type::kCell) return Value::of_cell(text, mark);
+  if (type == Type::kJson) return Value::of_json(text);
+  if (type == Type::kBoolean) value = rows::as_boolean(plain);
+  if (type == Type::kInteger || type == Type::kDecimal) value = rows::as_number(plain);
+  if (type == Type::kTime) value = rows::as_time(plain);
+  if (type == Type::kDuration) value = rows::as_duration(plain);
+  if (type == Type::kFloat) {
+    double real = 0;
+    const bool read = std::from_chars(text.data(), text.data() + text.size(), real).ec == std::errc();
+    value = read ? Value::of_float(real).spelled(text) : rows::as_number(plain);
+  }
+  return value && !value->is_null() ? *value : plain;
+}
+}  // namespace
+
+StagedKey KeyBuilder::joined(std::span<const rows::Column> columns, uint32_t row, rows::Arena* arena) {
+  row_.clear();
+  for (size_t i = 0; i < slots_.size(); ++i) {
+    if (i > 0) row_ += kResultDialect.separator;
+    const Value& value = columns[slots_[i]][row];
+    if (!value.is_null())
+      put_key_cell(value, arena, &row_);
+    else if (!null_is_empty_)
+      row_ += kNullCell;
+  }
+  if (row_.size() <= aggregate::kInlineKeyBytes) return aggregate::stage_at_end(row_);
+  longest_key_ = std::max(longest_key_, row_.size());
+  return aggregate::stage_long(arena->copy(row_));
+}
+
+void KeyBuilder::build(std::span<const rows::Column> columns, rows::Selected selected, std::string_view input,
+                       rows::Arena* arena, StagedKey* keys) {
+  RS_CHECK(!slots_.empty(), "rows without a key need no table");
+  if (slots_.size() > 1) {
+    for (const uint32_t row : selected) *keys++ = joined(columns, row, arena);
+    return;
+  }
+  const Value* const values = columns[slots_[0]].data();
+  const std::string_view readable =
+      input.substr(0, input.size() - std::min<size_t>(input.size(), aggregate::kReadable));
+  for (const uint32_t row : selected) {
+    const Value& value = values[row];
+    const std::string_view text = value.text();
+    StagedKey& staged = *keys++;
+    const bool is_spelled = !value.is_null() && !text.empty();
+    if (is_spelled && text.size() <= aggregate::kInlineKeyBytes && lies_in(text, readable)) {
+      staged = aggregate::stage_short(text.data(), text.size());
+      const auto& [head, middle, tail] = staged.key;
+      if (!has_break(head) && !has_break(middle) && !has_break(tail << 8) && has_plain_ends(text)) continue;
+    } else if (is_spelled && is_plain(text)) {
+      staged = aggregate::stage_key(text, text.data() + text.size());
+      longest_key_ = std::max(longest_key_, text.size());
+      continue;
+    }
+    staged = joined(columns, row, arena);
+  }
+}
+
+void KeyType::add(const GroupedRows& in) {
+  for_each_value(in, slot_, [](uint8_t& code, const Value& value) {
+    const int mark = value.type == Type::kCell ? static_cast<int>(value.mark) : 0;
+    const auto seen = static_cast<uint8_t>(static_cast<int>(value.type) << kMarkBits | mark);
+    if (seen > code) code = seen;
+  });
+}
+
+void KeyType::write(GroupId group, PartWriter& out) const {
+  if (states_[group] != 0) out.part()->push_back(static_cast<char>(states_[group]));
+}
+
+bool KeyType::merge(GroupId group, ByteReader& in) {
+  const auto code = in.fixed<uint8_t>();
+  if (!in.ok() || code >> kMarkBits > static_cast<int>(Type::kJson)) return false;
+  states_[group] = std::max(states_[group], code);
+  return true;
+}
+
+Value KeyType::take_column(GroupId group, std::string_view* key, rows::Arena* arena) const {
+  const auto type = static_cast<Type>(states_[group] >> kMarkBits);
+  const auto mark = static_cast<DecimalMark>(states_[group] & ((1 << kMarkBits) - 1));
+  char* const begin = arena->reserve(key->size());
+  char* end = begin;
+  bool quoted = key->starts_with('"');
+  size_t at = quoted ? 1 : 0;
+  for (const bool has_quotes = quoted; at < key->size(); ++at) {
+    const char c = (*key)[at];
+    if (c == kResultDialect.separator && !quoted) break;
+    if (c == '"' && has_quotes) quoted = !quoted;
+    // Of a doubled quote, the first ends the quoting, and the second resumes it and is kept.
+    if (c != '"' || !has_quotes || quoted) *end++ = c;
+  }
+  key->remove_prefix(std::min(key->size(), at + 1));
+  if (type != Type::kCell) exchange_breaks(begin, end);
+  return typed_as(type, mark, arena->commit(end));
+}
+}  // namespace rs::stats

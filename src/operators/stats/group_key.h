@@ -1,0 +1,50 @@
+// The key of a group is the text of its columns, as a row of kResultDialect. So 7 and "7" are one key.
+//
+// Two additions make the row lossless. Null is a pair of quotes. Line feeds and vertical tabs are exchanged, except in
+// a cell of CSV, whose line feeds have already become vertical tabs.
+#pragma once
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "operators/aggregate/key.h"
+#include "operators/stats/accumulator.h"
+
+namespace rs::stats {
+// No row has this key. Its entries count the rows that were left out for a missing number.
+constexpr std::string_view kMissingNumbersKey = "\"";
+
+class KeyBuilder {
+ public:
+  KeyBuilder(std::vector<rows::Slot> slots, bool null_is_empty)
+      : slots_(std::move(slots)), null_is_empty_(null_is_empty) {}
+  // Writes one key for each row. A long key refers to a value or to the arena. Values that lie in `input` are faster.
+  void build(std::span<const rows::Column> columns, rows::Selected selected, std::string_view input, rows::Arena* arena,
+             aggregate::StagedKey* keys);
+  size_t longest_key() const { return longest_key_; }
+
+ private:
+  aggregate::StagedKey joined(std::span<const rows::Column> columns, uint32_t row, rows::Arena* arena);
+
+  const std::vector<rows::Slot> slots_;
+  const bool null_is_empty_;
+  size_t longest_key_ = aggregate::kInlineKeyBytes;
+  std::string row_;
+};
+
+// Remembers the type of one column of the key. If a key has had several types, text wins.
+class KeyType final : public PerGroup<uint8_t, Accumulator> {
+ public:
+  explicit KeyType(rows::Slot slot) : slot_(slot) {}
+  void add(const GroupedRows& in) override;
+  void write(GroupId group, PartWriter& out) const override;
+  bool merge(GroupId group, ByteReader& in) override;
+  // Removes the first column from *key, and returns its value, which refers to the key or to the arena.
+  rows::Value take_column(GroupId group, std::string_view* key, rows::Arena* arena) const;
+
+ private:
+  const rows::Slot slot_;
+};
+}  // namespace rs::stats

@@ -1,0 +1,108 @@
+// What stats, top and dedup share: a table that numbers the keys, with accumulators for its groups. The combiner fills
+// one from lines, and the state of the receiving task fills one from the combiners' payloads.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "engine/aggregate.h"
+#include "engine/stateful_operator.h"
+#include "operators/aggregate/lines.h"
+#include "operators/aggregate/table.h"
+#include "operators/stats/accumulator.h"
+#include "rows/program/program.h"
+
+namespace rs::stats {
+struct Grouping {
+  rows::Program program;
+  std::vector<rows::Slot> keys;
+  bool null_is_empty = false;
+  std::optional<rows::Slot> required = {};  // A row that has null there only counts as a missing number.
+};
+std::unique_ptr<Combiner> make_group_combiner(const Grouping& grouping, Accumulators accumulators);
+
+struct GroupEntry {
+  std::string_view key, body;
+};
+// Removes the first entry from *payload. nullopt: it is malformed.
+std::optional<GroupEntry> take_entry(std::string_view* payload);
+
+// By itself it is a set of keys. Verbs add their accumulators and say how groups are printed.
+class GroupState : public AggregateState {
+ public:
+  Status fold(std::string_view payload) final;
+  void finals(const Lines& sink) final;
+  void track_changes(bool on) override;
+  void take_changed(const Lines& sink) final;
+  void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const override;
+  size_t keys() const final { return table_.size(); }
+  uint64_t missing_numbers() const final { return missing_; }
+  size_t bytes() const final { return table_.bytes() + touched_.bytes() + accumulators_.bytes(); }
+  size_t entry_bytes(std::string_view payload) const final;
+
+  // Adds the keys in order, and returns for each whether it was new.
+  std::vector<bool> insert(std::span<const GroupEntry> entries);
+  // Emits what is due after an epoch. Errors: a result that cannot be computed.
+  Status emit_results(bool emit_changes, bool is_final, const Lines& sink);
+
+ protected:
+  virtual void print(std::string_view /*key*/, GroupId /*group*/, aggregate::LineWriter& /*out*/) {}
+  virtual void after_printing(aggregate::LineWriter& /*out*/) {}
+  virtual void print_for_no_input(bool /*emit_changes*/, aggregate::LineWriter& /*out*/) {}
+
+  Accumulators accumulators_;
+  bool reports_only_new_keys_ = false;
+  Status print_status_;
+
+ private:
+  using Table = aggregate::Table<GroupId, aggregate::Ranks::kScattered>;
+  void find_groups(std::span<const GroupEntry> entries, GroupId* groups);
+  void print_groups(const Table& table, const Lines& sink);
+
+  Table table_;
+  Table touched_;  // The keys that have changed since take_changed().
+  bool tracking_ = false;
+  uint64_t missing_ = 0;
+};
+
+// Collects the chunks of an epoch, and emits lines into the task's chain.
+class EpochOperator : public StatefulOperator {
+ public:
+  explicit EpochOperator(Chain* chain) : chain_(chain) {}
+  void chunk(size_t in, Chunk chunk) final;
+  void discard() final { open_.clear(); }
+  void seal() final;
+
+ protected:
+  // Does nothing once *status is an error.
+  AggregateState::Lines emitter(Status* status) const;
+  std::vector<Chunk> closing_;
+
+ private:
+  Chain* const chain_;
+  std::vector<Chunk> open_;
+};
+
+// The operator that folds each epoch into the state, and logs the payloads as they came.
+std::unique_ptr<StatefulOperator> make_group_operator(std::unique_ptr<GroupState> state, bool emit_changes,
+                                                      Chain* chain);
+
+constexpr size_t kGroupBatch = 64;  // Keys and states are prefetched this many at a time.
+
+// Calls visit(slot) for the slots of a table in the given order, with their states prefetched.
+template <class Slot, class Visit>
+void visit_groups(std::span<const Slot* const> slots, const Accumulators& accumulators, Visit visit) {
+  for (size_t begin = 0; begin < slots.size(); begin += kGroupBatch) {
+    const auto batch = slots.subspan(begin, std::min(kGroupBatch, slots.size() - begin));
+    GroupId groups[kGroupBatch];
+    for (size_t i = 0; i < batch.size(); ++i) groups[i] = batch[i]->value;
+    accumulators.prefetch({groups, batch.size()});
+    for (const Slot* slot : batch) visit(*slot);
+  }
+}
+
+void put_missing_numbers(uint64_t count, std::string* payload);
+}  // namespace rs::stats

@@ -1,0 +1,22 @@
+// Plans the stateful verbs on rows. Each function is a VerbDescriptor::plan_rows.
+#pragma once
+#include <vector>
+
+#include "base/status.h"
+#include "operators/descriptor.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
+// count, sum, avg, min and max, and distinct if it has a key.
+StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows);
+StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows);
+StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows);
+
+namespace stats {
+std::vector<rows::Slot> slots_of(const std::vector<RowColumn>& columns);
+bool is_numeric(std::optional<rows::Type> type);
+// Passes a column through a function that converts or refuses its values. Numbers need no such step.
+rows::Slot converted(const RowColumn& column, const char* function, RowBuilder* rows);
+}  // namespace stats
+}  // namespace rs

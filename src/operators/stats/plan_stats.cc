@@ -1,0 +1,257 @@
+// The words of stats. Its aggregates become accumulators, the steps before them compute their arguments, and the steps
+// after them compute the expressions over their results.
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "operators/parse_words.h"
+#include "operators/stats/plan.h"
+#include "operators/stats/specs.h"
+#include "rows/expr/caret.h"
+#include "rows/value/convert.h"
+
+namespace rs {
+namespace {
+using rows::expression_error;
+using rows::Syntax;
+using Kind = Aggregation::Kind;
+
+struct AggregateForm {
+  std::string_view name;
+  Kind kind;
+  const char* conversion;  // The function that its value goes through, or null.
+  const char* parameters = "x";
+};
+constexpr const char *kSummand = "summand", *kSortable = "sortable", *kWithFraction = "x, 0.95", *kWithOrder = "a, x";
+constexpr AggregateForm kForms[] = {
+    {"count", Kind::kCount, nullptr},
+    {"count_if", Kind::kCountIf, "cast_boolean", "x > 0"},
+    {"countif", Kind::kCountIf, "cast_boolean", "x > 0"},
+    {"sum", Kind::kSum, kSummand},
+    {"avg", Kind::kAverage, kSummand},
+    {"mean", Kind::kAverage, kSummand},
+    {"min", Kind::kMin, kSortable},
+    {"max", Kind::kMax, kSortable},
+    {"stddev", Kind::kStddev, kSummand},
+    {"stddev_samp", Kind::kStddev, kSummand},
+    {"stddev_pop", Kind::kPopulationStddev, kSummand},
+    {"variance", Kind::kVariance, "number"},
+    {"var_samp", Kind::kVariance, "number"},
+    {"var_pop", Kind::kPopulationVariance, "number"},
+    {"count_distinct", Kind::kCountDistinct, nullptr},
+    {"approx_distinct", Kind::kApproxDistinct, nullptr},
+    {"approx_count_distinct", Kind::kApproxDistinct, nullptr},
+    {"quantile", Kind::kQuantile, kSummand, kWithFraction},
+    {"quantile_disc", Kind::kQuantile, kSummand, kWithFraction},
+    {"approx_quantile", Kind::kQuantile, kSummand, kWithFraction},
+    {"quantile_cont", Kind::kContinuousQuantile, kSummand, kWithFraction},
+    {"median", Kind::kContinuousQuantile, kSummand},
+    {"arg_min", Kind::kArgMin, nullptr, kWithOrder},
+    {"argmin", Kind::kArgMin, nullptr, kWithOrder},
+    {"min_by", Kind::kArgMin, nullptr, kWithOrder},
+    {"arg_max", Kind::kArgMax, nullptr, kWithOrder},
+    {"argmax", Kind::kArgMax, nullptr, kWithOrder},
+    {"max_by", Kind::kArgMax, nullptr, kWithOrder},
+};
+
+bool counts_rows(const Syntax& call) {
+  return call.text == "count" && !call.distinct &&
+         (call.arguments.empty() || (call.arguments.size() == 1 && call.arguments[0].kind == Syntax::Kind::kStar));
+}
+
+bool gives_count(Kind kind) {
+  return kind <= Kind::kCountIf || kind == Kind::kCountDistinct || kind == Kind::kApproxDistinct;
+}
+
+class StatsPlanner {
+ public:
+  StatsPlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
+
+  StatusOr<VerbPtr> plan() {
+    RS_ASSIGN_OR_RETURN(items, rows::parse_list(text_));
+    results_ = rows_.take_keys();
+    spec_.keys = stats::slots_of(results_);
+    for (rows::ListItem& item : items) {
+      if (item.descending) return expression_error(item.begin, "stats does not sort", "add a stage: top 10 COLUMN");
+      if (item.value.kind == Syntax::Kind::kColumn && item.value.text == "count" && items.size() == 1)
+        item.value.kind = Syntax::Kind::kCall;
+      for (const Syntax* call : rows::aggregates_in(item.value)) RS_RETURN_IF_ERROR(add_aggregate(*call));
+    }
+    if (spec_.aggregations.empty())
+      return expression_error(items[0].value.begin, "expected an aggregate", "write it as a call: count(), sum(bytes)");
+    share_numbers();
+    spec_.program = rows_.take_program(used_slots(spec_));
+    read_aggregates();
+    for (const rows::ListItem& item : items) RS_RETURN_IF_ERROR(add_result(item));
+    rows_.select(std::move(results_));
+    return stats_verb(std::move(spec_));
+  }
+
+ private:
+  std::string typed(const Syntax& tree) const { return std::string(text_.substr(tree.begin, tree.end - tree.begin)); }
+
+  Status add_aggregate(const Syntax& call) {
+    if (!numbers_.emplace(typed(call), spec_.aggregations.size()).second) return Ok();
+    if (counts_rows(call)) {
+      spec_.aggregations.emplace_back();
+      return Ok();
+    }
+    const auto* const form = std::ranges::find(kForms, std::string_view(call.text), &AggregateForm::name);
+    RS_CHECK(form != std::end(kForms), "each aggregate that the parser knows has a form");
+    const bool has_fraction = form->parameters == std::string_view(kWithFraction);
+    const bool has_order = form->parameters == std::string_view(kWithOrder);
+    const size_t wanted = has_fraction || has_order ? 2 : 1;
+    const std::string usage = absl::StrCat("write: ", call.text, "(", form->parameters, ")");
+    if (call.arguments.size() != wanted)
+      return expression_error(call.begin, call.text + (wanted == 1 ? " takes one argument" : " takes two arguments"),
+                              usage);
+    if (call.distinct && form->kind != Kind::kCount)
+      return expression_error(call.begin, "only count takes distinct", "remove the repeated rows first: dedup COLUMN");
+
+    Aggregation aggregation{.kind = call.distinct ? Kind::kCountDistinct : form->kind};
+    RS_RETURN_IF_ERROR(check_not_literal(call, call.arguments[0]));
+    RS_ASSIGN_OR_RETURN(value, argument(call.arguments[0], form->conversion));
+    aggregation.argument = value;
+    if (has_order) {
+      RS_RETURN_IF_ERROR(check_not_literal(call, call.arguments[1]));
+      RS_ASSIGN_OR_RETURN(order, argument(call.arguments[1], kSortable));
+      aggregation.order = order;
+    }
+    if (has_fraction) {
+      RS_ASSIGN_OR_RETURN(parts, fraction(call.arguments[1], usage));
+      aggregation.fraction = parts;
+    }
+    if (call.text == "median") aggregation.fraction = Aggregation::kWhole / 2;
+    spec_.aggregations.push_back(aggregation);
+    return Ok();
+  }
+
+  // Elsewhere "bytes" and 10 name columns. Here they would be constants, and give a plausible but wrong result.
+  Status check_not_literal(const Syntax& call, const Syntax& value) const {
+    if (value.kind != Syntax::Kind::kLiteral) return Ok();
+    if (value.type == rows::Type::kText)
+      return expression_error(value.begin, "this is a text, not a column",
+                              "put the name of a column in backticks: `" + value.text + "`");
+    const bool counts = value.text == "1" && !call.distinct && (call.text == "count" || call.text == "sum");
+    if (value.type != rows::Type::kDecimal || counts) return Ok();
+    return expression_error(value.begin, "this is a number, not a column",
+                            rows_.is_plain() ? absl::StrCat("for that field of the line, write field(", value.text, ")")
+                                             : "write the name of a column");
+  }
+
+  StatusOr<rows::Slot> argument(const Syntax& tree, const char* conversion) {
+    if (tree.kind == Syntax::Kind::kStar)
+      return expression_error(tree.begin, "only count takes *", "write the name of a column");
+    const std::string text = typed(tree);
+    if (!columns_.contains(text)) {
+      RS_ASSIGN_OR_RETURN(column, rows_.compile(tree, text_));
+      columns_[text] = column;
+    }
+    const RowColumn& column = columns_[text];
+    if (conversion == nullptr) return column.slot;
+    const auto [known, is_new] = conversions_.try_emplace({conversion, column.slot});
+    if (!is_new) return known->second;
+    if (known->first.first != "cast_boolean")
+      known->second = stats::converted(column, conversion, &rows_);
+    else if (column.type == rows::Type::kBoolean)
+      known->second = column.slot;
+    else
+      known->second = rows_.compute(rows::call_expression(conversion, {rows::column_expression(column.slot, text)}));
+    return known->second;
+  }
+
+  StatusOr<uint32_t> fraction(const Syntax& tree, const std::string& usage) {
+    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text_, rows_.scope()));
+    rows::Arena arena;
+    const std::optional<rows::Value> constant = rows::plain_constant(bound.expression, &arena);
+    const double fraction = constant && constant->is_number() ? rows::to_double(*constant) : -1;
+    if (!(fraction >= 0 && fraction <= 1)) return expression_error(tree.begin, "expected a number from 0 to 1", usage);
+    return static_cast<uint32_t>(std::llround(fraction * Aggregation::kWhole));
+  }
+
+  // A column that is summed anyway holds only numbers or durations, so min and max need not read its text again.
+  void share_numbers() {
+    for (const auto& [from, sortable] : conversions_) {
+      const auto summand = conversions_.find({kSummand, from.second});
+      if (from.first != kSortable || summand == conversions_.end()) continue;
+      for (Aggregation& aggregation : spec_.aggregations)
+        if (aggregation.argument == sortable && (aggregation.kind == Kind::kMin || aggregation.kind == Kind::kMax))
+          aggregation.argument = summand->second;
+    }
+  }
+
+  void read_aggregates() {
+    std::vector<RowColumn> columns = results_;
+    for (const Aggregation& aggregation : spec_.aggregations) {
+      columns.emplace_back();
+      if (gives_count(aggregation.kind)) columns.back().type = rows::Type::kInteger;
+    }
+    rows_.read_results(std::move(columns), results_.size());
+    const auto first_aggregate = rows_.columns().begin() + std::ssize(results_);
+    results_.assign(rows_.columns().begin(), first_aggregate);
+    aggregates_.assign(first_aggregate, rows_.columns().end());
+  }
+
+  // Outside an aggregate, a name is that of a key or of an earlier result.
+  StatusOr<rows::BoundColumn> earlier_result(const Syntax& column) const {
+    auto found = std::ranges::find(results_, column.text, &RowColumn::name);
+    if (found == results_.end())
+      found = std::ranges::find_if(
+          results_, [&](const RowColumn& result) { return absl::EqualsIgnoreCase(result.name, column.text); });
+    if (found != results_.end()) return rows::BoundColumn{found->slot, found->type};
+    const std::string name = typed(column);
+    return expression_error(column.begin, "`" + column.text + "` is neither a key nor inside an aggregate",
+                            name == "count"
+                                ? "write: count()"
+                                : absl::StrCat("add it to `by`, or use an aggregate such as max(", name, ")"));
+  }
+
+  std::string default_name(const Syntax& value) const {
+    if (value.kind != Syntax::Kind::kCall || !rows::is_aggregate_name(value.text)) return typed(value);
+    if (counts_rows(value)) return "count";
+    if (value.arguments.size() != 1 || value.arguments[0].kind != Syntax::Kind::kColumn) return typed(value);
+    return absl::StrCat(value.text, value.distinct ? "_distinct_" : "_", value.arguments[0].text);
+  }
+
+  Status add_result(const rows::ListItem& item) {
+    const rows::Scope scope{
+        .column = [this](const Syntax& column) { return earlier_result(column); },
+        .line = [&item]() -> StatusOr<rows::Slot> {
+          return expression_error(item.value.begin, "field() must be inside an aggregate", "write: max(field(3))");
+        },
+        .aggregate = [this](const Syntax& call) -> StatusOr<rows::BoundColumn> {
+          const auto number = numbers_.find(typed(call));
+          RS_CHECK(number != numbers_.end(), "each aggregate of the stage has been planned");
+          return rows::BoundColumn{aggregates_[number->second].slot, aggregates_[number->second].type};
+        }};
+    RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(item.value, text_, scope));
+    const std::string name = item.name.value_or(default_name(item.value));
+    if (std::ranges::count(results_, name, &RowColumn::name) > 0)
+      return expression_error(item.begin, "the result already has a column `" + name + "`",
+                              "remove this one, or give it another name: NAME = " + typed(item.value));
+    results_.push_back({name, rows_.compute(std::move(bound.expression)), bound.type});
+    return Ok();
+  }
+
+  const std::string_view text_;
+  RowBuilder& rows_;
+  StatsSpec spec_;
+  std::map<std::string, size_t> numbers_;     // Of the aggregations, by the text of their calls.
+  std::map<std::string, RowColumn> columns_;  // The arguments, by their text.
+  std::map<std::pair<std::string, rows::Slot>, rows::Slot> conversions_;  // By function and input.
+  std::vector<RowColumn> aggregates_;
+  std::vector<RowColumn> results_;  // The keys, and the results so far.
+};
+}  // namespace
+
+StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
+  if (call.arguments.find_first_not_of(" \t\r\n") == call.arguments.npos)
+    return wrong_use("stats", "expected a list of aggregates", "stats n=count(), total=sum(bytes)");
+  return StatsPlanner(call.arguments, rows).plan();
+}
+}  // namespace rs

@@ -1,0 +1,49 @@
+#include "sim/row_folds.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "operators/stats/plan.h"
+#include "operators/table/run_rows.h"
+
+namespace rs::sim {
+namespace {
+struct RowStage {
+  const char *verb, *arguments;
+  StatusOr<VerbPtr> (*plan)(const VerbCall& call, RowBuilder* rows);
+};
+
+RowStage row_stage(const std::string& what) {
+  if (what == "first") return {"dedup", "keep=first", plan_dedup};
+  if (what == "last") return {"dedup", "keep=last", plan_dedup};
+  if (what == "best") return {"top", "2 length(line)", plan_top};
+  RS_CHECK(what == "stats", "the workload names a stage that exists");
+  return {"stats", "count(), sum(length(line)), count_distinct(line), max(length(line))", plan_stats};
+}
+}  // namespace
+
+const std::vector<std::string>& row_folds() {
+  static const std::vector<std::string> kNames = {"first", "last", "best", "stats"};
+  return kNames;
+}
+
+bool is_row_fold(const std::string& what) { return std::ranges::count(row_folds(), what) > 0; }
+
+std::string row_fold_text(const std::string& what, uint64_t tasks) {
+  const RowStage stage = row_stage(what);
+  return absl::StrCat("by 1 | ", tasks, "x ", stage.verb, " ", stage.arguments);
+}
+
+void plan_row_fold(const std::string& what, TaskSpec* task) {
+  const RowStage stage = row_stage(what);
+  const std::vector<std::string> argv = {stage.verb, stage.arguments};
+  RowBuilder rows;
+  rows.set_keys({rows.find("1").value()});
+  const StatusOr<VerbPtr> verb = stage.plan({.argv = argv, .arguments = stage.arguments, .as_typed = true}, &rows);
+  RS_CHECK(verb.ok(), "the stage is valid");
+  task->fold = *verb;
+  const rows::Slot line = rows.line();
+  task->chain.push_back(run_rows_verb({.program = rows.take_program({&line, 1}), .line = line}));
+}
+}  // namespace rs::sim
