@@ -7,6 +7,7 @@
 #include "format/packed_file.h"
 #include "format/table/record_view.h"
 #include "plan/plan.h"
+#include "plan/table/ends.h"
 #include "plan/table/recognize.h"
 
 namespace {
@@ -14,10 +15,14 @@ struct Discard : rs::ChunkSink {
   void made(size_t, rs::Chunk) override {}
 };
 
-void try_job(const char* line, rs::TableSample sample) {
+void try_job(const char* line, rs::TableSample sample, bool former) {
   rs::JobSpec job = rs::parse_job(line).value();
+  job.former_tables = former;
+  if (former && rs::needs_rows(job)) return;
+  if (rs::is_live(job.source)) sample = rs::live_sample(std::move(sample));
   const auto table = rs::recognize_table(job, 1, [&](size_t) { return sample; });
   if (!table.ok()) return;
+  RS_CHECK(rs::table_of(table->format, rs::words_of(*table)).ok(), "a node can read what was recognized");
   job.source.table = *table;
   const auto plan = rs::plan_job(job, {}, {.quarantine = "/refused"});
   if (!plan.ok()) return;
@@ -35,7 +40,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto sample = rs::take_sample(*text, "in", 8192);
   if (!sample.ok()) return 0;
   for (const char* line : {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-", "csv:- ragged=true | by a,1 | sum 2",
+                           "csv:- comment=# escape=backslash | identity > csv:- separator=tab", "csv:stream:s | count",
+                           "json:- comment=# | count", "json:stream:s > json:-",
                            "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"})
-    try_job(line, *sample);
+    for (const bool former : {false, true}) try_job(line, *sample, former);
   return 0;
 }

@@ -31,11 +31,10 @@ class Resolver {
   StatusOr<Kind> ask(storage::Request request) {
     return reply_as<Kind>(next_reply(std::move(request)));
   }
+  StatusOr<storage::Reply> next_reply(storage::Request request);  // The same, for a reply of any kind.
   Uuid fresh_id() const { return fresh_id_; }
 
  private:
-  StatusOr<storage::Reply> next_reply(storage::Request request);
-
   StorageClient& client_;
   const Uuid fresh_id_;
   const std::function<void()> woken_;

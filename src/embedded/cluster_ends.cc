@@ -18,19 +18,39 @@ constexpr int64_t kClosingNs = 2 * kSecond;
 Uuid writer_of_run(uint64_t job_id) { return derived_uuid(absl::StrCat("run/", job_id)); }
 }  // namespace
 
-// The threads of the queue have ended when this returns, so a guardian can still be forked.
-template <class Function>
-auto ClusterEnds::wait_for(const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr)) {
-  RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, &clock_));
+Uuid ClusterEnds::new_id() {
   const uint64_t high = random_.next();
-  Resolver resolver(queue.get(), random_uuid(high, random_.next()), [] {});
+  return random_uuid(high, random_.next());
+}
+
+template <class Function>
+auto ClusterEnds::wait_on(ClusterQueue& queue, const Function& resolve, int64_t patience_ns)
+    -> decltype(resolve(nullptr)) {
+  Resolver resolver(&queue, new_id(), [] {});
   for (const int64_t begun_ns = clock_.now_ns();;) {
     if (auto result = resolver.run(resolve)) return *std::move(result);
     const int64_t waited_ns = clock_.now_ns() - begun_ns;
     if (io::caught_signals() > 0 || waited_ns > patience_ns) return absl::CancelledError("the cluster did not respond");
-    if (patience_ns == kNever) queue->report_outage(watch_);
+    if (patience_ns == kNever) queue.report_outage(watch_);
     io::nap_ns(waited_ns < kSecond ? kResolveNapNs : 20 * kMillisecond);
   }
+}
+
+// The threads of the queue have ended when this returns, so a guardian can still be forked.
+template <class Function>
+auto ClusterEnds::wait_for(const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr)) {
+  RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, &clock_));
+  return wait_on(*queue, resolve, patience_ns);
+}
+
+StatusOr<StorageCall> ClusterEnds::connect() {
+  RS_ASSIGN_OR_RETURN(started, ClusterQueue::start(options_.connect, &clock_));
+  // It is shared only because a std::function has to be copyable.
+  return StorageCall(
+      [this, queue = std::shared_ptr<ClusterQueue>(std::move(started))](const storage::Request& request) {
+        return wait_on(
+            *queue, [&request](Resolver* resolver) { return resolver->next_reply(request); }, kNever);
+      });
 }
 
 Status ClusterEnds::resolve_source(StateJob* record) {
@@ -43,13 +63,17 @@ Status ClusterEnds::resolve_source(StateJob* record) {
   return Ok();
 }
 
-Status ClusterEnds::resolve_sink(StateJob* record) {
+Status ClusterEnds::resolve_sink(StateJob* record, const std::string& header) {
   const SinkSpec& sink = options_.job.sink;
   if (!sink.on_cluster()) return Ok();
   for (const InputFile& input : record->files)
     if (sink.scheme == options_.job.source.scheme && input.path == sink.path)
       return make_error(ErrorId::kOutputIsInput, input.path + " is both an input and the output",
                         {{"next", "write to another file"}});
+  if (sink.csv) {
+    RS_ASSIGN_OR_RETURN(call, connect());
+    RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call));
+  }
   const auto resolve = [&sink](Resolver* resolver) { return sink.connector().resolve(sink, resolver); };
   RS_ASSIGN_OR_RETURN(config, wait_for(resolve, kNever));
   record->sink_config = std::move(config);

@@ -5,8 +5,11 @@
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "io/clock.h"
+#include "plan/table/cluster_table.h"
 
 namespace rs {
+class ClusterQueue;
+
 class ClusterEnds {
  public:
   ClusterEnds(const RunOptions& options, const RunWatch& watch, io::Clock* clock, io::Random* random)
@@ -15,13 +18,19 @@ class ClusterEnds {
 
   // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
   Status resolve_source(StateJob* record);
-  Status resolve_sink(StateJob* record);  // Creates the output if it is missing.
+  // Creates the output if it is missing, with the header of a csv: sink.
+  Status resolve_sink(StateJob* record, const std::string& header);
+  // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
+  StatusOr<StorageCall> connect();
 
   ClusterAccess access(StorageClient* storage, uint64_t job_id) const;
   // Frees what the cluster keeps for the sink of a job that will never write again. A failure is ignored.
   void close_writer(const SinkSpecPhysical& sink, uint64_t job_id);
 
  private:
+  Uuid new_id();
+  template <class Function>
+  auto wait_on(ClusterQueue& queue, const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr));
   template <class Function>
   auto wait_for(const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr));
 

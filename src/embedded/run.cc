@@ -20,6 +20,7 @@
 #include "embedded/run_advice.h"
 #include "embedded/run_outputs.h"
 #include "embedded/run_site.h"
+#include "embedded/run_table.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
@@ -34,6 +35,7 @@
 #include "io/real/signals.h"
 #include "io/surroundings.h"
 #include "operators/registry.h"
+#include "plan/cluster_check.h"
 #include "plan/identity.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
@@ -102,7 +104,7 @@ class EmbeddedRun {
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(site_.look());
-    RS_RETURN_IF_ERROR(recognize_stream());
+    RS_RETURN_IF_ERROR(sample_stream());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
     if (finished_ && updates_)
@@ -145,8 +147,9 @@ class EmbeddedRun {
   }
 
   StatusOr<Plan> describe() {
+    describes_ = true;
     RS_RETURN_IF_ERROR(site_.look());
-    RS_RETURN_IF_ERROR(recognize_stream());
+    RS_RETURN_IF_ERROR(sample_stream());
     RS_RETURN_IF_ERROR(plan_as_new());
     Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
     plan.delivery = options_.state           ? absl::StrCat("exactly once, state in ", *options_.state)
@@ -169,7 +172,12 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     RS_RETURN_IF_ERROR(cluster_.resolve_source(&record_));
-    return cluster_.resolve_sink(&record_);
+    if (table_ && site_.job.source.scheme == "hydfs") {  // A directory may have other files by now.
+      table_.reset();
+      RS_RETURN_IF_ERROR(plan());
+    }
+    RS_ASSIGN_OR_RETURN(header, sink_header(site_.job));
+    return cluster_.resolve_sink(&record_, header);
   }
 
   // Plans the job as a first start would, and touches nothing.
@@ -260,6 +268,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
+    if (table_ && records_table(site_.job.source)) record_.table = words_of(*table_);
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
     if (reads_local_files() && !site_.job.source.unbounded())
       RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
@@ -533,25 +542,28 @@ class EmbeddedRun {
   }
 
   // A table on standard input: its beginning is read now, while Ctrl-C still ends the process, and comes again later.
-  Status recognize_stream() {
+  Status sample_stream() {
     const SourceSpec& source = site_.job.source;
     if (source.format == TableFormat::kNone || !source.is_stdin() || !site_.files.empty()) return Ok();
     const bool answers_at_end =
         !site_.job.sink.is_stdout() ||
         (!options_.emit_changes && std::ranges::any_of(site_.job.stages, [](const StageSpec& stage) {
-          return takes_columns(stage.argv[0]) && find_verb(stage.argv[0])->traits.keys != KeyEffect::kKeeps;
+          const VerbDescriptor* verb = find_verb(stage.argv[0]);
+          return verb != nullptr && (verb->traits.stateful || verb->traits.keys == KeyEffect::kSets);
         }));
-    StatusOr<TableSample> sample = take_sample(*stdin_, "standard input", UINT64_MAX, answers_at_end);
-    StatusOr<SourceTable> table = recognize_table(site_.job, 1, [&](size_t) { return sample; });
-    if (!table.ok()) return table.status();
-    table_ = *std::move(table);
-    stdin_ =
-        record_view(std::make_unique<RewoundFile>(std::move(stdin_), sample->text, sample->whole), table_->files[0]);
+    RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, answers_at_end));
+    stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
+    stdin_sample_ = std::move(sample);
     return Ok();
   }
 
   // Files are looked at up to the sizes that they had at the first start, so each start finds the same.
-  StatusOr<SourceTable> recognize_files(const JobSpec& job) const {
+  StatusOr<SourceTable> recognize_files(const JobSpec& job) {
+    if (stdin_sample_) return recognize_table(job, 1, [this](size_t) { return *stdin_sample_; });
+    if (records_table(job.source) && resumed_)
+      return recorded_table(job.source.format, record_.table, record_.files.size());
+    if (records_table(job.source))
+      return recognize_first_start({job, record_.files, *directory_, cluster_, watch_, !describes_});
     return recognize_table(job, record_.files.size(), [&](size_t file) {
       return sample_file(record_.files[file].path, record_.files[file].at_start.size, *directory_);
     });
@@ -560,6 +572,7 @@ class EmbeddedRun {
   Status plan() {
     if (site_.job.source.format != TableFormat::kNone && !table_) {
       RS_ASSIGN_OR_RETURN(table, recognize_files(updates_ ? fixed_ : site_.job));
+      if (stdin_sample_) stdin_ = record_view(std::move(stdin_), table.files[0]);
       table_ = std::move(table);
     }
     fixed_.source.table = site_.job.source.table = table_;
@@ -724,7 +737,7 @@ class EmbeddedRun {
     return absl::StrCat(what, " (", bytes, " bytes)");
   }
   std::string sink_text() const {
-    if (site_.job.sink.csv) return "csv:" + (site_.job.sink.path.empty() ? "-" : site_.job.sink.path);
+    if (site_.job.sink.is_table()) return table_place(site_.job.sink);
     return site_.job.sink.scheme + ":" + site_.job.sink.path;
   }
 
@@ -743,6 +756,8 @@ class EmbeddedRun {
   bool draining_ = false;            // The old plan runs without new input.
   bool settled_ = false;             // The drain is complete.
   std::optional<SourceTable> table_;
+  std::optional<TableSample> stdin_sample_;
+  bool describes_ = false;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;
   std::unique_ptr<StateFolder> state_;

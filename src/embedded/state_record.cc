@@ -9,7 +9,7 @@ constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
 // A second byte of options, near the end of the record.
-constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4;
+constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4, kTableOptions = 8;
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
@@ -18,7 +18,7 @@ bool uses_cluster(const StateJob& record) {
 
 uint8_t late_options(const StateJob& record) {
   return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
-         (record.former_tables ? 0 : kRowRules);
+         (record.former_tables ? 0 : kRowRules) | (record.table.empty() ? 0 : kTableOptions);
 }
 
 // Returns false unless the bytes are what encode() writes.
@@ -27,6 +27,10 @@ bool take_late_options(ByteReader* in, StateJob* record) {
   record->quarantine_added = (options & kQuarantineAdded) != 0;
   record->former_tables = (options & kRowRules) == 0;
   if ((options & kLineLimit) != 0) record->largest_line_limit = in->varint();
+  for (uint64_t left = (options & kTableOptions) != 0 ? in->varint() : 0; left > 0 && in->ok(); --left) {
+    const std::string name(in->string());
+    record->table[name] = in->string();
+  }
   if (record->quarantine_added && record->quarantine.empty()) return false;
   return options != 0 && options == late_options(*record);
 }
@@ -83,6 +87,11 @@ std::string encode(const StateJob& record) {
   }
   if (late_options(record) != 0) body.push_back(static_cast<char>(late_options(record)));
   if (record.largest_line_limit != 0) put_varint(&body, record.largest_line_limit);
+  if (!record.table.empty()) put_varint(&body, record.table.size());
+  for (const auto& [name, value] : record.table) {
+    put_string(&body, name);
+    put_string(&body, value);
+  }
   return sealed(body);
 }
 

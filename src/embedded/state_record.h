@@ -1,6 +1,7 @@
 // The records of a state folder and their bytes (docs/formats/state.md).
 #pragma once
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,6 +32,8 @@ struct StateJob {
   // Without a quarantine: the largest line limit that a run of the state has used. 0 stands for the default.
   uint64_t largest_line_limit = 0;
   bool former_tables = false;  // A version without the row engine began the state (JobSpec::former_tables).
+  // The options that were recognized for a table that cannot be sampled again (embedded/run_table.h).
+  std::map<std::string, std::string> table = {};
 };
 
 struct FinishedRecord {

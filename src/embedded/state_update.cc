@@ -16,6 +16,7 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   stage->name = recorded.name;
   stage->kind = recorded.kind;
   stage->framed = recorded.framed;
+  stage->rows = recorded.rows;
   std::vector<std::string> argv = recorded.argv;
   if (std::equal(stage->argv.begin(), stage->argv.end(), argv.begin(), argv.end() - 1)) {
     stage->reads = argv.back();

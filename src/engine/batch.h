@@ -23,6 +23,9 @@ struct Batch {
   std::span<const Run> runs;  // ascending, not empty, not overlapping
   bool keyed = false;
   std::span<const std::string_view> keys = {};  // if keyed: one for each line of the runs, in order
+  // These two are set only for the first operator of a source.
+  uint32_t file = 0;         // The partition that the text comes from.
+  bool starts_file = false;  // The text begins with the first line of that partition.
 };
 
 class Emitter {

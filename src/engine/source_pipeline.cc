@@ -55,6 +55,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
   const uint64_t skipped = preamble_bytes(file, offset, text);
   if (skipped >= text.size()) return Ok();
+  const bool starts_file = offset == 0;
   text.remove_prefix(skipped);
   offset += skipped;
   offset_ = offset;
@@ -74,6 +75,8 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
     RS_RETURN_IF_ERROR(status);
     batch = short_lines_.of(batch);
   }
+  batch.file = file;
+  batch.starts_file = starts_file;
   status = chain_.process(batch);
   const bool of_many = error_id(status) == ErrorId::kNumberOverflow;  // lines, of earlier blocks too
   return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status) : status;
@@ -93,7 +96,9 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced) {
       traced_ = offset_of(line);
       const auto begin = static_cast<uint32_t>(line.data() - text_.data());
       const Run one{begin, begin + static_cast<uint32_t>(line.size()) + 1};
-      status = tracer_->chain.process({text_, {&one, 1}});
+      Batch alone = batch;
+      alone.runs = {&one, 1};
+      status = tracer_->chain.process(alone);
       if (status.ok()) return;
       if (!untraced.ok()) return void(fault_ = traced_);
       tracer_->router.discard();  // a sum of this block alone: the real one had come through

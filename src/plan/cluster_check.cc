@@ -10,9 +10,9 @@ StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_cha
   return plan_cluster_job(job, {InputFile{.path = "input"}}, options);
 }
 
-StatusOr<TableOutline> outline_table(const JobSpec& job) {
-  const StatusOr<TableStages> stages = resolve_columns(job);
-  if (!stages.ok()) return stages.status();
-  return TableOutline{stages->header, stages->notes};
+StatusOr<std::string> sink_header(const JobSpec& job) {
+  if (!job.sink.csv) return std::string();
+  RS_ASSIGN_OR_RETURN(stages, resolve_columns(job));
+  return std::move(stages.header);
 }
 }  // namespace rs

@@ -8,10 +8,6 @@ namespace rs {
 // Plans the job with a stand-in for its input, so only the errors, the notes and the result of the plan are meaningful.
 StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes);
 
-// What the submitter of a job over a table has to write and to say itself.
-struct TableOutline {
-  std::string header;  // Of a csv: sink.
-  std::vector<std::string> notes;
-};
-StatusOr<TableOutline> outline_table(const JobSpec& job);  // The errors of resolve_columns().
+// The first line of a csv: sink, or nothing for another sink. Errors: those of resolve_columns().
+StatusOr<std::string> sink_header(const JobSpec& job);
 }  // namespace rs

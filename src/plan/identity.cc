@@ -74,7 +74,7 @@ bool decode(std::string_view line, std::vector<std::string>* fields) {
 }
 
 std::string_view kind_name(const StageIdentity& stage) {
-  if (stage.framed) return "operator";
+  if (stage.framed) return stage.rows ? "row-operator" : "operator";
   return stage.kind == StageSpec::Kind::kVerb ? "verb" : "program";
 }
 
@@ -93,17 +93,18 @@ std::vector<std::string> lines_of(const JobIdentity& job) {
   return lines;
 }
 
-// stage NAME verb|program|operator Nx key KEY run WORD...
+// stage NAME verb|program|operator|row-operator Nx key KEY run WORD...
 bool read_stage(const std::vector<std::string>& fields, StageIdentity* stage) {
   constexpr size_t kFixed = 7;
   if (fields.size() <= kFixed || fields[4] != "key" || fields[6] != "run") return false;
-  if (fields[2] != "verb" && fields[2] != "program" && fields[2] != "operator") return false;
+  stage->rows = fields[2] == "row-operator";
+  stage->framed = stage->rows || fields[2] == "operator";
+  if (fields[2] != "verb" && fields[2] != "program" && !stage->framed) return false;
   const std::string& count = fields[3];
   const auto read = std::from_chars(count.data(), count.data() + count.size(), stage->parallel);
   if (read.ec != std::errc() || read.ptr + 1 != count.data() + count.size() || count.back() != 'x') return false;
   stage->name = fields[1];
   stage->kind = fields[2] == "verb" ? StageSpec::Kind::kVerb : StageSpec::Kind::kProgram;
-  stage->framed = fields[2] == "operator";
   stage->key = fields[5];
   stage->argv.assign(fields.begin() + kFixed, fields.end());
   return true;
@@ -212,6 +213,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     if (!stage.name.empty()) id.name = stage.name;
     id.kind = stage.kind;
     id.framed = stage.framed;
+    id.rows = stage.rows;
     id.parallel = stage.parallel;
     id.key = key;
     id.argv = stage.argv;
@@ -224,6 +226,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
                   (job.sink.is_local_file() ? io::absolute_path(job.sink.path, working_directory) : job.sink.path) +
                   settings_text(job.sink.settings);
   if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
+  if (job.sink.json) identity.sink = table_text(TableFormat::kJson, job.sink.options) + " " + identity.sink;
   return identity;
 }
 

@@ -18,6 +18,7 @@ struct StageIdentity {
   std::string key;  // what the last `by` or `words` before it made, else "line"
   std::vector<std::string> argv;
   bool framed = false;  // The program is an operator.
+  bool rows = false;    // That operator takes rows instead of lines.
   bool operator==(const StageIdentity&) const = default;
 };
 

@@ -25,13 +25,19 @@ using Schemes = std::vector<std::pair<std::string_view, std::vector<std::string_
 template <class Connector>
 Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
   Schemes schemes;
+  std::vector<std::string_view> settings;  // A table may lie in any connector.
   for (const Connector* connector : connectors) {
     schemes.push_back({connector->scheme, {}});
-    for (const Setting& setting : connector->settings) schemes.back().second.push_back(setting.name);
+    for (const Setting& setting : connector->settings) {
+      schemes.back().second.push_back(setting.name);
+      if (std::ranges::count(settings, setting.name) == 0) settings.push_back(setting.name);
+    }
   }
-  const std::span<const std::string_view> table_options = table_option_names(of_sink);
-  schemes.push_back({"csv", {table_options.begin(), table_options.end()}});
-  if (!of_sink) schemes.push_back({"json", {}});
+  for (const TableFormat format : {TableFormat::kCsv, TableFormat::kJson}) {
+    const std::span<const std::string_view> options = table_option_names(of_sink, format);
+    schemes.push_back({format == TableFormat::kCsv ? "csv" : "json", {options.begin(), options.end()}});
+    schemes.back().second.insert(schemes.back().second.end(), settings.begin(), settings.end());
+  }
   return schemes;
 }
 
@@ -241,6 +247,8 @@ class JobFileReader {
       if (run && !stage.framed && words.size() > 1 && words[0].text == "operator") {
         words.erase(words.begin());
         stage.framed = true;
+        stage.rows = words.size() > 1 && words[0].text == "--rows";
+        if (stage.rows) words.erase(words.begin());
       }
       const bool forced = !run || stage.framed;
       return add_stage(words, forced, std::move(stage));
@@ -266,9 +274,10 @@ class JobFileReader {
 
   bool read_protocol(const YAML::Node& node, bool runs_program, StageSpec* stage) {
     const std::string name = node.IsScalar() ? node.Scalar() : "";
-    stage->framed = name == "frames";
+    stage->rows = name == "rows";
+    stage->framed = stage->rows || name == "frames";
     if (runs_program && (stage->framed || name == "batch")) return true;
-    fault(node.Mark(), runs_program ? "the protocol must be batch or frames" : "only a program has a protocol",
+    fault(node.Mark(), runs_program ? "the protocol must be batch, frames or rows" : "only a program has a protocol",
           "run: [./enrich.py] with protocol: frames");
     return false;
   }

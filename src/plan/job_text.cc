@@ -15,6 +15,13 @@ constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
 const char* format_text(TableFormat format) { return format == TableFormat::kCsv ? "csv" : "json"; }
 
+// What stands between `csv:` or `json:` and a path. A file needs its scheme only if its name could be taken for one.
+std::string inner_scheme(const std::string& scheme, const std::string& path) {
+  return scheme == "file" && path != "-" && !has_known_scheme(path) ? "" : scheme + ":";
+}
+
+std::string sink_format(const SinkSpec& sink) { return sink.csv ? "csv" : "json"; }
+
 // A pattern as a word of a line: what acts stands bare, all else is quoted where it must be.
 std::string quote_pattern(const std::string& pattern) {
   RS_CHECK(!pattern.empty(), "a pattern matches something");
@@ -90,13 +97,19 @@ Status check_utf8(const JobSpec& job) {
 }
 }  // namespace
 
+std::string table_place(const SinkSpec& sink) {
+  RS_CHECK(sink.is_table(), "the sink has a format");
+  return sink_format(sink) + ":" +
+         (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(sink.path));
+}
+
 std::string one_line(const JobSpec& job) {
   std::string line;
   const bool table = job.source.format != TableFormat::kNone;
-  std::string scheme = table ? format_text(job.source.format) : job.source.scheme;
-  if (table && job.source.on_cluster()) scheme += ":" + job.source.scheme;
+  const std::string scheme = table ? format_text(job.source.format) : job.source.scheme;
   for (const PathPattern& path : job.source.paths)
     absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":",
+                    table ? inner_scheme(job.source.scheme, path.text) : "",
                     path.glob           ? quote_pattern(path.text)
                     : path.text.empty() ? ""
                                         : quote_word(path.text));
@@ -112,12 +125,13 @@ std::string one_line(const JobSpec& job) {
     if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
     if (stage.parallel > 0) absl::StrAppend(&line, "x");
     if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
-    for (const std::string& word : stage.argv) absl::StrAppend(&line, " ", quote_word(word));
+    absl::StrAppend(&line, " ", stage_line(stage));
   }
-  const bool named = !job.sink.is_stdout();
-  const std::string place = job.sink.csv && !job.sink.on_cluster() ? "" : job.sink.scheme + ":";
-  if (named || job.sink.csv)
-    absl::StrAppend(&line, job.sink.csv ? " > csv:" : " > ", place, named ? quote_word(job.sink.path) : "-");
+  if (job.sink.is_table()) {
+    absl::StrAppend(&line, " > ", table_place(job.sink));
+  } else if (!job.sink.is_stdout()) {
+    absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(job.sink.path));
+  }
   add_options(job.sink.options);
   add_options(job.sink.settings);
   return line;
@@ -129,9 +143,11 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   RS_RETURN_IF_ERROR(check_utf8(job));
   std::string text = "apiVersion: rainstorm/v1\nsource:\n";
   std::vector<std::string> paths;
-  for (const PathPattern& path : job.source.paths)
-    paths.push_back(job.source.on_cluster() ? path.text : path_pattern(path));
   const bool table = job.source.format != TableFormat::kNone;
+  for (const PathPattern& path : job.source.paths) {
+    paths.push_back(table ? inner_scheme(job.source.scheme, path.text) : "");
+    paths.back() += job.source.on_cluster() && !table ? path.text : path_pattern(path);
+  }
   if (table && paths.empty()) paths = {"-"};
   const auto add_options = [&text](const TableWords& words) {
     for (const auto& [name, given] : words) absl::StrAppend(&text, "  ", name, ": ", yaml_word(given), "\n");
@@ -144,13 +160,18 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
-    absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(stage.argv), "\n");
-    if (stage.framed) absl::StrAppend(&text, "    protocol: frames\n");
+    absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ",
+                    yaml_list(stage.framed ? stage.argv : stage_words(stage)), "\n");
+    if (stage.framed) absl::StrAppend(&text, "    protocol: ", stage.rows ? "rows" : "frames", "\n");
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
-  const char* const unnamed = job.sink.csv ? "\"-\"" : "true";
-  absl::StrAppend(&text, "sink:\n  ", job.sink.csv ? "csv" : job.sink.scheme, ": ",
-                  job.sink.is_stdout() ? unnamed : yaml_word(job.sink.path), "\n");
+  const SinkSpec& sink = job.sink;
+  if (sink.is_table()) {
+    const std::string place = sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + sink.path;
+    absl::StrAppend(&text, "sink:\n  ", sink_format(sink), ": ", yaml_word(place), "\n");
+  } else {
+    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ", sink.is_stdout() ? "true" : yaml_word(sink.path), "\n");
+  }
   add_options(job.sink.options);
   add_options(job.sink.settings);
   if (!options.empty()) absl::StrAppend(&text, "options:\n");

@@ -58,14 +58,20 @@ bool looks_like_data(const Token& word) {
   return dot != std::string_view::npos && holds(kDataEndings, text.substr(dot + 1));
 }
 
-// Where the table of `csv:PLACE` lies: `file:PLACE`, `hydfs:NAME`, or for `-` the standard stream.
-Token place_of_table(Token word, const char* stream) {
+// Where the table of `csv:PLACE` lies: at PLACE if that has a scheme, in the standard stream for `-`, else in a file.
+Token place_of_table(Token word, bool of_sink) {
   const size_t colon = word.text.find(':') + 1;
-  const std::string_view inner = scheme_of(std::string_view(word.text).substr(colon));
-  const char* const scheme = inner == "hydfs" ? "" : "file:";
-  word.text = word.text.substr(colon) == "-" ? stream : scheme + word.text.substr(colon);
+  RS_CHECK(colon > 0, "the word starts with a format");
+  const std::string place = word.text.substr(colon);
+  const bool has_scheme = of_sink ? find_sink(scheme_of(place)) != nullptr : source_of(place) != nullptr;
+  const char* const scheme = has_scheme ? "" : "file:";
+  word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
   word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
   return word;
+}
+
+bool names_setting(const Token& word, std::span<const Setting> settings) {
+  return std::ranges::count(settings, std::string_view(word.text).substr(0, word.text.find('=')), &Setting::name) > 0;
 }
 }  // namespace
 
@@ -96,12 +102,12 @@ Status JobParser::first(TokenSpan element) {
 
 Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, bool source) const {
   const std::string name = "`" + std::string(scheme) + ":`";
-  if (scheme == "tsv" || scheme == "jsonl" || scheme == "json")
+  if (scheme == "tsv" || scheme == "jsonl" || scheme == "ndjson")
     return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
                 source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
-                       : "use > csv:PATH separator=tab for a table with tabs, or > file:PATH to write lines unchanged");
+                       : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
   std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json:")
-                            : list_schemes("sinks are", sink_connectors(), " csv:");
+                            : list_schemes("sinks are", sink_connectors(), " csv: json:");
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
@@ -114,7 +120,8 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   const size_t equals = word.text.find('=');
   RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
   const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
-  RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink).status()));
+  const TableFormat format = !of_sink ? job_.source.format : job_.sink.csv ? TableFormat::kCsv : TableFormat::kJson;
+  RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink, format).status()));
   if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
   return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
@@ -122,33 +129,35 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
 Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   const std::string head = std::string(scheme) + ":";
   job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
-  std::vector<Token> places;
+  std::vector<Token> rest;
+  const SourceConnector* connector = nullptr;
   for (const Token& word : element) {
-    if (word.text.starts_with(head + "stream:") || word.text.starts_with(head + "tail:hydfs:"))
-      return fail(ErrorId::kBadSource, word, head + " reads files and standard input, not live data",
-                  "read it as lines, and refer to fields as in `by json:.user` or `by csv:3`");
-    if (word.text.starts_with(head) && word.text != head)
-      places.push_back(place_of_table(word, "stdin:"));
-    else if (scheme == "csv" && is_assignment(word))
-      RS_RETURN_IF_ERROR(table_option(word, false));
-    else
+    if (word.text.starts_with(head) && word.text != head) {
+      rest.push_back(place_of_table(word, false));
+      if (connector == nullptr) connector = source_of(rest.back().text);
+    } else if (connector == nullptr || !is_assignment(word)) {
       return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
                   head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
+    } else if (names_setting(word, connector->settings)) {
+      rest.push_back(word);
+    } else {
+      RS_RETURN_IF_ERROR(table_option(word, false));
+    }
   }
-  RS_CHECK(!places.empty(), "the first word names a file");
-  return source(places, scheme_of(places.front().text));
+  RS_CHECK(!rest.empty(), "the first word names a file");
+  return source(rest, scheme_of(rest.front().text));
 }
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
-  if (words.front().text.starts_with("csv:stream:"))
-    return fail(ErrorId::kBadSink, words.front(), "csv: writes a file with a header, not a stream", "> stream:NAME");
-  std::vector<Token> rest = {place_of_table(words.front(), "stdout:")};
+  const Token& word = words.front();
+  job_.sink.csv = word.text.starts_with("csv:");
+  job_.sink.json = !job_.sink.csv;
+  std::vector<Token> rest = {place_of_table(word, true)};
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
   RS_RETURN_IF_ERROR(sink(rest, into));
-  if (job_.sink.path.ends_with('/'))
-    return fail(ErrorId::kBadSink, words.front(), "csv: writes a single file", "specify a file");
-  job_.sink.csv = true;
-  for (const Token& word : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(word, true));
+  if (job_.sink.csv && job_.sink.path.ends_with('/'))
+    return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
+  for (const Token& option : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(option, true));
   return Ok();
 }
 
@@ -221,7 +230,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
   if (word.kind != Token::Kind::kWord)
     return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
-  if (word.text.starts_with("csv:")) return table_sink(words, into);
+  if (word.text.starts_with("csv:") || word.text.starts_with("json:")) return table_sink(words, into);
   const std::string_view scheme = scheme_of(word.text);
   const SinkConnector* connector = find_sink(scheme);
   for (const Token& more : words.subspan(1)) {

@@ -109,14 +109,16 @@ class LifecycleCommand {
   }
 
   // The input stays where it is, but a table is recognized again: the new stages refer to its columns.
-  StatusOr<ShippedJob> ship_update(JobDefinition* definition) {
+  StatusOr<ShippedJob> ship_update(JobDefinition* definition, const Json& before) {
     SubmittedTable table;
-    if (definition->job.source.format != TableFormat::kNone) {
-      RS_ASSIGN_OR_RETURN(recognized, prepare_table(&definition->job, backend_, client_, cancelled_));
+    if (has_table(definition->job)) {
+      RS_ASSIGN_OR_RETURN(recognized,
+                          prepare_table(&definition->job, text_in(before, "text"), backend_, client_, cancelled_));
       table = std::move(recognized);
+      if (!table.typed.empty()) definition->typed = table.typed;
     }
     if (definition->job.sink.is_local_file()) {  // As in `submit`, the cluster sees no sink.
-      RS_CHECK(definition->job.sink.csv, "only a table is copied to this machine");
+      RS_CHECK(definition->job.sink.is_table(), "only a table is copied to this machine");
       definition->job.sink.scheme = "stdout";
       definition->job.sink.path.clear();
     }
@@ -130,7 +132,7 @@ class LifecycleCommand {
     RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_.directory, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
-    RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition));
+    RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, before));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);
     print_notes(shipped.notes, command_, console_);

@@ -129,7 +129,7 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !definition.job.notes.empty() || std::ranges::any_of(definition.job.stages, &StageSpec::framed);
   definition.line = resolved ? one_line(definition.job) : definition.typed;
-  if (!definition.job.sink.is_local_file() || definition.job.sink.csv) return definition;
+  if (!definition.job.sink.is_local_file() || definition.job.sink.is_table()) return definition;
   return make_error(
       ErrorId::kBadSink, "a cluster job cannot write a local file",
       {{"next", "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});

@@ -59,24 +59,10 @@ class Shipping {
     for (StageSpec& stage : there.stages)
       if (stage.table) RS_RETURN_IF_ERROR(send_lookup_table(&stage));
     const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
-    shipped_.text = same && !job.source.table ? line : one_line(there);
-    if (!options_.inputs || (job.source.on_cluster() && !job.source.table)) return Ok();
-    if (job.source.unbounded())
-      return make_error(ErrorId::kNotYet, "a cluster job cannot follow a local file",
-                        {{"next",
-                          "feed it into a stream with rainstorm run --state NAME 'tail:PATH > stream:NAME', then "
-                          "submit 'stream:NAME | ...'"}});
-    if (job.sink.csv && job.sink.on_cluster()) {  // The job appends behind its header.
-      RS_CHECK(!table->outline.header.empty(), "the columns of the sink are known");
-      LocalInput header = LocalInput::of(table->outline.header);
-      const Status made = send(job.sink.path, &header);
-      if (error_id(made) == ErrorId::kFileExists)
-        return make_error(ErrorId::kFileExists,
-                          "hydfs:" + job.sink.path + " already exists; a csv: sink needs a new file",
-                          {{"next", "choose another name, or remove the file with rainstorm fs rm"}});
-      RS_RETURN_IF_ERROR(made);
-      shipped_.uploads.push_back(job.sink.path);
-    }
+    shipped_.text = same && !has_table(job) ? line : one_line(there);
+    if (!options_.inputs || (job.source.on_cluster() && !has_table(job))) return Ok();
+    if (job.source.unbounded() && !job.source.on_cluster()) return cannot_follow_local_file();
+    if (job.sink.csv && job.sink.on_cluster()) RS_RETURN_IF_ERROR(send_header(job.sink, table->header));
     if (!job.source.on_cluster()) {
       const StatusOr<std::string> name = upload_source(job.source, table);
       if (!name.ok()) return name.status();
@@ -95,6 +81,19 @@ class Shipping {
   const ShippedJob& shipped() const { return shipped_; }
 
  private:
+  // The job appends its rows after it.
+  Status send_header(const SinkSpec& sink, const std::string& header) {
+    RS_CHECK(!header.empty(), "the columns of the sink are known");
+    if (sink.scheme == "stream") {
+      const uint64_t high = backend_.random();
+      return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_));
+    }
+    LocalInput input = LocalInput::of(header);
+    const Status made = send(sink.path, &input);
+    if (made.ok()) shipped_.uploads.push_back(sink.path);
+    return error_id(made) == ErrorId::kFileExists ? table_exists(sink.path) : made;
+  }
+
   // Several inputs are read in the order of their names.
   StatusOr<std::string> upload_source(const SourceSpec& source, SubmittedTable* table) {
     std::vector<std::string> paths = {"-"};
@@ -107,9 +106,9 @@ class Shipping {
         total_ += input.packed ? 0 : input.stat.size;
       }
       if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
-      if (source.table) paths = table->paths;    // A pattern may match more files by now.
+      if (source.table && !table->paths.empty()) paths = table->paths;  // A pattern may match more files by now.
     }
-    RS_CHECK(!source.table || source.table->files.size() == paths.size(), "each file of the table was looked at");
+    RS_CHECK(!source.table || source.table->files.size() <= paths.size(), "each file of the table is uploaded");
     const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
@@ -117,7 +116,7 @@ class Shipping {
       const std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
       auto input = table->stream ? *std::move(table->stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
-      if (source.table) input->read_as(source.table->files[i]);
+      if (source.table && i < source.table->files.size()) input->read_as(source.table->files[i]);
       RS_RETURN_IF_ERROR(send(name, &*input));
       shipped_.uploads.push_back(name);
     }

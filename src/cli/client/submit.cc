@@ -22,6 +22,7 @@
 #include "connectors/file/output.h"
 #include "plan/cluster_check.h"
 #include "plan/job_text.h"
+#include "plan/table/ends.h"
 
 namespace rs {
 namespace {
@@ -53,7 +54,7 @@ class Submission {
     RS_RETURN_IF_ERROR(read());
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
-    if (job_.source.format != TableFormat::kNone) RS_RETURN_IF_ERROR(read_table());
+    if (has_table(job_)) RS_RETURN_IF_ERROR(read_table());
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
@@ -94,7 +95,7 @@ class Submission {
     if (!command_.json && !command_.detach && !command_.classic && command_.emit.empty())
       display_ = ResultDisplay::for_job(&job_, console_, backend_.now_ms);
     if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
-    return job_.source.format == TableFormat::kNone ? check() : Ok();
+    return has_table(job_) ? Ok() : check();
   }
 
   // Plans the job as a node will, to report its mistakes and warnings before anything is uploaded.
@@ -119,12 +120,19 @@ class Submission {
   }
 
   Status read_table() {
-    if (command_.detach && job_.sink.csv && !job_.sink.on_cluster())
-      return make_error(ErrorId::kOptionClash, "--detach cannot be used with a local csv: sink",
-                        {{"next", "use > csv:hydfs:NAME, or omit --detach"}});
-    auto table = prepare_table(&job_, backend_, client_, cancelled_);
+    const std::string format = job_.sink.csv ? "csv:" : "json:";
+    if (command_.detach && job_.sink.is_table() && !job_.sink.on_cluster())
+      return make_error(ErrorId::kOptionClash, "--detach cannot be used with a local " + format + " sink",
+                        {{"next", "use > " + format + "hydfs:NAME, or omit --detach"}});
+    const bool may_continue = !command_.name.empty() && !command_.fresh && is_live(job_.source);
+    const Json earlier = may_continue ? ask_job(command_.name, client_).value_or(Json::object()) : Json::object();
+    auto table = prepare_table(&job_, text_in(earlier, "text"), backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
+    if (!table_.typed.empty()) typed_ = table_.typed;
+    if (job_.sink.is_local_file() && job_.source.unbounded())
+      return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
+                        {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});
     if (job_.sink.is_local_file()) RS_RETURN_IF_ERROR(open_local_output());
     return check();
   }
@@ -145,8 +153,8 @@ class Submission {
   }
 
   Status fetch_output(const std::string& name) {
-    RS_CHECK(job_.sink.csv && local_output_, "only a table is copied to this machine");
-    RS_RETURN_IF_ERROR(local_output_->write(table_.outline.header));
+    RS_CHECK(job_.sink.is_table() && local_output_, "only a table is copied to this machine");
+    RS_RETURN_IF_ERROR(local_output_->write(table_.header));
     const auto write = [this](std::string_view bytes) { return local_output_->write(bytes); };
     RS_RETURN_IF_ERROR(download({.name = name, .bytes = write}, client_).status());
     return local_output_->publish();
@@ -225,7 +233,7 @@ class Submission {
     const std::string id = text_in(job, "job"), output = text_in(job, "output");
     const bool notes = !command_.json && !command_.quiet;
     if (notes) announce(job);
-    if (shows_output() && job_.sink.csv) console_.out(table_.outline.header);
+    if (shows_output() && job_.sink.csv) console_.out(table_.header);
     const FollowJob what{.job = job,
                          .shows_output = shows_output(),
                          .shows_progress = moves() && (display_ || !(shows_output() && console_.stdout_is_terminal)),

@@ -1,52 +1,55 @@
 #include "cli/client/submit_table.h"
 
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "cli/stream/session.h"
 #include "connectors/file/inputs.h"
 #include "format/packed_file.h"
-#include "format/table/record_view.h"
-#include "plan/cluster_check.h"
-#include "plan/table/recognize.h"
-#include "plan/words.h"
+#include "plan/job_text.h"
+#include "plan/table/ends.h"
 
 namespace rs {
 namespace {
-// Tasks read parts of a file in HyDFS without the bytes before, so there each record has to be a line.
-Status needs_upload(const std::string& name, const char* why, TableFormat format) {
-  return make_error(ErrorId::kInputKind, "hydfs:" + name + why,
-                    {{"next", "let submit convert it: rainstorm fs cat " + quote_word(name) + " | rainstorm submit '" +
-                                  (format == TableFormat::kCsv ? "csv" : "json") + ":- | ...'"}});
+// A node that lacks the storage protocol can still serve a download.
+StatusOr<TableSample> download_sample(const std::string& name, ApiClient* client) {
+  TableSample sample{name};
+  const auto add = [&sample](std::string_view bytes) {
+    sample.text += bytes;
+    return Ok();
+  };
+  RS_ASSIGN_OR_RETURN(
+      head, download({.name = name, .parameters = "length=" + std::to_string(kSampleBytes), .bytes = add}, client));
+  sample.whole = sample.text.size() == head.size;
+  return sample;
 }
 
-StatusOr<SourceTable> recognize_in_hydfs(const JobSpec& job, ApiClient* client) {
-  std::vector<TableSample> samples;
-  for (const PathPattern& path : job.source.paths) {
-    if (path.text.ends_with('/'))
-      return make_error(
-          ErrorId::kBadSource, "a table cannot be read from a HyDFS directory",
-          {{"next", job.source.format == TableFormat::kCsv ? "list its files: csv:hydfs:A csv:hydfs:B"
-                                                           : "list its files: json:hydfs:A json:hydfs:B"}});
-    TableSample sample{path.text};
-    const auto add = [&sample](std::string_view bytes) {
-      sample.text += bytes;
-      return Ok();
-    };
-    const auto head =
-        download({.name = path.text, .parameters = "length=" + std::to_string(kSampleBytes), .bytes = add}, client);
-    if (!head.ok()) return head.status();
-    if (packing_of(sample.text) != Packing::kNone)
-      return needs_upload(path.text, " is compressed, binary or in UTF-16", job.source.format);
-    sample.whole = sample.text.size() == head->size;
-    samples.push_back(std::move(sample));
+// The options of a CSV table refer to its files by position, so a directory is replaced by the files that it has now.
+StatusOr<SourceTable> recognize_in_hydfs(JobSpec* job, ApiClient* client) {
+  std::vector<PathPattern> names = job->source.paths;
+  if (std::ranges::any_of(names, [](const PathPattern& path) { return path.text.ends_with('/'); })) {
+    RS_ASSIGN_OR_RETURN(files, list_cluster_files(job->source, storage_calls(client)));
+    names.clear();
+    for (const InputFile& file : files) names.push_back({file.path});
+    if (job->source.format == TableFormat::kCsv) job->source.paths = names;
   }
-  StatusOr<SourceTable> table = recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; });
-  for (size_t file = 0; table.ok() && file < samples.size(); ++file) {
-    std::string records = samples[file].text;
-    RecordScanner(table->files[file]).rewrite(records);
-    if (records != samples[file].text)
-      return needs_upload(samples[file].name, " does not have exactly one record per line", job.source.format);
+  return recognize_in_place(*job, names.size(), [&](size_t file) { return download_sample(names[file].text, client); });
+}
+
+// A job that exists keeps the table that was recognized for it, because the header may be gone by now.
+StatusOr<SourceTable> recognize_live(const JobSpec& job, const std::string& earlier_text, ApiClient* client) {
+  const SourceSpec earlier = parse_job(earlier_text).value_or(JobSpec{}).source;
+  if (job.source.format == TableFormat::kCsv && earlier.format == TableFormat::kCsv &&
+      earlier.scheme == job.source.scheme && earlier.paths == job.source.paths) {
+    TableWords words = job.source.options;
+    words.insert(earlier.options.begin(), earlier.options.end());
+    if (StatusOr<SourceTable> table = table_of(TableFormat::kCsv, words); table.ok()) return table;
   }
-  return table;
+  RS_ASSIGN_OR_RETURN(samples, sample_live_source(job, storage_calls(client)));
+  return recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; });
 }
 
 StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBackend& backend,
@@ -68,20 +71,55 @@ StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& dire
     return sample_file(found->paths[file], (*inputs)[file].stat.size, directory);
   });
 }
+
+// A node needs the names of JSON only to tell a column from a word in a condition, which older nodes never do.
+void write_options(JobSpec* job) {
+  RS_CHECK(job->source.table.has_value(), "the table was recognized");
+  SourceTable table = *job->source.table;
+  if (table.format == TableFormat::kJson) {
+    const bool has_rows = needs_rows(*job);
+    std::erase_if(table.names, [&](const std::string& name) {
+      const std::string lower = absl::AsciiStrToLower(name);
+      return !has_rows || std::ranges::none_of(job->stages, [&](const StageSpec& stage) {
+        return absl::AsciiStrToLower(stage.text).find(lower) != std::string::npos;
+      });
+    });
+  }
+  job->source.options = words_of(table);
+}
 }  // namespace
 
-StatusOr<SubmittedTable> prepare_table(JobSpec* job, const ClientBackend& backend, ApiClient* client,
-                                       const std::function<bool()>& cancelled) {
+StorageCall storage_calls(ApiClient* client) {
+  return [client](storage::Request request) {
+    constexpr int64_t kPatienceMs = 30'000;
+    Failover failover(client);
+    bool repeated = false;
+    return send_storage_request(std::move(request), kPatienceMs, client, &failover, &repeated);
+  };
+}
+
+Status cannot_follow_local_file() {
+  return make_error(ErrorId::kNotYet, "a cluster job cannot follow a local file",
+                    {{"next",
+                      "feed it into a stream with rainstorm run --state NAME 'tail:PATH > stream:NAME', then "
+                      "submit 'stream:NAME | ...'"}});
+}
+
+StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_text, const ClientBackend& backend,
+                                       ApiClient* client, const std::function<bool()>& cancelled) {
   SubmittedTable found;
-  StatusOr<SourceTable> table = job->source.on_cluster() ? recognize_in_hydfs(*job, client)
-                                : job->source.is_stdin() ? recognize_in_stream(*job, backend, cancelled, &found)
-                                                         : recognize_in_files(*job, *backend.directory, &found);
-  if (!table.ok()) return table.status();
-  job->source.options = words_of(*table);
-  job->source.table = *std::move(table);
-  StatusOr<TableOutline> outline = outline_table(*job);
-  if (!outline.ok()) return outline.status();
-  found.outline = *std::move(outline);
+  if (const SourceSpec& source = job->source; source.format != TableFormat::kNone) {
+    if (source.unbounded() && !source.on_cluster()) return cannot_follow_local_file();
+    RS_ASSIGN_OR_RETURN(table, is_live(source)       ? recognize_live(*job, earlier_text, client)
+                               : source.on_cluster() ? recognize_in_hydfs(job, client)
+                               : source.is_stdin()   ? recognize_in_stream(*job, backend, cancelled, &found)
+                                                     : recognize_in_files(*job, *backend.directory, &found));
+    job->source.table = std::move(table);
+    write_options(job);
+    if (is_live(source) && source.format == TableFormat::kCsv) found.typed = one_line(*job);
+  }
+  RS_ASSIGN_OR_RETURN(header, sink_header(*job));
+  found.header = std::move(header);
   return found;
 }
 }  // namespace rs

@@ -10,6 +10,10 @@
 #include "storage/protocol.h"
 
 namespace rs {
+// Repeats the request for `patience_ms` while the cluster cannot serve it, and sets *repeated if it was sent again.
+StatusOr<storage::Reply> send_storage_request(storage::Request request, int64_t patience_ms, ApiClient* client,
+                                              Failover* failover, bool* repeated);
+
 class StreamSession {
  public:
   StreamSession(const ClientCommand& command, const Console& console, ApiClient* client)  // It has chosen its node.
@@ -17,7 +21,8 @@ class StreamSession {
 
   template <class Reply>
   StatusOr<Reply> call(storage::Request request) {
-    RS_ASSIGN_OR_RETURN(reply, send(std::move(request)));
+    RS_ASSIGN_OR_RETURN(reply,
+                        send_storage_request(std::move(request), patience_ms_, &client_, &failover_, &repeated_));
     if (auto* expected = std::get_if<Reply>(&reply)) return std::move(*expected);
     return make_error(ErrorId::kApiAnswer, "unexpected response from the node");
   }
@@ -32,8 +37,6 @@ class StreamSession {
   ApiClient& client() const { return client_; }
 
  private:
-  StatusOr<storage::Reply> send(storage::Request request);
-
   const ClientCommand& command_;
   const Console& console_;
   ApiClient& client_;

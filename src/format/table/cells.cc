@@ -25,8 +25,11 @@ uint64_t bytes_equal(uint64_t word, char c) {
 void put_quoted(std::string_view value, char quote, std::string* out) {
   RS_CHECK(quote != '\0', "the dialect has quotes");
   *out += quote;
-  for (const char c : value) out->append(c == quote ? 2 : 1, c);
-  *out += quote;
+  for (size_t at = value.find(quote); at != value.npos; at = value.find(quote)) {
+    out->append(value.substr(0, at + 1)).push_back(quote);
+    value.remove_prefix(at + 1);
+  }
+  out->append(value).push_back(quote);
 }
 
 bool is_formula(std::string_view value) {
@@ -111,6 +114,38 @@ void put_file_cell(std::string_view value, char separator, bool guard, std::stri
   if (std::ranges::any_of(value, [](char c) { return c == '"' || c == '\r' || c == kCellBreak; }))
     return put_quoted(value, '"', out);
   put_cell(value, {separator}, out);
+}
+
+void put_without_escapes(std::string_view row, CsvDialect dialect, std::string* out) {
+  const auto is_quote = [&](size_t at) { return at < row.size() && row[at] == dialect.quote && row[at] != '\0'; };
+  const auto is_escape = [&](size_t at) {
+    return row[at] == '\\' && at + 1 < row.size() &&
+           (is_quote(at + 1) || row[at + 1] == '\\' || row[at + 1] == dialect.separator);
+  };
+  std::string cell;
+  for (size_t at = 0;; ++at) {
+    at = std::min(row.find_first_not_of(' ', at), row.size());
+    const bool quoted = is_quote(at);
+    cell.clear();
+    for (at += quoted ? 1 : 0; at < row.size(); cell += row[at++]) {
+      if (is_escape(at) || (quoted && is_quote(at) && is_quote(at + 1))) {
+        ++at;
+      } else if (quoted ? is_quote(at) : row[at] == dialect.separator) {
+        break;
+      }
+    }
+    const bool closed = !quoted || at < row.size();
+    if (quoted) at = std::min(row.find_first_not_of(' ', at + 1), row.size());
+    if (!closed || (at < row.size() && row[at] != dialect.separator)) {
+      // The cell is left open, so that no later reader takes the row for a sound one.
+      put_quoted(cell.append(row.substr(at)), dialect.quote, out);
+      out->pop_back();
+      return;
+    }
+    put_cell(quoted ? std::string_view(cell) : without_spaces(cell), dialect, out);
+    if (at == row.size()) break;
+    *out += dialect.separator;
+  }
 }
 
 std::string separator_name(char separator) {

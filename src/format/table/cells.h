@@ -53,6 +53,10 @@ void put_cell(std::string_view value, CsvDialect dialect, std::string* out);
 // gets an apostrophe before it.
 void put_file_cell(std::string_view value, char separator, bool guard, std::string* out);
 
+// Appends a row in which a backslash escapes quotes, separators and backslashes, in the form that CellReader reads. A
+// backslash before any other byte stays. A row with broken quotes is still broken afterwards.
+void put_without_escapes(std::string_view row, CsvDialect dialect, std::string* out);
+
 std::string separator_name(char separator);  // As the option separator= spells it.
 
 void put_as_utf8(std::string_view row, Encoding encoding, std::string* out);

@@ -24,10 +24,17 @@ enum class Encoding : uint8_t { kAuto, kUtf8, kWindows1252 };  // kAuto: a row t
 
 // Where the records of one file end (record_view.h).
 struct RecordLayout {
-  enum class Kind : uint8_t { kLines, kCsv, kJson };
+  enum class Kind : uint8_t {
+    kLines,
+    kCsv,
+    kJson,
+    kGluedJson,  // As kJson, but an object that follows another on its line loses its opening brace to a line feed.
+  };
   Kind kind = Kind::kLines;
   CsvDialect dialect;
   bool cr_ends_rows = false;
-  uint64_t offset = 0;  // Of the first record, behind title and header.
+  uint64_t offset = 0;       // Of the first record, behind title and header.
+  char comment = '\0';       // Quotes mean nothing in a line of CSV that starts with it.
+  bool backslashes = false;  // A backslash escapes a quote, a separator or another backslash.
 };
 }  // namespace rs

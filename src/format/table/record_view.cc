@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <deque>
+#include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -53,7 +54,7 @@ void RecordScanner::rewrite(std::span<char> piece) {
   offset_ += piece.size();
   piece = piece.subspan(std::min<uint64_t>(above, piece.size()));
   if (layout_.kind == RecordLayout::Kind::kCsv) rewrite_csv(piece.data(), piece.data() + piece.size());
-  if (layout_.kind == RecordLayout::Kind::kJson)
+  if (layout_.kind == RecordLayout::Kind::kJson || layout_.kind == RecordLayout::Kind::kGluedJson)
     for (char& c : piece) rewrite_json(c);
 }
 
@@ -62,6 +63,10 @@ void RecordScanner::rewrite_csv(char* at, char* const end) {
   const char quote = layout_.dialect.quote, separator = layout_.dialect.separator;
   RS_CHECK(quote != separator && separator != ' ', "quotes, separators and spaces can be told apart");
   if (layout_.cr_ends_rows) std::replace(at, end, '\r', '\n');
+  if (quote != '\0' && (layout_.comment != '\0' || layout_.backslashes)) {
+    for (; at != end; ++at) rewrite_csv_byte(*at);
+    return;
+  }
   State state = state_;
   for (; at != end && quote != '\0'; ++at) {
     if (state == State::kQuoted) {
@@ -84,26 +89,55 @@ void RecordScanner::rewrite_csv(char* at, char* const end) {
   state_ = state;
 }
 
+// The slower scan, for a table with comments or backslash escapes.
+void RecordScanner::rewrite_csv_byte(char& c) {
+  const bool escapes = c == '\\' && layout_.backslashes;
+  if (state_ == State::kQuoted || state_ == State::kEscaped) {
+    if (c == '\n') c = kCellBreak;
+    const bool counts = std::exchange(state_, State::kQuoted) == State::kQuoted;
+    if (counts && escapes) state_ = State::kEscaped;
+    if (counts && c == layout_.dialect.quote) state_ = State::kBehindQuote;
+  } else if (c == '\n') {
+    state_ = State::kLineStart;
+  } else if (state_ == State::kComment || (state_ == State::kLineStart && c == layout_.comment && c != '\0')) {
+    state_ = State::kComment;
+  } else if (state_ == State::kPlainEscaped || escapes) {
+    state_ = state_ == State::kPlainEscaped ? State::kPlain : State::kPlainEscaped;
+  } else if (c == layout_.dialect.quote && state_ != State::kPlain) {
+    state_ = State::kQuoted;
+  } else {
+    const bool before_cell = c == ' ' && (state_ == State::kLineStart || state_ == State::kCellStart);
+    state_ = before_cell || c == layout_.dialect.separator ? State::kCellStart : State::kPlain;
+  }
+}
+
 void RecordScanner::rewrite_json(char& c) {
+  if (state_ == State::kComment && (c == '\n' || c == '\r')) state_ = State::kPlain;
   if (state_ == State::kEscaped) {
     state_ = State::kQuoted;
   } else if (state_ == State::kQuoted) {
     if (c == '\\') state_ = State::kEscaped;
     if (c == '"') state_ = State::kPlain;
+  } else if (state_ == State::kComment || (c == layout_.comment && c != '\0')) {
+    state_ = State::kComment;
+    c = ' ';
   } else if (c == '"') {
     state_ = State::kQuoted;
   } else if (depth_ == 0 && c == (in_array_ ? ']' : '[')) {
     c = in_array_ ? '\n' : ' ';
     in_array_ = !in_array_;
   } else if (c == '{' || c == '[') {
+    if (c == '{' && depth_ == 0 && behind_object_ && layout_.kind == RecordLayout::Kind::kGluedJson) c = '\n';
     ++depth_;
   } else if (c == '}' || c == ']') {
     depth_ -= depth_ > 0;
+    behind_object_ = depth_ == 0;
   } else if (c == '\n' || c == '\r') {
     c = depth_ > 0 || in_array_ ? ' ' : '\n';
   } else if (c == ',' && depth_ == 0) {
     c = '\n';
   }
+  if (c == '\n') behind_object_ = false;
 }
 
 std::unique_ptr<io::File> record_view(std::unique_ptr<io::File> text, const RecordLayout& layout) {

@@ -18,15 +18,26 @@ class RecordScanner {
   bool in_array() const { return in_array_; }  // A JSON array of records has begun and not ended.
 
  private:
-  enum class State : uint8_t { kCellStart, kPlain, kQuoted, kBehindQuote, kEscaped };
+  enum class State : uint8_t {
+    kLineStart,
+    kCellStart,
+    kPlain,
+    kQuoted,
+    kBehindQuote,
+    kEscaped,
+    kPlainEscaped,
+    kComment
+  };
   void rewrite_csv(char* at, char* end);
+  void rewrite_csv_byte(char& c);
   void rewrite_json(char& c);
 
   RecordLayout layout_;
   uint64_t offset_ = 0;
-  State state_ = State::kCellStart;
+  State state_ = State::kLineStart;
   uint64_t depth_ = 0;  // Of JSON objects and arrays within a record.
   bool in_array_ = false;
+  bool behind_object_ = false;  // A record of JSON has ended, and its line has not.
 };
 
 // A read at any offset gives the same bytes; for that the view scans what the reader skips.

@@ -1,8 +1,11 @@
 #include <gtest/gtest.h>
 
+#include "base/check.h"
 #include "format/file_view.h"
 #include "format/table/cell_number.h"
 #include "format/table/cells.h"
+#include "format/table/irregular_lines.h"
+#include "format/table/json_records.h"
 #include "format/table/record_view.h"
 #include "format/text/scan.h"
 #include "io/sim/random.h"
@@ -10,6 +13,7 @@
 namespace rs {
 namespace {
 std::string random_text(io::SimRandom& random, std::string_view letters, size_t most) {
+  RS_CHECK(!letters.empty(), "there is a letter to choose");
   std::string text(random.below(most + 1), ' ');
   for (char& c : text) c = letters[random.below(letters.size())];
   return text;
@@ -56,9 +60,13 @@ TEST(Cells, SkippingEndsWhereReadingDoes) {
 TEST(RecordView, ReadsInAnyOrderGiveTheSameBytes) {
   for (uint64_t seed = 1; seed <= 1000; ++seed) {
     io::SimRandom random(seed, "reads");
-    const RecordLayout layout{
-        seed % 2 ? RecordLayout::Kind::kCsv : RecordLayout::Kind::kJson, {}, seed % 3 == 0, seed % 5};
-    std::string text = random_text(random, "a\"\"\",, \n\n\r\\[]{}", 300);
+    const RecordLayout layout{static_cast<RecordLayout::Kind>(1 + random.below(3)),
+                              {},
+                              seed % 3 == 0,
+                              seed % 5,
+                              seed % 2 == 0 ? '#' : '\0',
+                              seed % 7 < 3};
+    std::string text = random_text(random, "#a\"\"\",, \n\n\r\\[]{}", 300);
     const auto view = record_view(std::make_unique<RewoundFile>(nullptr, text, true), layout);
     RecordScanner(layout).rewrite(text);
     for (int i = 0; i < 100; ++i) {
@@ -68,6 +76,111 @@ TEST(RecordView, ReadsInAnyOrderGiveTheSameBytes) {
       ASSERT_EQ(piece, text.substr(at, size)) << "seed " << seed;
     }
   }
+}
+
+TEST(RecordView, BothScansOfCsvAgreeWithoutCommentsAndBackslashes) {
+  for (uint64_t seed = 1; seed <= 5000; ++seed) {
+    io::SimRandom random(seed, "scans");
+    std::string fast = random_text(random, "a\"\",, \n\r", 60), slow = fast;
+    RecordScanner({.kind = RecordLayout::Kind::kCsv}).rewrite(fast);
+    RecordScanner({.kind = RecordLayout::Kind::kCsv, .comment = '#', .backslashes = true}).rewrite(slow);
+    ASSERT_EQ(fast, slow) << "seed " << seed;
+  }
+}
+
+TEST(Cells, EscapedRowsAreReadBack) {
+  for (uint64_t seed = 1; seed <= 2000; ++seed) {
+    io::SimRandom random(seed, "escapes");
+    std::vector<std::string> cells;
+    std::string text, plain;
+    for (uint64_t left = 1 + random.below(4); left-- > 0; text += left > 0 ? "\"," : "\"") {
+      cells.push_back(random_text(random, "a\"\\, \v", 6));
+      text += '"';
+      for (const char c : cells.back())
+        text.append(c == '"' || c == '\\' ? "\\" : "").push_back(c == kCellBreak ? '\n' : c);
+    }
+    RecordScanner({.kind = RecordLayout::Kind::kCsv, .backslashes = true}).rewrite(text);
+    ASSERT_EQ(count_newlines(text), 0U) << "seed " << seed;
+    put_without_escapes(text, {}, &plain);
+    ASSERT_EQ(split_cells(plain, {}), cells) << "seed " << seed;
+  }
+  for (const char* broken : {R"("a\",1)", R"("a\""b,1)", R"(1,"a" ")"}) {
+    std::string plain;
+    put_without_escapes(broken, {}, &plain);
+    EXPECT_TRUE(split_cells(plain, {}).empty()) << broken;
+  }
+}
+
+// Calls check(line) for each line of the text that is not among `reported`.
+template <class Check>
+void for_other_lines(std::string_view text, const LineViews& reported, const Check& check) {
+  auto next = reported.begin();
+  for_each_line(text, [&](std::string_view line) {
+    if (next == reported.end() || next->data() != line.data()) return check(line);
+    EXPECT_EQ(*next++, line);
+  });
+  EXPECT_TRUE(next == reported.end());
+}
+
+TEST(IrregularLines, TheOtherRowsNeedOnlyAnotherSeparator) {
+  size_t regular = 0;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    io::SimRandom random(seed, "rows");
+    const CsvDialect dialect{",\t"[seed % 2], std::string_view("\"'\0", 3)[seed % 3]};
+    const char separator = ",;\t"[random.below(3)];
+    const std::string text = random_text(random, "aaaaaaaa11,,\t\n\n\n;\"' =-+@\r\v", 20'000) + "\n";
+    LineViews reported;
+    find_rows_to_rewrite(text, dialect, separator, &reported);
+    for_other_lines(text, reported, [&](std::string_view line) {
+      std::string written, copied(line);
+      for (const std::string& cell : split_cells(line, dialect)) {
+        put_file_cell(cell, separator, true, &written);
+        written += separator;
+      }
+      std::ranges::replace(copied, dialect.separator, separator);
+      EXPECT_FALSE(line.empty());
+      EXPECT_EQ(written, copied + separator) << "seed " << seed;
+      ++regular;
+    });
+  }
+  EXPECT_GT(regular, 1000U);
+}
+
+TEST(IrregularLines, TheOtherLinesOfJsonAreOneObjectInAscii) {
+  size_t regular = 0;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    io::SimRandom random(seed, "json");
+    std::string text;
+    while (text.size() < 20'000)
+      text += (seed % 4 == 0 ? "" : "{") + random_text(random, "aaaaaaaaaaaa{}} \t\r\n\xe4", seed % 5 == 0 ? 9000 : 8) +
+              "}\n";
+    LineViews reported;
+    find_irregular_json(text, &reported);
+    for_other_lines(text, reported, [&](std::string_view line) {
+      EXPECT_TRUE(line.starts_with('{') && line.ends_with('}') && !may_hold_several_objects(line)) << line;
+      EXPECT_EQ(line.find_first_of("\r\xe4"), line.npos);
+      ++regular;
+    });
+  }
+  EXPECT_GT(regular, 1000U);
+}
+
+TEST(JsonRecords, ObjectsAreSplitOutsideStrings) {
+  std::vector<std::string_view> objects;
+  ASSERT_TRUE(split_objects(R"( {"a":"}{\"}{"}{} {"b":{}})", &objects));
+  EXPECT_EQ(objects, (std::vector<std::string_view>{R"({"a":"}{\"}{"})", "{}", R"({"b":{}})"}));
+  for (const char* broken : {"{}x{}", "{}{", R"({"a\)", "{}}"}) EXPECT_FALSE(split_objects(broken, &objects)) << broken;
+}
+
+TEST(JsonRecords, EveryKindOfValueHasAName) {
+  JsonNames names;
+  const std::string record = R"({"loss":NaN,"err":{"code":-Infinity},"tags":[{"x":1}],"\u00e4":null,"e":{}}{"z":"}"})";
+  EXPECT_EQ(outline_objects(record, &names), JsonOutline::kValid);
+  EXPECT_EQ(names.paths, (std::set<std::string>{"e", "err", "err.code", "loss", "tags", "z", "\u00e4"}));
+  for (size_t size = 1; size < record.find("{\"z"); ++size)
+    EXPECT_EQ(outline_objects(record.substr(0, size), &names), JsonOutline::kTruncated) << size;
+  EXPECT_EQ(outline_objects(R"({"a":[{}{}]})", &names), JsonOutline::kBroken);
+  EXPECT_EQ(outline_objects("{\"a\":" + std::string(100'000, '['), &names), JsonOutline::kBroken);
 }
 
 TEST(CellNumber, EachMarkReadsItsSpellingsAndGuessesNone) {

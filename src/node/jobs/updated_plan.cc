@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "control/layout.h"
+#include "operators/rows/rows.h"
 #include "plan/job_change.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
@@ -200,7 +201,8 @@ class UpdatePlanner {
     const std::string config = old_sinks[0]->sink.value_or(SinkSpecPhysical()).config;
     size_t number = 0;
     for (TaskSpec& task : job.graph.tasks) {
-      if (task.kind == TaskKind::kSource && parsed_.source.table) task.chain[0] = old_.graph.tasks[0].chain[0];
+      if (task.kind == TaskKind::kSource && parsed_.source.table)
+        task.chain[0] = with_files_of(task.chain[0], old_.graph.tasks[0].chain[0]);
       if (!task.sink || task.sink->refused) continue;
       task.sink->config = config;
       // A part file that no sink was writing is looked up again, because it may have been removed.

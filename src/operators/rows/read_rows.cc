@@ -1,5 +1,5 @@
-// The first operator behind csv: and json:. It passes on sound rows in UTF-8, without carriage returns at their ends,
-// and drops blank rows and repetitions of the header.
+// The first operator after csv: and json: in released plans, whose replays need exactly this behaviour. It passes on
+// sound rows in UTF-8, without carriage returns at their ends, and drops blank rows and repetitions of the header.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"

@@ -1,10 +1,11 @@
-// Nobody types these two operators: the planner puts them after the source and before the sink of a table.
+// Nobody types these operators: the planner puts them after the source and before the sink of a table.
 #pragma once
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "format/table/row_syntax.h"
 #include "operators/option_fields.h"
 #include "operators/verb.h"
 
@@ -26,6 +27,20 @@ void fields_of(ReadRows& rows, Fields& f) {
     rows.only_checks);
 }
 
+// Takes the place of ReadRows after the source, except in a job that keeps a released plan.
+struct ReadTable {
+  static constexpr StoredForm kForm = {.name = "read-table"};
+  static constexpr OperatorTraits kTraits = {};
+  ReadRows rows;
+  RowSyntax syntax = {};
+  bool live = false;         // Headers arrive among the rows.
+  bool parsed_next = false;  // The next operator refuses malformed rows.
+};
+template <class Fields>
+void fields_of(ReadTable& table, Fields& f) {
+  f(table.rows, table.syntax, table.live, table.parsed_next);
+}
+
 struct WriteRows {
   static constexpr StoredForm kForm = {.name = "write-rows", .tag = 12};
   static constexpr OperatorTraits kTraits = {.keys = KeyEffect::kDrops, .writes_rows = true};
@@ -38,8 +53,27 @@ void fields_of(WriteRows& rows, Fields& f) {
   f(rows.dialect, rows.separator, rows.guards_formulas);
 }
 
+// In a stream each row stays one line, so kCellBreak is not turned into a line feed.
+struct WriteStreamRows {
+  static constexpr StoredForm kForm = {.name = "write-stream-rows"};
+  static constexpr OperatorTraits kTraits = {.keys = KeyEffect::kDrops};
+  WriteRows rows;
+};
+template <class Fields>
+void fields_of(WriteStreamRows& stream, Fields& f) {
+  f(stream.rows);
+}
+
+// How this operator reads a table, without what depends on its files or on later stages. Empty if it reads none.
+std::string reading_form(const OperatorSpec& spec);
+// For an update, which keeps the files of a job: `reader` with the offsets and column orders of `old`.
+OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecPtr& old);
+
+std::unique_ptr<Operator> make_read_table(const ReadTable& spec);
 std::unique_ptr<Operator> make_read_rows(const ReadRows& spec);
 std::unique_ptr<Operator> make_write_rows(const WriteRows& spec);
 VerbPtr read_rows_verb(ReadRows rows);
+VerbPtr read_table_verb(ReadTable table);
 VerbPtr write_rows_verb(WriteRows rows);
+VerbPtr write_stream_rows_verb(WriteStreamRows stream);
 }  // namespace rs

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -24,16 +25,19 @@ struct SampleRow {
   std::vector<std::string> cells;  // None if its quotes are broken.
   size_t used = 0;                 // Cells up to the last one that is not empty.
   uint64_t line = 0, begin = 0, end = 0;
+  bool marked = false;  // It starts with the comment character.
+  bool prose = false;   // A space, the same character or nothing follows that.
 };
 
 // The sample as it looks with one separator.
 struct Reading {
   RecordLayout layout;
-  std::vector<SampleRow> rows;  // Without blank ones.
-  size_t width = 0;             // The commonest number of cells.
-  size_t first = 0;             // The header, or the first row of data if there is none.
-  size_t named = 0;             // How many of the job's names stand in that row.
-  double even = 0;              // The share of rows from there on that have that width.
+  std::vector<SampleRow> rows;     // Without blank ones and comments.
+  std::vector<uint64_t> comments;  // The numbers of their lines.
+  size_t width = 0;                // The commonest number of cells.
+  size_t first = 0;                // The header, or the first row of data if there is none.
+  size_t named = 0;                // How many of the job's names stand in that row.
+  double even = 0;                 // The share of rows from there on that have that width.
   auto rank() const { return std::tuple(named, width > 1 && even >= 0.5, even); }
 };
 
@@ -85,10 +89,27 @@ class ShapeFinder {
         shape.marks[i].comma |= comma && !point;
       }
     }
+    count_rows(*reading, *header, &shape);
     return shape;
   }
 
  private:
+  void count_rows(const Reading& reading, bool header, CsvShape* shape) const {
+    const std::span rows = std::span(reading.rows).subspan(reading.first + (header ? 1 : 0));
+    const auto fits = [&](const SampleRow& row) { return row.cells.size() == reading.width; };
+    for (const SampleRow& row : rows) shape->misfit_bytes += fits(row) ? 0 : row.end - row.begin;
+    shape->row_width = rows.empty() ? 0 : reading.width;
+    shape->is_even = shape->misfit_bytes == 0;
+    if (options_.comment) return;
+    const auto below = std::ranges::upper_bound(reading.comments, reading.rows[reading.first].line);
+    shape->comments_above = below != reading.comments.begin();
+    shape->comment_line = below != reading.comments.end() ? *below : 0;
+    shape->doubtful_is_prose = std::ranges::any_of(rows, &SampleRow::prose);
+    const auto marked = std::ranges::count_if(rows, &SampleRow::marked);
+    if (marked > 0 && (marked * 2 <= std::ssize(rows) || shape->doubtful_is_prose || shape->comment_line > 0))
+      shape->doubtful_line = std::ranges::find_if(rows, &SampleRow::marked)->line;
+  }
+
   Status unclear(const std::string& what, const std::string& options) const {
     return make_error(ErrorId::kTableUnclear, sample_.name + ": " + what,
                       {{"next", "specify it: csv:FILE " + options}});
@@ -99,6 +120,8 @@ class ShapeFinder {
     const std::string_view text = sample_.text;
     size_t lone_crs = 0;
     for (size_t at = 0; at < text.size(); ++at) lone_crs += text[at] == '\r' && !text.substr(at).starts_with("\r\n");
+    start_.comment = options_.comment.value_or('\0');
+    start_.backslashes = options_.backslashes.value_or(false);
     start_.cr_ends_rows = lone_crs > count_newlines(text);
     start_.offset = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
     const std::string_view rest = text.substr(start_.offset);
@@ -121,7 +144,12 @@ class ShapeFinder {
       std::string record;
       put_as_utf8(std::string_view(text).substr(begin, end - begin), options_.encoding, &record);
       record.erase(record.find_last_not_of("\r\n") + 1);
+      if (layout.backslashes && !record.starts_with(layout.comment))
+        put_without_escapes(std::exchange(record, ""), layout.dialect, &record);
       SampleRow row{split_cells(record, layout.dialect), 0, line, begin, end};
+      const char mark = options_.comment.value_or('#');
+      row.marked = mark != '\0' && text[begin] == mark;
+      row.prose = row.marked && (record.size() == 1 || record[1] == ' ' || record[1] == mark);
       line += 1 + std::ranges::count(record, kCellBreak);
       row.used = row.cells.size();
       while (row.used > 0 && row.cells[row.used - 1].empty()) --row.used;
@@ -164,15 +192,49 @@ class ShapeFinder {
     return best;
   }
 
+  // The last comment above the rows may be their header, as in `# time,value`.
+  bool is_commented_header(const Reading& reading, size_t index) const {
+    const SampleRow& row = reading.rows[index];
+    if (row.cells.size() != reading.width || !options_.columns.empty() || options_.header) return false;
+    if (index + 1 == reading.rows.size()) return !options_.comment;
+    const SampleRow& next = reading.rows[index + 1];
+    return names_in(row) > names_in(next) || (!options_.comment && std::ranges::any_of(next.cells, is_numeric));
+  }
+
+  // Unless an option declares comments, a marked line among the rows stays if it has their width.
+  void drop_comments(Reading* reading) const {
+    std::vector<SampleRow>& rows = reading->rows;
+    const auto is_comment = [&](const SampleRow& row) {
+      return row.marked && (options_.comment || row.cells.size() != reading->width);
+    };
+    const bool starts_with_header = options_.header > 0u;
+    size_t above = 0;
+    while (!starts_with_header && above < rows.size() && (is_comment(rows[above]) || rows[above].prose)) ++above;
+    const bool has_first = starts_with_header || (above > 0 && is_commented_header(*reading, above - 1));
+    if (has_first && above > 0) --above;
+    std::vector<SampleRow> kept;
+    for (size_t i = 0; i < rows.size(); ++i) {
+      if (i < above || (is_comment(rows[i]) && !(has_first && i == above))) {
+        reading->comments.push_back(rows[i].line);
+      } else {
+        kept.push_back(std::move(rows[i]));
+      }
+    }
+    rows = std::move(kept);
+    if (rows.empty()) reading->width = 0;
+  }
+
   Reading read(CsvDialect dialect) const {
     Reading reading{start_};
     reading.layout.dialect = dialect;
     reading.rows = rows_of(reading.layout);
     std::map<size_t, size_t> widths;
+    const bool all_marked = std::ranges::all_of(reading.rows, &SampleRow::marked);
     for (const SampleRow& row : reading.rows) {  // Of equally common widths the last one wins: titles come first.
-      const size_t width = row.cells.size();
+      const size_t width = row.marked && !all_marked ? 0 : row.cells.size();
       if (width > 0 && ++widths[width] >= widths[reading.width]) reading.width = width;
     }
+    if (reading.width > 0) drop_comments(&reading);
     if (reading.width == 0) return reading;
     reading.first = first_row(reading);
     RS_CHECK(reading.first < reading.rows.size(), "the table has a first row");
@@ -285,6 +347,14 @@ class ShapeFinder {
 
 StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
                                   const std::vector<std::string>& wanted) {
-  return ShapeFinder(sample, options, wanted).find();
+  StatusOr<CsvShape> plain = ShapeFinder(sample, options, wanted).find();
+  const std::string escaped_quote = {'\\', options.quote.value_or('"')};
+  if (options.backslashes || sample.text.find(escaped_quote) == std::string::npos) return plain;
+  TableOptions with_escapes = options;
+  with_escapes.backslashes = true;
+  StatusOr<CsvShape> escaped = ShapeFinder(sample, with_escapes, wanted).find();
+  // A cell of standard CSV may end with a backslash, so escapes are assumed only if they explain more rows.
+  const auto faults = [](const CsvShape& shape) { return shape.misfit_bytes + shape.layout.offset; };
+  return escaped.ok() && (!plain.ok() || faults(*escaped) < faults(*plain)) ? escaped : plain;
 }
 }  // namespace rs

@@ -18,7 +18,17 @@ struct CsvShape {
   std::vector<std::string> names;  // Not empty.
   std::vector<MarksSeen> marks;    // One for each name.
   bool header_is_sure = false;     // The job uses one of its names, or one stands above a column of numbers.
+  uint64_t misfit_bytes = 0;       // Of the sampled rows with broken quotes or an unusual width.
+  size_t row_width = 0;            // The commonest number of cells in the rows of data, or 0 if there are none.
+  bool is_even = false;            // All of them have that number.
+
+  // What was found of the lines that start with #, if no option says what they are. Lines count from 1; 0 is none.
+  bool comments_above = false;
+  uint64_t comment_line = 0;       // The first one among the rows that does not have their width.
+  uint64_t doubtful_line = 0;      // The first one that has it, unless most rows start with #.
+  bool doubtful_is_prose = false;  // One of those starts as a comment usually does, with a space after the #.
 };
+// With comment=none and escape=none, it finds exactly what the releases before rows found.
 StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
                                   const std::vector<std::string>& wanted);
 }  // namespace rs

@@ -1,11 +1,15 @@
 #include "plan/table/recognize.h"
 
+#include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "format/packed_file.h"
 #include "format/table/cells.h"
 #include "format/table/record_view.h"
@@ -14,6 +18,8 @@
 #include "format/text/scan.h"
 #include "plan/table/columns.h"
 #include "plan/table/csv_shape.h"
+#include "plan/table/ends.h"
+#include "plan/table/json_shape.h"
 
 namespace rs {
 namespace {
@@ -28,40 +34,49 @@ std::string encoding_text(const TableSample& sample, Encoding given) {
   return given == Encoding::kUtf8 || (given == Encoding::kAuto && sound) ? "UTF-8" : "Windows-1252";
 }
 
-StatusOr<SourceTable> recognize_json(size_t files, const Samples& samples) {
-  SourceTable table{.format = TableFormat::kJson};
-  std::set<std::string> names;
-  for (size_t file = 0; file < files; ++file) {
-    StatusOr<TableSample> sample = samples(file);
-    if (!sample.ok()) return sample.status();
-    std::string& text = sample->text;
-    text.erase(0, text.find_first_not_of(" \t\r\n", mark_bytes(text)));
-    const bool array = text.starts_with('[');
-    const std::string_view first = without_spaces(std::string_view(text).substr(0, text.find_first_of("\r\n")));
-    const bool torn_line = text.compare(line_end(text, 0), 2, "{\"") == 0;  // A new record follows an open one.
-    const bool spans_lines =
-        text.starts_with('{') && !torn_line && (!first.ends_with('}') || text.find('\n') == text.npos);
-    table.files.push_back({array || spans_lines ? RecordLayout::Kind::kJson : RecordLayout::Kind::kLines});
-    if (file == 0)
-      table.description = absl::StrCat(array         ? "a JSON array"
-                                       : spans_lines ? "JSON objects"
-                                                     : "JSON Lines",
-                                       " in ", encoding_text(*sample, Encoding::kAuto));
-    RecordScanner scanner(table.files.back());
-    scanner.rewrite(text);
-    const size_t last = sample->end.find_last_not_of(" \t\r\n");
-    if (scanner.in_array() && (sample->whole || (last != text.npos && sample->end[last] != ']')))
-      return make_error(ErrorId::kBrokenJson, sample->name + " ends inside a JSON array");
-    table.has_all_names &= sample->whole;
-    for_each_line(text, [&](std::string_view line) {
-      std::string record;
-      put_as_utf8(line, Encoding::kAuto, &record);
-      table.has_all_names &= is_blank_line(record) || collect_json_names(record, &names);
-    });
+StatusOr<TableOptions> typed_options(const JobSpec& job) {
+  RS_ASSIGN_OR_RETURN(options, parse_table_options(job.source.options, false, job.source.format));
+  if (!options.offsets.empty())
+    return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
+                      {{"next", "use header=N to specify the line on which the table starts"}});
+  if (options.syntax.glued || !options.syntax.orders.empty() || !options.syntax.skipped.empty())
+    return make_error(ErrorId::kBadValue, "glued=, order= and preamble= are detected, and cannot be given",
+                      {{"next", "omit the option"}});
+  if (job.former_tables) {
+    options.comment = '\0';
+    options.backslashes = false;
   }
-  table.names.assign(names.begin(), names.end());
-  table.has_all_names &= !names.empty();
-  table.description += "; columns: " + names_text(table.names);
+  return std::move(options);
+}
+
+// The members of an object stand for it.
+std::vector<std::string> leaf_names(const std::set<std::string>& paths) {
+  std::vector<std::string> leaves;
+  for (const std::string& path : paths) {
+    const auto member = paths.lower_bound(path + ".");
+    if (member == paths.end() || !member->starts_with(path + ".")) leaves.push_back(path);
+  }
+  return leaves;
+}
+
+StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Samples& samples) {
+  RS_ASSIGN_OR_RETURN(options, typed_options(job));
+  const bool live = is_live(job.source);
+  SourceTable table{.format = TableFormat::kJson, .syntax = {.comment = options.syntax.comment}};
+  table.description = "JSON Lines";
+  JsonNames names{{options.columns.begin(), options.columns.end()}};
+  for (size_t file = 0; file < files; ++file) {
+    RS_ASSIGN_OR_RETURN(sample, samples(file));
+    sample.text.erase(0, sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)));
+    RS_ASSIGN_OR_RETURN(shape, find_json_shape(sample, {job.former_tables, live, table.syntax.comment}, &names));
+    table.files.push_back(shape.layout);
+    table.syntax.glued |= shape.layout.kind == RecordLayout::Kind::kGluedJson;
+    if (file == 0) table.description = absl::StrCat(shape.description, " in ", encoding_text(sample, Encoding::kAuto));
+  }
+  if (live) table.files.assign(1, {});
+  table.names.assign(names.paths.begin(), names.paths.end());
+  table.has_all_names = names.complete && !live && !names.paths.empty();
+  table.description += "; columns: " + names_text(leaf_names(names.paths));
   return table;
 }
 
@@ -122,48 +137,179 @@ Status other_table(const std::string& name, const CsvShape& shape, const SourceT
                      {"next", "convert them to one format first: 'csv:FILE | select A,B > csv:NEW separator=comma'"}});
 }
 
-StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samples& samples) {
-  const StatusOr<TableOptions> options = parse_table_options(job.source.options);
-  if (!options.ok()) return options.status();
-  if (!options->offsets.empty())
-    return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
-                      {{"next", "use header=N to specify the line on which the table starts"}});
-  const std::vector<std::string> wanted = names_in_job(job);
-  SourceTable table{.encoding = options->encoding, .ragged = options->ragged};
-  std::vector<MarksSeen> seen;
-  for (size_t file = 0; file < files; ++file) {
-    const StatusOr<TableSample> sample = samples(file);
-    if (!sample.ok()) return sample.status();
-    table.files.emplace_back();
-    if (sample->whole && sample->text.find_first_not_of(" \t\r\n", mark_bytes(sample->text)) == std::string::npos)
-      continue;
-    const StatusOr<CsvShape> shape = find_csv_shape(*sample, *options, wanted);
-    if (!shape.ok()) return shape.status();
-    table.files.back() = shape->layout;
-    if (ends_with_totals(*sample))
-      table.notes.push_back(sample->name +
-                            " seems to end with a row of totals, which counts as data unless a `where` excludes it");
-    if (table.names.empty()) {
-      table.names = shape->names;
-      table.has_header = shape->header_line > 0;
-      table.dialect = shape->layout.dialect;
-      seen.resize(table.names.size());
-      describe(*sample, *shape, *options, &table);
-    }
-    if (shape->names != table.names || shape->layout.dialect != table.dialect)
-      return other_table(sample->name, *shape, table);
-    RS_CHECK(shape->marks.size() == seen.size(), "all files have the same columns");
-    for (size_t i = 0; i < seen.size(); ++i)
-      seen[i] = {seen[i].point || shape->marks[i].point, seen[i].comma || shape->marks[i].comma};
+Status unnamed_cells(const std::string& what, const CsvShape& shape) {
+  std::string columns = "row";
+  for (const std::string& name : shape.names) put_cell(name, {}, &columns.append(","));
+  const std::string header = absl::StrCat("header=", shape.header_line, " columns=");
+  return make_error(ErrorId::kTableUnclear, what,
+                    {{"next", shape.row_width == shape.names.size() + 1
+                                  ? "if the first cell is a row name, as R writes them, use csv:FILE " + header +
+                                        quote_word(columns) + "; otherwise put the new name last"
+                                  : "name all of the columns: csv:FILE " + header + "A,B,C"}});
+}
+
+// Returns the position in `names` of each of the table's columns, or nothing if they are not the same set.
+std::vector<uint32_t> column_order(const std::vector<std::string>& names, const std::vector<std::string>& table) {
+  std::map<std::string, uint32_t> positions;
+  for (uint32_t i = 0; i < names.size(); ++i) positions.emplace(names[i], i);
+  std::vector<uint32_t> order;
+  for (const std::string& name : table) {
+    if (const auto found = positions.extract(name)) order.push_back(found.mapped());
   }
-  if (table.names.empty()) return make_error(ErrorId::kTableUnclear, "the table is empty and has no header");
-  table.decimals = options->decimals.empty() ? decimal_marks(seen, table.dialect.separator) : options->decimals;
-  table.decimals.resize(seen.size(), options->decimals.size() == 1 ? options->decimals[0] : DecimalMark::kAuto);
-  std::vector<std::string> with_comma;
-  for (size_t i = 0; i < seen.size(); ++i)
-    if (table.decimals[i] == DecimalMark::kComma) with_comma.push_back(table.names[i]);
-  if (!with_comma.empty()) table.description += "; decimal comma in: " + names_text(with_comma);
-  return table;
+  if (order.size() != names.size() || order.size() != table.size()) order.clear();
+  return order;
+}
+
+// Combines the shapes of the files of one CSV table.
+class CsvRecognizer {
+ public:
+  CsvRecognizer(const JobSpec& job, const TableOptions& options)
+      : options_(options),
+        former_(job.former_tables),
+        live_(is_live(job.source)),
+        wanted_(names_in_job(job)),
+        table_{.encoding = options.encoding, .ragged = options.ragged, .syntax = options.syntax} {}
+
+  Status add(const TableSample& sample) {
+    table_.files.emplace_back();
+    const bool blank = sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)) == std::string::npos;
+    if (live_ ? !has_first_row(sample) : sample.whole && blank) return Ok();
+    RS_ASSIGN_OR_RETURN(shape, find_csv_shape(sample, options_, wanted_));
+    table_.files.back() = shape.layout;
+    table_.syntax.backslashes |= shape.layout.backslashes;
+    if (!live_ && ends_with_totals(sample))
+      table_.notes.push_back(sample.name +
+                             " seems to end with a row of totals, which counts as data unless a `where` excludes it");
+    if (table_.names.empty()) {
+      table_.names = shape.names;
+      table_.has_header = shape.header_line > 0;
+      table_.dialect = shape.layout.dialect;
+      seen_.resize(table_.names.size());
+      describe(sample, shape, options_, &table_);
+    }
+    RS_RETURN_IF_ERROR(add_columns(sample, shape));
+    if (former_) return Ok();
+    RS_RETURN_IF_ERROR(check_width(sample, shape));
+    RS_RETURN_IF_ERROR(add_comments(sample, shape));
+    if (live_) add_preamble(sample, shape);
+    return Ok();
+  }
+
+  StatusOr<SourceTable> finish() && {
+    if (table_.names.empty()) RS_RETURN_IF_ERROR(begin_without_rows());
+    if (live_) table_.files.assign(1, {});
+    if (live_ && !options_.columns.empty() && !options_.header) table_.has_header = true;  // It may arrive later.
+    for (RecordLayout& file : table_.files) {
+      file.comment = table_.syntax.comment;
+      file.backslashes = table_.syntax.backslashes;
+    }
+    table_.decimals = options_.decimals.empty() ? decimal_marks(seen_, table_.dialect.separator) : options_.decimals;
+    table_.decimals.resize(seen_.size(), options_.decimals.size() == 1 ? options_.decimals[0] : DecimalMark::kAuto);
+    std::vector<std::string> with_comma;
+    for (size_t i = 0; i < seen_.size(); ++i)
+      if (table_.decimals[i] == DecimalMark::kComma) with_comma.push_back(table_.names[i]);
+    if (!with_comma.empty()) table_.description += "; decimal comma in: " + names_text(with_comma);
+    if (table_.syntax.backslashes) table_.description += "; a backslash escapes quotes";
+    if (table_.syntax.comment != '\0')
+      table_.description += std::string("; comments start with ") + table_.syntax.comment;
+    return std::move(table_);
+  }
+
+ private:
+  Status begin_without_rows() {
+    if (!live_) return make_error(ErrorId::kTableUnclear, "the table is empty and has no header");
+    if (options_.columns.empty() || options_.header > 0u)
+      return make_error(ErrorId::kTableUnclear, "the table has no header yet",
+                        {{"next", "wait for its first line, or name its columns: columns=a,b,c"}});
+    table_.names = options_.columns;
+    table_.dialect = {options_.separator.value_or(','), options_.quote.value_or('"')};
+    table_.description =
+        "CSV, separator " + separator_name(table_.dialect.separator) + "; columns: " + names_text(table_.names);
+    seen_.resize(table_.names.size());
+    return Ok();
+  }
+
+  Status add_columns(const TableSample& sample, const CsvShape& shape) {
+    const bool same = shape.names == table_.names;
+    const std::vector<uint32_t> order =
+        same || former_ || live_ ? std::vector<uint32_t>() : column_order(shape.names, table_.names);
+    if ((!same && order.empty()) || shape.layout.dialect != table_.dialect)
+      return other_table(sample.name, shape, table_);
+    RS_CHECK(shape.marks.size() == seen_.size(), "all files have the same columns");
+    for (size_t i = 0; i < seen_.size(); ++i) {
+      const MarksSeen& marks = shape.marks[same ? i : order[i]];
+      seen_[i] = {seen_[i].point || marks.point, seen_[i].comma || marks.comma};
+    }
+    if (same) return Ok();
+    table_.syntax.orders.resize(table_.files.size());
+    table_.syntax.orders.back() = order;
+    return Ok();
+  }
+
+  // Nothing in the file says whether the cells without a name come first, as R's row names do, or last.
+  Status check_width(const TableSample& sample, const CsvShape& shape) {
+    const size_t names = shape.names.size();
+    if (!options_.ragged || !options_.columns.empty() || shape.header_line == 0) return Ok();
+    if (shape.row_width == 0 || shape.row_width == names) return Ok();
+    const std::string what = absl::StrCat("the header of ", sample.name, " has ", names,
+                                          names == 1 ? " name" : " names", ", but ", shape.is_even ? "its" : "most",
+                                          " rows have ", shape.row_width, shape.row_width == 1 ? " cell" : " cells");
+    if (shape.is_even && shape.row_width > names) return unnamed_cells(what, shape);
+    if (!std::exchange(warned_of_width_, true))
+      table_.notes.push_back(what + "; the names are matched to the cells from the left");
+    return Ok();
+  }
+
+  Status add_comments(const TableSample& sample, const CsvShape& shape) {
+    const uint64_t line = shape.doubtful_line > 0 ? shape.doubtful_line : shape.comment_line;
+    const std::string place = absl::StrCat("line ", line, " of ", sample.name, " starts with #");
+    if (shape.doubtful_is_prose || (shape.comment_line > 0 && (shape.doubtful_line > 0 || options_.ragged)))
+      return make_error(ErrorId::kTableUnclear, place + ", and may be either a comment or a row",
+                        {{"next", "specify it: csv:FILE comment=#, or comment=none"}});
+    if (line > 0 && !std::exchange(warned_of_comments_, true))
+      table_.notes.push_back(place + (shape.doubtful_line > 0
+                                          ? ", and is read as a row; if such lines are comments, set comment=#"
+                                          : "; such lines are skipped as comments, unless you set comment=none"));
+    if (shape.comments_above && shape.header_line == 0 && table_.files.size() == 1)
+      table_.notes.push_back("the first lines of " + sample.name +
+                             " start with #, and are skipped as comments unless you set comment=none");
+    if (shape.comment_line > 0 || (live_ && shape.comments_above)) {
+      table_.syntax.comment = '#';
+      table_.syntax.guessed_comment = true;
+    }
+    return Ok();
+  }
+
+  // A live source has no offsets, and each new file repeats what stands above its rows.
+  void add_preamble(const TableSample& sample, const CsvShape& shape) {
+    if (shape.header_line == 1 && options_.columns.empty()) return;
+    std::vector<std::string>& skipped = table_.syntax.skipped;
+    const std::string_view above = std::string_view(sample.text).substr(0, shape.layout.offset);
+    for_each_line(above.substr(mark_bytes(above)), [&](std::string_view line) {
+      std::string text;
+      put_as_utf8(line.substr(0, line.find_last_not_of('\r') + 1), options_.encoding, &text);
+      if (!is_blank_line(text)) skipped.push_back(std::move(text));
+    });
+    std::ranges::sort(skipped);
+    skipped.erase(std::unique(skipped.begin(), skipped.end()), skipped.end());
+  }
+
+  const TableOptions& options_;
+  const bool former_, live_;
+  const std::vector<std::string> wanted_;
+  SourceTable table_;
+  std::vector<MarksSeen> seen_;
+  bool warned_of_width_ = false, warned_of_comments_ = false;
+};
+
+StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samples& samples) {
+  RS_ASSIGN_OR_RETURN(options, typed_options(job));
+  CsvRecognizer recognizer(job, options);
+  for (size_t file = 0; file < files; ++file) {
+    RS_ASSIGN_OR_RETURN(sample, samples(file));
+    RS_RETURN_IF_ERROR(recognizer.add(sample));
+  }
+  return std::move(recognizer).finish();
 }
 }  // namespace
 
@@ -202,8 +348,29 @@ StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Di
   return sample;
 }
 
+TableSample live_sample(TableSample sample) {
+  sample.text.resize(line_begin(sample.text, sample.text.size()));
+  sample.whole = false;
+  return sample;
+}
+
+bool has_first_row(const TableSample& sample) {
+  bool found = false;
+  for_each_line(std::string_view(sample.text).substr(mark_bytes(sample.text)),
+                [&found](std::string_view line) { found |= !is_blank_line(line) && !line.starts_with('#'); });
+  return found;
+}
+
+bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) {
+  const TableWords& options = job.source.options;
+  const bool has_header = options.contains("header") && options.at("header") != "none";
+  return job.source.format == TableFormat::kCsv && (has_header || !options.contains("columns")) &&
+         std::ranges::none_of(samples, has_first_row);
+}
+
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& sample) {
   RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
-  return job.source.format == TableFormat::kJson ? recognize_json(files, sample) : recognize_csv(job, files, sample);
+  return job.source.format == TableFormat::kJson ? recognize_json(job, files, sample)
+                                                 : recognize_csv(job, files, sample);
 }
 }  // namespace rs

@@ -1,5 +1,5 @@
 // Finds out from the beginning of its files how a table is written (docs/using/tables.md). The same bytes and the same
-// job always give the same answer, so a state need not keep it.
+// job always give the same answer, so a state over local files need not keep it.
 #pragma once
 #include <functional>
 #include <string>
@@ -9,6 +9,7 @@
 
 namespace rs {
 constexpr size_t kSampleBytes = size_t{256} << 10;
+constexpr size_t kMostLiveSamples = 64;  // The further logs of a live source are checked as they are read.
 
 struct TableSample {
   std::string name;      // Of the file, for messages.
@@ -22,6 +23,12 @@ struct TableSample {
 // half a second behind its second line has given enough.
 StatusOr<TableSample> take_sample(io::File& text, std::string name, uint64_t size = UINT64_MAX, bool patient = true);
 StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Directory& directory);
+
+// A live source has not ended, and its last line may be incomplete. Its samples go through this.
+TableSample live_sample(TableSample sample);
+bool has_first_row(const TableSample& sample);  // It holds more than blank lines and comments.
+// True if a live table cannot be recognized until its first line has arrived.
+bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples);
 
 // Asks for the samples of `files` files in turn. kTableUnclear names what can't be told, and the option that says it.
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files,

@@ -32,6 +32,7 @@ constexpr Named<Encoding> kEncodingNames[] = {{"auto", Encoding::kAuto},
                                               {"iso-8859-1", Encoding::kWindows1252},
                                               {"utf8", Encoding::kUtf8}};
 constexpr Named<bool> kTruthNames[] = {{"true", true}, {"false", false}};
+constexpr Named<bool> kEscapeNames[] = {{"backslash", true}, {"none", false}, {"\\", true}};
 constexpr Named<bool> kFormulaNames[] = {{"escape", true}, {"keep", false}};
 
 template <class Value, size_t N>
@@ -49,6 +50,30 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
   return found->first;
 }
 
+// The options that only words_of() writes. Messages do not offer them.
+constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble"}, kWrittenJsonOptions[] = {"columns", "glued"};
+
+bool read_comment(const std::string& value, TableOptions* to) {
+  to->syntax.guessed_comment = value == "auto";
+  if (value == "auto") return true;
+  to->comment = value == "none" ? '\0' : value[0];
+  return value == "none" || (value.size() == 1 && std::string_view("#;%!/*-@$&~").find(value[0]) != value.npos);
+}
+
+// Files are separated by commas, and the positions of one file by points.
+bool read_orders(const std::string& value, std::vector<std::vector<uint32_t>>* orders) {
+  for (const absl::string_view file : absl::StrSplit(value, ',')) {
+    std::vector<uint32_t>& order = orders->emplace_back();
+    for (const absl::string_view position : absl::StrSplit(file, '.', absl::SkipEmpty()))
+      if (!absl::SimpleAtoi(position, &order.emplace_back())) return false;
+  }
+  return true;
+}
+
+std::string cells_text(const std::vector<std::string>& cells) {
+  return absl::StrJoin(cells, ",", [](std::string* out, const std::string& cell) { put_cell(cell, {}, out); });
+}
+
 // Returns what the option takes if `value` is none of that, else nothing.
 std::string read_option(const std::string& name, const std::string& value, TableOptions* to) {
   const auto unless = [](bool good, const char* takes) { return good ? "" : takes; };
@@ -61,6 +86,14 @@ std::string read_option(const std::string& name, const std::string& value, Table
         "utf-8, windows-1252 or latin-1; UTF-16 is detected by its byte-order mark, and iconv converts others");
   if (name == "ragged") return unless(choose(kTruthNames, value, &to->ragged), "true or false");
   if (name == "formulas") return unless(choose(kFormulaNames, value, &to->guards_formulas), "escape or keep");
+  if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
+  if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
+  if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
+  if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
+  if (name == "preamble") {
+    to->syntax.skipped = split_cells(value, {});
+    return "";
+  }
   if (name == "header") {
     to->header = 0;
     return unless(value == "none" || (absl::SimpleAtoi(value, &*to->header) && to->header > 0u),
@@ -80,62 +113,98 @@ std::string read_option(const std::string& name, const std::string& value, Table
 }
 }  // namespace
 
-std::span<const std::string_view> table_option_names(bool of_sink) {
-  static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header", "columns",
-                                                   "encoding",  "quote",   "ragged", "offset"};
-  static constexpr std::string_view kOfSink[] = {"separator", "formulas"};
+std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format) {
+  static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header", "columns", "encoding",
+                                                   "quote",     "ragged",  "offset", "comment", "escape"};
+  static constexpr std::string_view kOfSink[] = {"separator", "formulas"}, kOfJson[] = {"comment"};
+  if (format == TableFormat::kJson) return std::span(kOfJson).first(of_sink ? 0 : 1);
   if (of_sink) return kOfSink;
   return kOfSource;
 }
 
-StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink) {
-  const std::span<const std::string_view> known = table_option_names(of_sink);
+bool is_released_option(std::string_view name) {
+  return name != "comment" && name != "escape" && std::ranges::count(kWrittenCsvOptions, name) == 0;
+}
+
+StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink, TableFormat format) {
+  const std::span<const std::string_view> known = table_option_names(of_sink, format);
+  const bool is_json = format == TableFormat::kJson;
   TableOptions options;
   for (const auto& [name, value] : words) {
-    if (std::ranges::count(known, name) == 0) {
+    const bool is_written =
+        !of_sink && std::ranges::count(is_json ? kWrittenJsonOptions : kWrittenCsvOptions, name) > 0;
+    if (std::ranges::count(known, name) == 0 && !is_written) {
       const std::string near(nearest(name, known));
-      const std::string all = absl::StrJoin(known, ", ", absl::StreamFormatter());
-      return make_error(ErrorId::kBadValue, "csv: has no option `" + name + "` here",
-                        {{"next", near.empty() ? "its options are " + all : "did you mean " + near + "?"}});
+      const std::string all =
+          known.empty() ? "remove it" : "its options are " + absl::StrJoin(known, ", ", absl::StreamFormatter());
+      return make_error(ErrorId::kBadValue,
+                        (is_json ? "json: has no option `" : "csv: has no option `") + name + "` here",
+                        {{"next", near.empty() ? all : "did you mean " + near + "?"}});
     }
     if (const std::string takes = read_option(name, value, &options); !takes.empty())
       return make_error(ErrorId::kBadValue, "`" + value + "` is not a valid value for " + name + "=",
                         {{"next", "use " + takes}});
   }
+  if (options.comment && options.comment == options.separator)
+    return make_error(ErrorId::kBadValue, "comment= and separator= name the same character",
+                      {{"next", "omit comment="}});
+  options.syntax.comment = options.comment.value_or(options.syntax.guessed_comment ? '#' : '\0');
+  options.syntax.backslashes = options.backslashes.value_or(false);
   return options;
 }
 
 TableWords words_of(const SourceTable& table) {
-  if (table.format != TableFormat::kCsv) return {};
-  const auto column = [](std::string* out, const std::string& name) { put_cell(name, {}, out); };
+  const RowSyntax& syntax = table.syntax;
+  TableWords words;
+  if (!table.names.empty())
+    words["columns"] = table.names == std::vector<std::string>{""} ? "\"\"" : cells_text(table.names);
+  if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
+  if (syntax.glued) words["glued"] = "true";
+  if (table.format != TableFormat::kCsv) return words;
   const auto mark = [](std::string* out, DecimalMark each) { *out += name_in(kMarkNames, each); };
   const auto offset = [](std::string* out, const RecordLayout& file) { *out += std::to_string(file.offset); };
-  return {{"separator", separator_name(table.dialect.separator)},
-          {"quote", name_in(kQuoteNames, table.dialect.quote)},
-          {"encoding", name_in(kEncodingNames, table.encoding)},
-          {"ragged", name_in(kTruthNames, table.ragged)},
-          {"header", table.has_header ? "1" : "none"},
-          {"columns", absl::StrJoin(table.names, ",", column)},
-          {"decimal", absl::StrJoin(table.decimals, ",", mark)},
-          {"offset", absl::StrJoin(table.files, ",", offset)}};
+  const auto order = [](std::string* out, const std::vector<uint32_t>& file) { *out += absl::StrJoin(file, "."); };
+  if (syntax.backslashes) words["escape"] = "backslash";
+  if (!syntax.orders.empty()) words["order"] = absl::StrJoin(syntax.orders, ",", order);
+  if (!syntax.skipped.empty()) words["preamble"] = cells_text(syntax.skipped);
+  words["separator"] = separator_name(table.dialect.separator);
+  words["quote"] = name_in(kQuoteNames, table.dialect.quote);
+  words["encoding"] = name_in(kEncodingNames, table.encoding);
+  words["ragged"] = name_in(kTruthNames, table.ragged);
+  words["header"] = table.has_header ? "1" : "none";
+  words["decimal"] = absl::StrJoin(table.decimals, ",", mark);
+  words["offset"] = absl::StrJoin(table.files, ",", offset);
+  return words;
 }
 
 StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
-  if (format == TableFormat::kJson) return SourceTable{.format = format, .has_all_names = false};
-  const StatusOr<TableOptions> options = parse_table_options(words);
-  if (!options.ok()) return options.status();
-  if (!options->separator || options->columns.empty() || options->offsets.empty())
+  RS_ASSIGN_OR_RETURN(options, parse_table_options(words, false, format));
+  if (format == TableFormat::kJson)
+    return SourceTable{.format = format, .names = options.columns, .has_all_names = false, .syntax = options.syntax};
+  if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",
                       {{"next", "use rainstorm submit, which detects them"}});
-  SourceTable table{.dialect = {*options->separator, options->quote.value_or('"')},
-                    .encoding = options->encoding,
-                    .ragged = options->ragged,
-                    .has_header = options->header > 0u,
-                    .names = options->columns,
-                    .decimals = options->decimals};
-  table.decimals.resize(table.names.size(), options->decimals.size() == 1 ? options->decimals[0] : DecimalMark::kAuto);
-  for (const uint64_t offset : options->offsets) table.files.push_back({.offset = offset});
+  for (const std::vector<uint32_t>& order : options.syntax.orders) {
+    if (!order.empty() && order.size() != options.columns.size())
+      return make_error(ErrorId::kBadValue, "order= does not have a position for each column",
+                        {{"next", "use rainstorm submit, which detects it"}});
+  }
+  SourceTable table{.dialect = {*options.separator, options.quote.value_or('"')},
+                    .encoding = options.encoding,
+                    .ragged = options.ragged,
+                    .has_header = options.header > 0u,
+                    .names = options.columns,
+                    .decimals = options.decimals,
+                    .syntax = options.syntax};
+  table.decimals.resize(table.names.size(), options.decimals.size() == 1 ? options.decimals[0] : DecimalMark::kAuto);
+  for (const uint64_t offset : options.offsets) table.files.push_back({.offset = offset});
+  return table;
+}
+
+StatusOr<SourceTable> recorded_table(TableFormat format, const TableWords& words, size_t files) {
+  StatusOr<SourceTable> table = table_of(format, words);
+  if (table.ok() && format == TableFormat::kJson) table->files.resize(files);
   return table;
 }
 }  // namespace rs

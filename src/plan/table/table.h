@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "format/table/dialect.h"
+#include "format/table/row_syntax.h"
 
 namespace rs {
 enum class TableFormat { kNone, kCsv, kJson };
@@ -23,9 +24,15 @@ struct TableOptions {
   Encoding encoding = Encoding::kAuto;
   bool ragged = false;
   bool guards_formulas = true;  // Of a sink.
+  std::optional<char> comment;  // 0 says that there are no comments.
+  std::optional<bool> backslashes;
+  RowSyntax syntax;  // With what only words_of() writes.
 };
-std::span<const std::string_view> table_option_names(bool of_sink);
-StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink = false);  // kBadValue
+std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
+bool is_released_option(std::string_view name);  // Of a csv: source, in the releases before rows.
+// Errors: kBadValue.
+StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink = false,
+                                           TableFormat format = TableFormat::kCsv);
 
 struct SourceTable {
   TableFormat format = TableFormat::kCsv;
@@ -35,12 +42,16 @@ struct SourceTable {
   std::vector<std::string> names;     // Of JSON: the paths that the first records have, joined by dots.
   bool has_all_names = true;          // False if later records of JSON may have others.
   std::vector<DecimalMark> decimals;  // Of CSV: one for each column.
-  std::vector<RecordLayout> files;
+  std::vector<RecordLayout> files;    // A live table has one, whatever it reads.
+  RowSyntax syntax;
   std::string description;         // What was recognized, for --plan.
-  std::vector<std::string> notes;  // What a person should know of it in any case.
+  std::vector<std::string> notes;  // Warnings: the guesses that may make the result wrong.
 };
 
-// A node plans a job without reading its files, so the submitter writes down what it recognized as options.
+// Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose
+// source cannot be sampled again. An option that older nodes lack is written only if the table needs it.
 TableWords words_of(const SourceTable& table);
 StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words);
+// The same, with a layout for each of the files of JSON, whose words have no offsets.
+StatusOr<SourceTable> recorded_table(TableFormat format, const TableWords& words, size_t files);
 }  // namespace rs

@@ -1,0 +1,22 @@
+// What the rows of a source need, beyond their dialect, to become the rows that stages see. Values only.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace rs {
+struct RowSyntax {
+  char comment = '\0';  // Lines that start with it are comments.
+  // The comments were detected, not declared. A line that also fits the table is refused instead of being dropped.
+  bool guessed_comment = false;
+  bool backslashes = false;  // A backslash escapes a quote, a separator or another backslash.
+  bool glued = false;        // Objects of JSON may lack their opening brace (RecordLayout::Kind::kGluedJson).
+  // For each file, the position in the file of each column of the table. Empty where the order is the table's.
+  std::vector<std::vector<uint32_t>> orders = {};
+  std::vector<std::string> skipped = {};  // The title and header lines of a live table, dropped wherever they recur.
+};
+template <class Fields>
+void fields_of(RowSyntax& syntax, Fields& f) {
+  f(syntax.comment, syntax.guessed_comment, syntax.backslashes, syntax.glued, syntax.orders, syntax.skipped);
+}
+}  // namespace rs

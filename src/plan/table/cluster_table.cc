@@ -1,0 +1,146 @@
+#include "plan/table/cluster_table.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/quote.h"
+#include "connectors/hydfs/lookup.h"
+#include "format/packed_file.h"
+#include "format/table/record_view.h"
+#include "format/text/field.h"
+#include "format/text/scan.h"
+#include "plan/table/ends.h"
+
+namespace rs {
+namespace {
+using TargetKind = storage::Target::Kind;
+
+StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin, uint64_t end,
+                                  const StorageCall& call) {
+  RS_CHECK(begin <= end, "a range does not end before it begins");
+  std::string text;
+  while (begin + text.size() < end) {
+    const uint64_t at = begin + text.size();
+    const auto length = static_cast<uint32_t>(std::min<uint64_t>(end - at, storage::kMaxTextBytes));
+    RS_ASSIGN_OR_RETURN(bytes, reply_as<storage::Bytes>(call(storage::Read{target, at, length})));
+    if (bytes.text.empty()) break;
+    text += bytes.text;
+  }
+  return text;
+}
+
+// Tasks read parts of a file in HyDFS without the bytes before them, so each record has to be a line.
+Status needs_conversion(const std::string& name, const char* why, TableFormat format) {
+  return make_error(
+      ErrorId::kInputKind, "hydfs:" + name + why,
+      {{"next", "pipe it into run or submit: rainstorm fs cat " + quote_word(name) + " | rainstorm submit '" +
+                    (format == TableFormat::kCsv ? "csv" : "json") + ":- | ...'"}});
+}
+
+// A header that is deleted between the two requests fails the second one.
+StatusOr<TableSample> sample_stream(const JobSpec& job, const StorageCall& call) {
+  const std::string& name = job.source.paths.at(0).text;
+  RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Stat{{.name = name}})));
+  const TableWords& options = job.source.options;
+  const bool needs_header = options.contains("header") ? options.at("header") != "none" : !options.contains("columns");
+  if (info.range.first > 0 && job.source.format == TableFormat::kCsv && needs_header)
+    return make_error(ErrorId::kTableUnclear, "retention has deleted the header of stream:" + name,
+                      {{"next", "name its columns: csv:stream:" + name + " columns=a,b,c"}});
+  const uint64_t end = std::min(info.range.end, info.range.first + kSampleBytes);
+  RS_ASSIGN_OR_RETURN(text, read_stored({TargetKind::kStream, name, info.id}, info.range.first, end, call));
+  return live_sample({"stream:" + name, std::move(text)});
+}
+
+// The writer makes a repeated request harmless.
+Status append_once(const storage::Target& target, const std::string& text, Uuid writer_id, const StorageCall& call) {
+  if (text.size() > storage::kMaxTextBytes)
+    return make_error(ErrorId::kBadSink, "the header is longer than 1 MiB", {{"next", "select fewer columns"}});
+  const storage::WriterId writer{writer_id, 1};
+  RS_RETURN_IF_ERROR(call(storage::OpenWriter{target, writer, "header", true}).status());
+  const storage::Append append{.target = target, .writer = writer, .sequence = 1, .text = text};
+  for (auto outcome = storage::Appended::Outcome::kRestart; outcome != storage::Appended::Outcome::kCommitted;) {
+    RS_ASSIGN_OR_RETURN(appended, reply_as<storage::Appended>(call(append)));
+    outcome = appended.outcome;
+  }
+  return call(storage::CloseWriter{target, writer}).status();
+}
+}  // namespace
+
+StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call) {
+  RS_CHECK(source.on_cluster(), "the files are in the cluster");
+  std::vector<InputFile> files;
+  for (const PathPattern& path : source.paths) {
+    RS_ASSIGN_OR_RETURN(found, reply_as<storage::FileChanges>(call(storage::ListFiles{path.text})));
+    if (found.files.empty() && !source.unbounded()) return no_such_input(path.text);
+    for (const storage::FileChange& file : found.files)
+      files.push_back({.path = file.name, .at_start = {.size = file.size}, .id = file.id});
+  }
+  return files;
+}
+
+StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCall& call) {
+  const uint64_t size = file.at_start.size;
+  RS_ASSIGN_OR_RETURN(
+      text, read_stored({TargetKind::kFile, file.path, file.id}, 0, std::min<uint64_t>(size, kSampleBytes), call));
+  return TableSample{file.path, std::move(text), size <= kSampleBytes};
+}
+
+StatusOr<SourceTable> recognize_in_place(const JobSpec& job, size_t files,
+                                         const std::function<StatusOr<TableSample>(size_t)>& sample) {
+  std::vector<TableSample> samples;
+  for (size_t file = 0; file < files; ++file) {
+    RS_ASSIGN_OR_RETURN(taken, sample(file));
+    if (packing_of(taken.text) != Packing::kNone)
+      return needs_conversion(taken.name, " is compressed, binary or in UTF-16", job.source.format);
+    samples.push_back(std::move(taken));
+  }
+  RS_ASSIGN_OR_RETURN(table, recognize_table(job, files, [&](size_t file) { return samples[file]; }));
+  RS_CHECK(table.files.size() == files, "each file has a layout");
+  for (size_t file = 0; file < files; ++file) {
+    std::string records = samples[file].text;
+    RecordScanner(table.files[file]).rewrite(records);
+    if (records != samples[file].text)
+      return needs_conversion(samples[file].name, " does not have exactly one record per line", job.source.format);
+  }
+  return std::move(table);
+}
+
+StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const StorageCall& call) {
+  RS_CHECK(is_live(job.source), "the source has no fixed files");
+  std::vector<TableSample> samples;
+  if (job.source.scheme == "stream") {
+    RS_ASSIGN_OR_RETURN(sample, sample_stream(job, call));
+    samples.push_back(std::move(sample));
+    return samples;
+  }
+  RS_ASSIGN_OR_RETURN(files, list_cluster_files(job.source, call));
+  for (const InputFile& file : files) {
+    if (file.at_start.size == 0 || samples.size() == kMostLiveSamples) continue;
+    RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(file, call));
+    samples.push_back(live_sample(std::move(sample)));
+  }
+  return samples;
+}
+
+Status table_exists(const std::string& name) {
+  return make_error(ErrorId::kFileExists, "hydfs:" + name + " already exists; a csv: sink needs a new file",
+                    {{"next", "choose another name, or remove the file with rainstorm fs rm"}});
+}
+
+Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call) {
+  RS_CHECK(sink.csv && sink.on_cluster() && header.ends_with('\n'), "the sink is a CSV table with known columns");
+  const bool is_stream = sink.scheme == "stream";
+  storage::Target target{is_stream ? TargetKind::kStream : TargetKind::kFile, sink.path, fresh_id};
+  RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Create{.target = target, .may_exist = true})));
+  target.id = info.id;
+  if (info.range.end == 0) return append_once(target, header, fresh_id, call);
+  if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.
+  RS_ASSIGN_OR_RETURN(head, read_stored(target, 0, std::min<uint64_t>(info.range.end, header.size()), call));
+  if (!is_stream) return head == header && info.range.end == header.size() ? Ok() : table_exists(sink.path);
+  if (head == header) return Ok();
+  return make_error(ErrorId::kBadSink, "stream:" + sink.path + " does not start with the header of this job",
+                    {{"header", shown_line(std::string_view(header).substr(0, header.size() - 1))},
+                     {"next", "write to another stream, or select the columns that this one has"}});
+}
+}  // namespace rs

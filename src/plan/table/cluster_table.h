@@ -1,0 +1,29 @@
+// Tables in the files and streams of a cluster, for `run` and `submit`: how they are sampled, and how a CSV sink gets
+// its header.
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "plan/table/recognize.h"
+#include "storage/protocol.h"
+
+namespace rs {
+using StorageCall = std::function<StatusOr<storage::Reply>(storage::Request)>;  // It waits for the reply.
+
+// The files that the names of a hydfs: or tail:hydfs: source stand for now, in the order in which they are read.
+StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call);
+StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCall& call);
+
+// As recognize_table(), for files that tasks read in parts. Errors: also kInputKind, unless each record is one line.
+StatusOr<SourceTable> recognize_in_place(const JobSpec& job, size_t files,
+                                         const std::function<StatusOr<TableSample>(size_t)>& sample);
+
+// The samples of a stream: or tail:hydfs: source. Errors: also kTableUnclear if retention has deleted a needed header.
+StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const StorageCall& call);
+
+// Creates the output of a csv: sink, and writes the header unless it is there. A stream may have rows already, but a
+// file may not. `fresh_id` is random. Errors: kFileExists, or kBadSink if the stream starts with another line.
+Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call);
+Status table_exists(const std::string& name);  // kFileExists
+}  // namespace rs

@@ -1,0 +1,19 @@
+// What the planner needs for the csv: and json: ends of a job.
+#pragma once
+#include <string>
+
+#include "operators/rows/rows.h"
+#include "plan/job.h"
+
+namespace rs {
+// True for a source whose beginning moves or disappears, so that its rows are not found by offsets.
+bool is_live(const SourceSpec& source);
+
+// Names the first feature of the source or the sink that the releases before rows lack. Empty if there is none.
+std::string new_feature_of_ends(const JobSpec& job);
+
+// The first operator of each source task. Its CSV rows have the dialect and the column order of job.source.table.
+// With `parsed_next`, a Parse step gets all of its lines directly and refuses malformed ones, so it checks less.
+VerbPtr table_reader(const JobSpec& job, bool parsed_next);
+VerbPtr csv_writer(const SinkSpec& sink, const WriteRows& rows);  // The last operator before a csv: sink.
+}  // namespace rs
