@@ -97,7 +97,7 @@ TEST(OperatorContract, EachVerbHasHelpAndAnExampleThatParses) {
     for (const VerbDescriptor& verb : folder.verbs) {
       ASSERT_EQ(verb.example.at(0), verb.name);
       EXPECT_TRUE(parse_verb(verb.example).ok() || verb.takes_columns()) << verb.name;
-      EXPECT_TRUE(!verb.takes_columns() || verb.parse_columns != nullptr) << verb.name;
+      EXPECT_TRUE(!verb.takes_columns() || verb.plan_rows != nullptr) << verb.name;
       const auto names_it = [&](const VerbHelp& row) { return row.usage.find(verb.name) != row.usage.npos; };
       EXPECT_TRUE(std::ranges::any_of(folder.help, names_it)) << verb.name;
     }

@@ -12,12 +12,26 @@ namespace rs {
 namespace io {
 class Directory;
 }
+class RowBuilder;
+struct LookupTable;
 struct TableColumns;
 
 struct VerbCall {
   VerbWords argv;
-  std::string_view text = {};      // The stage as it was written; set only for parse_columns.
+  std::string_view text = {};      // The stage as it was written; set only for parse_columns and plan_rows.
   bool former_text_rules = false;  // See Graph::former_text_rules.
+  // What follows the verb as it was typed, if the verb has `reads_text` and the words are not just those of a release.
+  std::string_view arguments = {};
+  bool as_typed = false;               // No release accepts this spelling, and `argv` is the verb and `arguments`.
+  bool former_tables = false;          // See JobSpec::former_tables.
+  const LookupTable* table = nullptr;  // See StageSpec::table.
+};
+
+// When a stage is planned by VerbDescriptor::plan_rows.
+enum class RowUse {
+  kNever,     // It works on lines, even after a table; its ColumnRule says what becomes of the columns.
+  kOnTables,  // A released spelling: on plain lines it is planned by parse().
+  kAlways,    // A spelling that no release has.
 };
 
 // What a verb does to the columns of a table.
@@ -37,7 +51,7 @@ struct VerbDescriptor {
   StatusOr<ParsedVerb> (*parse)(const VerbCall& call) = nullptr;
 
   ColumnRule columns = ColumnRule::kLoses;
-  // Replaces parse() after a table, and updates *table to describe the output. Required from kNames on.
+  // Replaces parse() after a table if JobSpec::former_tables is set, and updates *table to describe the output.
   StatusOr<VerbPtr> (*parse_columns)(const VerbCall& call, TableColumns* table) = nullptr;
   // Checks the words before the table is known, and returns the columns that they name. Null: they are lists of names.
   StatusOr<std::vector<std::string>> (*column_names)(VerbWords argv) = nullptr;
@@ -48,7 +62,24 @@ struct VerbDescriptor {
   StatusOr<bool> (*inline_files)(VerbWords argv, io::Directory* files, std::vector<std::string>* to,
                                  std::string* reads) = nullptr;
 
-  bool takes_columns() const { return columns >= ColumnRule::kNames; }
+  // Plans a stage on rows (operators/table/row_builder.h). A stateless stage adds its steps to *rows and returns null.
+  // A stateful one returns its verb, whose combiner runs RowBuilder::take_program(). An error with an offset
+  // (rows/expr/caret.h) gets a caret at that byte of call.arguments, and any other error gets one at the verb.
+  // A verb that has only this hook needs no parse().
+  StatusOr<VerbPtr> (*plan_rows)(const VerbCall& call, RowBuilder* rows) = nullptr;
+  // Decides by the words alone. If it is null, a verb with plan_rows has kOnTables if it has parse(), else kAlways.
+  RowUse (*row_use)(VerbWords argv) = nullptr;
+  // The stage is read as typed, up to a `|` outside quotes and parentheses or a `>` before a sink. If its words are a
+  // released spelling according to row_use(), it gets them in argv. Otherwise argv is the verb and call.arguments.
+  bool reads_text = false;
+  // Replaces row_use() in that decision if it depends on the quotes in `text`, from which the words were split.
+  bool (*is_new_spelling)(VerbWords argv, std::string_view text) = nullptr;
+
+  bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }
+  RowUse use_of_rows(VerbWords argv) const {
+    if (row_use != nullptr) return row_use(argv);
+    return plan_rows == nullptr ? RowUse::kNever : parse == nullptr ? RowUse::kAlways : RowUse::kOnTables;
+  }
 };
 
 // A row of `rainstorm help verbs`. The usage has at most 19 characters, and each line of the text at most 57.

@@ -75,8 +75,10 @@ OperatorSpecPtr read_named(StructReader& in) {
   ByteReader bytes(options);
   StructReader inner(&bytes);
   VerbPtr verb = decoder->read(inner);
-  if (inner.ok() && bytes.done() && !decoder->form.tag) return verb;  // Each verb has exactly one encoding.
-  return std::make_shared<UnreadOperator>(damaged_operator());
+  // Each verb has exactly one encoding.
+  const Status sound = inner.ok() && bytes.done() && !decoder->form.tag ? verb->check() : damaged_operator();
+  if (sound.ok()) return verb;
+  return std::make_shared<UnreadOperator>(sound);
 }
 
 Status check_operator(const OperatorSpec& spec, bool stateful) {

@@ -36,6 +36,9 @@ class Verb : public OperatorSpec {
   virtual StoredForm form() const = 0;
   virtual void write_options(StructWriter& out) const = 0;
 
+  // Fails if options that were read from a stored plan cannot be run.
+  virtual Status check() const { return Ok(); }
+
   // The field that it makes the key, or that a stateful verb groups by. If a verb that sets the key comes right before
   // one that groups, the planner drops the first and passes its field to with_key() of the second.
   virtual std::optional<FieldSpec> key() const { return std::nullopt; }
@@ -53,7 +56,7 @@ class VerbOf : public Verb {
   explicit VerbOf(VerbOptions options) : options_(std::move(options)) {}
   const VerbOptions& options() const { return options_; }
   OperatorTraits traits() const override { return VerbOptions::kTraits; }
-  StoredForm form() const final { return VerbOptions::kForm; }
+  StoredForm form() const override { return VerbOptions::kForm; }
   void write_options(StructWriter& out) const final { out(VerbOptions(options_)); }
 
  private:

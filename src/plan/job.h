@@ -1,6 +1,8 @@
 // A job as a person wrote it: SOURCE | STAGE | ... > SINK. Values only.
 #pragma once
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,7 +13,7 @@
 
 namespace rs {
 struct SourceSpec : SourceAddress {
-  // csv: and json: read files, standard input or HyDFS as a table.
+  // csv: and json: read any source as a table.
   TableFormat format = TableFormat::kNone;
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
@@ -20,7 +22,11 @@ struct SourceSpec : SourceAddress {
 struct SinkSpec : SinkAddress {
   bool csv = false;
   TableWords options = {};
+  bool json = false;  // Each row is written as one JSON object.
+  bool is_table() const { return csv || json; }
 };
+
+struct LookupTable;
 
 struct StageSpec {
   enum class Kind { kVerb, kProgram };
@@ -35,12 +41,26 @@ struct StageSpec {
   std::string text;         // as written, for messages
   std::string name;         // of a job file; it stands for the stage in the state's identity
   bool framed = false;      // The program is an operator (docs/formats/operator.md). `argv` lacks the word "operator".
+  bool rows = false;  // The operator reads and writes each row as one JSON object. `argv` lacks the word "--rows".
+  // What follows a verb that reads its stage as typed. It is empty if `argv` alone says what the stage means.
+  std::string arguments = {};
+  bool as_typed = false;  // No release accepts this spelling, and `argv` is the verb and `arguments`.
+  std::shared_ptr<const LookupTable> table = {};  // Of `lookup`, once it has been read (plan/lookup_tables.h).
+  std::vector<std::string> program_argv = {};     // What a release would have run instead of this verb, if anything.
+  bool builtin = false;  // The word `builtin` asked for the verb, even if a program has its name.
+  size_t offset = 0;     // Of `text` in JobSpec::text.
 };
 
 struct JobSpec {
   SourceSpec source;
   std::vector<StageSpec> stages;  // may be empty: the source is copied
   SinkSpec sink;
+  // The job is planned exactly as the releases before rows planned it, and what they lack is refused. Set it with
+  // use_former_tables().
+  bool former_tables = false;
+  bool reads_results = false;  // The source holds the results of an aggregate, so `top N` ranks by their last column.
+  std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
+  std::vector<std::string> notes = {};  // Warnings about how the text was understood.
 };
 
 constexpr uint32_t kMaxParallel = 1024;  // a task needs a key group of its own
@@ -48,6 +68,19 @@ constexpr uint32_t kMaxParallel = 1024;  // a task needs a key group of its own
 // Parses a one-liner. Errors are RS1010-1019 with the column (1-based, in characters) and a caret picture in
 // the detail "where", and a hint in "next".
 StatusOr<JobSpec> parse_job(std::string_view line);
+
+// True if the job has a stage, a source or a sink that the releases before rows do not understand.
+bool needs_rows(const JobSpec& job);
+
+// A few verbs have names that earlier releases did not reserve. Turns each such stage into a program if `in_path` is
+// true for its name, and adds a note. The client calls this once; one_line() then writes `exec` before the program.
+void prefer_programs(JobSpec* job, const std::function<bool(const std::string& name)>& in_path);
+// Sets JobSpec::former_tables. With `released_text`, a release wrote the job, so those names are always programs.
+void use_former_tables(JobSpec* job, bool released_text);
+
+// What follows the task count and `exec` or `operator` when a stage is written down: in a one-liner, and in a job file.
+std::string stage_line(const StageSpec& stage);
+std::vector<std::string> stage_words(const StageSpec& stage);
 
 // The verb that `name`, which is none, was perhaps meant to be; "" if none is near. For the hint of an error.
 std::string near_verb(std::string_view name);

@@ -10,20 +10,26 @@
 #include "base/variants.h"
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
+#include "operators/aggregate/aggregate.h"
 #include "operators/rows/rows.h"
+#include "operators/stats/specs.h"
+#include "plan/rows/held_rows.h"
 
 namespace rs {
 namespace {
 struct Stage {
   const StageIdentity* identity = nullptr;
-  std::string text;  // As written, in backquotes.
-  std::string key;   // What decides its key, if it has state.
+  std::string text;       // As written, in backquotes.
+  std::string key;        // What decides its key, if it has state.
+  std::string_view form;  // The name of its verb's stored form, which decides the layout of its state.
+  std::string rows;       // If its state holds whole rows: their form.
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
 
   bool is_program() const { return head != nullptr && head->program; }
-  bool is_aggregate() const { return head != nullptr && head->fold; }
+  bool sorts() const { return is_program() && head->program->whole_input; }
+  bool is_aggregate() const { return (head != nullptr && head->fold) || sorts(); }
 };
 using Stages = std::vector<Stage>;
 using Matches = std::vector<std::optional<size_t>>;
@@ -49,10 +55,16 @@ Stages stages_of(const Graph& graph) {
       stage.tasks = end - starts[group];
       if (i > 0 || task.kind == TaskKind::kSource) continue;
       stage.head = &task;
-      stage.stateful = task.fold || has_keyed_operator(graph, TaskId(starts[group]));
+      stage.stateful = stage.is_aggregate() || has_keyed_operator(graph, TaskId(starts[group]));
+      if (const auto* verb = dynamic_cast<const Verb*>(task.fold.get())) stage.form = verb->form().name;
     }
   }
   return stages;
+}
+
+bool holds_rows(const Stage& stage) {
+  if (stage.sorts() || stage.form == TopSpec::kForm.name) return true;
+  return stage.form == DedupSpec::kForm.name && options_of<DedupSpec>(*stage.head->fold)->keep_last;
 }
 
 // If the whole line is the key, a stage that selects the line's fields selects the key.
@@ -64,6 +76,9 @@ Stages stages_of(const ComparedJob& job) {
     const StageIdentity& identity = job.identity.stages[i];
     stages[i].identity = &identity;
     stages[i].key = identity.key == "line" ? "the whole line" + fields : "`" + identity.key + "`";
+    const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && stages[i].form != AggregateSpec::kForm.name);
+    if (on_rows && identity.key == "line") stages[i].key = "no key";
+    if (holds_rows(stages[i])) stages[i].rows = form_of_rows(job.identity, i);
     if (stages[i].stateful) fields.clear();
     if (identity.argv[0] == "cut" || identity.argv[0] == "select")
       absl::StrAppend(&fields, " after `", absl::StrJoin(identity.argv, " "), "`");
@@ -75,7 +90,7 @@ bool is_operator(const Stage& stage) { return stage.is_program() && stage.head->
 
 bool same_command(const Stage& a, const Stage& b) {
   return a.identity->kind == b.identity->kind && a.identity->argv == b.identity->argv &&
-         is_operator(a) == is_operator(b);
+         is_operator(a) == is_operator(b) && (!is_operator(a) || a.head->program->env == b.head->program->env);
 }
 
 // How well `after` continues `before`; 0 if it cannot. Keeping a state outweighs all stateless stages together.
@@ -138,6 +153,10 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
     const Stage& old = before[*match];
     if (old.head->emit_changes != after[j].head->emit_changes)
       return update_refused(old.text + " cannot switch between final values and --emit changes");
+    if (old.form != after[j].form)
+      return update_refused(old.text + " has state, so it cannot switch between plain lines and rows");
+    if (old.rows != after[j].rows)
+      return update_refused(old.text + " holds whole rows, so the stages before it cannot change their columns");
     if (same_command(old, after[j])) continue;
     if (std::ranges::any_of(after, [&](const Stage& other) { return other.stateful && same_command(old, other); }))
       return update_refused(old.text + " has state, so it cannot be moved");
@@ -151,11 +170,7 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
 // How the rows of a table are read, without the offsets of its files. Empty if the source is no table.
 std::string table_form(const Graph& graph) {
   const std::vector<OperatorSpecPtr>& chain = graph.tasks[0].chain;
-  const ReadRows* const rows = chain.empty() ? nullptr : options_of<ReadRows>(*chain[0]);
-  if (rows == nullptr) return "";
-  ReadRows form = *rows;
-  form.offsets.clear();
-  return write_fields(std::move(form));
+  return chain.empty() ? "" : reading_form(*chain[0]);
 }
 
 // The group of sinks that writes the quarantine, or the result.

@@ -37,6 +37,27 @@ std::string outcome(const std::string& before, const std::string& after) {
   return outcome(planned(before), planned(after));
 }
 
+TEST(JobChange, StatelessStepsBeforeRowStateMayChange) {
+  EXPECT_EQ(outcome("parse json | by a | stats sum(b)", "parse json | where b > 1 | by a | stats sum(b)"),
+            "add `where b > 1` after `parse json`");
+  EXPECT_EQ(outcome("parse json | set c = b | top 3 c", "parse json | set c = b * 2 | top 3 c"),
+            "replace `set c = b` with `set c = b * 2`");
+  EXPECT_EQ(outcome("parse json | dedup a", "parse json | set c = 1 | dedup a"), "add `set c = 1` after `parse json`");
+}
+
+TEST(JobChange, RowStateKeepsItsMeaning) {
+  for (const auto& [before, after] : std::vector<std::pair<std::string, std::string>>{
+           {"parse json | by a | stats sum(b)", "parse json | by c | stats sum(b)"},
+           {"parse json | stats sum(b)", "parse json | stats sum(c)"},
+           {"by 1 | count", "by 1 | set n = 1 | count"},
+           {"parse json | top 3 a", "parse json | set c = 1 | top 3 a"},
+           {"parse json | set c = 1 | top 3 a", "parse json | set c = 1 | grep x | top 3 a"},
+           {"parse csv a,b | dedup a keep=last", "parse csv b,a | dedup a keep=last"},
+           {"parse json | sort a", "parse json | sort a desc"},
+           {"grep a", "grep a | sort"}})
+    EXPECT_TRUE(outcome(before, after).starts_with("refused: ")) << after;
+}
+
 TEST(JobChange, ListsWhatChanges) {
   EXPECT_EQ(outcome("grep a | count", "grep  'a' | count"), "");
   EXPECT_EQ(outcome("grep a | count", "grep b | count"), "replace `grep a` with `grep b`");

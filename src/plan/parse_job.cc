@@ -1,19 +1,34 @@
 #include <algorithm>
 #include <charconv>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/suggest.h"
 #include "operators/registry.h"
+#include "operators/table/parse_verb.h"
 #include "plan/parse_job.h"
+#include "plan/rows/spelling.h"
 #include "plan/table/columns.h"
 
 namespace rs {
+namespace {
+// Whether a Python program is an operator on rows is known only once its file has been read.
+bool may_yield_rows(const StageSpec& stage) {
+  const auto is_script = [](const std::string& word) { return word.ends_with(".py"); };
+  return is_new_on_lines(stage) || stage.framed ||
+         (stage.kind == StageSpec::Kind::kProgram &&
+          (stage.argv[0].find('/') != std::string::npos || std::ranges::any_of(stage.argv, is_script)));
+}
+}  // namespace
+
 // A reserved word is a verb too: parse_verb refuses it, so that it is not taken for a program by accident.
 bool is_verb(std::string_view word) {
   return find_verb(word) != nullptr || std::ranges::count(reserved_words(), word) > 0;
 }
 
 StatusOr<JobSpec> JobParser::parse() {
+  is_line_ = true;
   auto tokens = split_words(text_);
   if (!tokens.ok()) return tokens.status();
   if (tokens->empty())
@@ -25,6 +40,7 @@ StatusOr<JobSpec> JobParser::parse() {
   const TokenSpan all = *tokens;
   if (before > 0) RS_RETURN_IF_ERROR(elements(all.first(before)));
   if (into != tokens->end()) RS_RETURN_IF_ERROR(sink(all.subspan(before + 1), into->begin));
+  job_.text = text_;
   return std::move(job_);
 }
 
@@ -79,6 +95,7 @@ Status JobParser::parallel(const Token& word, StageSpec* stage) const {
 Status JobParser::stage(TokenSpan element) {
   StageSpec stage;
   stage.text = std::string(text_.substr(element.front().begin, element.back().end - element.front().begin));
+  stage.offset = element.front().begin;
   RS_RETURN_IF_ERROR(parallel(element.front(), &stage));
   if (stage.parallel > 0) {
     if (element.size() == 1)
@@ -96,6 +113,19 @@ Status JobParser::stage(TokenSpan element) {
 }
 
 Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
+  if (stage.framed && words.size() > 1 && words[0].text == "--rows") {
+    stage.rows = true;
+    words = words.subspan(1);
+  }
+  if (!forced && words.size() > 1 && words[0].text == "builtin") {
+    stage.builtin = true;
+    words = words.subspan(1);
+    if (!is_verb(words[0].text)) {
+      const std::string near = near_verb(words[0].text);
+      return fail(ErrorId::kBadStage, words[0], "`" + words[0].text + "` is not a verb",
+                  near.empty() ? "remove `builtin` to run a program" : "did you mean " + near + "?");
+    }
+  }
   RS_RETURN_IF_ERROR(named(words, forced, &stage));
   RS_CHECK(!stage.argv.empty(), "a stage has a name");
   job_.stages.push_back(std::move(stage));
@@ -114,18 +144,39 @@ Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
   if (is_assignment(name) && !name.quoted)
     return fail(ErrorId::kBadStage, name, "`" + name.text + "` sets a variable, which is shell syntax",
                 "env " + name.text + " PROGRAM");
-  return is_verb(name.text) ? verb(name, stage) : Ok();
+  return is_verb(name.text) ? verb(rest, stage) : Ok();
 }
 
-// Tried at once, so that what is wrong with its words is told with its place; the plan parses it again.
-Status JobParser::verb(const Token& name, StageSpec* stage) const {
+// What follows the verb. In a job file that is the words with spaces between them.
+std::string JobParser::arguments(TokenSpan words) const {
+  if (words.size() == 1) return "";
+  if (words[1].typed) return words[1].text;
+  if (is_line_)
+    return absl::StrReplaceAll(std::string(text_.substr(words[1].begin, words.back().end - words[1].begin)),
+                               {{"\\\n", "  "}});
+  const std::string text =
+      absl::StrJoin(words.subspan(1), " ", [](std::string* out, const Token& word) { out->append(word.text); });
+  return words[0].text == "parse" ? with_quoted_pattern(text) : text;
+}
+
+// A verb on plain lines is tried at once, so that a mistake is shown at its place. Only the plan knows the columns of
+// rows, so it checks the other verbs.
+Status JobParser::verb(TokenSpan words, StageSpec* stage) const {
+  const Token& name = words.front();
   stage->kind = StageSpec::Kind::kVerb;
-  if (job_.source.format != TableFormat::kNone && takes_columns(name.text)) {  // Only the plan knows the names.
-    const auto column_names = find_verb(name.text)->column_names;
-    return column_names == nullptr ? Ok() : at_word(name, column_names(stage->argv).status());
-  }
+  const VerbDescriptor* verb = find_verb(name.text);
+  if (verb != nullptr && verb->reads_text) read_arguments(*verb, arguments(words), !words.back().typed, stage);
+  if (stage->as_typed) return Ok();
+  const bool has_rows = job_.source.format != TableFormat::kNone || std::ranges::any_of(job_.stages, may_yield_rows);
+  if (verb != nullptr && verb->takes_columns() && (has_rows || verb->parse == nullptr))
+    return verb->column_names == nullptr ? Ok() : at_word(name, verb->column_names(stage->argv).status());
   const StatusOr<ParsedVerb> parsed = parse_verb(stage->argv);
   stage->stands_in = parsed.ok() && std::holds_alternative<StandIn>(*parsed);
+  if (!parsed.ok() && verb != nullptr && verb->plan_rows != nullptr && !verb->traits.stateful &&
+      verb->takes_columns()) {
+    RowBuilder lines;
+    if (verb->plan_rows(call_of(*stage), &lines).ok()) return Ok();
+  }
   return at_word(name, parsed.status());
 }
 

@@ -37,7 +37,8 @@ class JobParser {
   Status stage(TokenSpan element);
   Status parallel(const Token& word, StageSpec* stage) const;
   Status named(TokenSpan rest, bool forced, StageSpec* stage) const;
-  Status verb(const Token& name, StageSpec* stage) const;
+  Status verb(TokenSpan words, StageSpec* stage) const;
+  std::string arguments(TokenSpan words) const;
   Status unknown_scheme(const Token& word, std::string_view scheme, bool source) const;
   Status fail(ErrorId id, size_t offset, std::string_view message, std::string_view next) const {
     return error_at(id, text_, offset, message, next, path_);
@@ -47,6 +48,7 @@ class JobParser {
   }
 
   std::string_view text_, path_;
+  bool is_line_ = false;  // `text_` is a one-liner and not a job file.
   JobSpec job_;
 };
 }  // namespace rs

@@ -7,11 +7,15 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/chunk.h"
+#include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
 #include "operators/registry.h"
 #include "operators/words/words.h"
 #include "plan/beyond_line.h"
+#include "plan/multiline.h"
+#include "plan/rows/effects.h"
 #include "plan/table/columns.h"
+#include "plan/table/ends.h"
 #include "plan/words.h"
 
 namespace rs {
@@ -39,7 +43,8 @@ constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
 // Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
 // more latency than this minimum age, which puts two watches into one epoch.
 constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
-constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
+constexpr uint64_t kClusterMemoryBytes = 1u << 30;  // Half of it is for `sort`, which spills into the job's directory.
+constexpr uint32_t kClusterShortEpochs = 64;        // of a job with a rate: a slow sync must not stop it
 
 class Planner {
  public:
@@ -50,28 +55,35 @@ class Planner {
   }
 
   StatusOr<JobPlan> plan() {
-    StatusOr<TableStages> table = resolve_columns(job_, options_.former_text_rules);
-    if (!table.ok()) return table.status();
-    table_ = *std::move(table);
-    plan_.notes = table_.notes;
-    start_segment(source_binding(), source_count());
+    plan_.notes = job_.notes;
+    if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
+    RS_ASSIGN_OR_RETURN(table, resolve_columns(job_, options_.former_text_rules, options_.no_chain));
+    table_ = std::move(table);
+    plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());
+    plan_.result = table_.result;
+    SourceBinding source = source_binding();
+    RS_RETURN_IF_ERROR(bind_multiline(job_, options_.state, &source));
+    start_segment(std::move(source), source_count());
     graph_.sink_keeps_logs = job_.sink.connector().keeps_logs && job_.source.connector().names_logs;
     graph_.files = files_;
-    RS_CHECK(!table_.read || cluster_ || files_.empty() || files_.size() == job_.source.table->files.size(),
-             "each file of the table was looked at");
     if (table_.read) append(table_.read);
-    for (size_t i = 0; table_.read && !cluster_ && i < files_.size(); ++i)
-      graph_.files[i].records = job_.source.table->files[i];
+    if (table_.read && !cluster_ && !is_live(job_.source) && !files_.empty()) {
+      RS_CHECK(files_.size() == job_.source.table->files.size(), "each file of the table was looked at");
+      for (size_t i = 0; i < files_.size(); ++i) graph_.files[i].records = job_.source.table->files[i];
+    }
     plan_.source_tasks = static_cast<uint32_t>(group_.size());
     for (index_ = 0; index_ < job_.stages.size(); ++index_) {
       plan_.stages.push_back({.text = job_.stages[index_].text});
+      append_row_verbs();
       const size_t segments = plan_.segments.size();
       RS_RETURN_IF_ERROR(stage(job_.stages[index_]));
       if (table_.checks.contains(index_)) append(table_.checks.at(index_));
       if (plan_.segments.size() > segments) continue;  // a program between two of them
       for (TaskId id : group_) task(id).stages.push_back(job_.stages[index_].text);
     }
+    append_row_verbs();
     if (table_.write) append(table_.write);
+    if (const VerbPtr writer = record_writer(job_)) append(writer);
     if (cluster_) {
       finish_on_cluster();
     } else {
@@ -105,8 +117,10 @@ class Planner {
   }
 
   StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
-    const VerbPtr& resolved = table_.verbs[&stage - job_.stages.data()];
-    return resolved ? ParsedVerb(resolved) : parse_verb(stage.argv, options_.former_text_rules);
+    const auto index = static_cast<size_t>(&stage - job_.stages.data());
+    if (table_.stand_ins.contains(index)) return ParsedVerb(table_.stand_ins.at(index));
+    const VerbPtr& resolved = table_.verbs[index];
+    return resolved ? ParsedVerb(resolved) : parse_verb(stage.argv, options_.former_text_rules, job_.former_tables);
   }
 
   VerbPtr built_in(const StageSpec& stage) const {  // Null if a program does it.
@@ -223,6 +237,11 @@ class Planner {
     if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
     planned().tasks = static_cast<uint32_t>(group_.size());
     planned().chained = !alone;
+    if (table_.fused.contains(index_)) {
+      planned().kind = "verb, on rows";
+      planned().note = table_.fused.at(index_);
+      return Ok();
+    }
     // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the
     // batches bring keys of an earlier one.
     if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !keyed_) {
@@ -257,6 +276,15 @@ class Planner {
     for (TaskId id : group_) task(id).chain.push_back(verb);
   }
 
+  // Appends what ends or begins a program on rows between the previous stage and the current one.
+  void append_row_verbs() {
+    if (!table_.before.contains(index_)) return;
+    for (const VerbPtr& verb : table_.before.at(index_)) {
+      append(verb);
+      if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps) keyed_ = keys == KeyEffect::kSets;
+    }
+  }
+
   Status aggregate(const StageSpec& stage, VerbPtr spec) {
     const std::optional<FieldSpec> own_key = spec->key();
     if (own_key && own_key->kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
@@ -269,12 +297,19 @@ class Planner {
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
       const char* const clash = job_.source.unbounded() ? "but this source never ends" : "so it cannot emit changes";
-      return make_error(
-          ErrorId::kOptionClash, name + " produces its result only at the end of the input, " + clash,
-          {{"next", absl::StrCat("remove ", name, ", or ",
-                                 job_.source.unbounded() ? bounded_input_advice() : "omit --emit changes")}});
+      return make_error(ErrorId::kOptionClash, name + " produces its result only at the end of the input, " + clash,
+                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(),
+                                               "; on a terminal, `stats ... | top` is shown as a live table")}});
     }
-    uint32_t count = spec->traits().one_task != nullptr ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
+    const OperatorTraits traits = spec->traits();
+    if (updating_ != nullptr && !is_classic())
+      plan_.notes.push_back(absl::StrCat("`", updating_->text, "` emits a row for each change, and `", stage.text,
+                                         "` takes each of them as a new row; for a result over the final values, ",
+                                         final_result_advice()));
+    if (emits_changes() && !traits.passes_rows && name != "distinct") updating_ = &stage;
+    const bool written = stage.parallel != 0 && !stage.by_default;
+    const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
+    const uint32_t count = single ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
     connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, name);
     for (TaskId id : group_) {
       task(id).fold = spec;
@@ -282,7 +317,7 @@ class Planner {
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
-    aggregates_ = true;
+    (traits.passes_rows ? deduplicates_ : aggregates_) = true;
     keyed_ = false;
     key_ = {};
     return Ok();
@@ -296,6 +331,10 @@ class Planner {
     if (job_.source.scheme == "stream") return "read the stream's current contents with until=end";
     return job_.source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
                                     : "read the current contents with file: instead of tail:";
+  }
+
+  const char* final_result_advice() const {
+    return job_.source.unbounded() ? bounded_input_advice() : "omit --emit changes";
   }
 
   // How to run a program that needs all of its input in one process.
@@ -322,12 +361,18 @@ class Planner {
       graph_.stream = "the output of " + argv[0];
       return Ok();
     }
+    const bool sorts = options_.state && !job_.former_tables && (spec.spills || sorted_);
+    const bool single = stage.parallel_most == 0 && (stage.parallel <= 1 || stage.by_default);
+    if (sorts && single && !emits_changes()) return whole_input_program(std::move(spec), name);
     if (looks_beyond_a_line(argv)) {
       std::string command;
       for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
+      const std::string advice = !sorts            ? whole_input_advice(command)
+                                 : emits_changes() ? final_result_advice()
+                                                   : "omit the task count";
       return make_error(ErrorId::kBeyondLine,
                         absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
-                        {{"next", whole_input_advice(command)}});
+                        {{"next", advice}});
     }
     planned().kind = "program, one process for each epoch";
     graph_.policy.live_min_ns = kProgramEpochNs;
@@ -337,15 +382,28 @@ class Planner {
     return Ok();
   }
 
+  // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
+  Status whole_input_program(ProgramSpec spec, const std::string& name) {
+    spec.whole_input = sorted_ = aggregates_ = true;
+    connect(TaskKind::kDurable, 1, {}, name);
+    task(group_[0]).program = std::move(spec);
+    planned().kind = "program, one process at the end of the input";
+    planned().durable = true;
+    keyed_ = false;
+    return Ok();
+  }
+
   // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).
   Status framed_operator(const StageSpec& stage) {
     RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
-    planned().kind = keyed_ ? "operator, with state for each key" : "operator, without keys or state";
+    planned().kind = absl::StrCat(stage.rows ? "operator on rows, " : "operator, ",
+                                  keyed_ ? "with state for each key" : "without keys or state");
     if (keyed_) graph_.policy.tick_ns = kTimerTickNs;
     operators_ = true;
     const std::string& path = stage.argv[0];
-    add_program_tasks(stage, {.argv = stage.argv, .stage = stage.text, .framed = true},
-                      path.substr(path.rfind('/') + 1));
+    ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
+    if (stage.rows) spec.env.emplace_back(kRowsVariable);
+    add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
     return Ok();
   }
 
@@ -482,7 +540,8 @@ class Planner {
     } else if (aggregates_ && !emits_changes()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      const bool again = !aggregates_ && !programs_ && !operators_ && job_.source.connector().repeatable;
+      const bool again =
+          !aggregates_ && !programs_ && !operators_ && !deduplicates_ && job_.source.connector().repeatable;
       sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     finish(sink);
@@ -501,6 +560,9 @@ class Planner {
   bool keyed_ = false;                                              // batches bring keys of their own
   FieldSpec key_;                                                   // where the next aggregate finds its key
   bool aggregates_ = false, programs_ = false, operators_ = false;  // `programs_` stands for batch programs only.
+  bool deduplicates_ = false;                                       // A stateful verb passes rows on in each epoch.
+  bool sorted_ = false;                  // A program that gets the whole input has been planned.
+  const StageSpec* updating_ = nullptr;  // The last stage whose rows replace earlier ones.
   size_t index_ = 0;
 };
 }  // namespace
@@ -519,8 +581,6 @@ Status check_runs_here(const JobSpec& job) {
   const auto needs_cluster = [](const char* what) {
     return make_error(ErrorId::kBadScheme, what, {{"next", "run the same job with rainstorm submit '...'"}});
   };
-  if ((job.source.on_cluster() && job.source.format != TableFormat::kNone) || (job.sink.on_cluster() && job.sink.csv))
-    return needs_cluster("a table in hydfs: can be read or written only by a job on a cluster");
   if (job.sink.on_cluster() && job.sink.path.ends_with('/'))
     return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
   for (const StageSpec& stage : job.stages)
@@ -549,6 +609,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .no_chain = options.classic,
                            .sources = options.sources,
                            .rate = options.rate,
+                           .memory_bytes = kClusterMemoryBytes,
+                           .temp_folder = ".",
                            .max_line_bytes = options.max_line_bytes,
                            .quarantine = options.quarantine,
                            .program_limits = options.program_limits,
@@ -557,6 +619,7 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();
   RS_CHECK(plan->segments.size() == 1, "no program runs for the whole stream there");
-  return ClusterPlan{std::move(plan->segments[0]), planner.processes(), std::move(plan->stages)};
+  return ClusterPlan{std::move(plan->segments[0]), planner.processes(), std::move(plan->stages), std::move(plan->notes),
+                     std::move(plan->result)};
 }
 }  // namespace rs

@@ -7,6 +7,7 @@
 #include "engine/graph.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
+#include "plan/result_shape.h"
 
 namespace rs {
 struct PlanOptions {
@@ -37,13 +38,14 @@ struct JobPlan {
   std::vector<PlannedStage> stages;
   uint32_t source_tasks = 1;
   bool keys_of_words = false;      // It has `words | count 1` or the like, which earlier versions got wrong.
-  std::vector<std::string> notes;  // What a person should know of how its table is read.
+  std::vector<std::string> notes;  // Warnings that the result may not be what the user means. -q keeps them.
+  ResultShape result;
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
 // Plans the job for one process.
 StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options);
-// Refuses what only `rainstorm submit` can do: a range of tasks, a folder as the output, and tables in the cluster.
+// Refuses what only `rainstorm submit` can do: a range of tasks, and a folder as the output.
 Status check_runs_here(const JobSpec& job);
 
 struct ClusterOptions {
@@ -70,6 +72,8 @@ struct ClusterPlan {
   std::vector<std::vector<TaskId>>
       processes;  // tasks that live and die together: the last one of a pipeline with its sink
   std::vector<PlannedStage> stages;
+  std::vector<std::string> notes = {};  // See JobPlan.
+  ResultShape result = {};
 };
 
 // The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "operators/registry.h"
+#include "plan/rows/typed_stage.h"
 
 namespace rs {
 namespace {
@@ -40,12 +41,13 @@ class Splitter {
 
  private:
   Status word();
+  const VerbDescriptor* typed_verb() const;
+  void typed_stage(const VerbDescriptor& verb);
   Status single_quoted();
   Status double_quoted();
   Status backslash();
   Status into();
   Status refuse(char c) const;
-  bool in_comparison() const;
   bool blank();          // steps over white space; true if there was some
   void literal(char c);  // takes c as it is
   void operation(Token::Kind kind);
@@ -55,6 +57,7 @@ class Splitter {
   std::string_view line_;
   size_t at_ = 0;
   bool new_line_ = false;
+  bool compares_ = false;  // Within the words of a verb such as `where`, in which <, > and ~ are ordinary.
   Token token_;
   std::vector<Token> tokens_;
   size_t stage_begin_ = 0;  // The token behind the last `|` or `>`.
@@ -71,6 +74,8 @@ StatusOr<std::vector<Token>> Splitter::split() {
       operation(Token::Kind::kPipe);
     else if (line_[at_] == '>')
       RS_RETURN_IF_ERROR(into());
+    else if (const VerbDescriptor* verb = typed_verb())
+      typed_stage(*verb);
     else
       RS_RETURN_IF_ERROR(word());
     RS_CHECK(at_ > before, "each turn takes a byte, so the loop ends");
@@ -103,9 +108,6 @@ Status Splitter::into() {
   const bool touches = !tokens_.empty() && tokens_.back().kind == Token::Kind::kWord && tokens_.back().end == at_;
   const bool numbered =
       touches && !tokens_.back().quoted && tokens_.back().text.find_first_not_of("0123456789") == std::string::npos;
-  if (numbered && in_comparison())
-    return error_at(ErrorId::kShellSyntax, line_, at_, "`>` outside quotes is not a comparison",
-                    "put a condition that contains > in quotes: where \"3 > 1000\"");
   if (numbered)
     return error_at(
         ErrorId::kShellSyntax, line_, tokens_.back().begin, "a numbered file descriptor cannot be redirected",
@@ -114,17 +116,54 @@ Status Splitter::into() {
   return Ok();
 }
 
-// True within the words of a stage such as `where` or `4x where`, in which < and ~ compare.
-bool Splitter::in_comparison() const {
+// The verb that begins here, if it reads its stage as typed. Only a task count and `builtin` may stand before it.
+const VerbDescriptor* Splitter::typed_verb() const {
+  if (stage_begin_ > 0 && tokens_[stage_begin_ - 1].kind == Token::Kind::kInto) return nullptr;
   std::span words = std::span(tokens_).subspan(stage_begin_);
   if (!words.empty() && words[0].text.ends_with('x') && words[0].text[0] <= '9') words = words.subspan(1);
-  const VerbDescriptor* verb = words.empty() ? nullptr : find_verb(words[0].text);
-  return verb != nullptr && verb->compares;
+  if (!words.empty() && words[0].text == "builtin") words = words.subspan(1);
+  if (!words.empty()) return nullptr;
+  const VerbDescriptor* verb = find_verb(line_.substr(at_, line_.find_first_of(" \t\n(", at_) - at_));
+  return verb != nullptr && verb->reads_text ? verb : nullptr;
+}
+
+// Splits the stage into words if a release could have, apart from a `>` that compares. Otherwise its arguments are one
+// token.
+void Splitter::typed_stage(const VerbDescriptor& verb) {
+  const size_t begin = at_ + verb.name.size(), end = typed_stage_end(line_, begin);
+  tokens_.push_back({.begin = at_, .end = begin, .text = std::string(verb.name), .new_line = new_line_});
+  new_line_ = false;
+  Splitter inner(line_.substr(0, end));
+  inner.at_ = begin;
+  inner.compares_ = verb.compares;
+  bool has_words = true;
+  while (has_words) {
+    while (inner.blank()) continue;
+    if (inner.at_end()) break;
+    const char c = line_[inner.at_];
+    has_words = !inner.new_line_ && c != '|' && (c != '>' || verb.compares) && inner.word().ok();
+  }
+  at_ = end;
+  if (has_words) {
+    tokens_.insert(tokens_.end(), inner.tokens_.begin(), inner.tokens_.end());
+    return;
+  }
+  Token text{.begin = begin, .end = end, .typed = true};
+  const auto is_blank = [&](size_t i) {
+    return std::string_view(" \t\n").find(line_[i]) != std::string_view::npos || line_.substr(i).starts_with("\\\n");
+  };
+  while (is_blank(text.begin)) ++text.begin;
+  while (is_blank(text.end - 1)) --text.end;
+  RS_CHECK(text.begin < text.end, "blanks alone can be split");
+  text.text = line_.substr(text.begin, text.end - text.begin);
+  for (size_t at = text.text.find("\\\n"); at != std::string::npos; at = text.text.find("\\\n", at + 1))
+    text.text[at] = ' ';  // A continued line.
+  tokens_.push_back(std::move(text));
 }
 
 Status Splitter::refuse(char c) const {
   if (c == ')') c = '(';
-  if ((c == '<' || c == '~') && in_comparison()) return Ok();
+  if ((c == '<' || c == '~') && compares_) return Ok();
   const auto* row = std::find_if(kRefused.begin(), kRefused.end(), [&](const Refused& r) { return r.character == c; });
   if (row == kRefused.end()) return Ok();
   return error_at(ErrorId::kShellSyntax, line_, at_,
@@ -144,7 +183,7 @@ Status Splitter::word() {
   token_.new_line = std::exchange(new_line_, false);
   while (!at_end()) {
     const char c = line_[at_];
-    if (c == ' ' || c == '\t' || c == '\n' || c == '|' || c == '>') break;
+    if (c == ' ' || c == '\t' || c == '\n' || c == '|' || (c == '>' && !compares_)) break;
     if (c == '\'') {
       RS_RETURN_IF_ERROR(single_quoted());
     } else if (c == '"') {

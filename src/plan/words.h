@@ -19,6 +19,7 @@ struct Token {
   bool glob = false;          // an unquoted * ? or [ stands in it
   bool quoted = false;        // any of it was quoted: it is no keyword
   bool new_line = false;      // a line break stands before it
+  bool typed = false;         // It is all that follows a verb, as typed, because that cannot be split into words.
 };
 
 StatusOr<std::vector<Token>> split_words(std::string_view line);

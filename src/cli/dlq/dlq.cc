@@ -18,6 +18,7 @@
 #include "cli/dlq/store.h"
 #include "cli/format.h"
 #include "cli/json.h"
+#include "cli/local_programs.h"
 #include "cli/table.h"
 #include "cli/values.h"
 #include "embedded/state_folder.h"
@@ -28,6 +29,7 @@
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/recognize_operators.h"
+#include "plan/table/columns.h"
 #include "plan/words.h"
 
 namespace rs {
@@ -248,8 +250,9 @@ class DlqCommand {
   StatusOr<JobSpec> stages_from(uint32_t stage) const {
     if (stage == 0) {
       StatusOr<JobSpec> given = parse_job(command_.through);
+      if (given.ok()) resolve_local_programs(&*given, console_, files_);
       if (!given.ok() || (given->source.is_stdin() && given->source.format == TableFormat::kNone &&
-                          given->sink.is_stdout() && !given->sink.csv))
+                          given->sink.is_stdout() && !given->sink.is_table()))
         return given;
       return make_error(ErrorId::kUsage, "--through accepts only stages, not a source or a sink",
                         {{"next", "--through 'STAGE | ...' > FILE"}});
@@ -261,6 +264,10 @@ class DlqCommand {
       each.parallel_most = 0;
     }
     if (const StageSpec* key = key_of_operator(stage)) rest.stages.insert(rest.stages.begin(), *key);
+    // An operator on rows gets each row as a JSON object, so that is what was quarantined.
+    const StageSpec& program = job_.stages[stage - 1];
+    if (program.rows) rest.stages.insert(rest.stages.begin(), parse_job("builtin parse json").value().stages[0]);
+    rest.sink.json = job_.sink.json && program_column_rule(program.argv[0]) == ColumnRule::kLoses;
     return rest;
   }
 
@@ -299,7 +306,8 @@ class DlqCommand {
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
     if (replays_keyed_operator(stages)) return cannot_append("the replay would run without an operator's state");
-    return job_.sink.csv ? cannot_append("the output is a table") : store_.claim_output().status();
+    return job_.sink.is_table() && !stages.sink.json ? cannot_append("the output is a table")
+                                                     : store_.claim_output().status();
   }
 
   Status run_from(uint32_t stage, const DlqEntries& entries, std::string* result) {

@@ -47,7 +47,8 @@ class LocalDlq final : public DlqStore {
                         {{"next", "cd " + quote_word(job_.folder)}});
     const std::string in = ledger_path(path_) + ".in", out = ledger_path(path_) + ".out";
     stages.source = {{.scheme = "file", .paths = {{in}}}};
-    stages.sink = {{.scheme = "file", .path = out}};
+    stages.sink.scheme = "file";
+    stages.sink.path = out;
     Status status = write_scratch(in, lines);
     if (status.ok()) status = write_scratch(out, "");
     if (status.ok()) status = run_to_end(stages);

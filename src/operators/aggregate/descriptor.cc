@@ -8,6 +8,7 @@
 #include "operators/aggregate/spark.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
+#include "operators/stats/plan.h"
 #include "operators/table_columns.h"
 
 namespace rs {
@@ -15,6 +16,7 @@ namespace {
 class AggregateVerb final : public VerbOf<AggregateSpec> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override { return options().form(); }
   OperatorTraits traits() const override {
     OperatorTraits traits = AggregateSpec::kTraits;
     traits.needs_end = is_top();
@@ -47,6 +49,7 @@ constexpr bool folds_numbers(AggregateSpec::Fold fold) {
 
 VerbPtr with_text_rules(AggregateSpec spec, const VerbCall& call) {
   spec.key.former_rules = spec.field.former_rules = call.former_text_rules;
+  spec.former_values = call.former_tables || call.former_text_rules;
   return aggregate_verb(std::move(spec));
 }
 
@@ -95,13 +98,14 @@ StatusOr<VerbPtr> parse_fold_columns(AggregateSpec::Fold fold, const VerbCall& c
 
 template <AggregateSpec::Fold kFold>
 VerbDescriptor describe_fold(const char* name) {
-  return {.name = name,
-          .example = {name, "2"},
-          .traits = AggregateSpec::kTraits,
-          .parse = [](const VerbCall& call) { return parse_fold(kFold, call); },
-          .columns = kFold == AggregateSpec::Fold::kDistinct ? ColumnRule::kNames : ColumnRule::kComputes,
-          .parse_columns = [](const VerbCall& call,
-                              TableColumns* table) { return parse_fold_columns(kFold, call, table); }};
+  return {
+      .name = name,
+      .example = {name, "2"},
+      .traits = AggregateSpec::kTraits,
+      .parse = [](const VerbCall& call) { return parse_fold(kFold, call); },
+      .columns = kFold == AggregateSpec::Fold::kDistinct ? ColumnRule::kNames : ColumnRule::kComputes,
+      .parse_columns = [](const VerbCall& call, TableColumns* table) { return parse_fold_columns(kFold, call, table); },
+      .plan_rows = plan_simple_aggregate};
 }
 
 StatusOr<ParsedVerb> parse_top(const VerbCall& call) {
@@ -118,6 +122,13 @@ StatusOr<VerbPtr> parse_top_columns(const VerbCall& call, TableColumns* table) {
   table->key_lost_at = call.text;
   RS_ASSIGN_OR_RETURN(top, parse_top(call));
   return std::get<VerbPtr>(top);
+}
+
+VerbPtr read_aggregate_by_value(StructReader& in) {
+  AggregateSpec spec;
+  in(spec);
+  spec.former_values = false;
+  return aggregate_verb(std::move(spec));
 }
 }  // namespace
 
@@ -136,13 +147,19 @@ OperatorDescriptor describe_aggregate() {
                      .traits = AggregateSpec::kTraits,
                      .parse = parse_top,
                      .columns = ColumnRule::kKeeps,
-                     .parse_columns = parse_top_columns}},
+                     .parse_columns = parse_top_columns,
+                     .plan_rows = plan_top,
+                     .reads_text = true,
+                     .is_new_spelling = [](VerbWords argv, std::string_view) { return argv.size() > 2; }}},
           .help = {{"count", "the number of lines for each key"},
                    {"distinct", "each key once"},
                    {"sum|avg|min|max [F]",
                     "of the number in field F (as for `by`) or in the whole\nline. Arithmetic is exact; avg has up to "
                     "six more decimal\nplaces than its input"},
-                   {"top N", "the N lines with the largest number after their last\ntab, largest first"}},
-          .decoders = {decoder_of<AggregateVerb>()}};
+                   {"top N", "the N lines with the largest number after their last\ntab, largest first"},
+                   {"top N A, B asc",
+                    "the N rows with the greatest columns; after `by`, those\nof each key. With `ties`, also rows that "
+                    "equal the last"}},
+          .decoders = {decoder_of<AggregateVerb>(), {AggregateSpec::kFormByValue, read_aggregate_by_value}}};
 }
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "operators/option_fields.h"
 #include "operators/parse_words.h"
 #include "operators/spark_writer.h"
+#include "operators/table/parse_verb.h"
 #include "operators/table_columns.h"
 
 namespace rs {
@@ -86,6 +87,12 @@ StatusOr<VerbPtr> parse_by_columns(const VerbCall& call, TableColumns* table) {
   table->key_lost_at.clear();
   return by_verb(key);
 }
+
+StatusOr<VerbPtr> plan_by(const VerbCall& call, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(keys, plan_column_list(call, true, rows));
+  rows->set_keys(std::move(keys));
+  return VerbPtr();
+}
 }  // namespace
 
 VerbPtr by_verb(const FieldSpec& key) { return make_verb<ByVerb>({key}); }
@@ -96,8 +103,11 @@ OperatorDescriptor describe_by() {
                      .traits = By::kTraits,
                      .parse = parse_by,
                      .columns = ColumnRule::kNames,
-                     .parse_columns = parse_by_columns}},
-          .help = {{"by F", "sets the key: 3 is awk's $3; csv:4, tsv:2, json:.user.id"}},
+                     .parse_columns = parse_by_columns,
+                     .plan_rows = plan_by,
+                     .reads_text = true,
+                     .is_new_spelling = is_expression_list}},
+          .help = {{"by F,...", "sets the key: 3 is awk's $3; csv:4, tsv:2, json:.user.id;\na column, or NAME=EXPR"}},
           .decoders = {decoder_of<ByVerb>()}};
 }
 }  // namespace rs

@@ -1,4 +1,5 @@
 // select: keeps some columns of a table.
+#include <algorithm>
 #include <vector>
 
 #include "format/table/column_reader.h"
@@ -7,6 +8,7 @@
 #include "operators/parse_words.h"
 #include "operators/row_rewriter.h"
 #include "operators/spark_writer.h"
+#include "operators/table/parse_verb.h"
 #include "operators/table_columns.h"
 
 namespace rs {
@@ -48,7 +50,7 @@ class SelectVerb final : public VerbOf<Select> {
 
 StatusOr<ParsedVerb> parse_select(const VerbCall&) {
   return wrong_use("select", "it selects columns of a table, but its input is plain lines",
-                   "csv:FILE | select city,amount; for lines, use cut or transform");
+                   "csv:FILE | select city,amount; for fields of lines, select 1,3");
 }
 
 StatusOr<VerbPtr> parse_select_columns(const VerbCall& call, TableColumns* table) {
@@ -58,6 +60,18 @@ StatusOr<VerbPtr> parse_select_columns(const VerbCall& call, TableColumns* table
   table->become(columns, row.dialect);
   return make_verb<SelectVerb>({row.columns, row.dialect});
 }
+
+StatusOr<VerbPtr> plan_select(const VerbCall& call, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(columns, plan_column_list(call, false, rows));
+  // `top N` ranks by the last column, which must still be a result.
+  if (rows->facts.ranked) {
+    const std::span<const RowColumn> before = rows->columns();
+    const auto keys = before.first(std::min(rows->facts.keys, before.size()));
+    rows->facts.ranked = columns.size() > 1 && std::ranges::count(keys, columns.back().slot, &RowColumn::slot) == 0;
+  }
+  rows->select(std::move(columns));
+  return VerbPtr();
+}
 }  // namespace
 
 OperatorDescriptor describe_select() {
@@ -66,8 +80,11 @@ OperatorDescriptor describe_select() {
                      .traits = Select::kTraits,
                      .parse = parse_select,
                      .columns = ColumnRule::kNames,
-                     .parse_columns = parse_select_columns}},
-          .help = {{"select A,B", "keeps these columns of a table (rainstorm help tables)"}},
+                     .parse_columns = parse_select_columns,
+                     .plan_rows = plan_select,
+                     .reads_text = true,
+                     .is_new_spelling = is_expression_list}},
+          .help = {{"select A, B = EXPR", "keeps, renames or computes columns (rainstorm help rows)"}},
           .decoders = {decoder_of<SelectVerb>()}};
 }
 }  // namespace rs

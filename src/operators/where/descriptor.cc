@@ -1,7 +1,8 @@
-// where: keeps the lines or rows whose field passes one comparison.
+// where: keeps the lines or rows for which one comparison, or an expression, is true.
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "format/decimal.h"
@@ -9,8 +10,10 @@
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
 #include "operators/spark_writer.h"
+#include "operators/table/row_builder.h"
 #include "operators/table_columns.h"
 #include "operators/where/where.h"
+#include "rows/expr/short_form.h"
 
 namespace rs {
 namespace {
@@ -36,6 +39,7 @@ std::string spark_condition(const Where& where, SparkWriter& spark) {
 class WhereVerb final : public VerbOf<Where> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override { return options().form(); }
   std::unique_ptr<Operator> make() const override { return make_where(options()); }
 
   void to_spark(SparkWriter& spark) const override {
@@ -46,8 +50,8 @@ class WhereVerb final : public VerbOf<Where> {
 };
 
 StatusOr<ParsedVerb> parse_where(const VerbCall& call) {
-  RS_ASSIGN_OR_RETURN(where,
-                      parse_condition(call.argv, [](std::string_view name) { return parse_field("where", name); }));
+  const auto find = [](std::string_view name) { return parse_field("where", name); };
+  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, call.former_tables || call.former_text_rules));
   return make_verb<WhereVerb>(std::move(where));
 }
 
@@ -56,7 +60,7 @@ StatusOr<VerbPtr> parse_where_columns(const VerbCall& call, TableColumns* table)
     RS_ASSIGN_OR_RETURN(column, table->find(std::string(name)));
     return table->field_of(column);
   };
-  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find));
+  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, true));
   return make_verb<WhereVerb>(std::move(where));
 }
 
@@ -66,8 +70,63 @@ StatusOr<std::vector<std::string>> compared_column(VerbWords argv) {
     names.emplace_back(name);
     return FieldSpec();
   };
-  RS_RETURN_IF_ERROR(parse_condition(argv, note).status());
+  RS_RETURN_IF_ERROR(parse_condition(argv, note, false).status());
   return names;
+}
+
+bool is_new_condition(VerbWords argv, std::string_view) { return argv.size() > 1 && !compared_column(argv).ok(); }
+
+rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& rows) {
+  const std::string text = call.arguments.empty() ? absl::StrJoin(call.argv.subspan(1), " ", absl::StreamFormatter())
+                                                  : std::string(call.arguments);
+  rows::ConditionForm form = rows::condition_form(text, [&](std::string_view name) { return rows.has_column(name); });
+  if (call.arguments.empty()) form.is_expression = false;
+  if (form.is_expression || call.arguments.empty() || !rows.guesses_columns || !rows.accepts_any_name()) return form;
+  // Without known columns, spaces tell a = b + 1 from id=abc-def.
+  const size_t value = text.find_first_not_of("=!<>~ ", std::min(text.find_first_of("=!<>~"), text.size()));
+  if (value == std::string::npos || text.find(' ', value) == std::string::npos) return form;
+  return {.is_expression = rows::condition_form(text, [](std::string_view) { return true; }).is_expression};
+}
+
+StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* rows) {
+  RowColumn column;
+  const auto find = [&](std::string_view name) -> StatusOr<FieldSpec> {
+    RS_ASSIGN_OR_RETURN(found, rows->find(std::string(name)));
+    column = std::move(found);
+    const bool is_json = rows->is_open() || name.starts_with("json:");
+    return FieldSpec{.kind = is_json ? FieldSpec::Kind::kJson : FieldSpec::Kind::kCell};
+  };
+  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, false));
+  return rows::call_expression("where", {rows::column_expression(column.slot, column.name),
+                                         rows::constant_expression(rows::Value::of_text(sign_of(where.comparison))),
+                                         rows::constant_expression(rows::Value::of_text(where.value)),
+                                         rows::constant_expression(rows::Value::of_boolean(where.numeric))});
+}
+
+StatusOr<VerbPtr> plan_where(const VerbCall& call, RowBuilder* rows) {
+  const rows::ConditionForm form = form_of_condition(call, *rows);
+  if (form.is_expression) {
+    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(call.arguments));
+    RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(tree, call.arguments, rows->scope()));
+    rows->add_step(rows::Filter{std::move(condition)});
+    return VerbPtr();
+  }
+  RS_ASSIGN_OR_RETURN(condition, short_condition(call, rows));
+  rows->add_step(rows::Filter{std::move(condition)});
+  // Quotes around the word say that the text is meant. Splitting the stage into words has removed them.
+  const std::string& word = form.column_as_value;
+  if (!word.empty() && call.text.find('"' + word + '"') == call.text.npos && !call.text.ends_with("'" + word + "'"))
+    rows->notes.push_back(absl::Substitute(
+        "`$0` compares with the text \"$1\"; to compare with the column $1, put the condition in parentheses",
+        std::string(call.text), word));
+  return VerbPtr();
+}
+
+VerbPtr read_where_by_value(StructReader& in) {
+  Where where;
+  in(where);
+  where.former_values = false;
+  return make_verb<WhereVerb>(std::move(where));
 }
 }  // namespace
 
@@ -79,8 +138,12 @@ OperatorDescriptor describe_where() {
                      .columns = ColumnRule::kNames,
                      .parse_columns = parse_where_columns,
                      .column_names = compared_column,
-                     .compares = true}},
-          .help = {{"where F=VALUE", "keeps lines whose field F matches: = != < <= > >= ~"}},
-          .decoders = {decoder_of<WhereVerb>()}};
+                     .compares = true,
+                     .plan_rows = plan_where,
+                     .reads_text = true,
+                     .is_new_spelling = is_new_condition}},
+          .help = {{"where F=VALUE", "keeps lines whose field F matches: = != < <= > >= ~"},
+                   {"where EXPR", "keeps the rows for which the expression is true"}},
+          .decoders = {decoder_of<WhereVerb>(), {Where::kFormByValue, read_where_by_value}}};
 }
 }  // namespace rs

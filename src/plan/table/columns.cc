@@ -8,19 +8,14 @@
 #include "format/table/cells.h"
 #include "operators/identity/identity.h"
 #include "operators/rows/rows.h"
+#include "plan/rows/lower.h"
+#include "plan/rows/spelling.h"
+#include "plan/table/ends.h"
+#include "rows/expr/syntax.h"
 
 namespace rs {
 namespace {
-// A program, or a verb for which one stands in, has the rule of the verb with its name unless it is listed here.
-ColumnRule program_column_rule(const std::string& name) {
-  constexpr std::string_view kKeepColumns[] = {"head", "tail", "tac", "shuf"};
-  if (std::ranges::count(kKeepColumns, name) > 0) return ColumnRule::kKeeps;
-  if (name == "sed") return ColumnRule::kEdits;
-  if (name == "grep") return ColumnRule::kLoses;  // Options such as -o and -n change the rows.
-  const VerbDescriptor* verb = find_verb(name);
-  return verb != nullptr && !verb->takes_columns() ? verb->columns : ColumnRule::kLoses;
-}
-
+// Plans the verbs on tables as the releases before rows did. Replays compare its output, so it must never change.
 class ColumnResolver {
  public:
   ColumnResolver(const JobSpec& job, bool former_text_rules) : job_(job), former_text_rules_(former_text_rules) {}
@@ -47,11 +42,7 @@ class ColumnResolver {
              .has_all_names = table.has_all_names,
              .decimals = table.decimals,
              .notes = table.notes};
-    ReadRows read{
-        .dialect = table.dialect, .encoding = table.encoding, .ragged = table.ragged, .has_header = table.has_header};
-    if (table.format == TableFormat::kCsv) read.names = table.names;
-    for (const RecordLayout& file : table.files) read.offsets.push_back(file.offset);
-    stages_.read = read_rows_verb(std::move(read));
+    stages_.read = table_reader(job_, false);
   }
 
   Status follow(const StageSpec& stage) {
@@ -65,7 +56,9 @@ class ColumnResolver {
                           "`by` and its aggregate together, or the whole line becomes the key"}});
     }
     if (verb != nullptr && verb->parse_columns != nullptr) {
-      RS_ASSIGN_OR_RETURN(resolved, verb->parse_columns({stage.argv, stage.text, former_text_rules_}, &rows_));
+      const VerbCall call{
+          .argv = stage.argv, .text = stage.text, .former_text_rules = former_text_rules_, .former_tables = true};
+      RS_ASSIGN_OR_RETURN(resolved, verb->parse_columns(call, &rows_));
       stages_.verbs.back() = std::move(resolved);
       return Ok();
     }
@@ -105,12 +98,7 @@ class ColumnResolver {
     // Rows keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
     const char separator = options->separator.value_or(rows_.aggregated ? ',' : rows_.dialect.separator);
     stages_.write = write_rows_verb({rows_.dialect, separator, options->guards_formulas});
-    for (const std::string& name : rows_.names) {
-      put_file_cell(name, separator, options->guards_formulas, &stages_.header);
-      stages_.header += separator;
-    }
-    RS_CHECK(!stages_.header.empty(), "the header has a column");
-    stages_.header.back() = '\n';
+    stages_.header = csv_header(rows_.names, separator, options->guards_formulas);
     return Ok();
   }
 
@@ -121,27 +109,8 @@ class ColumnResolver {
   TableColumns rows_;    // What the next stage gets, if it has columns.
   std::string lost_at_;  // The stage after which lines are no longer rows.
 };
-}  // namespace
 
-std::vector<std::string> names_in_job(const JobSpec& job) {
-  std::vector<std::string> names;
-  const auto add = [&](std::string_view name) {
-    if (name.find_first_not_of("0123456789 ") != name.npos) names.emplace_back(without_spaces(name));
-  };
-  for (const StageSpec& stage : job.stages) {
-    const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
-    if (verb == nullptr || !verb->takes_columns()) continue;
-    if (verb->column_names != nullptr) {
-      std::ranges::for_each(verb->column_names(stage.argv).value_or(std::vector<std::string>()), add);
-    } else {
-      for (const std::string& word : VerbWords(stage.argv).subspan(1)) std::ranges::for_each(listed_names(word), add);
-    }
-    if (verb->columns == ColumnRule::kComputes) break;
-  }
-  return names;
-}
-
-StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules) {
+StatusOr<TableStages> resolve_as_released(const JobSpec& job, bool former_text_rules) {
   if (job.source.table || job.source.format == TableFormat::kNone)
     return ColumnResolver(job, former_text_rules).resolve();
   TableStages stages;
@@ -151,5 +120,88 @@ StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules
     stages.verbs.back() = std::get<VerbPtr>(parse_verb(VerbWords(stage.argv).first(1)).value_or(identity_verb()));
   }
   return stages;
+}
+
+// A job file may name a column such as Price (EUR) without quotes, which also reads as an expression.
+bool names_one_column(const JobSpec& job, const StageSpec& stage) {
+  if (job.source.format == TableFormat::kNone || (stage.argv[0] != "by" && stage.argv[0] != "select")) return false;
+  return !job.source.table || std::ranges::count(job.source.table->names, stage.arguments) > 0;
+}
+
+Status refuse_new_features(const JobSpec& job) {
+  std::string feature = job.source.settings.contains("multiline") ? "multiline=" : new_feature_of_ends(job);
+  for (const StageSpec& stage : job.stages) {
+    const bool is_new = job.source.format == TableFormat::kNone ? is_new_on_lines(stage) : is_new_stage(stage);
+    if (feature.empty() && is_new && !names_one_column(job, stage)) feature = "`" + stage.text + "`";
+  }
+  if (feature.empty()) return Ok();
+  return make_error(ErrorId::kVerbUse,
+                    feature + " is not available on Spark, or in a job on a table that an earlier release began",
+                    {{"next", "run it as a new job, with a new state and output, and without Spark"}});
+}
+
+// Adds the columns that an expression, or a list of them, reads. The names that it gives go to *given.
+void add_expression_names(const StageSpec& stage, std::vector<std::string>* names, std::vector<std::string>* given) {
+  std::string_view text = stage.arguments;
+  if (stage.argv[0] == "top") text.remove_prefix(std::min(text.find(' '), text.size()));
+  const std::string condition = "(" + stage.arguments + ")";
+  size_t end = 0;
+  const auto items = rows::parse_list(stage.argv[0] == "where" ? condition : text, &end);
+  for (const rows::ListItem& item : items.value_or(std::vector<rows::ListItem>())) {
+    for (const rows::Syntax* column : rows::columns_in(item.value))
+      if (std::ranges::count(*given, column->text) == 0) names->push_back(column->text);
+    if (item.name) given->push_back(*item.name);
+  }
+}
+}  // namespace
+
+// A program has the rule of the verb with its name unless it is listed here.
+ColumnRule program_column_rule(const std::string& name) {
+  constexpr std::string_view kKeepColumns[] = {"head", "tail", "tac", "shuf"};
+  if (std::ranges::count(kKeepColumns, name) > 0) return ColumnRule::kKeeps;
+  if (name == "sed") return ColumnRule::kEdits;
+  if (name == "grep") return ColumnRule::kLoses;  // Options such as -o and -n change the rows.
+  const VerbDescriptor* verb = find_verb(name);
+  return verb != nullptr && !verb->takes_columns() ? verb->columns : ColumnRule::kLoses;
+}
+
+std::string csv_header(const std::vector<std::string>& names, char separator, bool guards_formulas) {
+  RS_CHECK(!names.empty(), "the header has a column");
+  std::string header;
+  for (const std::string& name : names) {
+    put_file_cell(name, separator, guards_formulas, &header);
+    header += separator;
+  }
+  header.back() = '\n';
+  return header;
+}
+
+std::vector<std::string> names_in_job(const JobSpec& job) {
+  std::vector<std::string> names, given;
+  const auto add = [&](std::string_view name) {
+    name = without_spaces(name);
+    if (name.find_first_not_of("0123456789") != name.npos && std::ranges::count(given, name) == 0)
+      names.emplace_back(name);
+  };
+  for (const StageSpec& stage : job.stages) {
+    const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
+    if (verb == nullptr) continue;
+    if (verb->name == "parse" || verb->name == "lookup") break;
+    if (stage.as_typed) {
+      add_expression_names(stage, &names, &given);
+    } else if (verb->column_names != nullptr) {
+      std::ranges::for_each(verb->column_names(stage.argv).value_or(std::vector<std::string>()), add);
+    } else if (verb->takes_columns()) {
+      for (const std::string& word : VerbWords(stage.argv).subspan(1)) std::ranges::for_each(listed_names(word), add);
+    }
+    if (verb->columns == ColumnRule::kComputes) break;
+  }
+  return names;
+}
+
+StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules, bool no_chain) {
+  if (!job.former_tables && !former_text_rules) return lower_rows(job, no_chain);
+  RS_RETURN_IF_ERROR(refuse_new_features(job));
+  return resolve_as_released(job, former_text_rules);
 }
 }  // namespace rs

@@ -7,6 +7,7 @@
 #include "operators/registry.h"
 #include "operators/table_columns.h"
 #include "plan/job.h"
+#include "plan/result_shape.h"
 
 namespace rs {
 // The columns that the stages name before one computes others, without those that are named by number.
@@ -16,11 +17,22 @@ struct TableStages {
   VerbPtr read;                      // Comes before the first stage; null without a table.
   std::vector<VerbPtr> verbs;        // For each stage; null where parse_verb() says what it means.
   std::map<size_t, VerbPtr> checks;  // Come after the stages with these indexes.
-  VerbPtr write;                     // Comes before a csv: sink,
-  std::string header;                // whose first line this is, with its line end.
+  // These come before the stage with that index, in the tasks of the previous one. The last index is the sink's.
+  std::map<size_t, std::vector<VerbPtr>> before;
+  // The stages that are part of a later verb's program, each with a note for --plan. Their `verbs` do nothing.
+  std::map<size_t, std::string> fused;
+  std::map<size_t, StandIn> stand_ins;  // Programs that do a stage on rows.
+  ResultShape result;
+  VerbPtr write;       // Comes before a csv: sink,
+  std::string header;  // whose first line this is, with its line end.
   std::vector<std::string> notes;
 };
 // Errors: kNoColumn, kVerbUse, kBadSink. If the table was not looked at, the verbs come without their columns: such a
 // plan serves to check the rest of a job, and is never run.
-StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules = false);
+StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules = false, bool no_chain = false);
+
+// What a program, or a verb for which one stands in, does to the columns of a table.
+ColumnRule program_column_rule(const std::string& name);
+std::string csv_header(const std::vector<std::string>& names, char separator,
+                       bool guards_formulas);  // With its line end.
 }  // namespace rs

@@ -1,0 +1,66 @@
+// parse, set and unnest.
+#include <algorithm>
+
+#include "base/check.h"
+#include "operators/descriptor.h"
+#include "operators/parse_words.h"
+#include "operators/table/parse_verb.h"
+#include "operators/table/row_builder.h"
+#include "operators/table/run_rows.h"
+#include "rows/expr/caret.h"
+
+namespace rs {
+namespace {
+// Each assignment sees those before it.
+StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
+  if (call.arguments.empty()) return wrong_use("set", "expected NAME = EXPRESSION", "set seconds = ms / 1000");
+  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_RETURN_IF_ERROR(refuse_directions(items));
+  for (const rows::ListItem& item : items) {
+    if (!item.name)
+      return rows::expression_error(item.begin, "this expression has no column to go into",
+                                    "write NAME = EXPRESSION, as in set seconds = ms / 1000");
+    RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, call.arguments));
+    rows->set(column);
+  }
+  return VerbPtr();
+}
+
+StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
+  if (call.arguments.empty()) return wrong_use("unnest", "expected a column that holds an array", "unnest tags");
+  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_RETURN_IF_ERROR(refuse_directions(items));
+  if (items.size() > 1)
+    return rows::expression_error(items[1].begin, "`unnest` takes one array", "use one `unnest` stage for each array");
+  const rows::ListItem& item = items.front();
+  if (!item.name && item.value.kind == rows::Syntax::Kind::kCall)
+    return rows::expression_error(item.begin, "the elements need a column to go into",
+                                  "unnest item = " + std::string(call.arguments));
+  if (rows->unnests() == rows::kMaxUnnests)
+    return wrong_use("unnest", "at most " + std::to_string(rows::kMaxUnnests) + " arrays can be unnested in a row",
+                     "unnest tags");
+  RS_ASSIGN_OR_RETURN(array, rows->compile_item(item, call.arguments));
+  const RowColumn element{.name = array.name, .slot = rows->new_slot()};
+  const std::string typed(call.arguments.substr(item.value.begin, item.value.end - item.value.begin));
+  rows->add_step(rows::Unnest{.array = array.slot, .name = typed, .slot = element.slot});
+  rows->set(element);
+  return VerbPtr();
+}
+}  // namespace
+
+OperatorDescriptor describe_table() {
+  return {
+      .verbs = {{.name = "parse", .example = {"parse", "csv a,b"}, .plan_rows = plan_parse, .reads_text = true},
+                {.name = "set", .example = {"set", "c = length(line)"}, .plan_rows = plan_set, .reads_text = true},
+                {.name = "unnest",
+                 .example = {"unnest", "c = string_split(line, ' ')"},
+                 .plan_rows = plan_unnest,
+                 .reads_text = true}},
+      .help = {{"parse FORMAT",
+                "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B or regex RE; `from COLUMN` parses one "
+                "column"},
+               {"set A = EXPR, ...", "adds or replaces columns (rainstorm help expressions)"},
+               {"unnest COLUMN", "one row for each element of an array"}},
+      .decoders = run_rows_decoders()};
+}
+}  // namespace rs

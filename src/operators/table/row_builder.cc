@@ -1,0 +1,270 @@
+#include "operators/table/row_builder.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+
+namespace rs {
+using FormatKind = rows::InputFormat::Kind;
+
+RowBuilder::RowBuilder(bool multiline) : record_(Record{}), dialect_(kUnquotedTabs), multiline_(multiline) {
+  read_record(rows::kLineSlot);
+}
+
+bool RowBuilder::is_plain() const { return record_ && !record_->format; }
+
+bool RowBuilder::is_csv() const {
+  return record_ ? record_->format && record_->format->kind == FormatKind::kCsv : !is_open();
+}
+
+std::string RowBuilder::description() const {
+  if (is_open()) return objects_.back().format.kind == FormatKind::kJson ? "JSON members" : "logfmt keys";
+  return "columns " + names_text(known_names());
+}
+
+void RowBuilder::add_step(rows::Step step) {
+  program_.steps.push_back(std::move(step));
+  has_work_ = true;
+}
+
+size_t RowBuilder::unnests() const {
+  return std::ranges::count_if(program_.steps,
+                               [](const rows::Step& step) { return std::holds_alternative<rows::Unnest>(step); });
+}
+
+rows::Slot RowBuilder::compute(rows::Expression value) {
+  if (const std::optional<rows::Slot> slot = rows::plain_column(value)) return *slot;
+  const rows::Slot slot = new_slot();
+  add_step(rows::Compute{std::move(value), slot});
+  return slot;
+}
+
+rows::Slot RowBuilder::first_present(rows::Slot first, rows::Slot second, const std::string& name) {
+  using Kind = rows::Node::Kind;
+  return compute({{{.kind = Kind::kColumn, .text = name, .slot = first},
+                   {.kind = Kind::kColumn, .text = name, .slot = second},
+                   {.kind = Kind::kCoalesce, .arguments = {0, 1}}}});
+}
+
+void RowBuilder::set(const RowColumn& column) {
+  RS_CHECK(column.slot < program_.slots, "the column belongs to the current program");
+  record_.reset();
+  const auto found = std::ranges::find(columns_, column.name, &RowColumn::name);
+  if (found == columns_.end()) {
+    columns_.push_back(column);
+  } else {
+    *found = column;
+  }
+}
+
+void RowBuilder::select(std::vector<RowColumn> columns) {
+  RS_CHECK(!columns.empty(), "a stage leaves a column");
+  record_.reset();
+  objects_.clear();
+  columns_ = std::move(columns);
+}
+
+void RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text, std::span<RowColumn> columns) {
+  RS_CHECK(!format.is_open(), "the columns have positions");
+  rows::Parse parse{.format = format, .from = text};
+  for (uint32_t position = 0; position < columns.size(); ++position) {
+    columns[position].slot = new_slot();
+    parse.columns.push_back({.position = position, .mark = columns[position].mark, .slot = columns[position].slot});
+  }
+  program_.steps.emplace_back(std::move(parse));
+}
+
+// Makes all columns come from the record in `text`, which has been checked before.
+void RowBuilder::read_record(rows::Slot text) {
+  RS_CHECK(record_.has_value(), "the rows are unchanged records");
+  record_->text = text;
+  if (!record_->format) {
+    columns_ = {{.name = "line", .slot = text, .type = rows::Type::kText}};
+    if (!multiline_) return;
+    const auto constant = [](std::string_view value) { return rows::constant_expression(rows::Value::of_text(value)); };
+    columns_[0].slot = new_slot();
+    program_.steps.emplace_back(rows::Compute{
+        rows::call_expression("replace", {rows::column_expression(text, "line"), constant("\v"), constant("\n")}),
+        columns_[0].slot});
+  } else if (record_->format->is_open()) {
+    RS_CHECK(objects_.size() == 1, "an unchanged record is one object");
+    objects_[0].text = text;
+  } else {
+    reads_checked_ |= program_.steps.empty();
+    parse_fixed(*record_->format, text, columns_);
+  }
+}
+
+void RowBuilder::read_source(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample) {
+  program_ = {};
+  packed_ = false;
+  facts = {};
+  objects_.clear();
+  keys_.clear();
+  if (format.is_open()) objects_.push_back({.format = format, .sample = std::move(sample)});
+  columns_ = std::move(columns);
+  record_ = Record{.format = format};
+  source_format_ = format.kind;
+  dialect_ = format.dialect;
+  has_work_ = reads_checked_ = from_lines_ = false;
+  read_record(rows::kLineSlot);
+}
+
+void RowBuilder::parse_line(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample) {
+  // JSON takes a line feed as white space, but not the kCellBreak that stands for it in a line.
+  const bool joins_lines = multiline_ && is_plain() && format.kind == FormatKind::kJson;
+  const rows::Slot text = joins_lines ? columns_[0].slot : line();
+  objects_.clear();
+  columns_ = std::move(columns);
+  if (format.is_open()) {
+    objects_.push_back({.format = format, .text = text, .sample = std::move(sample)});
+    parser_of(objects_.back());
+  } else {
+    parse_fixed(format, text, columns_);
+  }
+  record_ = joins_lines ? std::nullopt : std::optional(Record{text, format});
+  dialect_ = format.is_open() || format.kind == FormatKind::kCsv ? format.dialect : kResultDialect;
+  facts = {};
+  from_lines_ = false;
+  has_work_ = true;
+}
+
+void RowBuilder::parse_column(const RowColumn& from, const rows::InputFormat& format, std::vector<RowColumn> columns) {
+  record_.reset();
+  has_work_ = true;
+  if (!format.is_open()) {
+    parse_fixed(format, from.slot, columns);
+    for (const RowColumn& column : columns) set(column);
+    return;
+  }
+  objects_.push_back({.format = format, .text = from.slot});
+  parser_of(objects_.back());
+  for (RowColumn& column : columns_) {
+    column.slot = first_present(member_of(objects_.back(), {{column.name}}), column.slot, column.name);
+    column.type.reset();
+  }
+}
+
+rows::Slot RowBuilder::write(rows::Write::Kind kind, std::span<const RowColumn> columns, CsvDialect dialect) {
+  rows::Write step{.kind = kind, .dialect = dialect, .slot = new_slot()};
+  for (const RowColumn& column : columns) step.columns.push_back({column.name, column.slot});
+  const rows::Slot slot = step.slot;
+  program_.steps.emplace_back(std::move(step));
+  return slot;
+}
+
+rows::Slot RowBuilder::json() {
+  std::vector<rows::Slot> objects;
+  objects.reserve(objects_.size());
+  for (Object& object : objects_) objects.push_back(member_of(object, {}));
+  const rows::Slot slot = write(rows::Write::Kind::kJson, columns_);
+  std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
+  return slot;
+}
+
+rows::Slot RowBuilder::line() {
+  if (record_) return record_->text;
+  return is_open() ? json() : write(rows::Write::Kind::kCsv, columns_, dialect_);
+}
+
+// A record travels as its text and is parsed again, so that its values do not depend on where tasks begin.
+std::vector<rows::Slot*> RowBuilder::packed_slots() {
+  std::vector<rows::Slot*> slots;
+  if (record_) {
+    slots.push_back(&record_->text);
+  } else {
+    for (Object& object : objects_) slots.push_back(&object.text);
+    for (RowColumn& column : columns_) slots.push_back(&column.slot);
+  }
+  for (RowColumn& key : keys_) slots.push_back(&key.slot);
+  return slots;
+}
+
+rows::Slot RowBuilder::pack() {
+  packed_ = true;
+  if (record_ && keys_.empty()) return record_->text;
+  std::vector<RowColumn> values;
+  for (const rows::Slot* slot : packed_slots()) values.push_back({.slot = *slot});
+  return write(rows::Write::Kind::kTyped, values);
+}
+
+void RowBuilder::read_typed(std::span<rows::Slot* const> slots) {
+  RS_CHECK(program_.steps.empty() && !slots.empty(), "typed lines are the input of a program");
+  std::vector<RowColumn> values(slots.size());
+  parse_fixed({.kind = FormatKind::kTyped, .width = static_cast<uint32_t>(slots.size())}, rows::kLineSlot, values);
+  for (size_t i = 0; i < slots.size(); ++i) *slots[i] = values[i].slot;
+  reads_checked_ = true;
+}
+
+rows::Program RowBuilder::take_program(std::span<const rows::Slot> results) {
+  rows::Program program = std::exchange(program_, {});
+  rows::prune(&program, results);
+  if (std::exchange(reads_checked_, false)) {
+    RS_CHECK(!program.steps.empty(), "pruning keeps a parser");
+    if (std::get<rows::Parse>(program.steps.front()).columns.empty()) program.steps.erase(program.steps.begin());
+  }
+  const rows::Parse* first = program.steps.empty() ? nullptr : std::get_if<rows::Parse>(&program.steps.front());
+  parsed_input_ = first != nullptr && source_format_ == first->format.kind && first->from == rows::kLineSlot;
+  source_format_.reset();
+  has_work_ = false;
+  for (Object& object : objects_) object.step.reset();
+  if (!std::exchange(packed_, false)) return program;
+  const bool is_record = record_ && keys_.empty();
+  if (!is_record) read_typed(packed_slots());
+  if (record_) read_record(is_record ? rows::kLineSlot : record_->text);
+  return program;
+}
+
+void RowBuilder::read_results(std::vector<RowColumn> columns, size_t keys) {
+  RS_CHECK(keys <= columns.size(), "the keys are columns");
+  facts = {.aggregated = true, .ranked = keys > 0 && keys < columns.size(), .keys = keys};
+  if (!from_lines_) dialect_ = kResultDialect;
+  keys_.clear();
+  select(std::move(columns));
+  read_typed(packed_slots());
+}
+
+// Text has no types, so changed rows become records of the format in which they were written.
+void RowBuilder::read_lines_from(rows::Slot text) {
+  if (!record_ && is_open()) {
+    SampledNames sample{.complete = objects_.size() == 1 && objects_[0].sample.complete && columns_.empty()};
+    if (!accepts_any_name()) sample.names = known_names();
+    objects_ = {{.format = {}, .sample = std::move(sample)}};
+    columns_.clear();
+    record_ = Record{.format = rows::InputFormat{}};
+  } else if (!record_) {
+    // Without quotes, a tab within a value would shift the later cells.
+    const uint32_t width = dialect_.quote == '\0' && columns_.size() > 1 ? static_cast<uint32_t>(columns_.size()) : 0;
+    record_ = Record{.format = rows::InputFormat{.kind = FormatKind::kCsv, .dialect = dialect_, .width = width}};
+    for (RowColumn& column : columns_) column.type.reset();
+  }
+  read_record(text);
+}
+
+void RowBuilder::read_line_form() {
+  RS_CHECK(program_.steps.empty(), "the program that wrote the lines has been taken");
+  keys_.clear();
+  read_lines_from(rows::kLineSlot);
+}
+
+void RowBuilder::read_keyed_lines(std::vector<RowColumn> keys) {
+  RS_CHECK(is_input() && !has_work_, "no stage has used the lines yet");
+  program_ = {};
+  for (Object& object : objects_) object.step.reset();
+  keys_ = std::move(keys);
+  rows::Slot text = 0;
+  std::vector<rows::Slot*> slots;
+  for (RowColumn& key : keys_) slots.push_back(&key.slot);
+  slots.push_back(&text);
+  read_typed(slots);
+  read_record(text);
+}
+
+void RowBuilder::forget_decimal_marks() {
+  RS_CHECK(is_input() && !has_work_, "no stage has used the lines yet");
+  for (RowColumn& column : columns_) column.mark = DecimalMark::kAuto;
+  take_program({});
+  read_record(rows::kLineSlot);
+}
+}  // namespace rs

@@ -1,0 +1,171 @@
+// Follows the columns of a job's rows from stage to stage, and compiles consecutive stages into one rows::Program.
+#pragma once
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "operators/table_columns.h"
+#include "operators/verb.h"
+#include "rows/expr/bind.h"
+#include "rows/program/program.h"
+
+namespace rs {
+constexpr CsvDialect kUnquotedTabs = {'\t', '\0'};  // How rows that come from plain lines are written.
+
+// A column of the program that is being built. Its slot has no meaning after RowBuilder::take_program().
+struct RowColumn {
+  std::string name;
+  rows::Slot slot = 0;
+  std::optional<rows::Type> type = {};     // Set only if every value that is not null has this type.
+  DecimalMark mark = DecimalMark::kPlain;  // How its cells write numbers.
+};
+
+// What is known about the keys of JSON or logfmt records before the job runs.
+struct SampledNames {
+  std::vector<std::string> names = {};  // Paths, joined by dots. If there are none, every name is accepted.
+  bool complete = false;                // No record has any other.
+};
+
+// The detail in which a kNoColumn error holds the name, so that the planner can put the caret under it.
+constexpr const char* kColumnDetail = "column";
+
+// A copy is an independent builder, so a verb can try something out on one.
+class RowBuilder {
+ public:
+  // Starts with plain lines: rows whose only column is `line`. With `multiline`, kCellBreak in them is a line feed.
+  explicit RowBuilder(bool multiline = false);
+
+  // Finds a column by its exact name, else by its name in any case, else by its number. In JSON and logfmt the name is
+  // a path. On plain lines 3, csv:3, tsv:3 and json:.a are fields of the line. Errors: kNoColumn, with a suggestion.
+  StatusOr<RowColumn> find(const std::string& name);
+  // Each word after the verb is a name, or names with commas between them. There must be at least one.
+  StatusOr<std::vector<RowColumn>> find_all(VerbWords argv);
+  bool has_column(std::string_view name) const;  // True only for a column that is known to exist.
+  // The columns that have a fixed place, in order. JSON and logfmt records have further ones if is_open().
+  const std::vector<RowColumn>& columns() const { return columns_; }
+  bool is_open() const { return !objects_.empty(); }
+  bool is_plain() const;  // The rows are still unchanged lines without named columns.
+  // The rows come from plain lines, in which a quote is ordinary text.
+  bool is_unquoted() const { return from_lines_; }
+
+  // Resolves the names of an expression against the current columns. It refers to this builder.
+  rows::Scope scope();
+  // Adds the steps that compute `tree`, which was parsed from `text`. The column is named as it was typed.
+  StatusOr<RowColumn> compile(const rows::Syntax& tree, std::string_view text);
+  // The same for an element of a list such as that of `by`: a number or a quoted text names a column, as in find(), and
+  // the result has the item's name if it has one.
+  StatusOr<RowColumn> compile_item(const rows::ListItem& item, std::string_view text);
+  rows::Slot compute(rows::Expression value);  // A plain column needs no step.
+  rows::Slot new_slot() { return program_.slots++; }
+  void add_step(rows::Step step);
+  uint32_t slots() const { return program_.slots; }
+  size_t unnests() const;  // In the current program.
+
+  void set(const RowColumn& column);            // Replaces the column with that name, or appends it.
+  void select(std::vector<RowColumn> columns);  // From now on the rows have exactly these columns.
+  // Parses the row's line. Its columns replace the present ones. `columns` names those of a format that is not open.
+  void parse_line(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample = {});
+  // Parses one column. The new columns are added to the present ones, and win over those of the same name.
+  void parse_column(const RowColumn& from, const rows::InputFormat& format, std::vector<RowColumn> columns);
+
+  // The columns that the last `by` named, until a stage takes them. The planner refuses a `by` that none takes.
+  const std::vector<RowColumn>& keys() const { return keys_; }
+  void set_keys(std::vector<RowColumn> keys) { keys_ = std::move(keys); }
+  std::vector<RowColumn> take_keys() { return std::exchange(keys_, {}); }
+
+  // Each of these returns a slot that holds one kText without a line feed.
+  rows::Slot line();  // What a program or a plain sink sees of the row.
+  rows::Slot json();  // The row as a JSON object.
+  rows::Slot write(rows::Write::Kind kind, std::span<const RowColumn> columns, CsvDialect dialect = kResultDialect);
+
+  // A stateful verb ends the program in one of two ways. Afterwards the builder describes the lines that it emits.
+  //
+  // 1. It keeps whole rows (top, dedup, sort): it calls pack() and then take_program(), and emits the packed texts
+  //    unchanged, one per line. Later stages see the same columns, types and keys. An untouched record is its own
+  //    packed form, so the result may be rows::kLineSlot.
+  rows::Slot pack();
+  // 2. It computes new rows (stats): it calls take_program() and then read_results(), and emits lines of
+  //    InputFormat::Kind::kTyped with these columns, whose slots are ignored. The first `keys` of them identify a row.
+  //    To finish the results with expressions, it can go on with compute() and select().
+  void read_results(std::vector<RowColumn> columns, size_t keys);
+  // Returns the steps so far, pruned to what `results` need, and starts a new program.
+  rows::Program take_program(std::span<const rows::Slot> results);
+
+  // The planner ends a program with take_program() too. Then it says what the next program reads.
+  void read_line_form();  // The lines of line(), which line verbs may have filtered or edited.
+  // The same, but each line is typed: its first values are `keys`, and the last one is the line.
+  void read_keyed_lines(std::vector<RowColumn> keys);
+  bool has_work() const { return has_work_; }  // The program must run even if its output is its input.
+  void forget_work() { has_work_ = false; }    // An earlier verb has already done what the steps so far do.
+  // Starts with the records of a source, which an earlier verb has checked.
+  void read_source(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample);
+  // The rows are the program's input lines, unchanged.
+  bool is_input() const { return record_ && record_->text == rows::kLineSlot; }
+  bool parsed_input() const { return parsed_input_; }  // The program that was taken last parses each input line.
+  bool is_csv() const;                                 // line() is CSV in dialect() with the cells of columns().
+  bool accepts_any_name() const;                       // Nothing is known about the keys of the records.
+  std::string description() const;                     // For --plan.
+  CsvDialect dialect() const { return dialect_; }      // Of line(), unless is_open().
+  void forget_decimal_marks();
+  std::vector<std::string> known_names() const;
+
+  // What the rows are, for messages and for the terminal.
+  struct Facts {
+    bool aggregated = false;  // They are, or derive from, the results of an aggregate.
+    bool ranked = false;      // Their last column is the aggregate by which `top N` ranks them.
+    size_t keys = 0;          // How many leading columns were the key of that aggregate.
+  };
+  Facts facts;
+  bool guesses_columns = false;    // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.
+  std::vector<std::string> notes;  // Warnings that the result may not be what the user means.
+
+ private:
+  // A JSON or logfmt record. Its members are parsed when a stage first names them.
+  struct Object {
+    rows::InputFormat format;
+    rows::Slot text = 0;
+    std::optional<size_t> step = {};  // The index of its rows::Parse, once it has one.
+    SampledNames sample = {};
+  };
+  // The text that all columns were parsed from, as long as no stage has changed them.
+  struct Record {
+    rows::Slot text = rows::kLineSlot;
+    std::optional<rows::InputFormat> format = {};  // nullopt: a plain line.
+  };
+
+  StatusOr<rows::BoundColumn> bind(const rows::Syntax& column);
+  StatusOr<RowColumn> find_field(const std::string& name);
+  StatusOr<RowColumn> find_member(std::string name);
+  Status check_member(const std::string& name);
+  Status no_column(const std::string& name) const;
+  const RowColumn* named(std::string_view name) const;
+  rows::Slot member(const JsonPath& path, const std::string& name);
+  rows::Slot member_of(Object& object, const JsonPath& path);
+  rows::Slot first_present(rows::Slot first, rows::Slot second, const std::string& name);
+  rows::Parse& parser_of(Object& object);
+  std::optional<rows::BoundColumn> named_prefix(const JsonPath& path) const;
+  StatusOr<std::optional<RowColumn>> find_named(const std::string& name) const;
+  void read_lines_from(rows::Slot text);
+  void parse_fixed(const rows::InputFormat& format, rows::Slot text, std::span<RowColumn> columns);
+  void read_record(rows::Slot text);
+  void read_typed(std::span<rows::Slot* const> slots);
+  std::vector<rows::Slot*> packed_slots();
+  bool has_fields() const;
+
+  rows::Program program_;
+  std::vector<Object> objects_;  // Later ones win.
+  std::vector<RowColumn> columns_, keys_;
+  std::optional<Record> record_;
+  std::optional<rows::InputFormat::Kind> source_format_;  // Set while the program reads the records of a source.
+  CsvDialect dialect_;
+  bool multiline_ = false;
+  bool from_lines_ = true;  // No format has been applied to the whole line.
+  bool has_work_ = false, parsed_input_ = false;
+  bool reads_checked_ = false;  // The first step parses lines that are known to be well formed.
+  bool packed_ = false;         // pack() was called for the current program.
+};
+}  // namespace rs

@@ -1,0 +1,244 @@
+// The part of RowBuilder that turns names into slots.
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/suggest.h"
+#include "format/table/cells.h"
+#include "format/text/json_field.h"
+#include "operators/parse_words.h"
+#include "operators/table/row_builder.h"
+#include "rows/expr/caret.h"
+
+namespace rs {
+namespace {
+std::string similar_name(const std::string& name, const std::vector<std::string>& names) {
+  std::vector<std::string> lower;
+  lower.reserve(names.size());
+  for (const std::string& each : names) lower.push_back(absl::AsciiStrToLower(each));
+  const std::vector<std::string_view> views(lower.begin(), lower.end());
+  const std::string_view near = nearest(absl::AsciiStrToLower(name), views);
+  return near.empty() ? "" : names[std::ranges::find(views, near) - views.begin()];
+}
+
+bool has_index(const JsonPath& path) {
+  return std::ranges::any_of(path, [](const JsonStep& step) { return step.index >= 0; });
+}
+
+// A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
+bool is_sampled(const SampledNames& sample, std::string_view name) {
+  return std::ranges::any_of(sample.names, [&](std::string_view each) {
+    return each.starts_with(name) && (each.size() == name.size() || each[name.size()] == '.');
+  });
+}
+}  // namespace
+
+const RowColumn* RowBuilder::named(std::string_view name) const {
+  const auto found = std::ranges::find(columns_, name, &RowColumn::name);
+  return found == columns_.end() ? nullptr : &*found;
+}
+
+bool RowBuilder::has_fields() const { return is_unquoted() && !is_open() && named("line") != nullptr; }
+
+bool RowBuilder::accepts_any_name() const {
+  return std::ranges::any_of(objects_, [](const Object& object) { return object.sample.names.empty(); });
+}
+
+std::vector<std::string> RowBuilder::known_names() const {
+  std::vector<std::string> names;
+  for (const Object& object : objects_)
+    names.insert(names.end(), object.sample.names.begin(), object.sample.names.end());
+  const auto sampled = static_cast<std::ptrdiff_t>(names.size());
+  for (const RowColumn& column : columns_)
+    if (std::count(names.begin(), names.begin() + sampled, column.name) == 0) names.push_back(column.name);
+  return names;
+}
+
+bool RowBuilder::has_column(std::string_view name) const {
+  const auto has_name = [&](const RowColumn& column) {
+    return is_open() ? column.name == name : absl::EqualsIgnoreCase(column.name, std::string(name));
+  };
+  return std::ranges::any_of(columns_, has_name) ||
+         std::ranges::any_of(objects_, [&](const Object& object) { return is_sampled(object.sample, name); });
+}
+
+Status RowBuilder::no_column(const std::string& name) const {
+  const std::vector<std::string> names = known_names();
+  const std::string near = similar_name(name, names);
+  std::string next = "run the source alone with --plan to see how the table is read";
+  if (!is_input()) next = "use one of the columns that the rows have at this stage";
+  if (is_plain()) next = "plain lines have only `line` and field(N); to name columns, put `parse` before this stage";
+  if (!near.empty()) next = "did you mean " + names_text({near}) + "?";
+  if (is_open()) next += "   (json:." + name + " is used without checking)";
+  return make_error(ErrorId::kNoColumn, "unknown column `" + name + "`",
+                    {{kColumnDetail, name}, {"columns", names_text(names)}, {"next", next}});
+}
+
+// The keys of records are case-sensitive, so a name matches in any case only where all columns are known.
+StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& name) const {
+  const bool exact = is_open() || named(name) != nullptr;
+  std::vector<size_t> found;
+  for (size_t i = 0; i < columns_.size(); ++i)
+    if (exact ? columns_[i].name == name : absl::EqualsIgnoreCase(columns_[i].name, name)) found.push_back(i);
+  if (found.empty()) return std::optional<RowColumn>();
+  if (found.size() == 1) return std::optional(columns_[found[0]]);
+  return make_error(ErrorId::kNoColumn,
+                    absl::StrCat("columns ", found[0] + 1, " and ", found[1] + 1, " are both named `", name, "`"),
+                    {{kColumnDetail, name}, {"next", absl::StrCat("refer to one by its number: csv:", found[0] + 1)}});
+}
+
+// The column with the longest name that begins the path, as `item` begins item.price.
+std::optional<rows::BoundColumn> RowBuilder::named_prefix(const JsonPath& path) const {
+  std::optional<rows::BoundColumn> found;
+  std::string name;
+  for (auto step = path.begin(); step != path.end(); ++step) {
+    if (step->index >= 0) {
+      absl::StrAppend(&name, "[", step->index, "]");
+    } else {
+      absl::StrAppend(&name, step == path.begin() ? "" : ".", step->name);
+    }
+    if (const RowColumn* column = named(name)) found = {.slot = column->slot, .rest = {step + 1, path.end()}};
+  }
+  return found;
+}
+
+Status RowBuilder::check_member(const std::string& name) {
+  RS_CHECK(is_open(), "only records have members");
+  if (has_column(name) || accepts_any_name()) return Ok();
+  const std::vector<std::string> names = known_names();
+  const bool complete = std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
+  if (complete || !similar_name(name, names).empty()) return no_column(name);
+  std::string note = "the first records have no `" + name + "`; they have " + names_text(names);
+  if (std::ranges::count(notes, note) == 0) notes.push_back(std::move(note));
+  return Ok();
+}
+
+rows::Parse& RowBuilder::parser_of(Object& object) {
+  if (!object.step) {
+    object.step = program_.steps.size();
+    program_.steps.emplace_back(rows::Parse{.format = object.format, .from = object.text});
+  }
+  return std::get<rows::Parse>(program_.steps[*object.step]);
+}
+
+rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
+  std::vector<rows::ParsedColumn>& parsed = parser_of(object).columns;
+  const auto found = std::ranges::find(parsed, path, &rows::ParsedColumn::path);
+  if (found != parsed.end()) return found->slot;
+  parsed.push_back({.path = path, .slot = new_slot()});
+  return parsed.back().slot;
+}
+
+rows::Slot RowBuilder::member(const JsonPath& path, const std::string& name) {
+  RS_CHECK(is_open(), "only records have members");
+  rows::Slot slot = member_of(objects_.front(), path);
+  for (Object& later : std::span(objects_).subspan(1)) slot = first_present(member_of(later, path), slot, name);
+  return slot;
+}
+
+StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
+  const bool forced = name.starts_with("json:");
+  if (forced) name.erase(0, 5);
+  if (name.starts_with('.')) name.erase(0, 1);
+  std::optional<JsonPath> path = parse_json_path("." + name);
+  if (!path || (has_index(*path) && has_column(name))) {
+    path.emplace();
+    for (const absl::string_view step : absl::StrSplit(name, '.')) path->push_back({std::string(step)});
+  }
+  if (named_prefix(*path)) return compile({.kind = rows::Syntax::Kind::kColumn, .text = name, .path = *path}, name);
+  if (!is_open()) return no_column(name);
+  if (!forced && !has_index(*path)) RS_RETURN_IF_ERROR(check_member(name));
+  return RowColumn{.name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint};
+}
+
+StatusOr<RowColumn> RowBuilder::find_field(const std::string& name) {
+  RS_CHECK(has_fields(), "the rows have a line");
+  const StatusOr<FieldSpec> field = parse_field("", name);
+  if (!field.ok()) return no_column(name);
+  const rows::Slot text = named("line")->slot;
+  if (field->kind == FieldSpec::Kind::kAwk) {
+    const rows::Expression number = rows::constant_expression(rows::Value::of_integer(field->column));
+    return RowColumn{.name = "field(" + name + ")",
+                     .slot = compute(rows::call_expression("field", {rows::column_expression(text, "line"), number}))};
+  }
+  rows::Parse parse{.from = text, .columns = {{.path = field->path, .slot = new_slot()}}};
+  if (field->kind != FieldSpec::Kind::kJson) {
+    parse.format.kind = rows::InputFormat::Kind::kCsv;
+    if (field->kind == FieldSpec::Kind::kTsv) parse.format.dialect = kUnquotedTabs;
+    parse.columns[0].position = field->column - 1;
+  }
+  const RowColumn column{.name = name, .slot = parse.columns[0].slot};
+  add_step(std::move(parse));
+  return column;
+}
+
+StatusOr<RowColumn> RowBuilder::find(const std::string& name) {
+  RS_ASSIGN_OR_RETURN(column, find_named(name));
+  if (column) return *column;
+  if (has_fields()) return find_field(name);
+  uint32_t number = 0;
+  const size_t prefix = name.starts_with("csv:") || name.starts_with("tsv:") ? 4 : 0;
+  if (is_open() || !absl::SimpleAtoi(name.substr(prefix), &number)) return find_member(name);
+  if (number == 0 || number > columns_.size()) return no_column(name);
+  return columns_[number - 1];
+}
+
+StatusOr<std::vector<RowColumn>> RowBuilder::find_all(VerbWords argv) {
+  std::vector<RowColumn> found;
+  for (const std::string& word : argv.subspan(1)) {
+    for (const std::string& name : has_column(word) ? std::vector{word} : listed_names(word)) {
+      RS_ASSIGN_OR_RETURN(column, find(std::string(without_spaces(name))));
+      found.push_back(std::move(column));
+    }
+  }
+  if (found.empty()) return wrong_use(argv[0], "expected a column name", argv[0] + " amount");
+  return found;
+}
+
+StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
+  RS_CHECK(!column.path.empty(), "a column has a name");
+  RS_ASSIGN_OR_RETURN(whole, find_named(column.text));
+  if (whole) return rows::BoundColumn{.slot = whole->slot, .type = whole->type};
+  if (std::optional<rows::BoundColumn> prefix = named_prefix(column.path)) return *std::move(prefix);
+  if (!is_open()) return no_column(column.text);
+  // Backticks say that the name is meant, so it may be a key that the sample lacks.
+  if (!column.quoted && !has_index(column.path)) RS_RETURN_IF_ERROR(check_member(column.text));
+  const bool unseen = !accepts_any_name() && !has_column(column.path.front().name);
+  return rows::BoundColumn{.slot = member(column.path, column.text), .unseen = unseen};
+}
+
+rows::Scope RowBuilder::scope() {
+  return {.column = [this](const rows::Syntax& column) { return bind(column); },
+          .line = [this]() -> StatusOr<rows::Slot> { return has_fields() ? named("line")->slot : line(); }};
+}
+
+StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {
+  RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text, scope()));
+  const bool is_column = tree.kind == rows::Syntax::Kind::kColumn;
+  RowColumn column{.name = is_column ? tree.text : std::string(text.substr(tree.begin, tree.end - tree.begin)),
+                   .slot = compute(std::move(bound.expression)),
+                   .type = bound.type};
+  const auto same = std::ranges::find(columns_, column.slot, &RowColumn::slot);
+  if (same == columns_.end()) return column;
+  column.mark = same->mark;
+  if (is_column && named(column.name) == nullptr) column.name = same->name;  // It was typed in another case.
+  return column;
+}
+
+StatusOr<RowColumn> RowBuilder::compile_item(const rows::ListItem& item, std::string_view text) {
+  const rows::Syntax& value = item.value;
+  if (value.kind == rows::Syntax::Kind::kStar)
+    return rows::expression_error(value.begin, "`*` is not allowed here", "list the columns by name");
+  const bool names_column = value.kind == rows::Syntax::Kind::kLiteral && !item.name &&
+                            (value.type == rows::Type::kText || value.type == rows::Type::kDecimal);
+  StatusOr<RowColumn> column = names_column ? find(value.text) : compile(value, text);
+  if (!column.ok()) return rows::with_offset(column.status(), value.begin);
+  if (item.name) column->name = *item.name;
+  return column;
+}
+}  // namespace rs

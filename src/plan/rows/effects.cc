@@ -1,0 +1,122 @@
+#include "plan/rows/effects.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "plan/rows/spelling.h"
+
+namespace rs {
+namespace {
+std::string arguments_of(const StageSpec& stage) {
+  if (stage.as_typed) return stage.arguments;
+  return absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ",",
+                       [](std::string* out, const std::string& word) { out->append(quote_word(word)); });
+}
+
+// With -u, -c or a long option, sort may do more than order lines.
+bool only_orders(const StageSpec& stage) {
+  if (stage.kind != StageSpec::Kind::kVerb || stage.argv[0] != "sort") return false;
+  return stage.as_typed || std::ranges::none_of(stage.argv, [](const std::string& word) {
+           return word.starts_with("--") || (word.starts_with('-') && word.find_first_of("ucC") != std::string::npos);
+         });
+}
+
+class EffectChecker {
+ public:
+  EffectChecker(const JobSpec& job, bool has_state, std::vector<std::string>* notes)
+      : job_(job), has_state_(has_state), notes_(*notes) {}
+
+  Status check() {
+    for (const StageSpec& stage : job_.stages) RS_RETURN_IF_ERROR(follow(stage));
+    end_key();
+    return Ok();
+  }
+
+ private:
+  Status follow(const StageSpec& stage) {
+    const VerbDescriptor* verb = verb_of_stage(stage);
+    const std::string& name = stage.argv[0];
+    if (only_orders(stage)) {
+      sort_ = &stage;
+    } else if (verb == nullptr || name == "dedup") {
+      sort_ = nullptr;
+    }
+    if (stage.framed || (verb != nullptr && verb->traits.stateful)) return use_key(stage);
+    if (verb != nullptr) return name == "by" || name == "words" ? replace_key(stage) : Ok();
+    if (by_ != nullptr && dropped_at_ == nullptr) {
+      dropped_at_ = &stage;
+      routes_ = (has_state_ || stage.parallel > 0) && name != "sort";
+    }
+    return Ok();
+  }
+
+  Status replace_key(const StageSpec& stage) {
+    const bool is_by = stage.argv[0] == "by";
+    if (by_ != nullptr && dropped_at_ == nullptr) {
+      RS_RETURN_IF_ERROR(ignored(absl::StrCat("`", stage.text, "` replaces its key"),
+                                 is_by ? absl::StrCat("to group by both, write by ", arguments_of(*by_), ",",
+                                                      arguments_of(stage), "; otherwise remove it")
+                                       : "remove it, or move it after `words`"));
+      by_ = nullptr;
+    }
+    end_key();
+    if (is_by) by_ = &stage;
+    return Ok();
+  }
+
+  Status use_key(const StageSpec& stage) {
+    const std::string& name = stage.argv[0];
+    if (sort_ != nullptr && !stage.framed) {
+      notes_.push_back(absl::StrCat("`", sort_->text, "` has no effect, because `", stage.text,
+                                    "` does not keep the order; move it after that stage"));
+      sort_ = nullptr;
+    }
+    if (by_ == nullptr) return Ok();
+    Status status;
+    if (dropped_at_ != nullptr) {
+      status =
+          ignored(absl::StrCat("its key is lost at `", dropped_at_->text, "`"),
+                  absl::StrCat("move it after the program: ", dropped_at_->text, " | ", by_->text, " | ", stage.text));
+    } else if (!stage.framed && (name == "count" || name == "distinct") && stage.argv.size() > 1) {
+      status = ignored(absl::StrCat("`", stage.text, "` names a key of its own"),
+                       absl::StrCat("by ", arguments_of(*by_), ",", arguments_of(stage), " | ", name));
+    } else if (!stage.framed && name == "top" && job_.former_tables) {
+      status = ignored("`top` ranks all keys together in a job that an earlier release began or runs",
+                       "start the job anew to get the top of each key");
+    }
+    by_ = dropped_at_ = nullptr;
+    return status;
+  }
+
+  // No aggregate or operator has used the key, so the result is the same as without it.
+  void end_key() {
+    if (by_ != nullptr && (dropped_at_ == nullptr || !routes_))
+      notes_.push_back(absl::StrCat("`", by_->text, "` has no effect, because no aggregate or operator uses its key"));
+    by_ = dropped_at_ = nullptr;
+  }
+
+  Status ignored(const std::string& why, const std::string& next) {
+    RS_CHECK(by_ != nullptr, "a key is pending");
+    const std::string message = absl::StrCat("`", by_->text, "` has no effect on the result, because ", why);
+    if (!job_.former_tables) return at_stage(job_, *by_, make_error(ErrorId::kIgnoredStage, message, {{"next", next}}));
+    notes_.push_back(message + "; " + next);
+    return Ok();
+  }
+
+  const JobSpec& job_;
+  const bool has_state_;
+  std::vector<std::string>& notes_;
+  const StageSpec* by_ = nullptr;          // The last `by`, until a stage uses its key.
+  const StageSpec* dropped_at_ = nullptr;  // The first program after it.
+  bool routes_ = false;                    // That program gets its lines by key.
+  const StageSpec* sort_ = nullptr;        // The last `sort`, as long as no stage has depended on the order.
+};
+}  // namespace
+
+Status check_effects(const JobSpec& job, bool has_state, std::vector<std::string>* notes) {
+  return EffectChecker(job, has_state, notes).check();
+}
+}  // namespace rs
