@@ -168,6 +168,7 @@ OperatorDescriptor describe_stats() {
   return {.verbs = {{.name = "stats",
                      .example = {"stats", "n = count()"},
                      .traits = StatsSpec::kTraits,
+                     .columns = ColumnRule::kComputes,
                      .plan_rows = plan_stats,
                      .reads_text = true},
                     {.name = "dedup",
