@@ -19,9 +19,11 @@
 #include "cli/help_machine_pages.h"
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
+#include "cli/help_row_pages.h"
 #include "cli/render.h"
 #include "cli/stream/help_page.h"
 #include "operators/registry.h"
+#include "rows/expr/help.h"
 
 namespace rs {
 namespace {
@@ -31,11 +33,12 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,        kSubmitPage,     kJobsPage,    kResumePage,     kUpdatePage,   kWaitPage,    kDlqPage,
-    kPipelinePage,   kConnectorsPage, kVerbsPage,   kOperatorsPage,  kTablesPage,   kJobFilePage, kStatePage,
-    kSparkPage,      kNodePage,       kNodeRunPage, kNodeConfigPage, kMachinesPage, kStatusPage,  kConfigPage,
-    kLogsPage,       kGrepPage,       kFsPage,      kStreamPage,     kShellPage,    kDevPage,     kExplainPage,
-    kCompletionPage, kVersionPage,    kExitPage,    kErrorsPage,     kSchemaPage,   kManPage};
+    kRunPage,        kSubmitPage,     kJobsPage,       kResumePage, kUpdatePage, kWaitPage,
+    kDlqPage,        kPipelinePage,   kConnectorsPage, kVerbsPage,  kRowsPage,   kExpressionsPage,
+    kTablesPage,     kOperatorsPage,  kJobFilePage,    kStatePage,  kSparkPage,  kNodePage,
+    kNodeRunPage,    kNodeConfigPage, kMachinesPage,   kStatusPage, kConfigPage, kLogsPage,
+    kGrepPage,       kFsPage,         kStreamPage,     kShellPage,  kDevPage,    kExplainPage,
+    kCompletionPage, kVersionPage,    kExitPage,       kErrorsPage, kSchemaPage, kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -45,6 +48,7 @@ std::string column(std::string_view text, size_t width) {
 std::string text_of_page(const HelpPage& page) {
   if (page.topic == kConnectorsPage.topic)
     return absl::StrReplaceAll(std::string(page.text), {{"$SOURCES", sources_help()}, {"$SINKS", sinks_help()}});
+  if (page.topic == kExpressionsPage.topic) return rows::expression_help();
   if (page.topic != kVerbsPage.topic) return std::string(page.text);
   RS_CHECK(page.text.find("$VERBS") != page.text.npos, "the page has a place for the table of verbs");
   const std::string reserved = absl::StrJoin(reserved_words(), " ", absl::StreamFormatter());
@@ -122,6 +126,10 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic.empty() || topic == "help") return overview();
   if (topic == "export") topic = kSparkPage.topic;
   if (topic == "operator") topic = kOperatorsPage.topic;
+  if (topic == "functions" || topic == "where" || topic == "set") topic = kExpressionsPage.topic;
+  if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
+    topic = kRowsPage.topic;
+  if (topic == "csv" || topic == "json") topic = kTablesPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

@@ -64,7 +64,7 @@ has finished. The name works wherever an id does.
   --cluster DIR, --node NODE
                          the cluster and node to use
   --json                 print the job's final status and errors as JSON
-  -q, --quiet            report only errors
+  -q, --quiet            report only errors, and warnings about the result
 
   rainstorm submit 'file:wiki.txt | grep science | words | count' > counts.tsv
   rainstorm submit 'hydfs:logs/ | 4x grep " 500 " | by 7 | count > hydfs:errors'

@@ -13,7 +13,7 @@ struct HelpPage {
 inline constexpr std::string_view kShortHelp =
     R"(rainstorm: parallel Unix pipelines with exactly-once results, even after crashes
 
-  rainstorm run 'file:wiki.txt | grep science | replace the THE > file:out.txt'
+  rainstorm run 'json:log.jsonl | by path | stats n=count(), avg(ms) | top 10 n'
   rainstorm run --state wc 'file:wiki.txt | words | count > file:counts.tsv'
 
 Kill the second job and run it again: it resumes where it stopped.
@@ -70,7 +70,7 @@ failure, the same command resumes where the job stopped.
                     the cluster and node to use for stream: and hydfs:
   --save FILE.yaml  save the job and its options instead of running it; use -
                     for standard output
-  -q, --quiet       report only errors
+  -q, --quiet       report only errors, and warnings about the result
   --json            print the summary and errors as JSON
 
   rainstorm run 'file:logs/*.log | 4x grep " 500 " | by 7 | count'
@@ -82,14 +82,17 @@ inline constexpr HelpPage kPipelinePage = {"pipeline", "the syntax of a job",
 
   source  file:PATH, tail:PATH, stream:NAME and others (rainstorm help
           connectors); several files are read in turn: file:a.txt file:b.txt
-          csv:PATH    a table; also json:PATH (rainstorm help tables)
+          csv:PATH    a table; also json:PATH, json:tail:PATH and so on
+                      (rainstorm help tables)
           stdin:      the default; can be written as -
   stage   a verb (rainstorm help verbs) or any program with its arguments
           4x STAGE    run the stage as four tasks
           exec NAME   run the program NAME even if a verb has that name
-          operator PROGRAM ARG...
+          builtin NAME
+                      use the verb even if a program in PATH has that name
+          operator [--rows] PROGRAM ARG...
                       a long-lived program with state (rainstorm help operators)
-  sink    file:PATH, csv:PATH, stream:NAME or hydfs:NAME
+  sink    file:PATH, csv:PATH, json:PATH, stream:NAME or hydfs:NAME
           stdout:     the default; can be written as -
 
 gzip, zstd and UTF-16 input is detected by its first bytes and decoded; a single
@@ -97,7 +100,8 @@ task reads such files in turn. A byte-order mark is removed.
 
 Quoting works as in a shell: 'literal', "literal except for \" \\ \$ \`", or a
 backslash before one character. No shell is started, so $ ~ ; & < >> ( ) and the
-backtick are rejected outside quotes.
+backtick are rejected outside quotes. Verbs with expressions are the exception:
+they read their stage as it is typed (rainstorm help expressions).
 
 Unless a job uses `by` or `words`, it preserves the order of its input, byte for
 byte like `cat FILES | ...`, except that a missing newline at the end of a file
@@ -124,7 +128,8 @@ results are written whenever they change. `run` can also use the streams and
 files of a cluster, and waits while the cluster is unreachable.
 
 See docs/using/logs.md for tail:, docs/using/streams.md for stream: and
-tail:hydfs:, and rainstorm help tables for csv: and json:.
+tail:hydfs:. Put csv: or json: before any source or sink to read or write a
+table, as in json:tail:app.log (rainstorm help tables).
 
   rainstorm run --state ship 'tail:/var/log/nginx/*.log > stream:web'
   rainstorm submit --detach 'stream:web | grep " 500 " > stream:errors'
@@ -143,7 +148,7 @@ rainstorm submit job.yaml            run it on a cluster, under its name
     - run: [grep, " 500 "]         # a verb or a program; exec: forces a program
       parallel: 4
     - run: [./mark.pl]
-      protocol: frames             # an operator (rainstorm help operators)
+      protocol: frames             # or rows (rainstorm help operators)
     - by: csv:7
       aggregate: count             # or [sum, csv:5]
   sink: { file: errors.tsv }       # default: standard output
@@ -162,44 +167,19 @@ at-least-once, retry-for, batch-timeout, program-memory and program-processes.
 // help.cc fills in $VERBS and $RESERVED from the registry of operators.
 inline constexpr HelpPage kVerbsPage = {"verbs", "the built-in stages",
                                         R"($VERBS
-Without a preceding `by` or `words`, the key is the whole line. Aggregates skip
-a number that is empty, `-` or null, and report how many they skipped.
+Without a preceding `by` or `words`, the key of a plain line is the whole line;
+stats and the aggregates of a table then give one result. Aggregates skip a
+missing number (empty, -, NA, null), and report how many they skipped.
 
 Keyed results are lines of the form KEY<tab>VALUE; distinct prints only the
 keys. With options that are not built in, grep and cut run the real program, as
 the plan shows (rainstorm run -n).
 
+`rainstorm help rows` explains the verbs that work on columns.
+
 Reserved names: $RESERVED.
 
   rainstorm run 'file:access.log | where 9=200 | by 7 | sum 10 | top 5'
-)"};
-
-inline constexpr HelpPage kTablesPage = {"tables", "query CSV and JSON by column name",
-                                         R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
-json:PATH                    JSON Lines, or an array of objects
-
-PATH can be a pattern, - for standard input, or (with submit) hydfs:NAME.
-
-  where "a > 1"    compare with a number or a string: = != < <= > >=
-                   or match a regular expression: ~
-  select a,b       keep these columns
-  by a,b           set the key for count, distinct, sum c, avg c, min c, max c;
-                   without a key, they give one number for the whole table
-  > csv:PATH       write a header and the rows; - is standard output
-
-csv: detects the format, and --plan shows the result. These options override it:
-
-  separator=comma|semicolon|tab|pipe   decimal=point|comma
-  header=LINE|none                     columns=a,b,c
-  encoding=utf-8|windows-1252          quote=double|single|none
-  ragged=true                          accept rows with extra or missing cells
-
-The sink also accepts separator=. It puts ' before any text that a spreadsheet
-would evaluate as a formula, unless you add formulas=keep.
-
-  rainstorm run 'csv:sales.csv | by city | sum amount'
-  rainstorm run 'csv:sales.csv | where "amount > 100" | select city > csv:b.csv'
-  rainstorm run 'json:log.jsonl | where status=500 | by path | count | top 10'
 )"};
 
 inline constexpr HelpPage kStatePage = {"state", "list, show and remove the states of jobs",

@@ -1,0 +1,82 @@
+// The pages about rows and tables; help.cc finds and prints them.
+#pragma once
+#include "cli/help_pages.h"
+
+namespace rs {
+inline constexpr HelpPage kRowsPage = {
+    "rows", "filter, compute and aggregate columns of logs and events",
+    R"page(A row has named columns. Rows come from csv: and json: (rainstorm help tables),
+or from `parse`. A plain line is a row with the one column `line`.
+
+  parse FORMAT [from COLUMN]
+      json, logfmt         the keys of each record, such as user.id
+      combined             an access log: client ident user time method path
+                           query protocol status bytes referer agent extra
+      syslog               time host program pid message priority data
+      csv A,B              cells with these names
+      regex RE             the named groups of a pattern, such as (?P<id>\d+)
+  where EXPR               keep the rows for which it is true
+  set A = EXPR, ...        add or replace columns
+  select A, B as C         keep and rename columns
+  unnest COLUMN            one row for each element of an array
+  lookup TABLE on A[=B]    add the columns of a local csv: or json: file of up
+                           to 32 MiB; they are null if no row matches
+  by A, B                  set the key of the next stats, top, count or operator
+  stats A=AGG, ...         one row for each key; without `by`, one row in all
+  top N A, B asc [ties]    the N greatest rows; of each key directly after `by`
+  dedup A, B [keep=last]   the first or the last row for each of these values
+  sort A, B desc           order a result that ends
+
+AGG is count(), count(x), count_if(test), count_distinct(x), approx_distinct(x),
+sum(x), avg(x), min(x), max(x), stddev(x), median(x), quantile(x, 0.95),
+arg_min(x, y) or arg_max(x, y). Quantiles are accurate to 1%. For EXPR, see
+rainstorm help expressions.
+
+On a terminal, the result of stats is an aligned table with a header. On live
+input it is redrawn in place, and a `where` or `top` after stats applies to the
+current rows. Pipes and files get tab-separated lines without a header: on live
+input, one for each change of a key. For names, end with > csv:- or > json:-.
+
+  rainstorm run 'file:access.log | parse combined | by path
+    | stats n=count(), p95=quantile(bytes, 0.95) | top 10 n'
+  rainstorm run 'json:log.jsonl | where ms > 500 and level != "debug"
+    | set seconds = ms / 1000 > json:slow.jsonl'
+  rainstorm run 'json:tail:app.log | by level | stats count()'
+)page"};
+
+// help.cc takes the text from the module that defines the functions.
+inline constexpr HelpPage kExpressionsPage = {"expressions", "the operators and functions of where, set and stats",
+                                              "$EXPRESSIONS"};
+
+inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV and JSON",
+                                         R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
+json:PATH                    JSON Lines, or an array or a sequence of objects
+
+PATH can be a pattern, - for standard input, or any other source, as in
+json:tail:app.log, json:stream:web and csv:hydfs:NAME. Verbs then refer to the
+columns by name (rainstorm help rows). In JSON, a column is a key or a path such
+as user.id or items[0].price.
+
+csv: detects the format, and --plan shows the result. These options override it:
+
+  separator=comma|semicolon|tab|pipe   decimal=point|comma
+  header=LINE|none                     columns=a,b,c
+  encoding=utf-8|windows-1252          quote=double|single|none
+  escape=backslash|none                comment=CHARACTER|none (also for json:)
+  ragged=true                          accept rows with extra or missing cells
+
+A guess that could make the result wrong produces a warning, even with -q.
+Several files must have the same columns, in any order.
+
+  > csv:PATH       write a header and the rows
+  > json:PATH      write each row as one object on a line
+
+PATH can be - for standard output, or any other sink, as in json:stream:alerts.
+The csv: sink accepts separator=. It puts ' before any text that a spreadsheet
+would evaluate as a formula, unless you add formulas=keep.
+
+  rainstorm run 'csv:sales.csv | by city | stats count(), sum(amount)'
+  rainstorm run 'csv:sales.csv | where amount > 100 | select city > json:-'
+  rainstorm run 'json:log.jsonl | where status=500 | by path | count | top 10'
+)"};
+}  // namespace rs
