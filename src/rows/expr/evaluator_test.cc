@@ -61,7 +61,7 @@ std::vector<std::string> results_of(std::string_view text, const std::vector<Tes
 std::string result_of(std::string_view text, const TestRow& row = {}) { return results_of(text, {row}).front(); }
 
 TEST(ExpressionValues, FollowTheLogicOfNull) {
-  const Value yes = Value::of_boolean(true), no = Value::of_boolean(false), null;
+  const Value yes = Value::of_boolean(true), no = Value::of_boolean(false), null = {};
   const std::vector<TestRow> rows = {{yes, yes}, {yes, no},    {yes, null}, {null, no},
                                      {no, null}, {null, null}, {no, no}};
   using Texts = std::vector<std::string>;
