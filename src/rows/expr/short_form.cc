@@ -104,4 +104,9 @@ ConditionForm condition_form(std::string_view condition, const IsColumn& is_colu
   const bool is_bare_word = word.kind == Lexeme::Kind::kName && word.end == value.size();
   return {.column_as_value = is_bare_word && is_column(value) ? std::string(value) : std::string()};
 }
+
+bool may_be_expression(std::string_view condition) {
+  const auto is_one_word = [](std::string_view name) { return next_lexeme(name, 0).end == name.size(); };
+  return condition_form(condition, is_one_word).is_expression;
+}
 }  // namespace rs::rows

@@ -16,4 +16,7 @@ struct ConditionForm {
 // `is_column` receives a name such as user.id and is true only for a column that is known to exist.
 // A condition that is neither form counts as an expression, so that its mistake is shown with a caret.
 ConditionForm condition_form(std::string_view condition, const std::function<bool(std::string_view)>& is_column);
+
+// For a caller that does not know the columns yet: true if the condition is an expression when every word is a column.
+bool may_be_expression(std::string_view condition);
 }  // namespace rs::rows

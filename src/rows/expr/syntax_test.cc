@@ -240,7 +240,7 @@ TEST(ShortForm, EverythingElseIsAnExpression) {
                                 "a is null or b = 1",
                                 "a->>'k' = 'x'",
                                 "9=500 or 9=502"})
-    EXPECT_TRUE(form_with_columns(condition).is_expression) << condition;
+    EXPECT_TRUE(form_with_columns(condition).is_expression && may_be_expression(condition)) << condition;
 }
 
 TEST(ShortForm, ReportsAValueThatNamesAColumn) {
