@@ -403,7 +403,8 @@ class EmbeddedRun {
 
   // A finished state is never planned again, so it needs no new logs. Naming the new job lets the command be repeated.
   Status finish_update_at_end() {
-    note("the old job had already recorded the end of the input, so the update affected no lines");
+    if (watch_.warn)
+      watch_.warn("the old job had already recorded the end of the input, so the update affected no lines");
     return record_next_job();
   }
 
