@@ -137,7 +137,7 @@ class CsvWriter final : public FormatStep {
     char* const begin = to;
     bool is_plain = true;
     for (const std::string_view cell : cells_) {
-      if (!cell.empty()) is_plain &= (cell.front() != quote) & (cell.front() != ' ') & (cell.back() != ' ');
+      if (!cell.empty()) is_plain &= cell.front() != quote && cell.front() != ' ' && cell.back() != ' ';
       is_plain &= !copy_and_find(cell, to, separator, '\n');
       to += cell.size();
       *to++ = separator;
