@@ -130,7 +130,7 @@ const VerbDescriptor* Splitter::typed_verb() const {
 // Splits the stage into words if a release could have, apart from a `>` that compares. Otherwise its arguments are one
 // token.
 void Splitter::typed_stage(const VerbDescriptor& verb) {
-  const size_t begin = at_ + verb.name.size(), end = typed_stage_end(line_, begin);
+  const size_t begin = at_ + verb.name.size(), end = typed_stage_end(line_, begin, verb.compares);
   tokens_.push_back({.begin = at_, .end = begin, .text = std::string(verb.name), .new_line = new_line_});
   new_line_ = false;
   Splitter inner(line_.substr(0, end));

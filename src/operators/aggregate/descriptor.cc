@@ -156,10 +156,7 @@ OperatorDescriptor describe_aggregate() {
                    {"sum|avg|min|max [F]",
                     "of the number in field F (as for `by`) or in the whole\nline. Arithmetic is exact; avg has up to "
                     "six more decimal\nplaces than its input"},
-                   {"top N", "the N lines with the largest number after their last\ntab, largest first"},
-                   {"top N A, B asc",
-                    "the N rows with the greatest columns; after `by`, those\nof each key. With `ties`, also rows that "
-                    "equal the last"}},
+                   {"top N", "the N lines with the largest number after their last\ntab, largest first"}},
           .decoders = {decoder_of<AggregateVerb>(), {AggregateSpec::kFormByValue, read_aggregate_by_value}}};
 }
 }  // namespace rs

@@ -43,7 +43,9 @@ const RowColumn* RowBuilder::named(std::string_view name) const {
   return found == columns_.end() ? nullptr : &*found;
 }
 
-bool RowBuilder::has_fields() const { return is_unquoted() && !is_open() && named("line") != nullptr; }
+bool RowBuilder::has_fields() const {
+  return is_unquoted() && !is_open() && !facts.aggregated && named("line") != nullptr;
+}
 
 bool RowBuilder::accepts_any_name() const {
   return std::ranges::any_of(objects_, [](const Object& object) { return object.sample.names.empty(); });

@@ -6,6 +6,7 @@
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "format/decimal.h"
+#include "format/table/cells.h"
 #include "format/text/python_text.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
@@ -82,10 +83,11 @@ rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& ro
   rows::ConditionForm form = rows::condition_form(text, [&](std::string_view name) { return rows.has_column(name); });
   if (call.arguments.empty()) form.is_expression = false;
   if (form.is_expression || call.arguments.empty() || !rows.guesses_columns || !rows.accepts_any_name()) return form;
-  // Without known columns, spaces tell a = b + 1 from id=abc-def.
-  const size_t value = text.find_first_not_of("=!<>~ ", std::min(text.find_first_of("=!<>~"), text.size()));
-  if (value == std::string::npos || text.find(' ', value) == std::string::npos) return form;
-  return {.is_expression = rows::condition_form(text, [](std::string_view) { return true; }).is_expression};
+  // Without known columns, spaces tell a = b + 1 from id=abc-def, and a key is assumed to have no operator but `-`.
+  const size_t sign = std::min(text.find_first_of("=!<>~"), text.size());
+  const bool computes_name = without_spaces(std::string_view(text).substr(0, sign)).find_first_of(" +*/%") != text.npos;
+  const bool computes_value = text.find(' ', text.find_first_not_of("=!<>~ ", sign)) != text.npos;
+  return {.is_expression = (computes_name || computes_value) && rows::may_be_expression(text)};
 }
 
 StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* rows) {

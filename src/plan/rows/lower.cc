@@ -80,13 +80,28 @@ class RowLowering {
     return no_chain_ || (stage.parallel > 0 && !stage.by_default) || stage.parallel_most > 0;
   }
 
-  // A `by` on plain lines sets the key of a batch, which only line verbs and `where` pass on.
+  // A `by` on plain lines sets the key of a batch, which only line verbs and `where` pass on. It becomes a column
+  // instead if its key goes to a verb on rows, or if the columns of the aggregate's result need names.
   bool key_reaches_rows() const {
+    bool aggregated = false;
     for (const StageSpec& stage : std::span(job_.stages).subspan(index_ + 1)) {
       const VerbDescriptor* verb = verb_of_stage(stage);
-      if (verb == nullptr) return stage.rows;
-      if (verb->name == "top" || (verb->name != "where" && is_new_on_lines(stage))) return true;
-      if (verb->traits.keys != KeyEffect::kKeeps) return false;
+      if (verb == nullptr && (stage.framed || program_column_rule(stage.argv[0]) == ColumnRule::kLoses))
+        return stage.rows;
+      if (verb == nullptr) continue;
+      if (is_new_on_lines(stage) ? aggregated || verb->name != "where" : verb->name == "top" && !aggregated)
+        return true;
+      if (verb->traits.keys == KeyEffect::kSplits) return false;
+      aggregated |= verb->traits.stateful;
+    }
+    return job_.sink.is_table();
+  }
+
+  // After `words` each line is its own key, which an operator needs even though it gets the line as JSON.
+  bool words_reach_row_operator() const {
+    for (const StageSpec& stage : std::span(job_.stages).subspan(index_ + 1)) {
+      const VerbDescriptor* verb = verb_of_stage(stage);
+      if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) return stage.rows;
     }
     return false;
   }
@@ -176,6 +191,7 @@ class RowLowering {
       flush(rows_.line());
     }
     read_output(stage, verb.name == "distinct" ? ColumnRule::kKeeps : verb.columns);
+    if (verb.traits.keys == KeyEffect::kSplits && words_reach_row_operator()) rows_.set_keys(rows_.columns());
   }
 
   // The next verb only selects among unchanged records, so the program can compute its keys after it.

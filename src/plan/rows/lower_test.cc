@@ -177,6 +177,7 @@ TEST(Rows, PlainLinesHaveTheColumnLine) {
   EXPECT_EQ(answer("file:x | by 2 | where field(3) > 1 | count", kLines), "y\t2");
   EXPECT_EQ(answer("file:x | words | where length(line) > 1 | count", kLines), "\"a\t1");
   EXPECT_EQ(answer("file:x | set n = field(3) * 2 | where n = 6", kLines), "b y 3\t6");
+  EXPECT_EQ(answer("file:x | by 2 | count | where (count > 1) > json:-", kLines), R"x({"field(2)":"y","count":2})x");
   EXPECT_EQ(answer("file:x | top 1 field(3)", kLines), "b y 3");
 }
 

@@ -19,10 +19,6 @@ namespace rs {
 namespace {
 constexpr std::array<std::string_view, 5> kUnreservedVerbs = {"parse", "set", "unnest", "stats", "dedup"};
 
-bool may_be_expression(std::string_view condition) {
-  return rows::condition_form(condition, [](std::string_view) { return true; }).is_expression;
-}
-
 bool is_one_quoted_text(std::string_view text) {
   return (text.starts_with('"') || text.starts_with('\'')) && text.size() > 1 &&
          closing_quote(text, 0) == text.size() - 1;
@@ -73,7 +69,7 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
   if (verb.compares && has_words) {
     // Releases asked for quotes around a whole condition, so they are not part of it.
     if (words.size() == 2 && is_one_quoted_text(text)) text = words[1];
-    if (may_be_expression(text) || may_be_expression(absl::StrJoin(words.begin() + 1, words.end(), " ")))
+    if (rows::may_be_expression(text) || rows::may_be_expression(absl::StrJoin(words.begin() + 1, words.end(), " ")))
       stage->arguments = text;
   }
   if (!stage->as_typed) return;

@@ -18,8 +18,8 @@ bool looks_like_output(std::string_view word) {
   return std::ranges::any_of(kEndings, [&](std::string_view ending) { return word.ends_with(ending); });
 }
 
-// `rest` follows a `>`.
-bool begins_sink(std::string_view rest) {
+// `rest` follows a `>`. Unless the stage has a condition or an assignment, a final word there was meant as a file.
+bool begins_sink(std::string_view rest, bool compares) {
   if (rest.starts_with('>')) rest.remove_prefix(1);
   while (!rest.empty() && (kStageBlanks.find(rest[0]) != std::string_view::npos || rest.starts_with("\\\n")))
     rest.remove_prefix(1);
@@ -30,7 +30,9 @@ bool begins_sink(std::string_view rest) {
   const size_t colon = rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789");
   const bool has_scheme = colon != std::string_view::npos && colon > 0 && rest[0] >= 'a' && rest[colon] == ':' &&
                           !rest.substr(colon).starts_with("::");
-  return has_scheme || (rest.find_first_of(kStageBlanks) == std::string_view::npos && looks_like_output(rest));
+  if (has_scheme || rest.empty()) return has_scheme || !compares;
+  const bool is_last_word = rest.find_first_of(" \t\n|") == std::string_view::npos;
+  return is_last_word && (looks_like_output(rest) || (!compares && rest[0] >= 'A'));
 }
 }  // namespace
 
@@ -42,11 +44,12 @@ size_t closing_quote(std::string_view line, size_t open) {
   return open;
 }
 
-size_t typed_stage_end(std::string_view line, size_t begin) {
+size_t typed_stage_end(std::string_view line, size_t begin, bool compares) {
   RS_CHECK(begin <= line.size(), "the stage lies in the line");
   size_t depth = 0, first_end = line.size();
   for (size_t at = begin; at < line.size(); ++at) {
     const char c = line[at];
+    compares |= c == '=';
     if (c == '"' || c == '\'' || c == '`') {
       at = closing_quote(line, at);
     } else if (c == '\\' || line.substr(at).starts_with("||")) {
@@ -55,7 +58,7 @@ size_t typed_stage_end(std::string_view line, size_t begin) {
       ++depth;
     } else if (c == ')') {
       depth -= depth > 0 ? 1 : 0;
-    } else if (c == '|' || (c == '>' && begins_sink(line.substr(at + 1)))) {
+    } else if (c == '|' || (c == '>' && begins_sink(line.substr(at + 1), compares))) {
       if (depth == 0) return at;
       first_end = std::min(first_end, at);
     }
