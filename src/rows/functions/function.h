@@ -8,10 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/error.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
 
 namespace rs::rows {
+// A function refuses a row if its result would exceed its longest argument by more than this.
+constexpr size_t kMaxAddedBytes = size_t{1} << 20;
+
 // A column, or a constant that stands for every row.
 struct Argument {
   const Value* values = nullptr;
@@ -23,7 +27,9 @@ struct Argument {
 struct Fault {
   uint32_t row = 0;
   uint32_t argument = 0;
-  std::string problem;  // Follows the quoted value: "is not a number".
+  std::string problem;         // Follows the quoted value: "is not a number".
+  std::string_view next = {};  // A literal that says what to do about it, or empty.
+  ErrorId id = ErrorId::kValueType;
 };
 
 struct Call {

@@ -1,0 +1,186 @@
+// The operators + - * / // and %, for numbers, times and durations. An exact result that no decimal holds is a float.
+#include <cmath>
+
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/value/numbers.h"
+#include "rows/value/reading.h"
+
+namespace rs::rows {
+namespace {
+enum class Arithmetic { kAdd, kSubtract, kMultiply, kDivide, kQuotient, kRemainder };
+
+Value negated_number(const Value& number) {
+  if (number.type == Type::kFloat) return Value::of_float(-number.real);
+  const aggregate::Decimal exact = to_decimal(number);
+  return exact_value({-exact.mantissa, exact.scale});
+}
+
+Value sum_of_numbers(const Value& a, const Value& b) {
+  if (a.type != Type::kFloat && b.type != Type::kFloat) {
+    aggregate::Decimal sum = to_decimal(a);
+    if (aggregate::add_decimal(&sum, to_decimal(b))) return exact_value(sum);
+  }
+  return Value::of_float(to_double(a) + to_double(b));
+}
+
+// The result has the sign of `a`. An exact `b` is not zero.
+Value remainder_of_numbers(const Value& a, const Value& b) {
+  if (a.type != Type::kFloat && b.type != Type::kFloat) {
+    // Adding zero brings each to the larger scale.
+    aggregate::Decimal left = to_decimal(a), right = to_decimal(b);
+    if (aggregate::add_decimal(&left, {0, right.scale}) && aggregate::add_decimal(&right, {0, left.scale})) {
+      RS_CHECK(left.scale == right.scale && right.mantissa != 0, "the caller has refused a division by zero");
+      return exact_value({left.mantissa % right.mantissa, left.scale});
+    }
+  }
+  return Value::of_float(std::fmod(to_double(a), to_double(b)));
+}
+
+Value refuse_zero(Operands& in) {
+  return in.refuse(1, {"cannot be a divisor", "write nullif(DIVISOR, 0) to get null for such rows"});
+}
+
+Value apply_to_numbers(Arithmetic operation, const Value& a, const Value& b, Operands& in) {
+  if (operation == Arithmetic::kAdd) return sum_of_numbers(a, b);
+  if (operation == Arithmetic::kSubtract) return sum_of_numbers(a, negated_number(b));
+  if (operation == Arithmetic::kMultiply) return multiply_numbers(a, b);
+  const bool exact = a.type != Type::kFloat && b.type != Type::kFloat;
+  if (operation != Arithmetic::kDivide && (exact || operation == Arithmetic::kQuotient) && to_double(b) == 0)
+    return refuse_zero(in);
+  if (operation == Arithmetic::kRemainder) return remainder_of_numbers(a, b);
+  if (operation == Arithmetic::kQuotient && exact && a.scale == 0 && b.scale == 0)
+    return exact_value({to_decimal(a).mantissa / to_decimal(b).mantissa, 0});
+  return Value::of_float(to_double(a) / to_double(b));
+}
+
+Value ticks_result(Type type, const Value& number, Operands& in) {
+  if (number.is_null()) return number;
+  const std::optional<int64_t> micros = scale_to_micros(number, 1);
+  if (micros && (type == Type::kDuration || is_valid_time(*micros))) return Value::of(type, *micros);
+  return in.refuse(
+      0,
+      {type == Type::kTime ? "gives a time outside the years 0 to 9999" : "gives a duration that is out of range", {}});
+}
+
+// The type of the result, with kFloat for any number. kNull: the operation does not apply to these types.
+Type result_type(Arithmetic operation, Type a, Type b) {
+  using enum Type;
+  const auto are = [&](Type left, Type right) { return a == left && b == right; };
+  switch (operation) {
+    case Arithmetic::kAdd:
+      return are(kTime, kDuration) || are(kDuration, kTime) ? kTime : (are(kDuration, kDuration) ? kDuration : kNull);
+    case Arithmetic::kSubtract:
+      return are(kTime, kDuration) ? kTime : (a == b ? kDuration : kNull);
+    case Arithmetic::kMultiply:
+      return are(kDuration, kFloat) || are(kFloat, kDuration) ? kDuration : kNull;
+    case Arithmetic::kRemainder:
+      return are(kDuration, kDuration) ? kDuration : kNull;
+    default:
+      return are(kDuration, kFloat) ? kDuration : (are(kDuration, kDuration) ? kFloat : kNull);
+  }
+}
+
+// In a sum or a difference, a number next to a date counts days, and a large number is a Unix time.
+void adapt_number(const Value& other, bool is_second, Value* number) {
+  if (!number->is_number()) return;
+  const bool after_date = is_second && other.type == Type::kTime && other.size == std::string_view("2026-03-01").size();
+  if (const std::optional<int64_t> time = likely_unix_time(*number))
+    *number = Value::of_time(*time);
+  else if (after_date && number->type == Type::kInteger && number->integer > -1'000'000 && number->integer < 1'000'000)
+    *number = Value::of_duration(number->integer * kDayMicros);
+}
+
+Value apply_to_ticks(Arithmetic operation, Value a, Value b, Operands& in) {
+  RS_CHECK(!a.is_number() || !b.is_number(), "one is a time or a duration");
+  if (operation <= Arithmetic::kSubtract) {
+    adapt_number(b, false, &a);
+    adapt_number(a, true, &b);
+  }
+  const auto kind = [](const Value& value) { return value.is_number() ? Type::kFloat : value.type; };
+  const Type type = result_type(operation, kind(a), kind(b));
+  if (type == Type::kNull || (a.type == b.type && a.type == Type::kTime && read_value(a).form != read_value(b).form)) {
+    return in.refuse(
+        a.is_number() ? 1 : 0,
+        {type == Type::kNull ? "is a time or a duration, which this operator cannot combine with the other value"
+                             : "cannot be combined with the other time, because only one has a year",
+         "write a duration with its unit, as in time + 5m, or get seconds with epoch(COLUMN)"});
+  }
+  const auto plain = [](const Value& value) { return value.is_number() ? value : Value::of_integer(value.integer); };
+  const Value number = apply_to_numbers(operation, plain(a), plain(b), in);
+  return type == Type::kFloat ? number : ticks_result(type, number, in);
+}
+
+// Returns a number, a time, a duration or null. nullopt: the value is none of them.
+std::optional<Value> as_quantity(const Value& value) {
+  if (value.type == Type::kTime || value.type == Type::kDuration) return value;
+  if (std::optional<Value> number = as_number(value)) return number;
+  const Value read = recognize(value);
+  return read.type == Type::kTime || read.type == Type::kDuration ? std::optional(read) : std::nullopt;
+}
+
+Reason why_no_quantity(const Value& value) {
+  return why_not(read_value(value).kind == Reading::Kind::kAmbiguousDate ? Type::kTime : Type::kDecimal, value);
+}
+
+Value apply_to_values(Arithmetic operation, Operands& in) {
+  const std::optional<Value> a = as_quantity(in[0]), b = as_quantity(in[1]);
+  if (!a || !b) return in.refuse(a ? 1 : 0, why_no_quantity(in[a ? 1 : 0]), ErrorId::kNotANumber);
+  if (a->is_null() || b->is_null()) return {};
+  return a->is_number() && b->is_number() ? apply_to_numbers(operation, *a, *b, in)
+                                          : apply_to_ticks(operation, *a, *b, in);
+}
+
+template <Arithmetic kOperation>
+Value apply_operator(Operands& in) {
+  if (in[0].type == Type::kInteger && in[1].type == Type::kInteger) {
+    const int64_t a = in.integer(0), b = in.integer(1);
+    int64_t result = 0;
+    if (kOperation == Arithmetic::kAdd && !__builtin_add_overflow(a, b, &result)) return Value::of_integer(result);
+    if (kOperation == Arithmetic::kSubtract && !__builtin_sub_overflow(a, b, &result)) return Value::of_integer(result);
+    if (kOperation == Arithmetic::kMultiply && !__builtin_mul_overflow(a, b, &result)) return Value::of_integer(result);
+    if (kOperation == Arithmetic::kDivide) return Value::of_float(static_cast<double>(a) / static_cast<double>(b));
+    if (kOperation == Arithmetic::kQuotient && b > 0) return Value::of_integer(a / b);
+    if (kOperation == Arithmetic::kRemainder && b > 0) return Value::of_integer(a % b);
+  }
+  return apply_to_values(kOperation, in);
+}
+
+template <Arithmetic kOperation>
+std::unique_ptr<Kernel> make_arithmetic(std::span<const ArgumentShape> shapes, CallProblem* problem) {
+  RS_CHECK(shapes.size() == 2, "the operator is binary");
+  for (uint32_t i = 0; i < shapes.size(); ++i) {
+    if (!shapes[i].constant || as_quantity(*shapes[i].constant)) continue;
+    *problem = problem_with(i, *shapes[i].constant, why_no_quantity(*shapes[i].constant));
+    problem->next = kOperation == Arithmetic::kAdd ? "join texts with ||" : "write a column's name without quotes";
+    return nullptr;
+  }
+  return by_row<apply_operator<kOperation>, Need::kAny>(shapes, problem);
+}
+
+// With kAlways false, this is abs().
+template <bool kAlways>
+Value change_sign(Operands& in) {
+  const std::optional<Value> value = as_quantity(in[0]);
+  if (!value || value->type == Type::kTime) return in.refuse(0, why_not(Type::kDecimal, in[0]), ErrorId::kNotANumber);
+  if (value->is_null()) return {};
+  const Value number = value->is_number() ? without_spelling(*value) : Value::of_integer(value->integer);
+  const Value result = kAlways || std::signbit(to_double(number)) ? negated_number(number) : number;
+  return value->is_number() ? result : ticks_result(Type::kDuration, result, in);
+}
+
+constexpr Function kArithmeticFunctions[] = {
+    {"+", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kAdd>},
+    {"-", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kSubtract>},
+    {"*", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kMultiply>},
+    {"/", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kDivide>},
+    {"//", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kQuotient>},
+    {"%", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
+    {"mod", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
+    {"negate", 1, 1, {}, {}, {}, by_row<change_sign<true>, Need::kAny>},
+    {"abs", 1, 1, "abs(x)", "a number or a duration without its sign", {}, by_row<change_sign<false>, Need::kAny>},
+};
+}  // namespace
+
+std::span<const Function> arithmetic_functions() { return kArithmeticFunctions; }
+}  // namespace rs::rows

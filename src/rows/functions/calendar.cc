@@ -1,0 +1,292 @@
+// Functions that take times apart, round them and measure between them. All of them work in UTC.
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/time.h"
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/value/numbers.h"
+#include "rows/value/times.h"
+
+namespace rs::rows {
+namespace {
+// Up to kMicrosecond, these are also units.
+enum class DatePart {
+  kYear,
+  kQuarter,
+  kMonth,
+  kWeek,
+  kDay,
+  kHour,
+  kMinute,
+  kSecond,
+  kMillisecond,
+  kMicrosecond,
+  kDayOfWeek,
+  kIsoDayOfWeek,
+  kDayOfYear,
+  kIsoYear,
+  kEpoch,
+};
+constexpr std::string_view kPartNames[] = {"year", "quarter", "month",  "week",        "day",
+                                           "hour", "minute",  "second", "millisecond", "microsecond",
+                                           "dow",  "isodow",  "doy",    "isoyear",     "epoch"};
+constexpr std::pair<std::string_view, DatePart> kPartAliases[] = {{"y", DatePart::kYear},
+                                                                  {"mon", DatePart::kMonth},
+                                                                  {"w", DatePart::kWeek},
+                                                                  {"d", DatePart::kDay},
+                                                                  {"h", DatePart::kHour},
+                                                                  {"m", DatePart::kMinute},
+                                                                  {"min", DatePart::kMinute},
+                                                                  {"s", DatePart::kSecond},
+                                                                  {"sec", DatePart::kSecond},
+                                                                  {"ms", DatePart::kMillisecond},
+                                                                  {"us", DatePart::kMicrosecond},
+                                                                  {"dayofweek", DatePart::kDayOfWeek},
+                                                                  {"weekday", DatePart::kDayOfWeek},
+                                                                  {"dayofyear", DatePart::kDayOfYear},
+                                                                  {"dayofmonth", DatePart::kDay},
+                                                                  {"weekofyear", DatePart::kWeek}};
+
+// As in DuckDB, buckets are aligned with Monday, 2000-01-03.
+constexpr int64_t kBucketOrigin = 10'959 * kDayMicros;
+
+int months_in(DatePart unit) { return unit == DatePart::kYear ? 12 : (unit == DatePart::kQuarter ? 3 : 1); }
+
+int64_t micros_in(DatePart unit) {
+  constexpr int64_t kMicros[] = {kWeekMicros, kDayMicros, kHourMicros, kMinuteMicros, kSecondMicros, 1000, 1};
+  RS_CHECK(unit >= DatePart::kWeek && unit <= DatePart::kMicrosecond, "only these units have a fixed length");
+  return kMicros[static_cast<int>(unit) - static_cast<int>(DatePart::kWeek)];
+}
+
+int64_t month_number(int64_t time) { return absl::CivilMonth(day_of(time)) - absl::CivilMonth(0, 1); }
+
+Value checked_time(Operands& in, size_t argument, std::optional<int64_t> micros) {
+  if (micros && is_valid_time(*micros)) return Value::of_time(*micros);
+  return in.refuse(argument, {"gives a time outside the years 0 to 9999", {}});
+}
+
+Value seconds_of(int64_t micros) {
+  aggregate::Decimal seconds{0, 6};
+  for (; seconds.scale > 0 && micros % 10 == 0; --seconds.scale) micros /= 10;
+  seconds.mantissa = micros;
+  return exact_value(seconds);
+}
+
+Value part_of_time(DatePart part, int64_t time) {
+  using enum DatePart;
+  if (part == kEpoch) return seconds_of(time);
+  if (part >= kHour && part <= kMicrosecond) {
+    const int64_t whole = part == kHour ? kDayMicros : (part == kMinute ? kHourMicros : kMinuteMicros);
+    return Value::of_integer((time - floor_to(time, whole)) / micros_in(part));
+  }
+  const absl::CivilDay day = day_of(time);
+  if (part == kYear) return Value::of_integer(day.year());
+  if (part == kQuarter || part == kMonth) return Value::of_integer((day.month() - 1) / months_in(part) + 1);
+  if (part == kDay || part == kDayOfYear) return Value::of_integer(part == kDay ? day.day() : absl::GetYearDay(day));
+  if (part == kWeek || part == kIsoYear)
+    return Value::of_integer(part == kWeek ? iso_week(day) : iso_thursday(day).year());
+  return Value::of_integer(part == kDayOfWeek ? iso_weekday(day) % 7 : iso_weekday(day));
+}
+
+// Returns a time, a duration or null. nullopt: the row has been refused.
+std::optional<Value> time_or_duration(Operands& in, size_t argument) {
+  std::optional<Value> value = as_time(in[argument]);
+  if (!value) value = as_duration(in[argument]);
+  if (!value) in.refuse(argument, why_not(Type::kTime, in[argument]));
+  return value;
+}
+
+// A duration has no days: its hours may exceed 23.
+Value part_of_argument(DatePart part, Operands& in, size_t argument) {
+  const std::optional<Value> value = time_or_duration(in, argument);
+  if (!value || value->is_null()) return {};
+  if (value->type == Type::kTime || part == DatePart::kEpoch) return part_of_time(part, value->integer);
+  if (part < DatePart::kHour || part > DatePart::kMicrosecond)
+    return in.refuse(argument, {"is a duration, not a time", "divide it to get days: COLUMN / 1d"});
+  const int64_t whole = part == DatePart::kHour ? INT64_MAX : (part == DatePart::kMinute ? kHourMicros : kMinuteMicros);
+  return Value::of_integer(value->integer % whole / micros_in(part));
+}
+
+template <DatePart kPart>
+Value fixed_part(Operands& in) {
+  return part_of_argument(kPart, in, 0);
+}
+
+// The base of the functions whose first argument names a part.
+template <DatePart kLast>
+struct NamedPart {
+  bool compile(Operands& in) {
+    const std::string name = absl::AsciiStrToLower({in.text(0).data(), in.text(0).size()});
+    std::optional<DatePart> found;
+    for (size_t i = 0; i < std::size(kPartNames); ++i)
+      if (name == kPartNames[i] || name == std::string(kPartNames[i]) + "s") found = static_cast<DatePart>(i);
+    for (const auto& [alias, aliased] : kPartAliases)
+      if (name == alias) found = aliased;
+    part = found.value_or(DatePart::kYear);
+    if (found && part <= kLast) return true;
+    in.refuse(0,
+              {"is not a unit of time", "use 'year', 'quarter', 'month', 'week', 'day', 'hour', 'minute' or 'second'"});
+    return false;
+  }
+  DatePart part = DatePart::kYear;
+};
+
+struct PartOfTime : NamedPart<DatePart::kEpoch> {
+  Value operator()(Operands& in) const { return part_of_argument(part, in, 1); }
+};
+
+struct TruncateTime : NamedPart<DatePart::kMicrosecond> {
+  Value operator()(Operands& in) const {
+    const int64_t time = in.integer(1);
+    if (part >= DatePart::kWeek)
+      return checked_time(in, 1, kBucketOrigin + floor_to(time - kBucketOrigin, micros_in(part)));
+    return Value::of_time(
+        start_of(absl::CivilDay(absl::CivilMonth(0, 1) + floor_to(month_number(time), months_in(part)))));
+  }
+};
+
+// Counts the borders that are crossed. Weeks are the exception: they count as seven such days.
+struct TimeDifference : NamedPart<DatePart::kMicrosecond> {
+  Value operator()(Operands& in) const {
+    const auto units = [&](int64_t time) {
+      if (part < DatePart::kWeek) return month_number(time) / months_in(part);
+      return floor_divide(time, micros_in(std::max(part, DatePart::kDay)));
+    };
+    return Value::of_integer((units(in.integer(2)) - units(in.integer(1))) / (part == DatePart::kWeek ? 7 : 1));
+  }
+};
+
+Value bucket_of_time(Operands& in) {
+  const int64_t width = in.integer(0), origin = in.size() > 2 ? in.integer(2) : kBucketOrigin;
+  if (width <= 0) return in.refuse(0, {"is not a positive duration", "write time_bucket(5m, time)"});
+  const int64_t rest = (in.integer(1) - origin) % width;
+  int64_t start = 0;
+  const bool overflows = __builtin_sub_overflow(in.integer(1), rest < 0 ? rest + width : rest, &start);
+  return checked_time(in, 1, overflows ? std::nullopt : std::optional(start));
+}
+
+// A day that the new month lacks becomes its last day.
+Value add_months_to_time(Operands& in) {
+  const absl::CivilDay day = day_of(in.integer(0));
+  const absl::CivilMonth month = absl::CivilMonth(day) + std::clamp<int64_t>(in.integer(1), -240'000, 240'000);
+  const absl::CivilDay moved = std::min(absl::CivilDay(month) + (day.day() - 1), absl::CivilDay(month + 1) - 1);
+  return checked_time(in, 0, in.integer(0) + (moved - day) * kDayMicros);
+}
+
+// Converts a number to a time, or else a time or a duration to a number, as DuckDB's epoch_ms() does.
+template <int64_t kUnit>
+Value convert_epoch(Operands& in) {
+  if (const std::optional<Value> number = as_number(in[0]))
+    return number->is_null() ? Value() : checked_time(in, 0, scale_to_micros(*number, kUnit));
+  const std::optional<Value> value = time_or_duration(in, 0);
+  return !value || value->is_null() ? Value() : Value::of_integer(floor_divide(value->integer, kUnit));
+}
+
+Value time_from_seconds(Operands& in) {
+  const std::optional<int64_t> micros = scale_to_micros(in[0], kSecondMicros);
+  if (micros && is_valid_time(*micros)) return Value::of_time(*micros);
+  return in.refuse(
+      0, {"is too large for Unix seconds", "use epoch_ms(COLUMN), or cast(COLUMN as timestamp) for any unit"});
+}
+
+Value name_of_day(Operands& in) { return Value::of_text(weekday_name(absl::GetWeekday(day_of(in.integer(0))))); }
+Value name_of_month(Operands& in) { return Value::of_text(month_name(day_of(in.integer(0)).month())); }
+
+// Converts between UTC and the wall clock of a zone. The latter is spelled without the Z.
+template <bool kToLocal>
+struct ShiftZone {
+  bool compile(Operands& in) {
+    // Abseil would also read any file, and the machine's own zone, which differs between the nodes of a cluster.
+    const std::string name(in.text(0));
+    const auto fits = [](char c) {
+      return is_ascii_letter(c) || is_ascii_digit(c) || c == '/' || c == '_' || c == '-' || c == '+';
+    };
+    const bool is_name = !name.empty() && name[0] >= 'A' && name[0] <= 'Z' && std::ranges::all_of(name, fits);
+    Cursor offset(name);
+    int seconds = 0;
+    if (take_zone(&offset, &seconds) && offset.done()) {
+      zone = absl::FixedTimeZone(seconds);
+      return true;
+    }
+    if (is_name && name.size() <= 64 && absl::LoadTimeZone(name, &zone)) return true;
+    in.refuse(0, {"is not a known time zone",
+                  "use a name such as 'Europe/Oslo' (from the package tzdata) or an offset such as '+01:00'"});
+    return false;
+  }
+
+  Value operator()(Operands& in) const {
+    const int64_t time = in.integer(1);
+    if (!kToLocal) {
+      const int64_t seconds = floor_divide(time, kSecondMicros);
+      const absl::TimeZone::TimeInfo info = zone.At(absl::CivilSecond(1970) + seconds);
+      // A wall time that occurs twice is the later one, and one that is skipped has the offset before the change.
+      return checked_time(in, 1, absl::ToUnixMicros(std::max(info.pre, info.post)) + time - seconds * kSecondMicros);
+    }
+    const Value local = checked_time(in, 1, time + zone.At(absl::FromUnixMicros(time)).offset * kSecondMicros);
+    if (local.is_null()) return local;
+    return local.spelled(in.arena()->commit(print_time(local.integer, in.arena()->reserve(kMaxTimeText)) - 1));
+  }
+
+  absl::TimeZone zone;
+};
+
+template <DatePart kPart>
+constexpr Function part_function(std::string_view name, std::string_view usage = {}, std::string_view help = {}) {
+  return {name, 1, 1, usage, help, {}, by_row<fixed_part<kPart>, Need::kAny>};
+}
+
+constexpr auto kMakeTruncate = with_state<TruncateTime, Need::kSetting, Need::kTime>;
+constexpr auto kMakeDifference = with_state<TimeDifference, Need::kSetting, Need::kTime>;
+constexpr auto kMakePart = with_state<PartOfTime, Need::kSetting, Need::kAny>;
+constexpr Function kCalendarFunctions[] = {
+    {"date_trunc", 2, 2, "date_trunc('minute', time)", "the start of the year, month, week, day and so on", Type::kTime,
+     kMakeTruncate},
+    {"datetrunc", 2, 2, {}, {}, Type::kTime, kMakeTruncate},
+    {"time_bucket", 2, 3, "time_bucket(5m, time)", "the start of the interval that holds the time", Type::kTime,
+     by_row<bucket_of_time, Need::kDuration, Need::kTime>},
+    {"date_diff", 3, 3, "date_diff('day', from, to)", "the number of the unit's borders between them", Type::kInteger,
+     kMakeDifference},
+    {"datediff", 3, 3, {}, {}, Type::kInteger, kMakeDifference},
+    {"date_part", 2, 2, "date_part('hour', time)", "a part of a time, by name", {}, kMakePart},
+    {"datepart", 2, 2, {}, {}, {}, kMakePart},
+    part_function<DatePart::kYear>("year", "year(time)", "the year"),
+    part_function<DatePart::kQuarter>("quarter", "quarter(time)", "the quarter, from 1"),
+    part_function<DatePart::kMonth>("month", "month(time)", "the month, from 1"),
+    part_function<DatePart::kWeek>("week", "week(time)", "the ISO week"),
+    part_function<DatePart::kDay>("day", "day(time)", "the day of the month"),
+    part_function<DatePart::kHour>("hour", "hour(time)", "the hour"),
+    part_function<DatePart::kMinute>("minute", "minute(time)", "the minute"),
+    part_function<DatePart::kSecond>("second", "second(time)", "the second"),
+    part_function<DatePart::kDayOfWeek>("dayofweek", "dayofweek(time)", "0 for Sunday, up to 6 for Saturday"),
+    part_function<DatePart::kIsoDayOfWeek>("isodow", "isodow(time)", "1 for Monday, up to 7 for Sunday"),
+    part_function<DatePart::kDayOfYear>("dayofyear", "dayofyear(time)", "the day of the year, from 1"),
+    part_function<DatePart::kMillisecond>("millisecond"),
+    part_function<DatePart::kMicrosecond>("microsecond"),
+    part_function<DatePart::kIsoYear>("isoyear"),
+    part_function<DatePart::kDayOfWeek>("weekday"),
+    part_function<DatePart::kDay>("dayofmonth"),
+    part_function<DatePart::kWeek>("weekofyear"),
+    {"dayname", 1, 1, "dayname(time)", "the weekday in English", Type::kText, by_row<name_of_day, Need::kTime>},
+    {"monthname", 1, 1, "monthname(time)", "the month in English", Type::kText, by_row<name_of_month, Need::kTime>},
+    part_function<DatePart::kEpoch>("epoch", "epoch(time)", "the seconds since 1970, or those of a duration"),
+    {"epoch_ms",
+     1,
+     1,
+     "epoch_ms(x)",
+     "the milliseconds of a time, or the reverse",
+     {},
+     by_row<convert_epoch<1000>, Need::kAny>},
+    {"epoch_us", 1, 1, {}, {}, {}, by_row<convert_epoch<1>, Need::kAny>},
+    {"to_timestamp", 1, 1, "to_timestamp(seconds)", "the time of these Unix seconds", Type::kTime,
+     by_row<time_from_seconds, Need::kNumber>},
+    {"add_months", 2, 2, {}, {}, Type::kTime, by_row<add_months_to_time, Need::kTime, Need::kInteger>},
+    {"timezone", 2, 2, "timezone('Europe/Oslo', time)", "what a clock in the zone shows at that time", Type::kTime,
+     with_state<ShiftZone<true>, Need::kSetting, Need::kTime>},
+    {"to_utc", 2, 2, "to_utc('Europe/Oslo', time)", "the reverse, for times that were logged locally", Type::kTime,
+     with_state<ShiftZone<false>, Need::kSetting, Need::kTime>},
+};
+}  // namespace
+
+std::span<const Function> calendar_functions() { return kCalendarFunctions; }
+}  // namespace rs::rows

@@ -1,0 +1,197 @@
+// Comparisons, and the other operators and functions that test values.
+#include <algorithm>
+
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/value/numbers.h"
+#include "rows/value/reading.h"
+
+namespace rs::rows {
+namespace {
+// An operator is the set of orders for which it is true.
+constexpr unsigned kIfLess = 1, kIfEqual = 2, kIfGreater = 4;
+
+Value truth_for(unsigned orders, int order) { return Value::of_boolean((orders >> (order + 1) & 1) != 0); }
+
+class ComparisonKernel final : public Kernel {
+ public:
+  ComparisonKernel(unsigned orders, std::span<const ArgumentShape> shapes)
+      : column_(shapes[0].constant && !shapes[1].constant ? 1 : 0),
+        orders_(column_ == 0 ? orders : (orders & kIfEqual) | (orders & kIfLess) << 2 | (orders & kIfGreater) >> 2),
+        tests_equality_(orders == kIfEqual || orders == (kIfLess | kIfGreater)) {
+    if (shapes[1 - column_].constant) constant_ = read_value(*shapes[1 - column_].constant);
+  }
+
+  void run(const Call& call) override {
+    RS_CHECK(call.arguments.size() == 2, "a comparison is binary");
+    const Argument left = call.arguments[column_], right = call.arguments[1 - column_];
+    for (const uint32_t row : call.rows) {
+      const Value &a = left[row], &b = right[row];
+      if (a.type == Type::kInteger && b.type == Type::kInteger)
+        call.result[row] = truth_for(orders_, (a.integer > b.integer) - (a.integer < b.integer));
+      else
+        call.result[row] = tests_equality_ ? test_equality(a, b) : test_order(a, b, row, call);
+    }
+  }
+
+ private:
+  Value test_equality(const Value& a, const Value& b) const {
+    const std::optional<bool> same =
+        constant_ ? equality_with_constant(a, *constant_) : equality_of(read_value(a), read_value(b));
+    return same ? truth_for(orders_, *same ? 0 : 1) : Value();
+  }
+
+  Value test_order(const Value& a, const Value& b, uint32_t row, const Call& call) const {
+    const Order order = constant_ ? order_with_constant(a, *constant_) : order_of(read_value(a), read_value(b));
+    if (order <= Order::kGreater) return truth_for(orders_, static_cast<int>(order));
+    if (order == Order::kUnknown) return {};
+    Reason reason = why_unordered(a, b);
+    call.faults->push_back({row, column_, std::move(reason.problem), reason.next});
+    return {};
+  }
+
+  const uint32_t column_;  // The operands are swapped if only the first is constant.
+  const unsigned orders_;
+  const bool tests_equality_;
+  std::optional<Reading> constant_;
+};
+
+template <unsigned kOrders>
+std::unique_ptr<Kernel> make_comparison(std::span<const ArgumentShape> shapes, CallProblem* problem) {
+  RS_CHECK(shapes.size() == 2, "a comparison is binary");
+  for (uint32_t i = 0; i < shapes.size() && kOrders != kIfEqual && kOrders != (kIfLess | kIfGreater); ++i) {
+    if (!shapes[i].constant || read_value(*shapes[i].constant).kind <= Reading::Kind::kMissing) continue;
+    *problem = problem_with(i, *shapes[i].constant, why_unordered(*shapes[i].constant, *shapes[i].constant));
+    return nullptr;
+  }
+  return std::make_unique<ComparisonKernel>(kOrders, shapes);
+}
+
+// Constant words and numbers are searched in sorted lists, so that a long list costs little for each row.
+class InKernel final : public Kernel {
+ public:
+  explicit InKernel(std::span<const ArgumentShape> shapes) {
+    for (uint32_t i = 1; i < shapes.size(); ++i) {
+      if (!shapes[i].constant) {
+        columns_.push_back(i);
+        continue;
+      }
+      const Reading constant = read_value(*shapes[i].constant);
+      const bool is_word = constant.source == Type::kText && constant.value.size > 0 && !may_equal_other_text(constant);
+      (is_word ? words_ : (shapes[i].constant->is_number() ? numbers_ : others_)).push_back(constant);
+    }
+    std::ranges::sort(words_, {}, text_of);
+    std::ranges::sort(numbers_, is_less, &Reading::value);
+  }
+
+  void run(const Call& call) override {
+    for (const uint32_t row : call.rows) {
+      const Value& value = call.arguments[0][row];
+      unknown_ = false;
+      bool found = in_words(value) || in_numbers(value) || in_list(value, others_);
+      for (const uint32_t i : columns_)
+        found = found || note(equality_of(read_value(value), read_value(call.arguments[i][row])));
+      call.result[row] = found || !unknown_ ? Value::of_boolean(found) : Value();
+    }
+  }
+
+ private:
+  static std::string_view text_of(const Reading& word) { return word.value.text(); }
+  static bool is_less(const Value& a, const Value& b) { return compare_numbers(a, b) < 0; }
+
+  bool note(std::optional<bool> same) {
+    unknown_ = unknown_ || !same;
+    return same.value_or(false);
+  }
+  bool in_list(const Value& value, std::span<const Reading> list) {
+    return std::ranges::any_of(list, [&](const Reading& item) { return note(equality_with_constant(value, item)); });
+  }
+  bool in_words(const Value& value) {
+    if (value.type < Type::kText || is_absent(value)) return in_list(value, words_);
+    return std::ranges::binary_search(words_, value.text(), {}, text_of);
+  }
+  bool in_numbers(const Value& value) {
+    if (numbers_.empty()) return false;
+    const std::optional<Value> number = as_number(value);
+    if (!number || number->is_null()) return in_list(value, numbers_);
+    return std::ranges::binary_search(numbers_, *number, is_less, &Reading::value);
+  }
+
+  std::vector<Reading> words_, numbers_, others_;
+  std::vector<uint32_t> columns_;
+  bool unknown_ = false;  // A comparison of the current row has given null.
+};
+
+std::unique_ptr<Kernel> make_in(std::span<const ArgumentShape> shapes, CallProblem*) {
+  RS_CHECK(shapes.size() >= 2, "the list is not empty");
+  return std::make_unique<InKernel>(shapes);
+}
+
+Value logical_not(Operands& in) {
+  const std::optional<Value> truth = as_boolean(in[0]);
+  if (!truth) return in.refuse(0, why_not(Type::kBoolean, in[0]));
+  return truth->is_null() ? Value() : Value::of_boolean(!truth->is_true());
+}
+
+Value test_null(Operands& in) { return Value::of_boolean(is_missing(in[0])); }
+
+Value test_distinct(Operands& in) {
+  if (is_absent(in[0]) || is_absent(in[1])) return Value::of_boolean(is_missing(in[0]) != is_missing(in[1]));
+  return Value::of_boolean(!equal(in[0], in[1]));
+}
+
+Value null_if_equal(Operands& in) { return !in[1].is_null() && equal(in[0], in[1]) ? Value() : in[0]; }
+
+// Of equal values, the first wins.
+template <Order kWinner>
+Value extreme_argument(Operands& in) {
+  std::optional<size_t> best;
+  for (size_t i = 0; i < in.size(); ++i) {
+    if (is_missing(in[i])) continue;
+    const Order order = best ? order_of(read_value(in[i]), read_value(in[*best])) : kWinner;
+    if (order == Order::kUnordered) return in.refuse(*best, why_unordered(in[*best], in[i]));
+    // An unknown order means that one of the two is a text such as NA.
+    if (order == kWinner ||
+        (order == Order::kUnknown && in[*best].type == Type::kText && is_missing_text(in.text(*best))))
+      best = i;
+  }
+  return best ? in[*best] : Value();
+}
+
+constexpr Function kComparisonFunctions[] = {
+    {"=", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfEqual>},
+    {"!=", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfLess | kIfGreater>},
+    {"<", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfLess>},
+    {"<=", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfLess | kIfEqual>},
+    {">", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfGreater>},
+    {">=", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfGreater | kIfEqual>},
+    {"in", 2, kAnyCount, {}, {}, Type::kBoolean, make_in},
+    {"not", 1, 1, {}, {}, Type::kBoolean, by_row<logical_not, Need::kAny>},
+    {"is_null", 1, 1, {}, {}, Type::kBoolean, by_row<test_null, Need::kNullable>},
+    {"is_distinct_from", 2, 2, {}, {}, Type::kBoolean, by_row<test_distinct, Need::kNullable>},
+    {"nullif",
+     2,
+     2,
+     "nullif(a, b)",
+     "null if a equals b, and otherwise a",
+     {},
+     by_row<null_if_equal, Need::kAny, Need::kNullable>},
+    {"greatest",
+     1,
+     kAnyCount,
+     "greatest(a, ...)",
+     "the greatest value that is not null",
+     {},
+     by_row<extreme_argument<Order::kGreater>, Need::kNullable>},
+    {"least",
+     1,
+     kAnyCount,
+     "least(a, ...)",
+     "the least value that is not null",
+     {},
+     by_row<extreme_argument<Order::kLess>, Need::kNullable>},
+};
+}  // namespace
+
+std::span<const Function> comparison_functions() { return kComparisonFunctions; }
+}  // namespace rs::rows

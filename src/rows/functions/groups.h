@@ -1,0 +1,25 @@
+// The functions of each source file. Their order is that of the reference.
+#pragma once
+#include <cstdint>
+#include <span>
+
+#include "rows/functions/function.h"
+
+namespace rs::rows {
+constexpr uint32_t kAnyCount = UINT32_MAX;
+
+std::span<const Function> arithmetic_functions();
+std::span<const Function> comparison_functions();
+std::span<const Function> math_functions();
+std::span<const Function> text_functions();
+std::span<const Function> pattern_functions();
+std::span<const Function> calendar_functions();
+std::span<const Function> time_format_functions();
+std::span<const Function> json_functions();
+std::span<const Function> cast_functions();
+std::span<const Function> verb_functions();
+
+// Rounds half away from zero, also before the point if `places` is negative. The result never has more places than
+// `number`, which is kInteger or kDecimal.
+Value round_exact(const Value& number, int64_t places);
+}  // namespace rs::rows

@@ -1,0 +1,189 @@
+// Functions of arrays and objects. They also accept a text that holds one.
+#include <algorithm>
+
+#include "format/text/json_field.h"
+#include "rows/formats/format.h"
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/value/characters.h"
+
+namespace rs::rows {
+namespace {
+// Accepts $.a[0], .a[0], and a bare key or index.
+std::optional<JsonPath> path_from(std::string_view text) {
+  if (text == "$") return JsonPath();
+  if (text.starts_with("$.") || text.starts_with("$["))
+    return parse_json_path("." + std::string(text.substr(text[1] == '.' ? 2 : 1)));
+  if (text.starts_with('.')) return parse_json_path(text);
+  const bool is_index = !text.empty() && text.size() < 10 && text.find_first_not_of("0123456789") == text.npos;
+  return is_index ? parse_json_path(".[" + std::string(text) + "]") : JsonPath{{std::string(text)}};
+}
+
+template <bool kAsText>
+class ExtractMember {
+ public:
+  bool compile(Operands& in) {
+    const std::optional<JsonPath> path = in.text(1).starts_with('/') ? std::nullopt : path_from(in.text(1));
+    if (path)
+      reader_.emplace(*path);
+    else
+      in.refuse(1, {"is not a path", "write a key, or a path such as '$.user.id' or '$.items[0]'"});
+    return path.has_value();
+  }
+
+  Value operator()(Operands& in) {
+    RS_CHECK(reader_.has_value(), "the path is compiled before the first row");
+    Value member;
+    if (!reader_->member(in[0], in.arena(), &member)) {
+      const bool looks_like_json = in[0].type >= Type::kText && in.text(0).find_first_of("{[") == 0;
+      return looks_like_json ? in.refuse(0, {"is not valid JSON", "use try_cast(COLUMN as json) to get null for it"})
+                             : Value();
+    }
+    return kAsText && !member.is_null() ? Value::of_text(to_text(member, in.arena())) : member;
+  }
+
+ private:
+  std::optional<JsonReader> reader_;
+};
+
+// The base of the functions whose first argument is an array.
+class ArrayBody {
+ protected:
+  bool read(Operands& in) {
+    elements_.clear();
+    return reader_.elements(in[0], in.arena(), &elements_);
+  }
+  static Value refuse_other(Operands& in) {
+    if (is_missing(in[0])) return {};
+    return in.refuse(0, {"is not an array", "string_split(COLUMN, ',') makes an array of a text"});
+  }
+  Value holds(const Value& wanted) const {
+    const auto is_wanted = [&](const Value& element) { return !element.is_null() && equal(element, wanted); };
+    return Value::of_boolean(std::ranges::any_of(elements_, is_wanted));
+  }
+  Value count() const { return Value::of_integer(static_cast<int64_t>(elements_.size())); }
+
+  std::vector<Value> elements_;
+
+ private:
+  JsonReader reader_;
+};
+
+struct LengthOf : ArrayBody {
+  Value operator()(Operands& in) {
+    if (in[0].type == Type::kJson) return read(in) ? count() : refuse_other(in);
+    return Value::of_integer(static_cast<int64_t>(count_characters(to_text(in[0], in.arena()))));
+  }
+};
+
+struct ArrayLength : ArrayBody {
+  Value operator()(Operands& in) { return read(in) ? count() : refuse_other(in); }
+};
+
+struct ArrayContains : ArrayBody {
+  Value operator()(Operands& in) { return read(in) ? holds(in[1]) : refuse_other(in); }
+};
+
+struct ContainsPart : ArrayBody {
+  Value operator()(Operands& in) {
+    if (in[0].type == Type::kJson && read(in)) return holds(in[1]);
+    const std::string_view text = to_text(in[0], in.arena());
+    return Value::of_boolean(text.find(to_text(in[1], in.arena())) != text.npos);
+  }
+};
+
+struct JoinElements : ArrayBody {
+  Value operator()(Operands& in) {
+    if (!read(in)) return refuse_other(in);
+    std::erase_if(elements_, [](const Value& element) { return element.is_null(); });
+    std::string& out = in.empty_buffer();
+    for (size_t i = 0; i < elements_.size() && !in.is_too_long(out.size()); ++i)
+      out.append(i > 0 ? in.text(1) : "").append(to_text(elements_[i], in.arena()));
+    return in.buffered();
+  }
+};
+
+class ElementAt : ArrayBody {
+ public:
+  Value operator()(Operands& in) {
+    const std::optional<Value> index = as_number(in[1]);
+    if (in[0].type >= Type::kText && in.text(0).starts_with('{')) return member(in);
+    if (!read(in)) return refuse_other(in);
+    if (index && index->is_null()) return {};
+    if (!index || index->type != Type::kInteger) return in.refuse(1, {"is not a whole number", {}});
+    const int64_t size = count().integer, at = index->integer < 0 ? size + index->integer : index->integer - 1;
+    return at >= 0 && at < size ? elements_[static_cast<size_t>(at)] : Value();
+  }
+
+ private:
+  Value member(Operands& in) {
+    const std::string_view key = to_text(in[1], in.arena());
+    if (!members_ || key != key_) {
+      key_ = key;
+      members_.emplace(JsonPath{{key_}});
+    }
+    Value found;
+    return members_->member(in[0], in.arena(), &found) ? found : in.refuse(0, why_not(Type::kJson, in[0]));
+  }
+
+  std::string key_;
+  std::optional<JsonReader> members_;  // Finds key_.
+};
+
+template <bool kRefuses>
+class CastToJson {
+ public:
+  Value operator()(Operands& in) {
+    if (in[0].type != Type::kText && in[0].type != Type::kCell) return in[0];
+    Value ignored;
+    if (!reader_.member(in[0], in.arena(), &ignored))
+      return kRefuses && !is_missing(in[0]) ? in.refuse(0, why_not(Type::kJson, in[0])) : Value();
+    // In valid JSON these bytes occur only between tokens, and the value must fit on one line.
+    std::string& out = in.empty_buffer().append(in.text(0));
+    std::erase_if(out, [](char c) { return c == '\n' || c == '\r' || c == '\t'; });
+    out.erase(0, out.find_first_of("{["));
+    return in.buffered(Type::kJson);
+  }
+
+ private:
+  JsonReader reader_{JsonPath{{"any"}}};
+};
+
+constexpr Function kJsonFunctions[] = {
+    {"length", 1, 1, "length(x)", "the characters of a text, or elements of an array", Type::kInteger,
+     with_state<LengthOf, Need::kAny>},
+    {"len", 1, 1, {}, {}, Type::kInteger, with_state<LengthOf, Need::kAny>},
+    {"char_length", 1, 1, {}, {}, Type::kInteger, with_state<LengthOf, Need::kAny>},
+    {"array_length", 1, 1, {}, {}, Type::kInteger, with_state<ArrayLength, Need::kAny>},
+    {"json_array_length", 1, 1, {}, {}, Type::kInteger, with_state<ArrayLength, Need::kAny>},
+    {"contains", 2, 2, "contains(text, part)", "true if the part occurs in the text", Type::kBoolean,
+     with_state<ContainsPart, Need::kAny>},
+    {"list_contains", 2, 2, "list_contains(array, x)", "true if an element equals x", Type::kBoolean,
+     with_state<ArrayContains, Need::kAny>},
+    {"array_contains", 2, 2, {}, {}, Type::kBoolean, with_state<ArrayContains, Need::kAny>},
+    {"list_has", 2, 2, {}, {}, Type::kBoolean, with_state<ArrayContains, Need::kAny>},
+    {"list_extract",
+     2,
+     2,
+     "list_extract(array, n)",
+     "the nth element, from 1; -1 is the last",
+     {},
+     with_state<ElementAt, Need::kAny>},
+    {"array_to_string", 2, 2, "array_to_string(array, separator)", "joins the elements", Type::kText,
+     with_state<JoinElements, Need::kAny, Need::kText>},
+    {"json_extract",
+     2,
+     2,
+     "json_extract(json, '$.a[0]')",
+     "the value at the path, or null",
+     {},
+     with_state<ExtractMember<false>, Need::kAny, Need::kSetting>},
+    {"json_extract_string", 2, 2, "json_extract_string(json, path)", "the same, as text", Type::kText,
+     with_state<ExtractMember<true>, Need::kAny, Need::kSetting>},
+    {"cast_json", 1, 1, {}, {}, {}, with_state<CastToJson<true>, Need::kAny>},
+    {"try_cast_json", 1, 1, {}, {}, {}, with_state<CastToJson<false>, Need::kAny>},
+};
+}  // namespace
+
+std::span<const Function> json_functions() { return kJsonFunctions; }
+}  // namespace rs::rows

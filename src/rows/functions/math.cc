@@ -1,0 +1,106 @@
+// Functions of numbers.
+#include <algorithm>
+#include <cmath>
+
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/value/numbers.h"
+#include "rows/value/reading.h"
+
+namespace rs::rows {
+namespace {
+Value round_number(Operands& in) {
+  const int64_t places = in.size() > 1 ? std::clamp<int64_t>(in.integer(1), -400, 400) : 0;
+  if (in[0].type != Type::kFloat) return round_exact(in[0], places);
+  const double real = in[0].real, unit = std::pow(10.0, static_cast<double>(std::abs(places)));
+  const double rounded = places < 0 ? std::round(real / unit) * unit : std::round(real * unit) / unit;
+  if (std::isfinite(rounded)) return Value::of_float(rounded);
+  return Value::of_float(places < 0 && std::isfinite(real) ? 0 : real);
+}
+
+// Rounds down if kDirection is negative, up if it is positive, and otherwise toward zero.
+template <int kDirection>
+Value whole_number(Operands& in) {
+  if (in[0].type == Type::kFloat) {
+    const double real = in[0].real;
+    return Value::of_float(kDirection < 0 ? std::floor(real) : (kDirection > 0 ? std::ceil(real) : std::trunc(real)));
+  }
+  const aggregate::Decimal exact = to_decimal(in[0]);
+  const __int128 unit = power_of_ten(exact.scale);
+  return exact_value({exact.mantissa / unit + (exact.mantissa % unit * kDirection > 0 ? kDirection : 0), 0});
+}
+
+Value sign_of_number(Operands& in) {
+  const double real = to_double(in[0]);
+  return Value::of_integer((real > 0) - (real < 0));
+}
+
+Value square_root(Operands& in) { return Value::of_float(std::sqrt(to_double(in[0]))); }
+Value exponential(Operands& in) { return Value::of_float(std::exp(to_double(in[0]))); }
+Value natural_logarithm(Operands& in) { return Value::of_float(std::log(to_double(in[0]))); }
+Value binary_logarithm(Operands& in) { return Value::of_float(std::log2(to_double(in[0]))); }
+Value logarithm(Operands& in) {
+  const double first = std::log10(to_double(in[0]));
+  return Value::of_float(in.size() == 1 ? first : std::log10(to_double(in[1])) / first);
+}
+Value raise_to_power(Operands& in) { return Value::of_float(std::pow(to_double(in[0]), to_double(in[1]))); }
+Value test_nan(Operands& in) { return Value::of_boolean(std::isnan(to_double(in[0]))); }
+Value test_finite(Operands& in) { return Value::of_boolean(std::isfinite(to_double(in[0]))); }
+
+Value number_in_amount(Operands& in) {
+  const Reading amount = read_value(in[0]);
+  if (amount.kind == Reading::Kind::kNumber) return without_spelling(amount.value);
+  if (amount.is_text() && is_missing_text(in.text(0))) return {};
+  if (amount.kind == Reading::Kind::kAmbiguousNumber) return in.refuse(0, why_unordered(in[0], in[0]));
+  return in.refuse(0,
+                   {"is not an amount", "an amount looks like $95.00, 12% or 1.5GB; for a duration use epoch(COLUMN)"});
+}
+
+constexpr Function kMathFunctions[] = {
+    {"round",
+     1,
+     2,
+     "round(x[, places])",
+     "x rounded half away from zero",
+     {},
+     by_row<round_number, Need::kNumber, Need::kInteger>},
+    {"floor", 1, 1, "floor(x)", "x rounded down", {}, by_row<whole_number<-1>, Need::kNumber>},
+    {"ceil", 1, 1, "ceil(x)", "x rounded up", {}, by_row<whole_number<1>, Need::kNumber>},
+    {"ceiling", 1, 1, {}, {}, {}, by_row<whole_number<1>, Need::kNumber>},
+    {"trunc", 1, 1, "trunc(x)", "x rounded toward zero", {}, by_row<whole_number<0>, Need::kNumber>},
+    {"sign", 1, 1, "sign(x)", "-1, 0 or 1", Type::kInteger, by_row<sign_of_number, Need::kNumber>},
+    {"sqrt", 1, 1, "sqrt(x)", "the square root", Type::kFloat, by_row<square_root, Need::kNumber>},
+    {"pow", 2, 2, "pow(x, y)", "x to the power of y", Type::kFloat, by_row<raise_to_power, Need::kNumber>},
+    {"power", 2, 2, {}, {}, Type::kFloat, by_row<raise_to_power, Need::kNumber>},
+    {"exp", 1, 1, "exp(x)", "e to the power of x", Type::kFloat, by_row<exponential, Need::kNumber>},
+    {"ln", 1, 1, "ln(x)", "the natural logarithm", Type::kFloat, by_row<natural_logarithm, Need::kNumber>},
+    {"log10", 1, 1, "log10(x)", "the logarithm to base 10", Type::kFloat, by_row<logarithm, Need::kNumber>},
+    {"log2", 1, 1, "log2(x)", "the logarithm to base 2", Type::kFloat, by_row<binary_logarithm, Need::kNumber>},
+    {"log", 1, 2, {}, {}, Type::kFloat, by_row<logarithm, Need::kNumber>},
+    {"isnan", 1, 1, "isnan(x)", "true for NaN", Type::kBoolean, by_row<test_nan, Need::kNumber>},
+    {"isfinite", 1, 1, "isfinite(x)", "false for NaN and the infinities", Type::kBoolean,
+     by_row<test_finite, Need::kNumber>},
+    {"amount",
+     1,
+     1,
+     "amount(text)",
+     "the number in $95.00 or 12%; the bytes in 1.5GB",
+     {},
+     by_row<number_in_amount, Need::kAny>},
+};
+}  // namespace
+
+Value round_exact(const Value& number, int64_t places) {
+  RS_CHECK(number.type == Type::kInteger || number.type == Type::kDecimal, "floats are rounded by the caller");
+  const aggregate::Decimal exact = to_decimal(number);
+  if (places >= exact.scale) return exact_value(exact);
+  if (places < exact.scale - aggregate::kMaxDigits) return Value::of_integer(0);
+  const __int128 unit = power_of_ten(static_cast<int>(exact.scale - places));
+  const __int128 units = (exact.mantissa + (exact.mantissa < 0 ? -unit : unit) / 2) / unit;
+  if (places >= 0) return exact_value({units, static_cast<uint8_t>(places)});
+  const aggregate::Decimal whole{units * power_of_ten(static_cast<int>(-places)), 0};
+  return aggregate::is_valid(whole) ? exact_value(whole) : Value::of_float(static_cast<double>(whole.mantissa));
+}
+
+std::span<const Function> math_functions() { return kMathFunctions; }
+}  // namespace rs::rows

@@ -1,0 +1,126 @@
+// Functions that the planner calls on behalf of verbs. They are not in the reference.
+#include "rows/functions/groups.h"
+#include "rows/functions/row_kernel.h"
+#include "rows/functions/short_condition.h"
+#include "rows/value/numbers.h"
+#include "rows/value/reading.h"
+
+namespace rs::rows {
+namespace {
+// What an aggregate accepts besides numbers.
+enum class Besides { kNothing, kDurations, kOrderedValues };
+
+Value refuse_for_aggregate(const Call& call, uint32_t row, const Reading& reading, Besides besides) {
+  const Value& value = call.arguments[0][row];
+  const bool is_date = besides == Besides::kOrderedValues && reading.kind == Reading::Kind::kAmbiguousDate;
+  Reason reason = why_not(is_date ? Type::kTime : Type::kDecimal, value);
+  if (besides == Besides::kOrderedValues &&
+      (reading.kind == Reading::Kind::kWord || reading.kind == Reading::Kind::kVersion))
+    reason.next = "filter out such rows (where COLUMN!=TEXT), or compare texts with stats max(COLUMN)";
+  call.faults->push_back({row, 0, std::move(reason.problem), reason.next, ErrorId::kNotANumber});
+  return {};
+}
+
+// An exact number loses its spelling, so that the result does not depend on which of several equal numbers came first.
+class AggregateInput final : public Kernel {
+ public:
+  explicit AggregateInput(Besides besides) : besides_(besides) {}
+
+  void run(const Call& call) override {
+    RS_CHECK(call.arguments.size() == 1, "an aggregate's input is one column");
+    for (const uint32_t row : call.rows) {
+      const Value& value = call.arguments[0][row];
+      Value& result = call.result[row];
+      const bool is_text = value.type == Type::kText || value.type == Type::kCell;
+      if (value.is_number() || value.is_null()) {
+        result = value;
+      } else if (!is_text || parse_number(value, &result) != aggregate::NumberFault::kNone) {
+        result = other_value(call, row, is_text);
+        continue;
+      }
+      if (result.type != Type::kFloat) result = without_spelling(result);
+    }
+  }
+
+ private:
+  Value other_value(const Call& call, uint32_t row, bool is_text) const {
+    using enum Reading::Kind;
+    const Value& value = call.arguments[0][row];
+    if (is_text && is_missing_text(value.text())) return {};
+    const Reading reading = read_value(value);
+    if (besides_ >= Besides::kDurations && reading.kind == kDuration) return reading.value;
+    if (besides_ == Besides::kOrderedValues && (reading.kind == kTime || reading.kind == kNumber)) return reading.value;
+    return refuse_for_aggregate(call, row, reading, besides_);
+  }
+
+  const Besides besides_;
+};
+
+template <Besides kBesides>
+std::unique_ptr<Kernel> make_aggregate_input(std::span<const ArgumentShape>, CallProblem*) {
+  return std::make_unique<AggregateInput>(kBesides);
+}
+
+Value sortable_value(Operands& in) {
+  if (in[0].type != Type::kText && in[0].type != Type::kCell) return in[0];
+  const Reading::Kind kind = read_value(in[0]).kind;
+  if (kind > Reading::Kind::kMissing) return in.refuse(0, why_unordered(in[0], in[0]));
+  return kind == Reading::Kind::kMissing ? Value() : in[0];
+}
+
+// The key in hexadecimal, which keeps its order and fits into a line.
+Value printable_order_key(Operands& in) {
+  constexpr std::string_view kHex = "0123456789abcdef";
+  std::string& key = in.empty_buffer();
+  put_order_key(in[0], in[1].is_true(), &key);
+  char* to = in.arena()->reserve(2 * key.size());
+  for (const char byte : key) {
+    *to++ = kHex[static_cast<unsigned char>(byte) >> 4];
+    *to++ = kHex[byte & 15];
+  }
+  return Value::of_text(in.arena()->commit(to));
+}
+
+class ShortWhere final : public Kernel {
+ public:
+  ShortWhere(std::string_view sign, std::string_view word, bool numeric) : condition_(sign, word, numeric) {}
+  bool ok() const { return condition_.ok(); }
+
+  void run(const Call& call) override {
+    for (const uint32_t row : call.rows) {
+      const std::optional<bool> holds = condition_.test(call.arguments[0][row], call.arena);
+      call.result[row] = holds ? Value::of_boolean(*holds) : Value();
+      if (holds) continue;
+      Reason reason = condition_.why_refused(call.arguments[0][row]);
+      call.faults->push_back({row, 0, std::move(reason.problem), reason.next, ErrorId::kNotANumber});
+    }
+  }
+
+ private:
+  ShortCondition condition_;
+};
+
+std::unique_ptr<Kernel> make_short_where(std::span<const ArgumentShape> shapes, CallProblem* problem) {
+  RS_CHECK(shapes.size() == 4, "the caller has checked the number of arguments");
+  const auto is = [&](size_t i, Type type) { return shapes[i].constant && shapes[i].constant->type == type; };
+  if (is(1, Type::kText) && is(2, Type::kText) && is(3, Type::kBoolean)) {
+    auto kernel = std::make_unique<ShortWhere>(shapes[1].constant->text(), shapes[2].constant->text(),
+                                               shapes[3].constant->is_true());
+    if (kernel->ok()) return kernel;
+  }
+  *problem = {1, "expected a sign, a value and a boolean, all of them constant", {}};
+  return nullptr;
+}
+
+constexpr Function kVerbFunctions[] = {
+    {"number", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kNothing>},
+    {"summand", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kDurations>},
+    {"ordered", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kOrderedValues>},
+    {"sortable", 1, 1, {}, {}, {}, by_row<sortable_value, Need::kAny>},
+    {"order_key", 2, 2, {}, {}, Type::kText, by_row<printable_order_key, Need::kNullable>},
+    {"where", 4, 4, {}, {}, Type::kBoolean, make_short_where},
+};
+}  // namespace
+
+std::span<const Function> verb_functions() { return kVerbFunctions; }
+}  // namespace rs::rows

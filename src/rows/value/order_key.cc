@@ -1,0 +1,116 @@
+// Bytes that sort as their values do.
+#include <bit>
+#include <charconv>
+#include <cmath>
+#include <string>
+
+#include "base/check.h"
+#include "rows/value/convert.h"
+#include "rows/value/numbers.h"
+#include "rows/value/reading.h"
+
+namespace rs::rows {
+namespace {
+void put_big_endian(uint64_t number, size_t bytes, std::string* out) {
+  RS_CHECK(bytes <= sizeof number, "a word has eight bytes");
+  char text[sizeof number];
+  for (size_t i = 0; i < sizeof number; ++i) text[i] = static_cast<char>(number >> (56 - 8 * i));
+  out->append(text + sizeof number - bytes, bytes);
+}
+
+void invert_from(size_t start, std::string* out) {
+  for (size_t i = start; i < out->size(); ++i) (*out)[i] = static_cast<char>(~(*out)[i]);
+}
+
+// A zero byte is followed by 0xff, and two zero bytes end the text.
+void put_terminated(std::string_view text, std::string* out) {
+  for (size_t zero = text.find('\0'); zero != text.npos; zero = text.find('\0')) {
+    out->append(text.substr(0, zero + 1)).push_back('\xff');
+    text.remove_prefix(zero + 1);
+  }
+  out->append(text).append(2, '\0');
+}
+
+// A magnitude of digits * 10^exponent.
+struct Scientific {
+  __int128 digits = 0;
+  int exponent = 0;
+};
+
+// A float counts as its shortest decimal spelling, so that 0.1 has one key whatever its type is.
+Scientific magnitude_of(const Value& number) {
+  if (number.type != Type::kFloat) {
+    const aggregate::Decimal exact = to_decimal(number);
+    return {exact.mantissa < 0 ? -exact.mantissa : exact.mantissa, -int{exact.scale}};
+  }
+  char text[kMaxNumberText];
+  const char* const end =
+      std::to_chars(text, text + sizeof text, std::abs(number.real), std::chars_format::scientific).ptr;
+  Scientific magnitude{0, 1};
+  const char* at = text;
+  for (; *at != 'e'; ++at) {
+    if (*at == '.') continue;
+    magnitude.digits = magnitude.digits * 10 + (*at - '0');
+    --magnitude.exponent;
+  }
+  int exponent = 0;
+  std::from_chars(at + 2, end, exponent);
+  magnitude.exponent += at[1] == '-' ? -exponent : exponent;
+  return magnitude;
+}
+
+int count_digits(__int128 number) {
+  RS_CHECK(number > 0, "zero has a key of its own");
+  const auto high = static_cast<uint64_t>(number >> 64), low = static_cast<uint64_t>(number);
+  const int bits = high != 0 ? 128 - std::countl_zero(high) : 64 - std::countl_zero(low);
+  const int at_least = (bits - 1) * 30'103 / 100'000 + 1;  // log10(2) is 0.30103.
+  return at_least + (number >= power_of_ten(at_least) ? 1 : 0);
+}
+
+// Writes a class, then the exponent, and then the digits padded to 38.
+void put_number_key(const Value& number, std::string* out) {
+  enum Class : char { kMinusInfinity, kNegative, kZero, kPositive, kInfinity, kNaN };
+  const int sign = compare_numbers(number, Value::of_integer(0));
+  if (sign == 0) return out->push_back(kZero);
+  if (number.type == Type::kFloat && !std::isfinite(number.real))
+    return out->push_back(std::isnan(number.real) ? kNaN : (sign > 0 ? kInfinity : kMinusInfinity));
+  out->push_back(sign > 0 ? kPositive : kNegative);
+  const size_t start = out->size();
+  const Scientific magnitude = magnitude_of(number);
+  const int digits = count_digits(magnitude.digits);
+  const __int128 padded = magnitude.digits * power_of_ten(aggregate::kMaxDigits - digits);
+  put_big_endian(static_cast<uint64_t>(magnitude.exponent + digits + 0x8000), 2, out);
+  put_big_endian(static_cast<uint64_t>(padded >> 64), 8, out);
+  put_big_endian(static_cast<uint64_t>(padded), 8, out);
+  if (sign < 0) invert_from(start, out);
+}
+
+void put_version_key(std::string_view text, std::string* out) {
+  const std::optional<Version> version = parse_version(text, 1);
+  RS_CHECK(version.has_value(), "it was read as a version");
+  for (const int number : version->numbers) put_big_endian(static_cast<uint64_t>(number), 4, out);
+  out->push_back(version->is_prerelease() ? 0 : 1);
+  put_terminated(version->suffix, out);
+}
+}  // namespace
+
+void put_order_key(const Value& value, bool descending, std::string* out) {
+  using enum Reading::Kind;
+  const Reading reading = read_value(value);
+  if (reading.kind == kMissing) return out->push_back('\xff');
+  const Reading::Kind kind = reading.kind > kMissing ? kWord : reading.kind;
+  const size_t start = out->size();
+  out->push_back(static_cast<char>(static_cast<int>(kind) + 1));
+  if (kind == kNumber) {
+    put_number_key(reading.value, out);
+  } else if (kind == kVersion) {
+    put_version_key(value.text(), out);
+  } else if (kind == kWord || kind == kJson) {
+    put_terminated(value.text(), out);
+  } else {
+    put_big_endian(static_cast<uint64_t>(reading.value.integer) ^ (uint64_t{1} << 63), 8, out);
+    put_big_endian(static_cast<uint64_t>(reading.nanos), 2, out);
+  }
+  if (descending) invert_from(start, out);
+}
+}  // namespace rs::rows
