@@ -45,16 +45,14 @@ bool rescale(__int128* mantissa, int digits) {
   return !__builtin_mul_overflow(*mantissa, static_cast<__int128>(kPowers[digits]), mantissa) && in_range(*mantissa);
 }
 
-// Two-digit steps would be faster; numbers are printed once for each key, not once for each tuple.
-size_t put_digits(Wide value, int at_least, char* to) {
-  char reversed[kMaxDigits + 1];
-  int length = 0;
-  for (; value != 0 || length < at_least; value /= 10) {
-    RS_CHECK(length <= kMaxDigits, "a mantissa has at most 38 digits");
-    reversed[length++] = static_cast<char>('0' + static_cast<int>(value % 10));
-  }
-  for (int i = 0; i < length; ++i) to[i] = reversed[length - 1 - i];
-  return static_cast<size_t>(length);
+// Writes the digits of `value` so that they end at `end`, with leading zeros up to `at_least`. Returns their start.
+char* put_digits(Wide value, int at_least, char* end) {
+  RS_CHECK(value < kPowers[kMaxDigits] && at_least <= kMaxDigits + 1, "a mantissa has at most 38 digits");
+  char* at = end;
+  for (; value > UINT64_MAX; value /= 10) *--at = static_cast<char>('0' + static_cast<int>(value % 10));
+  for (auto narrow = static_cast<uint64_t>(value); narrow != 0 || end - at < at_least; narrow /= 10)
+    *--at = static_cast<char>('0' + narrow % 10);
+  return at;
 }
 }  // namespace
 
@@ -145,6 +143,13 @@ Decimal quotient(const Decimal& sum, uint64_t count) {
 int compare_value(const Decimal& a, const Decimal& b) {
   if (a.scale == b.scale) return a.mantissa < b.mantissa ? -1 : a.mantissa > b.mantissa;
   RS_CHECK(a.scale <= kMaxDigits && b.scale <= kMaxDigits, "a scale has a power of ten");
+  // Short mantissas can be brought to one scale without overflow, which spares the divisions.
+  if (std::max(a.scale, b.scale) <= 18 && a.mantissa == static_cast<int64_t>(a.mantissa) &&
+      b.mantissa == static_cast<int64_t>(b.mantissa)) {
+    const __int128 wide_a = a.mantissa * static_cast<__int128>(kPowers[b.scale]);
+    const __int128 wide_b = b.mantissa * static_cast<__int128>(kPowers[a.scale]);
+    return wide_a < wide_b ? -1 : wide_a > wide_b;
+  }
   // Whole parts first, then fractions brought to one scale: both stay below 10^38.
   const auto unit_a = static_cast<__int128>(kPowers[a.scale]), unit_b = static_cast<__int128>(kPowers[b.scale]);
   __int128 left = a.mantissa / unit_a, right = b.mantissa / unit_b;
@@ -161,11 +166,11 @@ size_t print_decimal(const Decimal& number, char* to) {
   char* at = to;
   if (number.mantissa < 0) *at++ = '-';
   const Wide size = number.mantissa < 0 ? -static_cast<Wide>(number.mantissa) : static_cast<Wide>(number.mantissa);
-  at += put_digits(size / kPowers[number.scale], 1, at);
-  if (number.scale == 0) return static_cast<size_t>(at - to);
-  *at++ = '.';
-  at += put_digits(size % kPowers[number.scale], number.scale, at);
-  return static_cast<size_t>(at - to);
+  char digits[kMaxDigits + 1];
+  char* const end = digits + sizeof digits;
+  at = std::copy(put_digits(size, number.scale + 1, end), end - number.scale, at);
+  if (number.scale > 0) *at++ = '.';
+  return static_cast<size_t>(std::copy(end - number.scale, end, at) - to);
 }
 
 std::string to_text(const Decimal& number) {

@@ -68,4 +68,14 @@ NumberFault parse_cell_number(std::string_view text, DecimalMark mark, Decimal* 
   *out = with_comma;
   return NumberFault::kNone;
 }
+
+bool spells_missing_number(std::string_view text) {
+  constexpr std::string_view kSpellings[] = {"-", "NA", "N/A", "n/a", "NULL", "null", "None", "\\N", "#N/A", "<NA>"};
+  const auto is_blank = [](char c) { return c == ' ' || c == '\t' || c == '\r'; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  if (text.empty()) return true;
+  if (text.size() > 4 || (text[0] >= '0' && text[0] <= '9')) return false;
+  return std::ranges::find(kSpellings, text) != std::end(kSpellings);
+}
 }  // namespace rs

@@ -112,10 +112,11 @@ bool csv_field(std::string_view line, uint32_t column, std::string* scratch, std
 }
 }  // namespace
 
-FieldReader::FieldReader(const FieldSpec& spec) : spec_(spec) {
+FieldReader::FieldReader(const FieldSpec& spec, bool lenient) : spec_(spec) {
   RS_CHECK(spec.kind != FieldSpec::Kind::kCell || spec.column > 0, "cells count from 1");
+  const JsonField::Use use = lenient ? JsonField::Use::kLenientField : JsonField::Use::kField;
   if (spec.kind == FieldSpec::Kind::kJson)
-    json_.emplace(spec.path, spec.former_rules ? JsonField::Use::kFormerField : JsonField::Use::kField);
+    json_.emplace(spec.path, spec.former_rules ? JsonField::Use::kFormerField : use);
   if (spec.kind == FieldSpec::Kind::kColumns) columns_.emplace(spec.columns, spec.dialect, kResultDialect);
 }
 

@@ -38,12 +38,14 @@ void put_csv(std::string_view value, TextBuffer* out);
 
 class FieldReader {
  public:
-  explicit FieldReader(const FieldSpec& spec);  // of kWords there is nothing to read: for_each_word
+  // kWords has nothing to read: use for_each_word. With `lenient`, JSON may hold NaN, Infinity and lone surrogates.
+  explicit FieldReader(const FieldSpec& spec, bool lenient = false);
   // False: broken() says why. CSV is broken by a quoted field that is open at the line's end (also behind the field
   // that is asked for: the record goes on in the next line, and half a record must not pass for a whole one). The value
   // lies in the line, or in this reader until the next call.
   bool read(std::string_view line, std::string_view* value);
   Status broken(std::string_view line) const;  // kInvalidArgument, with the beginning of the line
+  bool found_container() const { return json_ && json_->found_container(); }  // read() failed only for that reason.
   // A blank line among records of JSON is no record.
   bool skips(std::string_view line) const { return json_ && !spec_.former_rules && is_blank_line(line); }
   // Reads a value of this field as a number. kMissing: it is empty or `-`.

@@ -29,12 +29,16 @@ Status not_a_number(std::string_view text, NumberFault fault, std::string_view l
     next = "top ranks lines by the number after their last tab: aggregate first (count | top 10), or use sort -rn";
   if (text.substr(0, text.size() - 1).find('\r') != text.npos)
     next = "the input seems to use CR line endings; convert it: tr '\\r' '\\n' < FILE | rainstorm run '...'";
+  if (fault == NumberFault::kTooLong)
+    next = "use stats, which also handles floats: stats sum(field(2)), or parse json | stats sum(COLUMN)";
   if (fault == NumberFault::kAmbiguous) next = "specify it: csv:FILE decimal=point, or decimal=comma";
   return make_error(ErrorId::kNotANumber, message, {{"tuple", shown(line)}, {"next", next}});
 }
 
 Status number_overflow(std::string_view key) {
-  return make_error(ErrorId::kNumberOverflow, "the sum of key \"" + shown(key) + "\" has more than 38 digits");
+  return make_error(
+      ErrorId::kNumberOverflow, "the sum of key \"" + shown(key) + "\" has more than 38 digits",
+      {{"next", "use stats, whose sums have no such limit: stats sum(field(2)), or parse json | stats sum(COLUMN)"}});
 }
 
 Status malformed_payload() { return absl::DataLossError("a payload of aggregates is malformed"); }

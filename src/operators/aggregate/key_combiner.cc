@@ -1,5 +1,6 @@
 #include "base/check.h"
 #include "base/hash.h"
+#include "format/table/cell_number.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "operators/aggregate/by_key.h"
@@ -14,8 +15,9 @@ class KeyCombiner final : public Combiner {
   explicit KeyCombiner(const AggregateSpec& spec)
       : words_(spec.key.kind == FieldSpec::Kind::kWords),
         of_table_(spec.field.kind == FieldSpec::Kind::kCell),
-        key_(spec.key),
-        number_(spec.field) {
+        former_values_(spec.former_values),
+        key_(spec.key, !spec.former_values),
+        number_(spec.field, !spec.former_values) {
     RS_CHECK(spec.field.kind != FieldSpec::Kind::kWords, "a number is one field");
   }
 
@@ -116,11 +118,12 @@ class KeyCombiner final : public Combiner {
       Decimal decimal;
       const NumberFault fault = number_.number(text, &decimal);
       *value = Fold::of(decimal);
-      if (fault == NumberFault::kMissing)
+      if (fault == NumberFault::kNone) return true;
+      if (fault == NumberFault::kMissing || (!former_values_ && spells_missing_number(text)))
         missing_ += !number_.skips(line);
-      else if (fault != NumberFault::kNone)
+      else
         refuse(line, not_a_number(text, fault, line, of_table_));
-      return fault == NumberFault::kNone;
+      return false;
     }
   }
 
@@ -129,7 +132,7 @@ class KeyCombiner final : public Combiner {
   }
 
   const bool words_;  // each word is a key; else key_ finds it
-  const bool of_table_;
+  const bool of_table_, former_values_;
   FieldReader key_, number_;
   uint64_t missing_ = 0;  // Lines without a number since the last flush.
   Table<Value> table_;

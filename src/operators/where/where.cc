@@ -10,6 +10,7 @@
 #include "format/text/regex.h"
 #include "operators/aggregate/faults.h"
 #include "operators/parse_words.h"
+#include "rows/functions/short_condition.h"
 
 namespace rs {
 namespace {
@@ -57,7 +58,12 @@ Status read_value(std::string_view value, Where* where) {
                      "where \"a = 'x or y'\"");
   aggregate::Decimal number;
   const bool is_code = value.size() > 1 && value[0] == '0' && value[1] != '.' && !orders(where->comparison);
-  const bool is_number = aggregate::parse_decimal(value, &number) == aggregate::NumberFault::kNone;
+  const aggregate::NumberFault fault = aggregate::parse_decimal(value, &number);
+  // For = and !=, a long run of digits is an id, which a float would not hold.
+  const bool is_float = !where->former_values && fault == aggregate::NumberFault::kTooLong &&
+                        (orders(where->comparison) || value.find_first_of(".-") != value.npos) &&
+                        rows::as_number(rows::Value::of_text(value)).has_value();
+  const bool is_number = fault == aggregate::NumberFault::kNone || is_float;
   where->numeric = is_number && !is_code;
   if ((orders(where->comparison) || value.find(',') != value.npos) && !is_number &&
       (spells_number(value) || value.empty()))
@@ -68,12 +74,16 @@ Status read_value(std::string_view value, Where* where) {
 
 class WhereOperator final : public Operator {
  public:
-  explicit WhereOperator(const Where& where) : where_(where), field_(where.field) {
+  explicit WhereOperator(const Where& where) : where_(where), field_(where.field, !where.former_values) {
     if (where.comparison == Comparison::kMatches)
       pattern_.emplace(where.value, Regex::Prefer::kFirst, Regex::Unit::kCharacters);
+    else if (!where.former_values)
+      by_value_.emplace(sign_of(where.comparison), where.value, where.numeric);
     RS_CHECK(!pattern_ || pattern_->ok(), "the pattern was checked with the job");
-    const aggregate::NumberFault fault = aggregate::parse_decimal(where.value, &number_);
-    RS_CHECK(!where.numeric || fault == aggregate::NumberFault::kNone, "the number was checked with the job");
+    const bool is_decimal = aggregate::parse_decimal(where.value, &number_) == aggregate::NumberFault::kNone;
+    RS_CHECK(by_value_ ? by_value_->ok() : !where.numeric || is_decimal, "the number was checked with the job");
+    always_by_value_ =
+        by_value_ && (where.numeric ? !is_decimal : orders(where.comparison) || !by_value_->compares_bytes());
   }
 
   Status process(const Batch& in, Emitter& out) override {
@@ -92,21 +102,40 @@ class WhereOperator final : public Operator {
     using aggregate::NumberFault;
     std::string_view cell;
     if (field_.skips(line)) return false;
-    if (!field_.read(line, &cell)) return field_.broken(line);
+    if (!field_.read(line, &cell)) return holds_without_cell(line);
     if (pattern_) return pattern_->matches(cell);
+    if (always_by_value_) return holds_by_value(cell, line);
     const bool ordering = orders(where_.comparison);
     if (!where_.numeric) return ordering ? orders_text(cell, line) : fits(cell.compare(where_.value));
     aggregate::Decimal number;
     const NumberFault fault = field_.number(cell, &number);
     if (fault == NumberFault::kNone) return fits(aggregate::compare_value(number, number_));
     if (fault == NumberFault::kMissing) return false;
+    if (by_value_) return holds_by_value(cell, line);
     if (!ordering && fault == NumberFault::kTooLong) return fits(1);
     // A text is unequal to every number. A number with the other decimal mark is no such text.
     if (!ordering && parse_cell_number(cell, DecimalMark::kAuto, &number) == NumberFault::kNotANumber) return fits(1);
     return aggregate::not_a_number(cell, fault, line, where_.field.kind == FieldSpec::Kind::kCell);
   }
 
-  // The order of bytes says nothing between an ISO date and another form of date, or between a text and a number.
+  // An object or an array is not null, and equals no value.
+  StatusOr<bool> holds_without_cell(std::string_view line) const {
+    if (by_value_ && !orders(where_.comparison) && field_.found_container()) return fits(1);
+    return field_.broken(line);
+  }
+
+  StatusOr<bool> holds_by_value(std::string_view cell, std::string_view line) {
+    const rows::Value value = rows::Value::of_cell(cell);
+    if (const std::optional<bool> holds = by_value_->test(value, &arena_)) return *holds;
+    if (by_value_->wants_number(value)) return aggregate::not_a_number(cell, aggregate::NumberFault::kNotANumber, line);
+    const rows::Reason reason = by_value_->why_refused(value);
+    std::string message;
+    rows::put_json_string(shown_line(cell), &message);
+    return make_error(ErrorId::kNotANumber, message + " " + reason.problem,
+                      {{"tuple", shown_line(line)}, {"next", std::string(reason.next)}});
+  }
+
+  // The former rule: the order of bytes, unless an ISO date meets another form of date, or a text meets a number.
   StatusOr<bool> orders_text(std::string_view cell, std::string_view line) const {
     if (cell.empty() || cell == "-") return false;
     const bool other_date = is_iso_date(where_.value) && !is_iso_date(cell);
@@ -131,12 +160,17 @@ class WhereOperator final : public Operator {
   FieldReader field_;
   std::optional<Regex> pattern_;
   aggregate::Decimal number_;
+  // Decides what the fast tests for decimals and equal bytes cannot. It is absent with former values and for a pattern.
+  std::optional<rows::ShortCondition> by_value_;
+  bool always_by_value_ = false;
+  rows::Arena arena_;
   Selection selection_;
 };
 }  // namespace
 
 StatusOr<Where> parse_condition(std::span<const std::string> argv,
-                                const std::function<StatusOr<FieldSpec>(std::string_view name)>& find) {
+                                const std::function<StatusOr<FieldSpec>(std::string_view name)>& find,
+                                bool former_values) {
   RS_CHECK(!argv.empty(), "the verb is the first word");
   const std::string words = absl::StrJoin(argv.begin() + 1, argv.end(), " ");
   const std::string_view text = without_spaces(words);
@@ -147,7 +181,7 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
   if (at == 0 || sign == std::end(kSigns))
     return wrong_use("where", "expected a column, one of = != < <= > >= ~, and a value",
                      "where status=500, or where \"amount > 100\" (a condition with > needs quotes)");
-  Where where{.comparison = sign->second};
+  Where where{.comparison = sign->second, .former_values = former_values};
   RS_RETURN_IF_ERROR(read_value(without_spaces(text.substr(at + sign->first.size())), &where));
   std::string_view name = without_spaces(text.substr(0, at));
   unquote(&name);
@@ -158,6 +192,21 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
       where.comparison != Comparison::kMatches)
     where.value.clear();
   return where;
+}
+
+StoredForm Where::form() const {
+  if (former_values) return kForm;
+  if (field.kind == FieldSpec::Kind::kJson) return kFormByValue;
+  if (comparison == Comparison::kMatches) return kForm;
+  const bool as_before =
+      !orders(comparison) && rows::ShortCondition(sign_of(comparison), value, numeric).compares_bytes();
+  return as_before ? kForm : kFormByValue;
+}
+
+std::string_view sign_of(Comparison comparison) {
+  constexpr std::string_view kCanonicalSigns[] = {"=", "!=", "<", "<=", ">", ">=", "~"};
+  RS_CHECK(static_cast<size_t>(comparison) < std::size(kCanonicalSigns), "each comparison has a sign");
+  return kCanonicalSigns[static_cast<size_t>(comparison)];
 }
 
 std::unique_ptr<Operator> make_where(const Where& where) { return std::make_unique<WhereOperator>(where); }
