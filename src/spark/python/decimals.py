@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import operator
 import re
+from datetime import date
 from decimal import Context, Decimal
 from typing import Any, Callable
 
@@ -10,8 +11,15 @@ from driver import JobError, shown
 
 EXACT = Context(prec=100)
 NUMBER = re.compile(rb"([+-]?)(\d*)\.?(\d*)(?:[eE]([+-]?\d+))?")
+FLOAT = re.compile(rb"[+-]?\d+\.?\d*(?:[eE][+-]?\d{1,6})?")
 THOUSANDS = re.compile(rb"([+-]?[1-9]\d{0,2})([,. ']|\xc2\xa0|\xe2\x80[\xaf\x89\x99])(\d{3}(?:\2\d{3})*)(?!\d|\2)")
 ISO_DATE = re.compile(rb"\d{4}-")
+ISO_TIME = re.compile(rb"(\d{4})-(\d\d?)(?:-(\d\d?)(?:[T ](\d\d?)(?::(\d\d)(?::(\d\d(?:[.,]\d+)?))?)?"
+                      rb" ?(?:Z|UTC|GMT|([+-])(\d\d)(?::?(\d\d))?)?)?)?")
+# How a date, a duration, an amount or a version starts. A hexadecimal id does not count.
+QUANTITY = re.compile(rb"(?![0-9a-f]{4,}$)(?:(?:[-+$\[v]|PT?|\xc2[\xa3\xa5]|\xe2\x82.)* ?\.?\d"
+                      rb"|(?i:(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|mon|tue|wed|thu|fri|sat|sun)[a-z]*[, ].*\d))")
+MISSING_WORDS = (b"NA", b"N/A", b"n/a", b"NULL", b"null", b"None", b"\\N", b"#N/A", b"<NA>")
 EMPTY = "is empty where a number is needed"
 NO_NUMBER = "is not a number"
 TOO_LONG = "has more than 38 digits"
@@ -88,7 +96,7 @@ def need_number(text: bytes, number: Any) -> Decimal:
 
 def numbers_in(text: bytes, parse: Callable, missing: Any) -> list[Decimal]:
     """Returns the number, or nothing if it is missing, which is counted."""
-    if is_missing(text):
+    if is_missing(text) or text.strip() in MISSING_WORDS:
         missing.add(1)
         return []
     return [need_number(text, parse(text))]
@@ -98,21 +106,51 @@ def compare_number(text: bytes, parse: Callable, holds: Callable, value: Decimal
     """A missing number never matches. A text is unequal to every number, and has no order with it."""
     if is_missing(text):
         return False
+    if text.strip() in MISSING_WORDS:
+        return holds is operator.ne
     number = parse(text)
+    if isinstance(number, str) and number == TOO_LONG and FLOAT.fullmatch(text.strip()):
+        number = Decimal(text.strip().decode())
     if isinstance(number, str) and holds in (operator.eq, operator.ne):
         if number == TOO_LONG or either_mark(text) == NO_NUMBER:
             return holds is operator.ne
     return holds(need_number(text, number), value)
 
 
+def iso_time(text: bytes) -> Any:
+    """Returns the seconds since the year 1, or None if the text is not a time of ISO 8601."""
+    match = ISO_TIME.fullmatch(text)
+    if not match:
+        return None
+    year, month, day, hour, minute, second, sign, zone_hours, zone_minutes = match.groups(b"0")
+    try:
+        days = date(int(year), int(month), int(day) if match[3] else 1).toordinal()
+    except ValueError:
+        return None
+    offset = (int(zone_hours) * 60 + int(zone_minutes)) * (-1 if sign == b"-" else 1)
+    return EXACT.add(((days * 24 + int(hour)) * 60 + int(minute) - offset) * 60, Decimal(second.decode().replace(",", ".")))
+
+
 def compare_text(text: bytes, holds: Callable, value: bytes) -> bool:
-    """Orders by bytes, unless that says nothing: a number against a text, or an ISO date against another form."""
+    """Orders ISO times by value and words by bytes. Other quantities, which only the engine orders, are refused."""
     def is_number(word: bytes) -> bool:
         return either_mark(word) not in (EMPTY, NO_NUMBER, TOO_LONG)
 
     if text in (b"", b"-"):
         return False
-    if ISO_DATE.match(value) and not ISO_DATE.match(text) or is_number(text) and not is_number(value):
+    if is_number(value):
+        return holds(text, value)
+    time, other = iso_time(text), iso_time(value)
+    if time is not None and other is not None:
+        return holds(time, other)
+    if ISO_DATE.match(value) and re.sub(rb"\d", b"0", text) == re.sub(rb"\d", b"0", value):
+        return holds(text, value)
+    if QUANTITY.match(value) and text.strip() in MISSING_WORDS:
+        return False
+    if QUANTITY.match(value):
+        raise JobError("number", f"cannot compare {shown(text)} and {shown(value)}: Spark orders only numbers, words "
+                                 "and ISO 8601 times; run the job without Spark")
+    if is_number(text) or time is not None:
         raise JobError("number", f"cannot compare {shown(text)} and {shown(value)}: they have different types")
     return holds(text, value)
 
