@@ -115,7 +115,7 @@ class CsvWriter final : public FormatStep {
  public:
   explicit CsvWriter(const Write& write) : write_(write), cells_(write.columns.size()) {}
 
-  void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) override {
+  [[gnu::flatten]] void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) override {
     for (const uint32_t row : rows) {
       size_t size = 0;
       for (size_t i = 0; i < cells_.size(); ++i) {
@@ -145,7 +145,7 @@ class CsvWriter final : public FormatStep {
     return !is_plain ? nullptr : to == begin ? to : to - 1;
   }
 
-  Value write_quoted(uint32_t row, Arena* arena, Refusals* refusals) {
+  [[gnu::noinline]] Value write_quoted(uint32_t row, Arena* arena, Refusals* refusals) {
     const CsvDialect dialect = write_.dialect;
     line_.clear();
     for (size_t i = 0; i < cells_.size(); ++i) {

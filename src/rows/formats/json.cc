@@ -20,7 +20,7 @@ inline int64_t up_to_eight_digits(const char* digits, size_t count) {
   return static_cast<int64_t>((word * 10000 + (word >> 32)) & 0xffffffff);
 }
 
-Value uncommon_json_value(JsonSpan::Kind kind, std::string_view text, Arena* arena) {
+[[gnu::noinline]] Value uncommon_json_value(JsonSpan::Kind kind, std::string_view text, Arena* arena) {
   switch (kind) {
     case JsonSpan::Kind::kFalse:
     case JsonSpan::Kind::kTrue:

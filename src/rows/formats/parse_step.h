@@ -26,7 +26,8 @@ class ParseStep final : public FormatStep {
  public:
   explicit ParseStep(const Parse& parse) : parse_(parse), format_(parse_), columns_(parse.columns.size()) {}
 
-  void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) override {
+  // In a unit of this size g++ otherwise stops inlining even the constructors of Value.
+  [[gnu::flatten]] void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) override {
     if (rows.empty()) return;
     for (size_t i = 0; i < columns_.size(); ++i) {
       Column& column = slots[parse_.columns[i].slot];
