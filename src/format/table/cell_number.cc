@@ -71,7 +71,7 @@ NumberFault parse_cell_number(std::string_view text, DecimalMark mark, Decimal* 
 
 bool spells_missing_number(std::string_view text) {
   constexpr std::string_view kSpellings[] = {"-", "NA", "N/A", "n/a", "NULL", "null", "None", "\\N", "#N/A", "<NA>"};
-  const auto is_blank = [](char c) { return c == ' ' || c == '\t' || c == '\r'; };
+  const auto is_blank = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   if (text.empty()) return true;

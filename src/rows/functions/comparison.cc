@@ -13,6 +13,11 @@ constexpr unsigned kIfLess = 1, kIfEqual = 2, kIfGreater = 4;
 
 Value truth_for(unsigned orders, int order) { return Value::of_boolean((orders >> (order + 1) & 1) != 0); }
 
+void refuse_pair(const Call& call, uint32_t row, uint32_t argument, const Value& other) {
+  Reason reason = why_unordered(call.arguments[argument][row], other);
+  call.faults->push_back({row, argument, std::move(reason.problem), reason.next});
+}
+
 class ComparisonKernel final : public Kernel {
  public:
   ComparisonKernel(unsigned orders, std::span<const ArgumentShape> shapes)
@@ -30,23 +35,19 @@ class ComparisonKernel final : public Kernel {
       if (a.type == Type::kInteger && b.type == Type::kInteger)
         call.result[row] = truth_for(orders_, (a.integer > b.integer) - (a.integer < b.integer));
       else
-        call.result[row] = tests_equality_ ? test_equality(a, b) : test_order(a, b, row, call);
+        call.result[row] = test(a, b, row, call);
     }
   }
 
  private:
-  Value test_equality(const Value& a, const Value& b) const {
-    const std::optional<bool> same =
-        constant_ ? equality_with_constant(a, *constant_) : equality_of(read_value(a), read_value(b));
-    return same ? truth_for(orders_, *same ? 0 : 1) : Value();
-  }
-
-  Value test_order(const Value& a, const Value& b, uint32_t row, const Call& call) const {
-    const Order order = constant_ ? order_with_constant(a, *constant_) : order_of(read_value(a), read_value(b));
+  Value test(const Value& a, const Value& b, uint32_t row, const Call& call) const {
+    Order order;
+    if (constant_)
+      order = tests_equality_ ? equality_with_constant(a, *constant_) : order_with_constant(a, *constant_);
+    else
+      order = tests_equality_ ? equality_of(read_value(a), read_value(b)) : order_of(read_value(a), read_value(b));
     if (order <= Order::kGreater) return truth_for(orders_, static_cast<int>(order));
-    if (order == Order::kUnknown) return {};
-    Reason reason = why_unordered(a, b);
-    call.faults->push_back({row, column_, std::move(reason.problem), reason.next});
+    if (order == Order::kUnordered) refuse_pair(call, row, column_, b);
     return {};
   }
 
@@ -88,9 +89,12 @@ class InKernel final : public Kernel {
     for (const uint32_t row : call.rows) {
       const Value& value = call.arguments[0][row];
       unknown_ = false;
+      unordered_ = nullptr;
       bool found = in_words(value) || in_numbers(value) || in_list(value, others_);
       for (const uint32_t i : columns_)
-        found = found || note(equality_of(read_value(value), read_value(call.arguments[i][row])));
+        found =
+            found || note(equality_of(read_value(value), read_value(call.arguments[i][row])), call.arguments[i][row]);
+      if (!found && unordered_ != nullptr) refuse_pair(call, row, 0, *unordered_);
       call.result[row] = found || !unknown_ ? Value::of_boolean(found) : Value();
     }
   }
@@ -99,12 +103,14 @@ class InKernel final : public Kernel {
   static std::string_view text_of(const Reading& word) { return word.value.text(); }
   static bool is_less(const Value& a, const Value& b) { return compare_numbers(a, b) < 0; }
 
-  bool note(std::optional<bool> same) {
-    unknown_ = unknown_ || !same;
-    return same.value_or(false);
+  bool note(Order order, const Value& item) {
+    unknown_ = unknown_ || order > Order::kGreater;
+    if (order == Order::kUnordered) unordered_ = &item;
+    return order == Order::kEqual;
   }
   bool in_list(const Value& value, std::span<const Reading> list) {
-    return std::ranges::any_of(list, [&](const Reading& item) { return note(equality_with_constant(value, item)); });
+    return std::ranges::any_of(
+        list, [&](const Reading& item) { return note(equality_with_constant(value, item), item.value); });
   }
   bool in_words(const Value& value) {
     if (value.type < Type::kText || is_absent(value)) return in_list(value, words_);
@@ -119,7 +125,8 @@ class InKernel final : public Kernel {
 
   std::vector<Reading> words_, numbers_, others_;
   std::vector<uint32_t> columns_;
-  bool unknown_ = false;  // A comparison of the current row has given null.
+  bool unknown_ = false;              // A comparison of the current row has given null.
+  const Value* unordered_ = nullptr;  // An item that the value of the current row might equal.
 };
 
 std::unique_ptr<Kernel> make_in(std::span<const ArgumentShape> shapes, CallProblem*) {

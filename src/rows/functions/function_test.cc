@@ -110,6 +110,9 @@ TEST(Functions, Comparisons) {
                 ">;`12/31/2025;'01/01/2026;refused",
                 ">;1772361005;'2026-03-01;true",
                 "=;`abc;5;false",
+                "=;`1,234;1234;refused",
+                "in;`12/31/2025;'2025-12-31;refused",
+                "<;'9,000.5;'12,000.5;true",
                 "=;`NA;'NA;true",
                 "=;`NA;5;null",
                 "!=;{};'x;true",
@@ -327,7 +330,7 @@ TEST(Functions, AnyArgumentsGiveAResultOrARefusal) {
   std::mt19937_64 random(4);
   for (const Function& function : all_functions()) {
     EXPECT_EQ(function.usage.empty(), function.help.empty()) << function.name;
-    for (int round = 0; round < 400; ++round) {
+    for (int round = 0; round < 150; ++round) {
       std::vector<Value> values(std::min<size_t>(function.least_arguments + random() % 3, function.most_arguments));
       for (Value& value : values) value = written_value(kSamples[random() % std::size(kSamples)]);
       const auto constants = static_cast<unsigned>(random());

@@ -29,8 +29,9 @@ std::optional<bool> ShortCondition::test(const Value& value, Arena* arena) {
   const std::string_view text = has_text ? value.text() : to_text(value, arena);
   if (pattern_) return search(text);
   if (!orders_) {
-    const bool same = text == word_ || (!compares_bytes() && equality_with_constant(value, constant_).value_or(false));
-    return same == if_equal_;
+    if (text == word_ || compares_bytes()) return (text == word_) == if_equal_;
+    const Order order = equality_with_constant(value, constant_);
+    return order == Order::kUnordered ? std::nullopt : std::optional((order == Order::kEqual) == if_equal_);
   }
   if (text.empty() || text == "-") return false;
   // A number in quotes asks for the order of bytes.

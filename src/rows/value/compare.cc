@@ -110,6 +110,13 @@ bool is_code(const Reading& number) {
          (text.size() > 1 && text[0] == '0' && is_ascii_digit(text[1]));
 }
 
+bool might_equal(const Reading& ambiguous, const Reading& other) {
+  if (ambiguous.kind == Kind::kAmbiguousNumber) return other.kind == Kind::kNumber && !other.is_text();
+  constexpr std::string_view kWithoutYear = "12/31";
+  return ambiguous.kind == Kind::kAmbiguousDate && other.kind == Kind::kTime &&
+         ambiguous.value.size > kWithoutYear.size();
+}
+
 std::string_view kind_name(const Reading& reading) {
   switch (reading.kind) {
     case Kind::kBoolean:
@@ -151,17 +158,18 @@ Order order_of(const Reading& a, const Reading& b) {
   return a.kind < b.kind ? order_across_kinds(a, b) : reversed(order_across_kinds(b, a));
 }
 
-std::optional<bool> equality_of(const Reading& a, const Reading& b) {
-  if (is_absent(a.value) || is_absent(b.value)) return std::nullopt;
+Order equality_of(const Reading& a, const Reading& b) {
+  if (is_absent(a.value) || is_absent(b.value)) return Order::kUnknown;
+  if (might_equal(a, b) || might_equal(b, a)) return Order::kUnordered;
   if (a.source >= Type::kText && b.source >= Type::kText) {
-    if (a.value.text() == b.value.text()) return true;
+    if (a.value.text() == b.value.text()) return Order::kEqual;
     const bool has_missing = a.kind == Kind::kMissing || b.kind == Kind::kMissing;
-    if (has_missing && (may_equal_other_text(a) || may_equal_other_text(b))) return std::nullopt;
-    if (!may_equal_other_text(a) || !may_equal_other_text(b) || a.unit != b.unit) return false;
+    if (has_missing && (may_equal_other_text(a) || may_equal_other_text(b))) return Order::kUnknown;
+    if (!may_equal_other_text(a) || !may_equal_other_text(b) || a.unit != b.unit) return Order::kGreater;
   }
-  if (a.kind == Kind::kVersion || b.kind == Kind::kVersion) return false;
+  if (a.kind == Kind::kVersion || b.kind == Kind::kVersion) return Order::kGreater;
   const Order order = order_of(a, b);
-  return order == Order::kUnknown ? std::nullopt : std::optional(order == Order::kEqual);
+  return order == Order::kUnordered ? Order::kGreater : order;
 }
 
 Order order_with_constant(const Value& value, const Reading& constant) {
@@ -181,15 +189,14 @@ Order order_with_constant(const Value& value, const Reading& constant) {
   return keeps_type ? order_of(reading, constant) : order_of_bytes(reading, constant);
 }
 
-std::optional<bool> equality_with_constant(const Value& value, const Reading& constant) {
+Order equality_with_constant(const Value& value, const Reading& constant) {
   if (value.type >= Type::kText && constant.is_text() && !may_equal_other_text(constant)) {
-    if (is_absent(value) && constant.value.size > 0) return std::nullopt;
-    return value.text() == constant.value.text();
+    if (is_absent(value) && constant.value.size > 0) return Order::kUnknown;
+    return value.text() == constant.value.text() ? Order::kEqual : Order::kGreater;
   }
   if (constant.kind == Kind::kNumber && !constant.is_text()) {
-    const Order order = order_with_constant(value, constant);
-    if (order == Order::kUnknown) return std::nullopt;
-    return order == Order::kEqual && (value.is_number() || read_value(value).kind != Kind::kVersion);
+    const std::optional<Value> number = as_number(value);
+    if (number) return number->is_null() ? Order::kUnknown : order_from(compare_numbers(*number, constant.value));
   }
   return equality_of(read_value(value), constant);
 }
@@ -203,13 +210,18 @@ std::optional<int> compare(const Value& a, const Value& b) {
 bool equal(const Value& a, const Value& b) {
   if (a.is_number() && b.is_number()) return compare_numbers(a, b) == 0;
   if (a.type >= Type::kText && b.type >= Type::kText && a.text() == b.text()) return true;
-  return equality_of(read_value(a), read_value(b)).value_or(false);
+  return equality_of(read_value(a), read_value(b)) == Order::kEqual;
 }
 
 Reason why_unordered(const Value& a, const Value& b) {
   const Reading left = read_value(a), right = read_value(b);
   if (left.kind == Kind::kAmbiguousDate) return why_not(Type::kTime, a);
-  if (left.kind == Kind::kAmbiguousNumber) return why_not(Type::kDecimal, Value::of_cell("1,234"));
+  if (left.kind == Kind::kAmbiguousNumber) {
+    return {"is ambiguous: it does not show whether its decimal mark is the point or the comma",
+            a.type == Type::kCell
+                ? "specify it: csv:FILE decimal=point, or decimal=comma; or use replace(COLUMN, ',', '')"
+                : "write it with a decimal point only, or use replace(COLUMN, ',', '')"};
+  }
   Arena arena;
   std::string other;
   put_json_string(to_text(b, &arena).substr(0, 80), &other);

@@ -26,8 +26,10 @@ bool is_ambiguous_date(std::string_view text) {
     // With dots, a short year would make dates of versions such as 1.2.10, unless a number has a leading zero.
     const bool may_be_short = separator != '.' || text.starts_with('0') || (text.find(".0") == 2 && text.size() >= 8);
     if (!in.take_digits(4, 4, &year) && !(may_be_short && in.take_digits(2, 2, &year))) return false;
-  } else if (separator != '/') {
-    return false;
+  } else {
+    // Without a year, 1/2 and 9/11 Report are more likely not dates.
+    const bool has_two_digits_each = text.size() - in.rest().size() == 5;
+    return separator == '/' && has_two_digits_each && (in.done() || (in.peek() == ' ' && is_ascii_digit(in.peek(1))));
   }
   return in.done() || in.peek() == ' ' || in.peek() == ',' || in.peek() == 'T';
 }
@@ -129,7 +131,9 @@ void read_text(const Value& value, Reading* reading) {
     return;
   }
   Value number;
-  const NumberFault fault = parse_number(value, &number);
+  // A string such as 12,500.00 is read like a cell, because the order of its bytes would be wrong too.
+  const bool has_groups = value.type == Type::kText && text.size() > 4 && text.substr(1, 4).find(',') != text.npos;
+  const NumberFault fault = parse_number(has_groups ? Value::of_cell(text) : value, &number);
   if (fault == NumberFault::kNone) {
     reading->kind = kNumber;
     reading->value = number;

@@ -58,10 +58,12 @@ inline Order order_from(int difference) { return static_cast<Order>((difference 
 bool may_equal_other_text(const Reading& text);
 
 Order order_of(const Reading& a, const Reading& b);
-std::optional<bool> equality_of(const Reading& a, const Reading& b);  // nullopt: the result is null.
+// Values of different kinds are unequal, which is reported as kGreater. The result is kUnordered only for an ambiguous
+// date against a time, and an ambiguous number against a number.
+Order equality_of(const Reading& a, const Reading& b);
 
 // These give the same results faster, except that a word in `constant` is ordered by bytes with any text that is not a
 // date or a numeric cell. `where name < 'M'` therefore works although a name may look like an amount, as 3M does.
 Order order_with_constant(const Value& value, const Reading& constant);
-std::optional<bool> equality_with_constant(const Value& value, const Reading& constant);
+Order equality_with_constant(const Value& value, const Reading& constant);
 }  // namespace rs::rows
