@@ -402,7 +402,7 @@ class Planner {
     operators_ = true;
     const std::string& path = stage.argv[0];
     ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
-    if (stage.rows) spec.env.emplace_back(kRowsVariable);
+    if (stage.rows) spec.env.emplace_back(framed::kRowsVariable);
     add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
     return Ok();
   }

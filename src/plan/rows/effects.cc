@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "plan/rows/spelling.h"
 
 namespace rs {

@@ -134,6 +134,7 @@ TEST(Rows, ReleasedVerbsOnTables) {
   EXPECT_EQ(answer("csv:x | by CITY | sum amount", kSales), "Oslo\t6.5;Rome\t7");
   EXPECT_EQ(answer("csv:x | where \"amount > 2\" | select 3,city", kSales), "5,Oslo;7,Rome");
   EXPECT_EQ(answer("csv:x | by city | count | where count>1", kSales), "Oslo\t2");
+  EXPECT_EQ(answer("csv:x | where amount '!=' 5 | where amount \\> 2 | select city", kSales), "Rome");
   EXPECT_EQ(answer("csv:x | select product | distinct", kSales), "jam;tea");
   EXPECT_EQ(answer("json:x | select user.id,path", kEvents), "1,/a;2,/b");
   EXPECT_EQ(answer("json:x | count", kEvents), "2");

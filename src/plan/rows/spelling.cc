@@ -24,6 +24,19 @@ bool is_one_quoted_text(std::string_view text) {
          closing_quote(text, 0) == text.size() - 1;
 }
 
+// In a '!=' 2 the quotes only kept the sign from being shell syntax, so it is no expression.
+bool has_bare_sign(std::string_view text) {
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (std::string_view("=<>~").find(text[at]) != std::string_view::npos) return true;
+    if (text[at] == '\\') {
+      ++at;
+    } else if (text[at] == '"' || text[at] == '\'') {
+      at = closing_quote(text, at);
+    }
+  }
+  return false;
+}
+
 // A condition such as a = b + 1 is an expression if the table has these columns.
 bool is_expression_on_table(const StageSpec& stage, const SourceTable& table) {
   if (stage.arguments.empty()) return false;
@@ -69,7 +82,8 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
   if (verb.compares && has_words) {
     // Releases asked for quotes around a whole condition, so they are not part of it.
     if (words.size() == 2 && is_one_quoted_text(text)) text = words[1];
-    if (rows::may_be_expression(text) || rows::may_be_expression(absl::StrJoin(words.begin() + 1, words.end(), " ")))
+    const std::string joined = absl::StrJoin(words.begin() + 1, words.end(), " ");
+    if (has_bare_sign(text) && (rows::may_be_expression(text) || rows::may_be_expression(joined)))
       stage->arguments = text;
   }
   if (!stage->as_typed) return;
