@@ -49,8 +49,8 @@ class CombinedFormat {
     return true;
   }
 
-  static Status refusal(std::string_view text) {
-    return no_match(text, "in the combined or common log format",
+  Status refusal(std::string_view text) const {
+    return no_match(parse_, text, "in the combined or common log format",
                     "expected CLIENT - USER [TIME] \"REQUEST\" STATUS BYTES; read other layouts with parse regex");
   }
 

@@ -5,12 +5,12 @@
 #include "rows/formats/parse_step.h"
 
 namespace rs::rows {
-Status no_match(std::string_view text, std::string_view expected, std::string_view advice) {
-  return make_error(
-      ErrorId::kNoMatch, "a line is not " + std::string(expected),
-      {{"tuple", shown_line(text)},
-       {"next", std::string(advice) + "; remove other lines with grep before parse, or set them aside with "
-                                      "--on-error quarantine"}});
+Status no_match(const Parse& parse, std::string_view text, std::string_view expected, std::string_view advice) {
+  const bool is_line = parse.from == 0;
+  const std::string next = std::string(advice) + "; remove other " + (is_line ? "lines with grep" : "rows with where") +
+                           " before parse, or set them aside with --on-error quarantine";
+  return make_error(ErrorId::kNoMatch, (is_line ? "a line is not " : "a value is not ") + std::string(expected),
+                    {{"tuple", shown_line(text)}, {"next", next}});
 }
 
 std::string_view with_line_feeds(std::string_view text, Arena* arena) {

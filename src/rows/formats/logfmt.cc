@@ -19,7 +19,7 @@ std::string logfmt_key(const JsonPath& path) {
 
 class LogfmtFormat {
  public:
-  explicit LogfmtFormat(const Parse& parse) {
+  explicit LogfmtFormat(const Parse& parse) : parse_(parse) {
     for (const ParsedColumn& column : parse.columns) keys_.push_back(logfmt_key(column.path));
   }
 
@@ -35,8 +35,8 @@ class LogfmtFormat {
 
   Status refusal(std::string_view text) const {
     if (has_open_quote_)
-      return no_match(text, "valid logfmt: a quote is not closed", "check whether the line was cut off");
-    return no_match(text, "valid logfmt: it has no key=value", "read other layouts with parse regex");
+      return no_match(parse_, text, "valid logfmt: a quote is not closed", "check whether the line was cut off");
+    return no_match(parse_, text, "valid logfmt: it has no key=value", "read other layouts with parse regex");
   }
 
  private:
@@ -100,6 +100,7 @@ class LogfmtFormat {
     return Value::of_json(arena->copy(object_ += '}'));
   }
 
+  const Parse& parse_;
   std::vector<std::string> keys_;  // Of each column; empty for the whole record.
   std::vector<Pair> pairs_;
   bool has_open_quote_ = false;

@@ -62,7 +62,7 @@ class ParseStep final : public FormatStep {
 };
 
 // The error kNoMatch. `expected` completes "a line is not ...", and `advice` starts the next step.
-Status no_match(std::string_view text, std::string_view expected, std::string_view advice);
+Status no_match(const Parse& parse, std::string_view text, std::string_view expected, std::string_view advice);
 
 // Returns the text with a line feed for each kCellBreak. It is copied only if it has one.
 std::string_view with_line_feeds(std::string_view text, Arena* arena);

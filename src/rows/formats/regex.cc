@@ -44,7 +44,8 @@ re2::RE2::Options group_options(re2::RE2::Options::Encoding encoding) {
 class RegexFormat {
  public:
   explicit RegexFormat(const Parse& parse)
-      : characters_(with_python_groups(parse.format.pattern), group_options(re2::RE2::Options::EncodingUTF8)) {
+      : parse_(parse),
+        characters_(with_python_groups(parse.format.pattern), group_options(re2::RE2::Options::EncodingUTF8)) {
     std::vector<size_t> named;
     if (characters_.ok())
       for (const auto& [group, name] : characters_.CapturingGroupNames()) named.push_back(static_cast<size_t>(group));
@@ -64,8 +65,9 @@ class RegexFormat {
     return true;
   }
 
-  static Status refusal(std::string_view text) {
-    return no_match(text, "matched by the pattern of parse regex", "make a part optional with (?:...)?");
+  Status refusal(std::string_view text) const {
+    return no_match(parse_, text, "matched by the pattern of parse regex",
+                    "to get null instead, make a part optional with (?:...)?, or use regexp_extract in set");
   }
 
  private:
@@ -76,6 +78,7 @@ class RegexFormat {
     return bytes_->ok() ? *bytes_ : characters_;
   }
 
+  const Parse& parse_;
   const re2::RE2 characters_;
   std::optional<re2::RE2> bytes_;
   std::vector<size_t> groups_;  // Of each column.

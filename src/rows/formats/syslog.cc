@@ -34,8 +34,8 @@ class SyslogFormat {
     return true;
   }
 
-  static Status refusal(std::string_view text) {
-    return no_match(text, "in a syslog format",
+  Status refusal(std::string_view text) const {
+    return no_match(parse_, text, "in a syslog format",
                     "expected TIME HOST PROGRAM[PID]: MESSAGE, or RFC 5424; read other layouts with parse regex");
   }
 
