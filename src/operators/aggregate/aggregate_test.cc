@@ -94,6 +94,16 @@ TEST(Count, CountsWordsByEverySpaceByte) {
   EXPECT_EQ(run_whole(spec, " \n"), Lines{});
 }
 
+TEST(Sum, SkipsSpellingsOfMissingNumbersUnlessItReplaysARelease) {
+  AggregateSpec spec{Fold::kSum, {Kind::kAwk, 1}, {Kind::kAwk, 2}};
+  const std::string_view text = "a 1\na NA\na N/A\nb NULL\na 2\n";
+  EXPECT_FALSE(first_error(spec, text).ok());
+  EXPECT_EQ(spec.form(), AggregateSpec::kForm);
+  spec.former_values = false;
+  EXPECT_EQ(run_whole(spec, text), Lines{"a\t3"});
+  EXPECT_EQ(spec.form(), AggregateSpec::kFormByValue);
+}
+
 TEST(Count, CountsLinesAndFields) {
   EXPECT_EQ(run_whole({Fold::kCount, {Kind::kLine}}, "x\n\nx\n\n\n"), (Lines{"\t3", "x\t2"}));
   EXPECT_EQ(run_whole({Fold::kCount, {Kind::kAwk, 2}}, "a b\nc b\nd\n"), (Lines{"\t1", "b\t2"}));

@@ -4,6 +4,7 @@
 
 #include "absl/strings/ascii.h"
 #include "format/text/field.h"
+#include "format/text/utf8_bytes.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/letter_case.h"
 #include "rows/functions/row_kernel.h"
@@ -167,6 +168,21 @@ Value reverse_characters(Operands& in) {
   return Value::of_text(in.arena()->commit(end));
 }
 
+Value character_of_code(Operands& in) {
+  const int64_t code = in.integer(0);
+  if (code < 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
+    return in.refuse(0, {"is not a Unicode code point", {}});
+  return Value::of_text(in.arena()->commit(write_utf8(static_cast<char32_t>(code), in.arena()->reserve(4))));
+}
+
+Value repeat_text(Operands& in) {
+  const auto count = static_cast<size_t>(in.text(0).empty() ? 0 : std::clamp<int64_t>(in.integer(1), 0, INT32_MAX));
+  if (in.is_too_long(count * in.text(0).size())) return in.refuse_length();
+  std::string& out = in.empty_buffer();
+  for (size_t i = 0; i < count; ++i) out += in.text(0);
+  return in.buffered();
+}
+
 Value decode_url(Operands& in) {
   const std::string_view text = in.text(0);
   const auto is_hex = [&](size_t at) {
@@ -264,6 +280,10 @@ constexpr Function kTextFunctions[] = {
      by_row<pad_to_length<false>, Need::kText, Need::kInteger, Need::kText>},
     {"reverse", 1, 1, "reverse(text)", "the characters in reverse order", Type::kText,
      by_row<reverse_characters, Need::kText>},
+    {"repeat", 2, 2, "repeat(text, n)", "the text n times", Type::kText,
+     by_row<repeat_text, Need::kText, Need::kInteger>},
+    {"chr", 1, 1, "chr(code)", "the character with this code point", Type::kText,
+     by_row<character_of_code, Need::kInteger>},
     {"url_decode", 1, 1, "url_decode(text)", "decodes escapes such as %20", Type::kText,
      by_row<decode_url, Need::kText>},
     {"url_encode", 1, 1, "url_encode(text)", "escapes the text for use in a URL", Type::kText,

@@ -49,7 +49,8 @@ class AggregateInput final : public Kernel {
     if (is_text && is_missing_text(value.text())) return {};
     const Reading reading = read_value(value);
     if (besides_ >= Besides::kDurations && reading.kind == kDuration) return reading.value;
-    if (besides_ == Besides::kOrderedValues && (reading.kind == kTime || reading.kind == kNumber)) return reading.value;
+    if (besides_ == Besides::kOrderedValues && reading.kind == kTime) return reading.value;
+    if (besides_ == Besides::kOrderedValues && reading.kind == kNumber) return value;  // An amount keeps its unit.
     return refuse_for_aggregate(call, row, reading, besides_);
   }
 
