@@ -8,7 +8,8 @@
 namespace rs {
 namespace {
 std::string comment_advice(std::string_view line) {
-  return line.starts_with('#') ? "if it is a comment, add comment=# after the source; otherwise " : "";
+  if (!line.starts_with('#') && !line.starts_with("//")) return "";
+  return std::string("if it is a comment, add comment=") + line[0] + " after the source; otherwise ";
 }
 }  // namespace
 

@@ -98,8 +98,12 @@ class ShapeFinder {
     const std::span rows = std::span(reading.rows).subspan(reading.first + (header ? 1 : 0));
     const auto fits = [&](const SampleRow& row) { return row.cells.size() == reading.width; };
     for (const SampleRow& row : rows) shape->misfit_bytes += fits(row) ? 0 : row.end - row.begin;
-    shape->row_width = rows.empty() ? 0 : reading.width;
-    shape->is_even = shape->misfit_bytes == 0;
+    std::map<size_t, size_t> widths;
+    for (const SampleRow& row : rows) ++widths[row.cells.size()];
+    const auto commonest =
+        std::ranges::max_element(widths, {}, [](const auto& width) { return std::pair(width.second, width.first); });
+    shape->row_width = commonest == widths.end() ? 0 : commonest->first;
+    shape->is_even = widths.size() == 1;
     if (options_.comment) return;
     const auto below = std::ranges::upper_bound(reading.comments, reading.rows[reading.first].line);
     shape->comments_above = below != reading.comments.begin();
@@ -329,6 +333,11 @@ class ShapeFinder {
     const SampleRow& first = reading.rows[reading.first];
     for (const std::string& cell : first.cells)
       names.push_back(header ? as_name(cell) : std::to_string(names.size() + 1));
+    if (header && first.marked && !names[0].empty()) {  // NumPy writes `# x,y`, and a job may call that column x.
+      const std::string bare = as_name(names[0].substr(1));
+      if (std::ranges::any_of(wanted_, [&](const std::string& name) { return absl::EqualsIgnoreCase(name, bare); }))
+        names[0] = bare;
+    }
     // Some programs end the rows with a separator, or the header, and not both.
     const bool only_padding_differs =
         std::ranges::all_of(std::span(reading.rows).subspan(reading.first),

@@ -251,6 +251,7 @@ class CsvRecognizer {
     const size_t names = shape.names.size();
     if (!options_.ragged || !options_.columns.empty() || shape.header_line == 0) return Ok();
     if (shape.row_width == 0 || shape.row_width == names) return Ok();
+    if (shape.row_width < names && !shape.is_even) return Ok();  // Some rows omit their last cells.
     const std::string what = absl::StrCat("the header of ", sample.name, " has ", names,
                                           names == 1 ? " name" : " names", ", but ", shape.is_even ? "its" : "most",
                                           " rows have ", shape.row_width, shape.row_width == 1 ? " cell" : " cells");

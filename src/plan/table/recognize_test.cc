@@ -71,6 +71,7 @@ TEST(ReadingCsv, CommentsAreSkippedOnlyWhereNoRowIsLost) {
   EXPECT_EQ(rows_read("csv:-", {above}), "a,1\n");
   EXPECT_EQ(warnings_of("csv:-", above), 0U);
   EXPECT_EQ(rows_read("csv:-", {"## format\n#k,n\na,1\n"}), "a,1\n");
+  EXPECT_EQ(table_in(table_job("csv:- | sum x"), {"# x,y\n1,2\n"}).value().names, (TableTexts{"x", "y"}));
   EXPECT_EQ(rows_read("csv:-", {"k,n\na,1\n# one\nb,2\n"}), "a,1\nb,2\n");
   EXPECT_EQ(warnings_of("csv:-", "k,n\na,1\n# one\nb,2\n"), 1U);
   EXPECT_EQ(rows_read("csv:-", {"k,n\n#fff,1\n#000,2\n"}), "#fff,1\n#000,2\n");
@@ -116,8 +117,8 @@ TEST(ReadingCsv, ALiveTableDropsItsHeadersAndStopsAtAnother) {
 }
 
 TEST(ReadingJson, RecordsMayShareOrSpanLines) {
-  EXPECT_EQ(rows_read("json:-", {"{\"n\":1}{\"n\":\"}{\"} {}\n{}x{}\n"}),
-            "{\"n\":1}\n{\"n\":\"}{\"}\n{}\nrefused {}x{}\n");
+  EXPECT_EQ(rows_read("json:-", {"{\"n\":1}{\"n\":\"}{\"} {}\n{}{}x}\n"}),
+            "{\"n\":1}\n{\"n\":\"}{\"}\n{}\nrefused {}{}x}\n");
   EXPECT_EQ(rows_read("json:-", {"{\"a\":[\n{\"n\":2}\n]}\n"}), "{\"a\":[ {\"n\":2} ]}\n");
   EXPECT_EQ(rows_read("json:-", {"{}\n{\"a\":{}\n}\n"}), "{}\n{\"a\":{} }\n");
   EXPECT_EQ(rows_read("json:-", {"{\"a\":[\n{\"n\":2}\n{\"n\":3}\n"}), "refused {\"a\":[\n{\"n\":2}\n{\"n\":3}\n");
