@@ -259,6 +259,8 @@ class DlqCommand {
     }
     RS_CHECK(stage <= job_.stages.size(), "the job has this stage");
     JobSpec rest{.stages = {job_.stages.begin() + stage - 1, job_.stages.end()}};
+    // Each quarantined line is a whole record, whose line feeds the sink has to restore.
+    if (job_.source.settings.contains("multiline")) rest.source.settings["multiline"] = "^";
     for (StageSpec& each : rest.stages) {
       each.parallel = in_batches_ || each.parallel > 0 ? 1 : 0;
       each.parallel_most = 0;

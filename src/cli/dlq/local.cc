@@ -46,7 +46,7 @@ class LocalDlq final : public DlqStore {
       return make_error(ErrorId::kReplayRefused, "the job ran in another directory, where its programs are looked up",
                         {{"next", "cd " + quote_word(job_.folder)}});
     const std::string in = ledger_path(path_) + ".in", out = ledger_path(path_) + ".out";
-    stages.source = {{.scheme = "file", .paths = {{in}}}};
+    stages.source = {{.scheme = "file", .paths = {{in}}, .settings = stages.source.settings}};
     stages.sink.scheme = "file";
     stages.sink.path = out;
     Status status = write_scratch(in, lines);
