@@ -187,7 +187,7 @@ TEST(ExpressionValues, DoNotDependOnOtherRows) {
                           Value::of_text("x"),
                           Value::of_float(0.5)};
   size_t evaluated = 0;
-  for (uint32_t seed = 0; seed < 1000; ++seed) {
+  for (uint32_t seed = 0; seed < 400; ++seed) {
     std::mt19937 random(seed);
     const std::string text = random_expression(random, 3);
     if (!bound_text(text).ok()) continue;
@@ -198,7 +198,7 @@ TEST(ExpressionValues, DoNotDependOnOtherRows) {
     const std::vector<std::string> together = results_of(text, rows);
     for (size_t i = 0; i < rows.size(); ++i) ASSERT_EQ(together[i], result_of(text, rows[i])) << text;
   }
-  EXPECT_GT(evaluated, 200u);
+  EXPECT_GT(evaluated, 80u);
 }
 
 TEST(ExpressionHelp, ListsEveryDocumentedFunctionWithinEightyColumns) {

@@ -18,7 +18,6 @@ constexpr std::string_view kLanguageHelp =
 Values:
   status  user.id  items[0].price   a column, or a path into JSON
   `Post code`                       a column with an unusual name
-  field(3)  field(-1)               awk's third field, and the last one
   'text'  "text"  'it''s'           a backslash is an ordinary character
   42  1.50  1e-9  true  null        exact numbers, booleans and null
   5m  500ms  interval 2 hour        durations: us ms s m h d w
@@ -33,7 +32,7 @@ Operators, from the tightest to the loosest:
   +  -
   ||
   [not] in (a, b)   [not] between a and b   [not] like   [not] ilike   ~   !~
-  =  !=  <>  <  <=  >  >=
+  =  ==  !=  <>  <  <=  >  >=
   is [not] null   is [not] true   is [not] distinct from
   not
   and

@@ -14,9 +14,9 @@
 namespace rs::rows {
 namespace {
 // Longer signs come before their prefixes.
-constexpr std::string_view kLexedSigns[] = {"->>", "->", "::", "**", "//", "||", "<=", ">=", "<>",
-                                            "!=",  "!~", "(",  ")",  "[",  "]",  ",",  "+",  "-",
-                                            "*",   "/",  "%",  "^",  "=",  "<",  ">",  "~"};
+constexpr std::string_view kLexedSigns[] = {
+    "->>", "->", "==", "::", "**", "//", "||", "<=", ">=", "<>", "!=", "!~", "(", ")",
+    "[",   "]",  ",",  "+",  "-",  "*",  "/",  "%",  "^",  "=",  "<",  ">",  "~"};
 
 // Signs of other languages.
 struct ForeignSign {
@@ -25,7 +25,6 @@ struct ForeignSign {
 constexpr ForeignSign kForeignSigns[] = {
     {"&&", "write `and`"},
     {"===", "write = to test for equality"},
-    {"==", "write = to test for equality"},
     {"!==", "write != to test for inequality"},
     {"=~", "write ~ to search for a pattern: path ~ '^/api/'"},
     {"=>", "write >="},

@@ -39,6 +39,7 @@ constexpr Infix kInfixes[] = {
     {"and", Level::kAnd},
     {"is", Level::kIs},
     {"=", Level::kComparison},
+    {"==", Level::kComparison, "="},
     {"!=", Level::kComparison},
     {"<>", Level::kComparison, "!="},
     {"<", Level::kComparison},
@@ -132,6 +133,10 @@ class SyntaxParser {
       *end = token_.begin;
     else if (at(")"))
       fail(token_.begin, "this parenthesis was never opened", "remove it, or add the opening one");
+    else if (at("by") || at("group"))
+      fail(token_.begin, "the key is set by a stage of its own", "put it first: by path | stats count()");
+    else if (at("where") || at("having"))
+      fail(token_.begin, "a filter is a stage of its own", "put | before `where`");
     else if (token_.kind != Lexeme::Kind::kEnd)
       fail_expected("an operator",
                     "put text in quotes, and a name with spaces in backticks; separate items with commas");
@@ -491,7 +496,7 @@ class SyntaxParser {
     std::vector<Syntax> operands = trees(std::move(left));
     if (word == "in") {
       const uint32_t opened = token_.begin;
-      expect("(", "write x in (1, 2, 3); to find a part of a text, use contains(TEXT, PART)");
+      expect("(", "write x in (1, 2, 3); to search, use list_contains(ARRAY, x) or contains(TEXT, x)");
       do operands.push_back(expression());
       while (accept(","));
       close(opened);

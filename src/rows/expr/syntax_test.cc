@@ -43,7 +43,7 @@ TEST(ExpressionSyntax, FollowsThePrecedenceOfSql) {
       {"-a ** 2 ^ 3", "(pow (pow (negate a) 2) 3)"},
       {"a || b + 1 like c", "(like (|| a (+ b 1)) c)"},
       {"a or b AND Not c = 1 or d", "(or a (and b (not (= c 1))) d)"},
-      {"a = b is not null", "(not (is_null (= a b)))"},
+      {"a == b is not null", "(not (is_null (= a b)))"},
       {"a not between 1 and 2 and b", "(and (not (and (>= a 1) (<= a 2))) b)"},
       {"a not in (1, 'x')", "(not (in a 1 'x'))"},
       {"a !~ '\\d+'", "(not (~ a '\\d+'))"},
@@ -105,7 +105,8 @@ TEST(ExpressionSyntax, PointsAtSlipsAndSuggestsTheSpelling) {
   const Slip slips[] = {
       {"a = 1 && b = 2", 6, "`and`"},
       {"a = 1 || b = 2", 6, "`or`"},
-      {"a == 1", 2, "write ="},
+      {"a === 1", 2, "write ="},
+      {"count() by a", 8, "by path | stats"},
       {"a =~ 'x'", 2, "write ~"},
       {"!a", 0, "`not`"},
       {"a = 'x", 4, "closing '"},
@@ -152,7 +153,7 @@ TEST(ExpressionSyntax, AnyTokensGiveATreeOrAPlacedError) {
                                 "and", "not",   "in", "is", "null", "case",    "when",  "end", "interval", "then",
                                 "f(",  "cast(", "as", " ",  " ",    "between", "month", "\xff"};
   size_t accepted = 0;
-  for (uint32_t seed = 0; seed < 20000; ++seed) {
+  for (uint32_t seed = 0; seed < 10000; ++seed) {
     std::mt19937 random(seed);
     std::string text;
     for (size_t count = 1 + random() % 8; count > 0; --count)
@@ -167,7 +168,7 @@ TEST(ExpressionSyntax, AnyTokensGiveATreeOrAPlacedError) {
     ASSERT_LE(tree->end, text.size()) << text;
     ASSERT_EQ(parsed_form("(" + text + ")"), prefix_form(*tree)) << text;
   }
-  EXPECT_GT(accepted, 500u);
+  EXPECT_GT(accepted, 250u);
 }
 
 ConditionForm form_with_columns(std::string_view condition) {

@@ -247,7 +247,7 @@ class Runner::State {
     if (!is_array)
       return value_error(
           {subject, array, "is not an array",
-           "split a text first, as in set tags = split(tags, ','), or filter out such rows with `where`"},
+           "split a text first, as in set tags = string_split(tags, ','), or filter out such rows with `where`"},
           line);
     const std::string problem = "would make more than " + std::to_string(kMaxRowsPerLine) + " rows of one record";
     return value_error({subject, array, problem, "turn the elements into records first: jq -c '.NAME[]'"}, line);
