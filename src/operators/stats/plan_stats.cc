@@ -64,6 +64,22 @@ bool counts_rows(const Syntax& call) {
          (call.arguments.empty() || (call.arguments.size() == 1 && call.arguments[0].kind == Syntax::Kind::kStar));
 }
 
+// Other tools have aggregates under these names.
+Status check_name(const Syntax& value) {
+  if (value.kind != Syntax::Kind::kCall || rows::is_aggregate_name(value.text)) return Ok();
+  const std::string& name = value.text;
+  std::string meant;
+  if (uint32_t percent = 0; name.size() == 3 && name[0] == 'p' && parse_column(name.substr(1), &percent))
+    meant = absl::StrCat("quantile(x, ", percent / 100.0, ")");
+  if (name.starts_with("perc")) meant = "quantile(x, 0.95)";
+  if (name == "dc" || name == "uniq" || name == "nunique" || name == "distinct_count") meant = "count_distinct(x)";
+  if (name == "first" || name == "earliest") meant = "arg_min(x, time), or the stage dedup";
+  if (name == "last" || name == "latest") meant = "arg_max(x, time), or the stage dedup keep=last";
+  if (name == "average") meant = "avg(x)";
+  if (meant.empty()) return Ok();
+  return expression_error(value.begin, "there is no aggregate `" + name + "`", "use " + meant);
+}
+
 bool gives_count(Kind kind) {
   return kind <= Kind::kCountIf || kind == Kind::kCountDistinct || kind == Kind::kApproxDistinct;
 }
@@ -80,10 +96,14 @@ class StatsPlanner {
       if (item.descending) return expression_error(item.begin, "stats does not sort", "add a stage: top 10 COLUMN");
       if (item.value.kind == Syntax::Kind::kColumn && item.value.text == "count" && items.size() == 1)
         item.value.kind = Syntax::Kind::kCall;
+      RS_RETURN_IF_ERROR(check_name(item.value));
       for (const Syntax* call : rows::aggregates_in(item.value)) RS_RETURN_IF_ERROR(add_aggregate(*call));
     }
-    if (spec_.aggregations.empty())
-      return expression_error(items[0].value.begin, "expected an aggregate", "write it as a call: count(), sum(bytes)");
+    if (spec_.aggregations.empty()) {
+      RS_RETURN_IF_ERROR(rows_.compile(items[0].value, text_).status());  // It suggests the name that may be meant.
+      return expression_error(items[0].value.begin, "expected an aggregate",
+                              "use one such as count(), sum(x) or max(x); rainstorm help expressions lists them");
+    }
     share_numbers();
     spec_.program = rows_.take_program(used_slots(spec_));
     read_aggregates();

@@ -180,7 +180,8 @@ TEST(Stats, MistakesHaveAPlace) {
                                                      {"quantile(x, 95)", 12},
                                                      {"quantile(x, x)", 12},
                                                      {"sum(x), sum(x)", 8},
-                                                     {"sum(distinct x)", 0}};
+                                                     {"sum(distinct x)", 0},
+                                                     {"count(), p95(x)", 9}};
   for (const auto& [text, offset] : mistakes) {
     const std::optional<rows::PlacedError> error = rows::placed_error(planned_task({"stats", text}).status());
     ASSERT_TRUE(error) << text;
@@ -239,7 +240,8 @@ TEST(Stats, QuantilesAreWithinOnePercent) {
       EXPECT_LE(std::abs(found - expected), std::abs(expected) / 100) << permille;
     }
   }
-  EXPECT_EQ(total_of("median(x), quantile(x, 0.5)", {"1", "20", "31", "500"}), "25.5\t20");
+  EXPECT_EQ(total_of("median(x), quantile(x, 0.5)", {"1", "203", "3001", "5000"}), "1602.0\t203")
+      << "few values are exact";
 }
 
 TEST(Stats, DistinctValuesAreSpreadOverSmallEntries) {
