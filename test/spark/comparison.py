@@ -19,6 +19,8 @@ from unittest.mock import patch
 HAND_OVER = '#!/bin/bash\nln -s "${@: -1}" "$SPARK_HOME/program"; read -r < "$SPARK_HOME/ended"\n'
 EXPECTED_REFUSAL = re.compile(rb"RS1500\]: (hydfs:|--on-error|--emit|--max-line|--batch-timeout)")
 
+BEYOND_SPARK = re.compile(rb"more than 38 digits|cannot compare|\"(NaN|nan|-?inf|\s.*|\d+[ ,'].*)\" is not a number")
+
 
 @dataclass
 class Case:
@@ -88,6 +90,9 @@ class Comparison:
         # Random input may have several bad lines, and either engine may come to any of them first.
         if case.name.startswith("seed") and different == ["error"] and got["error"][0].startswith(b"RS103"):
             return "other bad line"
+        # Spark has no floats, and refuses some spellings of numbers and times that the engine reads.
+        if different and got["error"] in ([b"RS1031"], [b"RS1032"]) and BEYOND_SPARK.search(said):
+            return "value refused"
         if not different:
             return "same error" if got["exit code"] else "same bytes" if case.keeps_order() else "same lines"
         print(f"FAILED {case.name}: {case.arguments!a:.300}\n  stderr {said[-500:]!r}")

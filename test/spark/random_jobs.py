@@ -69,6 +69,8 @@ class Dice(Random):
                 return text
             return self.one("", " ") + mark + text.replace(mark, mark * 2) + mark + self.one("", " ")
         rows = [[self.text(1), self.one("", "", "=", "-", "+1e", "x\n", "\n\n") + self.text(4), self.number()] for _ in range(12)]
+        for row in rows:  # The engine takes a byte-order mark at the start of a row for that of a concatenated file.
+            row[0] = row[0].lstrip("\ufeff")
         rows.insert(5, self.choice([[""], ["", "", ""], ["k", "t", "n"]]))
         text = self.one("", "\ufeff") + end.join(separator.join(map(cell, row)) for row in [["k", "t", "n"], *rows])
         source = f"csv:in header=1 separator={quote(separator)} quote={'single' if mark == chr(39) else 'double'}"

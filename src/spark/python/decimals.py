@@ -150,7 +150,7 @@ def compare_text(text: bytes, holds: Callable, value: bytes) -> bool:
     if QUANTITY.match(value):
         raise JobError("number", f"cannot compare {shown(text)} and {shown(value)}: Spark orders only numbers, words "
                                  "and ISO 8601 times; run the job without Spark")
-    if is_number(text) or time is not None:
+    if is_number(text) or FLOAT.fullmatch(text) or time is not None:
         raise JobError("number", f"cannot compare {shown(text)} and {shown(value)}: they have different types")
     return holds(text, value)
 
