@@ -196,7 +196,7 @@ Status Commands::write_file(const std::string& path, const std::string& name, st
 
 std::unique_ptr<ResultDisplay> Commands::take_display() {
   if (invocation_.json || invocation_.run.emit_changes || !invocation_.spark_master.empty()) return nullptr;
-  return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client.now_ms);
+  return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client);
 }
 
 RunWatch Commands::watch(ProgressLine* line, ResultDisplay* display) {

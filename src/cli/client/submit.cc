@@ -93,7 +93,7 @@ class Submission {
     typed_ = definition.typed;
     line_ = definition.line;
     if (!command_.json && !command_.detach && !command_.classic && command_.emit.empty())
-      display_ = ResultDisplay::for_job(&job_, console_, backend_.now_ms);
+      display_ = ResultDisplay::for_job(&job_, console_, backend_);
     if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
     return has_table(job_) ? Ok() : check();
   }

@@ -100,8 +100,8 @@ class FiniteDisplay : public ResultDisplay {
 // needs no count of the lines on the screen, which a terminal changes when it is resized.
 class LiveDisplay : public ResultDisplay {
  public:
-  LiveDisplay(std::vector<StageSpec> stages, const Console& console, Clock now_ms)
-      : stages_(std::move(stages)), console_(console), now_ms_(std::move(now_ms)) {}
+  LiveDisplay(std::vector<StageSpec> stages, const Console& console, const ClientBackend& backend)
+      : stages_(std::move(stages)), console_(console), backend_(backend) {}
 
   std::vector<StageSpec> final_stages() const override { return stages_; }
 
@@ -110,7 +110,7 @@ class LiveDisplay : public ResultDisplay {
     shape_ = shape;
     columns_ = shape.columns;
     if (stages_.empty()) return std::vector<std::string>();
-    RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, shape.columns));
+    RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, shape.columns, backend_.directory));
     columns_ = planned.columns();
     return final_stages_.emplace(std::move(planned)).warnings();
   }
@@ -122,10 +122,10 @@ class LiveDisplay : public ResultDisplay {
       row = std::move(line);
       changed_ = true;
     });
-    const int64_t begin_ms = now_ms_();
+    const int64_t begin_ms = backend_.now_ms();
     if (begin_ms < due_ms_) return Ok();
     RS_RETURN_IF_ERROR(select_rows());
-    const int64_t end_ms = now_ms_();
+    const int64_t end_ms = backend_.now_ms();
     due_ms_ = end_ms + std::max(kRefreshMs, (end_ms - begin_ms) * (kRefreshShare - 1));
     draw();
     return Ok();
@@ -206,7 +206,7 @@ class LiveDisplay : public ResultDisplay {
 
   const std::vector<StageSpec> stages_;
   const Console& console_;
-  const Clock now_ms_;
+  const ClientBackend& backend_;
   ResultShape shape_;
   std::optional<FinalStages> final_stages_;
   std::vector<std::string> columns_;  // After the final stages.
@@ -222,7 +222,8 @@ class LiveDisplay : public ResultDisplay {
 };
 }  // namespace
 
-std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console, Clock now_ms) {
+std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
+                                                      const ClientBackend& backend) {
   if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
   std::vector<StageSpec>& stages = job->stages;
   const auto is_stats = [](const StageSpec& stage) {
@@ -235,6 +236,6 @@ std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Consol
   if (!moves_cursor || !std::all_of(after_stats, stages.end(), can_be_final_stage)) return nullptr;
   std::vector<StageSpec> moved(after_stats, stages.end());
   stages.erase(after_stats, stages.end());
-  return std::make_unique<LiveDisplay>(std::move(moved), console, std::move(now_ms));
+  return std::make_unique<LiveDisplay>(std::move(moved), console, backend);
 }
 }  // namespace rs

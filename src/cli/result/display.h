@@ -1,13 +1,12 @@
 // Shows the result of `stats` on a terminal as an aligned table. One thread uses a display.
 #pragma once
-#include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
+#include "cli/client/backend.h"
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "plan/job.h"
@@ -16,11 +15,9 @@
 namespace rs {
 class ResultDisplay {
  public:
-  using Clock = std::function<int64_t()>;  // In milliseconds.
-
   // Returns null if the output of the job is to be printed as lines. If its source never ends, the stages after its
   // last `stats` move from *job to the display.
-  static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, Clock now_ms);
+  static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend);
   virtual ~ResultDisplay() = default;
 
   virtual std::vector<StageSpec> final_stages() const { return {}; }  // Those that were moved.

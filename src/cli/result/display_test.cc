@@ -15,13 +15,14 @@ class ResultDisplayTest : public testing::Test {
     console_.out = [this](std::string_view text) { out_ += text; };
     console_.environment = [](const std::string&) { return std::optional<std::string>("xterm"); };
     console_.stdout_is_terminal = true;
+    backend_.now_ms = [this] { return now_ms_; };
   }
 
   std::unique_ptr<ResultDisplay> display_of(const std::string& line) {
     StatusOr<JobSpec> job = parse_job(line);
     RS_CHECK(job.ok(), "the test's job is well formed");
     job_ = *std::move(job);
-    return ResultDisplay::for_job(&job_, console_, [this] { return now_ms_; });
+    return ResultDisplay::for_job(&job_, console_, backend_);
   }
 
   // What is left after the display has taken the output one byte at a time.
@@ -37,6 +38,7 @@ class ResultDisplayTest : public testing::Test {
   }
 
   Console console_;
+  ClientBackend backend_;
   JobSpec job_;
   std::string out_;
   int64_t now_ms_ = 0;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "engine/chunk_router.h"
 #include "format/text/scan.h"
+#include "plan/lookup_tables.h"
 #include "plan/plan.h"
 
 namespace rs {
@@ -59,7 +60,8 @@ bool can_be_final_stage(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in && std::ranges::count(kVerbs, stage.argv[0]) > 0;
 }
 
-StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns) {
+StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns,
+                                        io::Directory* files) {
   RS_CHECK(!columns.empty() && std::ranges::all_of(stages, can_be_final_stage), "verbs work on the rows of stats");
   SourceTable table;
   table.dialect = kResultDialect;
@@ -72,6 +74,8 @@ StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std
   job.stages = std::move(stages);
   job.reads_results = true;
   for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
+  const auto lacks_table = [](const StageSpec& stage) { return is_lookup(stage) && stage.table == nullptr; };
+  if (std::ranges::any_of(job.stages, lacks_table)) RS_RETURN_IF_ERROR(read_lookup_tables(files, &job));
   RS_ASSIGN_OR_RETURN(planned, plan_job(job, {}, {.cores = 1, .state = true}));
   RS_CHECK(planned.segments.size() == 1 && !planned.result.columns.empty(), "these verbs keep rows as rows");
   FinalStages result;

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "engine/graph.h"
+#include "io/file.h"
 #include "plan/job.h"
 
 namespace rs {
@@ -15,8 +16,9 @@ bool can_be_final_stage(const StageSpec& stage);
 
 class FinalStages {
  public:
-  // `columns` are those of the input. Returns the errors of plan_job().
-  static StatusOr<FinalStages> plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns);
+  // `columns` are those of the input, and `files` has the tables of `lookup`. Returns the errors of plan_job().
+  static StatusOr<FinalStages> plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns,
+                                    io::Directory* files);
 
   const std::vector<std::string>& columns() const { return columns_; }  // Of the output.
   const std::vector<std::string>& warnings() const { return warnings_; }
