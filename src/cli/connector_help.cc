@@ -1,6 +1,7 @@
 #include "cli/connector_help.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -26,11 +27,14 @@ std::string help_row(const std::string& term, std::string_view summary) {
 template <class Connector>
 std::string help_rows(std::span<const Connector* const> connectors) {
   std::string rows;
+  std::set<std::string_view> explained;  // Several connectors may share a setting.
   for (const Connector* connector : connectors) {
     rows +=
         help_row("  " + std::string(connector->scheme) + ":" + std::string(connector->argument), connector->summary);
-    for (const Setting& setting : connector->settings)
-      rows += help_row("    " + std::string(setting.name) + "=" + std::string(setting.values), setting.summary);
+    for (const Setting& setting : connector->settings) {
+      const std::string term = "    " + std::string(setting.name) + "=" + std::string(setting.values);
+      rows += explained.insert(setting.summary).second ? help_row(term, setting.summary) : term + "\n";
+    }
   }
   return rows;
 }

@@ -13,7 +13,7 @@ or from `parse`. A plain line is a row with the one column `line`.
       combined             an access log: client ident user time method path
                            query protocol status bytes referer agent extra
       syslog               time host program pid message priority data
-      csv A,B              cells with these names
+      csv A,B   tsv A,B    cells with these names
       regex RE             the named groups of a pattern, such as (?P<id>\d+)
   where EXPR               keep the rows for which it is true
   set A = EXPR, ...        add or replace columns

@@ -247,8 +247,8 @@ TEST_F(SubmitTest, WhatCannotRunOnACluster) {
       {"tail:a | count", "feed it into a stream with rainstorm run"},
       {"hydfs:a | uniq -c", "rainstorm submit '...' | uniq -c"},
       {"hydfs:a | | count", "next"},
-      {"file:/there/is/no/such/file | sort",
-       "pipe the result into the program: rainstorm submit '...' | sort"},  // before it is sent
+      {"file:/there/is/no/such/file | tac",
+       "pipe the result into the program: rainstorm submit '...' | tac"},  // before it is sent
   };
   for (const auto& [line, said] : rows) {
     EXPECT_EQ((*this)({"submit", line}), static_cast<int>(Exit::kUsage)) << line;
