@@ -214,6 +214,7 @@ TEST(StoredForm, AStatefulVerbInAChainIsDamage) {
 TEST(StoredForm, ReleasedVerbsKeepTheirBytes) {
   TableColumns table{.names = {"a", "b"}, .decimals = {DecimalMark::kPoint, DecimalMark::kPoint}};
   const Argv select = {"select", "b"};
+  const auto released = [](const Argv& argv) { return std::get<VerbPtr>(parse_verb(argv, false, true).value()); };
   const std::pair<VerbPtr, const char*> rows[] = {
       {built_in({"identity"}), "00"},
       {built_in({"words"}), "01"},
@@ -222,13 +223,13 @@ TEST(StoredForm, ReleasedVerbsKeepTheirBytes) {
       {built_in({"replace", "a", "b"}), "0401610162"},
       {built_in({"cut", "-d,", "-f2-3"}), "06010203012c00"},
       {built_in({"transform", "csv:2,1"}), "07020201"},
-      {built_in({"where", "2<5"}), "0902020002013501"},
+      {released({"where", "2<5"}), "0902020002013501"},
       {find_verb("select")->parse_columns({select}, &table).value(), "0a0102002c22"},
       {read_rows_verb({.names = {"a"}, .offsets = {2}, .has_header = true}), "0b0101612c22000001020100"},
       {write_rows_verb({.separator = ';'}), "0c2c223b01"},
   };
   for (const auto& [verb, hex] : rows) EXPECT_EQ(absl::BytesToHexString(write_fields(OperatorSpecPtr(verb))), hex);
-  OperatorSpecPtr sum = built_in({"sum", "2"});
+  OperatorSpecPtr sum = released({"sum", "2"});
   EXPECT_EQ(absl::BytesToHexString(write_fields(StatefulSlot{sum})), "010200000002020000");
 }
 }  // namespace

@@ -35,9 +35,10 @@ StatusOr<FieldSpec> parse_field(const std::string& verb, std::string_view text) 
     return FieldSpec{.kind = FieldSpec::Kind::kJson, .path = *std::move(path)};
   }
   if (!parse_column(text.substr(field.kind == FieldSpec::Kind::kAwk ? 0 : 4), &field.column))
-    return wrong_use(verb, "`" + std::string(text) + "` is not a valid field",
-                     verb + " 3 (numbered as in awk), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
-                         " json:.user; the sources csv: and json: name their columns");
+    return wrong_use(
+        verb, "`" + std::string(text) + "` is not a valid field",
+        verb + " 3 (numbered as in awk), " + verb + " csv:4, " + verb + " tsv:2, " + verb +
+            " json:.user; for names, use csv: or json:, or put `parse json` or `parse combined` before it");
   return field;
 }
 

@@ -47,8 +47,9 @@ struct StageSpec {
   bool as_typed = false;  // No release accepts this spelling, and `argv` is the verb and `arguments`.
   std::shared_ptr<const LookupTable> table = {};  // Of `lookup`, once it has been read (plan/lookup_tables.h).
   std::vector<std::string> program_argv = {};     // What a release would have run instead of this verb, if anything.
-  bool builtin = false;  // The word `builtin` asked for the verb, even if a program has its name.
-  size_t offset = 0;     // Of `text` in JobSpec::text.
+  bool builtin = false;    // The word `builtin` asked for the verb, even if a program has its name.
+  std::string place = {};  // In a job file: "PATH:LINE:COLUMN: ", for the messages of the planner.
+  size_t offset = 0;       // Of `text` in JobSpec::text.
 };
 
 struct JobSpec {

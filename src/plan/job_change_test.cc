@@ -71,7 +71,7 @@ TEST(JobChange, ListsWhatChanges) {
 
 TEST(JobChange, RefusesWhatWouldMakeTheStateMeaningless) {
   EXPECT_EQ(outcome("by 1 | count", "by 2 | count"), "refused: the key of `count` cannot change from `by 1` to `by 2`");
-  EXPECT_EQ(outcome("by 1 | count", "by 1 | ./p | count"),
+  EXPECT_EQ(outcome("by 1 | count", "./p | count"),
             "refused: the key of `count` cannot change from `by 1` to the whole line");
   EXPECT_EQ(outcome("cut -f1 | count", "cut -f2 | count"),
             "refused: the key of `count` cannot change from the whole line after `cut -f1` to the whole line after "

@@ -126,6 +126,7 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
                   near.empty() ? "remove `builtin` to run a program" : "did you mean " + near + "?");
     }
   }
+  if (!path_.empty()) stage.place = report_of(fail(ErrorId::kBadStage, words.front(), "", "")).message;
   RS_RETURN_IF_ERROR(named(words, forced, &stage));
   RS_CHECK(!stage.argv.empty(), "a stage has a name");
   job_.stages.push_back(std::move(stage));

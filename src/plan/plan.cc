@@ -296,10 +296,9 @@ class Planner {
     if (own_key) spec = spec->with_key(key_);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
-      const char* const clash = job_.source.unbounded() ? "but this source never ends" : "so it cannot emit changes";
-      return make_error(ErrorId::kOptionClash, name + " produces its result only at the end of the input, " + clash,
-                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(),
-                                               "; on a terminal, `stats ... | top` is shown as a live table")}});
+      const char* const live = name == "top" ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
+      return make_error(ErrorId::kOptionClash, needs_end(name),
+                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
     }
     const OperatorTraits traits = spec->traits();
     if (updating_ != nullptr && !is_classic())
@@ -331,6 +330,11 @@ class Planner {
     if (job_.source.scheme == "stream") return "read the stream's current contents with until=end";
     return job_.source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
                                     : "read the current contents with file: instead of tail:";
+  }
+
+  std::string needs_end(const std::string& name) const {
+    return name + " produces its result only at the end of the input, " +
+           (job_.source.unbounded() ? "but this source never ends" : "so it cannot emit changes");
   }
 
   const char* final_result_advice() const {
@@ -367,12 +371,11 @@ class Planner {
     if (looks_beyond_a_line(argv)) {
       std::string command;
       for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
-      const std::string advice = !sorts            ? whole_input_advice(command)
-                                 : emits_changes() ? final_result_advice()
-                                                   : "omit the task count";
+      if (sorts && emits_changes())
+        return make_error(ErrorId::kBeyondLine, needs_end(name), {{"next", final_result_advice()}});
       return make_error(ErrorId::kBeyondLine,
                         absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
-                        {{"next", advice}});
+                        {{"next", sorts ? "omit the task count" : whole_input_advice(command)}});
     }
     planned().kind = "program, one process for each epoch";
     graph_.policy.live_min_ns = kProgramEpochNs;

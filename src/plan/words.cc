@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/suggest.h"
 #include "operators/registry.h"
 #include "plan/rows/typed_stage.h"
 
@@ -166,8 +167,14 @@ Status Splitter::refuse(char c) const {
   if ((c == '<' || c == '~') && compares_) return Ok();
   const auto* row = std::find_if(kRefused.begin(), kRefused.end(), [&](const Refused& r) { return r.character == c; });
   if (row == kRefused.end()) return Ok();
+  // The syntax may be that of an expression after a mistyped verb.
+  const std::string first = stage_begin_ < tokens_.size() ? tokens_[stage_begin_].text : "";
+  const VerbDescriptor* meant =
+      first.size() > 3 && find_verb(first) == nullptr ? find_verb(nearest(first, verb_names())) : nullptr;
+  const bool suggests = meant != nullptr && meant->reads_text;
   return error_at(ErrorId::kShellSyntax, line_, at_,
-                  shown(line_[at_]) + " outside quotes is shell syntax, and no shell is started", row->next);
+                  shown(line_[at_]) + " outside quotes is shell syntax, and no shell is started",
+                  (suggests ? "did you mean the verb " + std::string(meant->name) + "? Otherwise, " : "") + row->next);
 }
 
 void Splitter::literal(char c) {

@@ -73,7 +73,9 @@ class ByVerb final : public VerbOf<By> {
 };
 
 StatusOr<ParsedVerb> parse_by(const VerbCall& call) {
-  if (call.argv.size() != 2) return wrong_use("by", "expected one field", "by 3, by csv:4, by json:.user");
+  // A path may contain a comma, so a list of paths would pass for one.
+  if (call.argv.size() != 2 || call.argv[1].find(",json:") != std::string::npos)
+    return wrong_use("by", "expected one field", "by 3, by csv:4, by json:.user");
   RS_ASSIGN_OR_RETURN(key, parse_field("by", call.argv[1]));
   key.former_rules = call.former_text_rules;
   return by_verb(key);

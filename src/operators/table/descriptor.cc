@@ -53,7 +53,7 @@ OperatorDescriptor describe_table() {
       .verbs = {{.name = "parse", .example = {"parse", "csv a,b"}, .plan_rows = plan_parse, .reads_text = true},
                 {.name = "set", .example = {"set", "c = length(line)"}, .plan_rows = plan_set, .reads_text = true},
                 {.name = "unnest",
-                 .example = {"unnest", "c = string_split(line, ' ')"},
+                 .example = {"unnest", "c = string_split(line, \" \")"},
                  .plan_rows = plan_unnest,
                  .reads_text = true}},
       .help = {{"parse FORMAT",

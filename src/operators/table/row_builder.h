@@ -140,8 +140,8 @@ class RowBuilder {
   StatusOr<rows::BoundColumn> bind(const rows::Syntax& column);
   StatusOr<RowColumn> find_field(const std::string& name);
   StatusOr<RowColumn> find_member(std::string name);
-  Status check_member(const std::string& name);
-  Status no_column(const std::string& name) const;
+  Status check_member(const std::string& name, bool in_expression);
+  Status no_column(const std::string& name, bool in_expression = false) const;
   const RowColumn* named(std::string_view name) const;
   rows::Slot member(const JsonPath& path, const std::string& name);
   rows::Slot member_of(Object& object, const JsonPath& path);

@@ -69,14 +69,15 @@ bool RowBuilder::has_column(std::string_view name) const {
          std::ranges::any_of(objects_, [&](const Object& object) { return is_sampled(object.sample, name); });
 }
 
-Status RowBuilder::no_column(const std::string& name) const {
+Status RowBuilder::no_column(const std::string& name, bool in_expression) const {
   const std::vector<std::string> names = known_names();
   const std::string near = similar_name(name, names);
   std::string next = "run the source alone with --plan to see how the table is read";
   if (!is_input()) next = "use one of the columns that the rows have at this stage";
   if (is_plain()) next = "plain lines have only `line` and field(N); to name columns, put `parse` before this stage";
   if (!near.empty()) next = "did you mean " + names_text({near}) + "?";
-  if (is_open()) next += "   (json:." + name + " is used without checking)";
+  if (is_open())
+    next += "   (" + (in_expression ? "`" + name + "` in backticks" : "json:." + name) + " is used without checking)";
   return make_error(ErrorId::kNoColumn, "unknown column `" + name + "`",
                     {{kColumnDetail, name}, {"columns", names_text(names)}, {"next", next}});
 }
@@ -109,12 +110,12 @@ std::optional<rows::BoundColumn> RowBuilder::named_prefix(const JsonPath& path) 
   return found;
 }
 
-Status RowBuilder::check_member(const std::string& name) {
+Status RowBuilder::check_member(const std::string& name, bool in_expression) {
   RS_CHECK(is_open(), "only records have members");
   if (has_column(name) || accepts_any_name()) return Ok();
   const std::vector<std::string> names = known_names();
   const bool complete = std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
-  if (complete || !similar_name(name, names).empty()) return no_column(name);
+  if (complete || !similar_name(name, names).empty()) return no_column(name, in_expression);
   std::string note = "the first records have no `" + name + "`; they have " + names_text(names);
   if (std::ranges::count(notes, note) == 0) notes.push_back(std::move(note));
   return Ok();
@@ -154,7 +155,7 @@ StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
   }
   if (named_prefix(*path)) return compile({.kind = rows::Syntax::Kind::kColumn, .text = name, .path = *path}, name);
   if (!is_open()) return no_column(name);
-  if (!forced && !has_index(*path)) RS_RETURN_IF_ERROR(check_member(name));
+  if (!forced && !has_index(*path)) RS_RETURN_IF_ERROR(check_member(name, false));
   return RowColumn{.name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint};
 }
 
@@ -209,7 +210,7 @@ StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
   if (std::optional<rows::BoundColumn> prefix = named_prefix(column.path)) return *std::move(prefix);
   if (!is_open()) return no_column(column.text);
   // Backticks say that the name is meant, so it may be a key that the sample lacks.
-  if (!column.quoted && !has_index(column.path)) RS_RETURN_IF_ERROR(check_member(column.text));
+  if (!column.quoted && !has_index(column.path)) RS_RETURN_IF_ERROR(check_member(column.text, true));
   const bool unseen = !accepts_any_name() && !has_column(column.path.front().name);
   return rows::BoundColumn{.slot = member(column.path, column.text), .unseen = unseen};
 }

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "plan/rows/spelling.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -77,10 +78,13 @@ class EffectChecker {
     }
     if (by_ == nullptr) return Ok();
     Status status;
-    if (dropped_at_ != nullptr) {
-      status =
-          ignored(absl::StrCat("its key is lost at `", dropped_at_->text, "`"),
-                  absl::StrCat("move it after the program: ", dropped_at_->text, " | ", by_->text, " | ", stage.text));
+    if (dropped_at_ != nullptr && routes_ && stage.framed) {
+      notes_.push_back(absl::StrCat("`", stage.text, "` has no keys or state, because the key of `", by_->text,
+                                    "` is lost at `", dropped_at_->text, "`"));
+    } else if (dropped_at_ != nullptr) {
+      status = ignored(absl::StrCat("its key is lost at `", dropped_at_->text, "`"),
+                       absl::StrCat("move it after the program: ", dropped_at_->text, " | ", parse_again(), by_->text,
+                                    " | ", stage.text));
     } else if (!stage.framed && (name == "count" || name == "distinct") && stage.argv.size() > 1) {
       status = ignored(absl::StrCat("`", stage.text, "` names a key of its own"),
                        absl::StrCat("by ", arguments_of(*by_), ",", arguments_of(stage), " | ", name));
@@ -90,6 +94,16 @@ class EffectChecker {
     }
     by_ = dropped_at_ = nullptr;
     return status;
+  }
+
+  // The stage that gives the columns their names back, if the program is likely to keep the format of its input.
+  std::string parse_again() const {
+    if (program_column_rule(dropped_at_->argv[0]) != ColumnRule::kLoses) return "";
+    for (const StageSpec* next = by_; next != job_.stages.data(); --next)
+      if (next[-1].kind == StageSpec::Kind::kVerb && next[-1].argv[0] == "parse") return next[-1].text + " | ";
+    if (job_.source.format == TableFormat::kNone) return "";
+    if (job_.source.format == TableFormat::kJson) return "parse json | ";
+    return "parse csv " + (job_.source.table ? absl::StrJoin(job_.source.table->names, ",") : "NAME,NAME") + " | ";
   }
 
   // No aggregate or operator has used the key, so the result is the same as without it.

@@ -167,7 +167,7 @@ class RowLowering {
 
   Status fused(const StageSpec& stage) {
     stages_.verbs.back() = identity_verb();
-    stages_.fused[index_] = stage.argv[0] == "parse" ? "reads " + rows_.description() : "";
+    stages_.fused[index_] = stage.argv[0] == "parse" ? "yields " + rows_.description() : "";
     return Ok();
   }
 

@@ -179,6 +179,7 @@ TEST(Rows, PlainLinesHaveTheColumnLine) {
   EXPECT_EQ(answer("file:x | words | where length(line) > 1 | count", kLines), "\"a\t1");
   EXPECT_EQ(answer("file:x | set n = field(3) * 2 | where n = 6", kLines), "b y 3\t6");
   EXPECT_EQ(answer("file:x | by 2 | count | where (count > 1) > json:-", kLines), R"x({"field(2)":"y","count":2})x");
+  EXPECT_EQ(answer("file:x | by json:.path,json:.ms | count", kEvents), "/a\t120\t1;/b\t900\t1");
   EXPECT_EQ(answer("file:x | top 1 field(3)", kLines), "b y 3");
 }
 
@@ -193,7 +194,7 @@ TEST(Rows, ConsecutiveStagesAreOneProgram) {
   EXPECT_EQ(plan.segments[0].tasks[0].chain.size(), 1U) << "only the reader of the table";
   EXPECT_EQ(plan.result.columns, (std::vector<std::string>{"path", "max_s"}));
   EXPECT_EQ(plan.result.keys, 1U);
-  EXPECT_EQ(plan_on_tables("file:x | parse csv a,b").value().stages[0].note, "reads columns a, b");
+  EXPECT_EQ(plan_on_tables("file:x | parse csv a,b").value().stages[0].note, "yields columns a, b");
 }
 
 TEST(Rows, AStoredProgramIsChecked) {

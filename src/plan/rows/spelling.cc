@@ -157,7 +157,8 @@ Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error)
   ErrorReport report = report_of(error);
   if (!detail_of(report, "where").empty()) return error;
   // A job file, or quotes around a condition, may spell the arguments in another way.
-  const bool is_verbatim = stage.text.find(stage.arguments) != std::string::npos;
+  const bool is_verbatim =
+      (stage.place.empty() || stage.arguments.empty()) && stage.text.find(stage.arguments) != std::string::npos;
   const std::string text = is_verbatim ? stage.text : stage.argv[0] + " " + stage.arguments;
   size_t at = std::min(text.find(stage.argv[0]), text.size());
   const std::optional<rows::PlacedError> placed = rows::placed_error(error);
@@ -173,6 +174,6 @@ Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error)
   std::erase_if(report.details,
                 [](const auto& detail) { return detail.first == "offset" || detail.first == kColumnDetail; });
   report.details.emplace(report.details.begin(), "where", detail_of(report_of(pictured), "where"));
-  return make_error(report.row->id, report.message, report.details);
+  return make_error(report.row->id, stage.place + report.message, report.details);
 }
 }  // namespace rs
