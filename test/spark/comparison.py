@@ -90,6 +90,8 @@ class Comparison:
         # Random input may have several bad lines, and either engine may come to any of them first.
         if case.name.startswith("seed") and different == ["error"] and got["error"][0].startswith(b"RS103"):
             return "other bad line"
+        if different and wanted["error"] == [b"RS1024"] and b"warning" in said:
+            return "only warned of a lost key"
         # Spark has no floats, and refuses some spellings of numbers and times that the engine reads.
         if different and got["error"] in ([b"RS1031"], [b"RS1032"]) and BEYOND_SPARK.search(said):
             return "value refused"

@@ -180,7 +180,7 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
       std::ranges::find_if(kSigns, [&](const auto& row) { return text.substr(at).starts_with(row.first); });
   if (at == 0 || sign == std::end(kSigns))
     return wrong_use("where", "expected a column, one of = != < <= > >= ~, and a value",
-                     "where status=500, or where \"amount > 100\" (a condition with > needs quotes)");
+                     "where status=500, or where amount > 100 and city != \"Oslo\"");
   Where where{.comparison = sign->second, .former_values = former_values};
   RS_RETURN_IF_ERROR(read_value(without_spaces(text.substr(at + sign->first.size())), &where));
   std::string_view name = without_spaces(text.substr(0, at));

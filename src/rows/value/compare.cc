@@ -190,7 +190,10 @@ Order order_with_constant(const Value& value, const Reading& constant) {
 }
 
 Order equality_with_constant(const Value& value, const Reading& constant) {
-  if (value.type >= Type::kText && constant.is_text() && !may_equal_other_text(constant)) {
+  // Two dates of the form 2026-03-01 need not be parsed either.
+  const auto is_date = [](const Value& text) { return text.size == 10 && text.data[4] == '-' && text.data[7] == '-'; };
+  if (value.type >= Type::kText && constant.is_text() &&
+      (!may_equal_other_text(constant) || (is_date(value) && is_date(constant.value)))) {
     if (is_absent(value) && constant.value.size > 0) return Order::kUnknown;
     return value.text() == constant.value.text() ? Order::kEqual : Order::kGreater;
   }
