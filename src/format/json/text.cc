@@ -73,9 +73,7 @@ char* unescape_json(std::string_view escaped, char* to) {
   constexpr std::string_view kLetters = "\"\\/bfnrt", kMeanings = "\"\\/\b\f\n\r\t";
   const char* const limit = to + escaped.size();
   while (!escaped.empty()) {
-    const size_t plain = std::min(escaped.find('\\'), escaped.size());
-    to = std::copy_n(escaped.data(), plain, to);
-    escaped.remove_prefix(plain);
+    for (; !escaped.empty() && escaped.front() != '\\'; escaped.remove_prefix(1)) *to++ = escaped.front();
     if (escaped.empty()) break;
     if (const size_t letter = escaped.size() > 1 ? kLetters.find(escaped[1]) : kLetters.npos; letter != kLetters.npos) {
       *to++ = kMeanings[letter];

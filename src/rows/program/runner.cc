@@ -35,6 +35,8 @@ size_t batch_rows_of(const Program& program) {
   return std::clamp(kBatchValues / columns, kFewestBatchRows, kMostBatchRows);
 }
 
+}  // namespace
+
 // A step other than Unnest. The member for its kind is set.
 struct ReadyStep {
   std::unique_ptr<FormatStep> format = {};
@@ -43,7 +45,7 @@ struct ReadyStep {
   std::unique_ptr<LookupTable> table = {};
 };
 
-ReadyStep prepare_step(const Step& step) {
+static ReadyStep prepare_step(const Step& step) {
   if (const auto* parse = std::get_if<Parse>(&step)) return {.format = make_parser(*parse)};
   if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
@@ -79,7 +81,6 @@ enum class RowPass : uint8_t {
   kTrial,       // It holds some rows of one line, only to find out whether the line is refused.
   kProven,      // It holds some rows of one line that has passed the trial.
 };
-}  // namespace
 
 class Runner::State {
  public:
