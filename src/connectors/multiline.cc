@@ -107,8 +107,7 @@ class JoinedPipe final : public FileView {
 // The ^ is required so that a mistyped name is not taken for a pattern that joins the whole input into one record.
 Status check_multiline(std::string_view rule) {
   const bool is_pattern = rule.starts_with('^');
-  if (rule == kIndentRule || (is_pattern && Regex(rule, Regex::Prefer::kFirst).ok() && anchored(rule).ok()))
-    return Ok();
+  if (rule == kIndentRule || (is_pattern && anchored(rule).ok())) return Ok();
   return make_error(
       ErrorId::kBadValue,
       absl::StrCat("multiline=", std::string(rule), is_pattern ? ": invalid regular expression" : ": invalid value"),

@@ -18,8 +18,9 @@ constexpr std::string_view kLine =
     "transform csv:2,1 | words | sum 2 > hydfs:out";
 
 SubmittedJob submitted_job() {
-  const auto job = parse_job(kLine);
+  auto job = parse_job(kLine);
   RS_CHECK(job.ok(), "the line is right");
+  use_former_tables(&*job, true);  // Its verbs then have the released forms.
   auto plan = plan_cluster_job(*job, {{.path = "a", .at_start = {.size = 7}}}, {.tasks = 2, .output = "out"});
   RS_CHECK(plan.ok(), "and can be planned");
   return {.id = "j1",
@@ -116,10 +117,12 @@ TEST(SubmittedJob, AnyBytesAreRefusedOrGiveAJobThatCanRun) {
   SubmittedJob updated = submitted_job();
   updated.former = {2, 1};
   updated.origins = {0, kNewGroup, kNewGroup, 1};
-  const std::vector<std::string> wholes = {encode_job(submitted_job()), encode_job(updated)};
+  SubmittedJob shared = submitted_job();
+  shared.graph.source.multiline = "indent";
+  const std::vector<std::string> wholes = {encode_job(submitted_job()), encode_job(updated), encode_job(shared)};
   std::mt19937 dice(1);
   for (int round = 0; round < 5'000; ++round) {
-    std::string bytes = wholes[round % 2];
+    std::string bytes = wholes[round % 3];
     for (int changes = 0; changes < 3; ++changes) bytes[1 + dice() % (bytes.size() - 1)] = static_cast<char>(dice());
     if (const StatusOr<SubmittedJob> read = decode_job(bytes); read.ok()) {
       EXPECT_FALSE(encode_job(*read).empty());  // which checks what it writes
