@@ -133,14 +133,16 @@ class LiveDisplay : public ResultDisplay {
 
   void show_progress(const Progress& now, ProgressLine* line) override { progress_ = line->text(now); }
 
+  // The erasure starts after a space: from the top left corner, some terminals would move the table to the scrollback.
   void clear() override {
-    if (!std::exchange(frame_, {}).empty()) console_.out("\r\x1b[J");
+    if (!std::exchange(frame_, {}).empty()) console_.out("\r \x1b[J\r");
   }
 
   Status finish(bool /*complete*/) override {
     const bool was_shown = !frame_.empty();
+    const Status selected = select_rows();
     clear();
-    RS_RETURN_IF_ERROR(select_rows());
+    RS_RETURN_IF_ERROR(selected);
     if (!was_shown && rows_.empty()) return Ok();
     std::string text;
     for (const std::string& line : table_lines(shown_.size(), 0)) absl::StrAppend(&text, line, "\n");
