@@ -17,7 +17,7 @@
 
 namespace rs::stats {
 struct Grouping {
-  rows::Program program;
+  const rows::Program& program;  // It outlives the combiner. A copy would include its lookup tables.
   std::vector<rows::Slot> keys;
   bool null_is_empty = false;
   std::optional<rows::Slot> required = {};  // A row that has null there only counts as a missing number.

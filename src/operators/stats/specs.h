@@ -87,6 +87,7 @@ std::vector<rows::Slot> used_slots(const StatsSpec& spec);
 std::vector<rows::Slot> used_slots(const TopSpec& spec);
 std::vector<rows::Slot> used_slots(const DedupSpec& spec);
 
+// A verb must outlive the combiners, states and operators that it makes.
 VerbPtr stats_verb(StatsSpec spec);
 VerbPtr top_verb(TopSpec spec);
 VerbPtr dedup_verb(DedupSpec spec);

@@ -75,7 +75,7 @@ class StatsState final : public GroupState {
                    {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}}));
   }
 
-  const StatsSpec spec_;
+  const StatsSpec& spec_;
   const ResultColumns columns_;
   std::string line_;
   rows::Arena arena_;

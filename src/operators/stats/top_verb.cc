@@ -44,7 +44,7 @@ struct Leaders {
 
 class TopRows final : public PerGroup<Leaders, Accumulator> {
  public:
-  explicit TopRows(TopSpec spec) : spec_(std::move(spec)) { RS_CHECK(spec_.limit > 0, "top keeps a row"); }
+  explicit TopRows(const TopSpec& spec) : spec_(spec) { RS_CHECK(spec_.limit > 0, "top keeps a row"); }
 
   void add(const GroupedRows& in) override {
     for (size_t i = 0; i < in.rows.size(); ++i) {
@@ -104,7 +104,7 @@ class TopRows final : public PerGroup<Leaders, Accumulator> {
 
   void keep(const RankedView& row, std::vector<RankedRow>* rows) { count_text(0, rows->emplace_back(row).bytes()); }
 
-  const TopSpec spec_;
+  const TopSpec& spec_;
   std::string rank_;
 };
 
