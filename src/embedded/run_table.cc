@@ -21,7 +21,7 @@ StatusOr<TableSamples> sample_logs(const SourceSpec& source, io::Directory& dire
     StatusOr<TableSample> sample = sample_file(path, stat->size, directory);
     if (!sample.ok() && directory.stat(path).ok()) return sample.status();
     if (sample.ok()) samples.push_back(live_sample(*std::move(sample)));
-    if (samples.size() == kMostLiveSamples) break;
+    if (samples.size() == kMostSamples) break;
   }
   return samples;
 }

@@ -118,7 +118,7 @@ void RecordScanner::rewrite_json(char& c) {
   } else if (state_ == State::kQuoted) {
     if (c == '\\') state_ = State::kEscaped;
     if (c == '"') state_ = State::kPlain;
-  } else if (state_ == State::kComment || (c == layout_.comment && c != '\0')) {
+  } else if (state_ == State::kComment || (c == layout_.comment && c != '\0' && (c != '-' || depth_ == 0))) {
     state_ = State::kComment;
     c = ' ';
   } else if (c == '"') {

@@ -9,7 +9,7 @@ namespace rs {
 namespace {
 std::string comment_advice(std::string_view line) {
   if (!line.starts_with('#') && !line.starts_with("//")) return "";
-  return std::string("if it is a comment, add comment=") + line[0] + " after the source; otherwise ";
+  return std::string("if it is a comment, use a csv: or json: source with comment=") + line[0] + "; otherwise ";
 }
 }  // namespace
 
@@ -36,8 +36,11 @@ Status wrong_row_width(std::string_view row, size_t cells, size_t columns) {
 }
 
 Status incomplete_object(std::string_view line) {
-  return make_error(ErrorId::kBrokenJson, "a record is not a complete JSON object",
-                    {{"tuple", shown_line(line)},
-                     {"next", comment_advice(line) + "set such lines aside with --on-error quarantine"}});
+  return make_error(
+      ErrorId::kBrokenJson, "a record is not a complete JSON object",
+      {{"tuple", shown_line(line)},
+       {"next",
+        comment_advice(line) +
+            "set such lines aside with --on-error quarantine, or skip them: file:FILE | grep ^{ | parse json"}});
 }
 }  // namespace rs

@@ -88,21 +88,28 @@ StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCa
 
 StatusOr<SourceTable> recognize_in_place(const JobSpec& job, size_t files,
                                          const std::function<StatusOr<TableSample>(size_t)>& sample) {
-  std::vector<TableSample> samples;
-  for (size_t file = 0; file < files; ++file) {
+  std::vector<TableSample> kept;  // The samples of further files are fetched again, which bounds the memory.
+  const auto text_sample = [&](size_t file) -> StatusOr<TableSample> {
+    if (file < kept.size()) return kept[file];
     RS_ASSIGN_OR_RETURN(taken, sample(file));
     if (packing_of(taken.text) != Packing::kNone)
       return needs_conversion(taken.name, " is compressed, binary or in UTF-16", job.source.format);
-    samples.push_back(std::move(taken));
-  }
-  RS_ASSIGN_OR_RETURN(table, recognize_table(job, files, [&](size_t file) { return samples[file]; }));
-  RS_CHECK(table.files.size() == files, "each file has a layout");
-  for (size_t file = 0; file < files; ++file) {
-    std::string records = samples[file].text;
+    if (file == kept.size() && file < kMostSamples) kept.push_back(taken);
+    return std::move(taken);
+  };
+  // JSON needs no offsets, and a line of another file that is not a record is refused when it is read.
+  const size_t sampled = job.source.format == TableFormat::kJson ? std::min(files, kMostSamples) : files;
+  RS_ASSIGN_OR_RETURN(table, recognize_table(job, sampled, text_sample));
+  RS_CHECK(table.files.size() == sampled, "each sampled file has a layout");
+  for (size_t file = 0; file < sampled; ++file) {
+    RS_ASSIGN_OR_RETURN(taken, text_sample(file));
+    std::string records = taken.text;
     RecordScanner(table.files[file]).rewrite(records);
-    if (records != samples[file].text)
-      return needs_conversion(samples[file].name, " does not have exactly one record per line", job.source.format);
+    if (records != taken.text)
+      return needs_conversion(taken.name, " does not have exactly one record per line", job.source.format);
   }
+  table.has_all_names &= sampled == files;
+  table.files.resize(files);
   return std::move(table);
 }
 
@@ -116,7 +123,7 @@ StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const 
   }
   RS_ASSIGN_OR_RETURN(files, list_cluster_files(job.source, call));
   for (const InputFile& file : files) {
-    if (file.at_start.size == 0 || samples.size() == kMostLiveSamples) continue;
+    if (file.at_start.size == 0 || samples.size() == kMostSamples) continue;
     RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(file, call));
     samples.push_back(live_sample(std::move(sample)));
   }

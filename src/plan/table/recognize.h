@@ -9,7 +9,7 @@
 
 namespace rs {
 constexpr size_t kSampleBytes = size_t{256} << 10;
-constexpr size_t kMostLiveSamples = 64;  // The further logs of a live source are checked as they are read.
+constexpr size_t kMostSamples = 64;  // Of files that need no offsets. The others are checked as they are read.
 
 struct TableSample {
   std::string name;      // Of the file, for messages.
