@@ -58,9 +58,10 @@ failure, the same command resumes where the job stopped.
   --max-line SIZE   maximum line length (default: 1MiB; at most 16MiB)
   --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
   --memory SIZE     memory for keys and sorting, such as 8GiB (default: a
-                    quarter of the machine's). Beyond it, sort spills to disk
-                    and aggregates fail. A job needs about 300 MB more, plus
-                    memory for its results while it writes them
+                    quarter of the machine's). Beyond it, aggregates fail, and
+                    sort spills to disk unless the job has a state. A job needs
+                    about 300 MB more, plus memory for its results while it
+                    writes them
   --temp-dir DIR    where sort spills (default: $TMPDIR, or /tmp)
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
                     optionally draw a diagram
