@@ -40,11 +40,11 @@ class CombinedFormat {
     if (at != nullptr) at = read_request(at);
     if (at != nullptr) at = read_number(at, kStatus);
     if (at != nullptr) at = read_number(at, kBytes);
-    if (at == nullptr || !read_rest(at)) return false;
+    if (at == nullptr || !read_rest(at) || !read_time()) return false;
     for (size_t i = 0; i < parse_.columns.size(); ++i) {
       const uint32_t field = parse_.columns[i].position;
       const Range range = field < fields_.size() ? fields_[field] : Range();
-      if (!convert(field, {text.data() + range.begin, range.size}, arena, &row[i])) return false;
+      convert(field, {text.data() + range.begin, range.size}, arena, &row[i]);
     }
     return true;
   }
@@ -146,6 +146,17 @@ class CombinedFormat {
     return true;
   }
 
+  // The time is read even if the job does not use it, so that all jobs agree on which lines are rows.
+  bool read_time() {
+    const std::string_view text(begin_ + fields_[kTime].begin, fields_[kTime].size);
+    if (text == last_time_text_) return !text.empty();
+    const std::optional<Value> time = as_time(Value::of_text(text));
+    if (!time || time->is_null()) return false;
+    last_time_text_ = text;
+    last_time_ = time->integer;
+    return true;
+  }
+
   // Removes the backslash before a quote or a backslash. Escapes of other bytes, such as \x16, stay readable.
   static std::string_view without_escapes(std::string_view text, Arena* arena) {
     char* to = arena->reserve(text.size());
@@ -156,7 +167,7 @@ class CombinedFormat {
     return arena->commit(to);
   }
 
-  bool convert(uint32_t field, std::string_view text, Arena* arena, Value* value) {
+  void convert(uint32_t field, std::string_view text, Arena* arena, Value* value) const {
     if (text.empty() || text == "-") {
       *value = {};
     } else if (field == kStatus || field == kBytes) {
@@ -164,19 +175,12 @@ class CombinedFormat {
       for (const char digit : text) number = number * 10 + (digit - '0');
       *value = Value::of_integer(number).spelled(text);
     } else if (field == kTime) {
-      if (text != last_time_text_) {
-        const std::optional<Value> time = as_time(Value::of_text(text));
-        if (!time || time->is_null()) return false;
-        last_time_text_ = text;
-        last_time_ = time->integer;
-      }
       *value = Value::of_time(last_time_);
     } else if (field == kExtra) {
       *value = Value::of_cell(with_line_feeds(text, arena));
     } else {
       *value = Value::of_text(has_escapes_ && field >= kMethod ? without_escapes(text, arena) : text);
     }
-    return true;
   }
 
   const Parse& parse_;

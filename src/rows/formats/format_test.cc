@@ -198,7 +198,7 @@ TEST(LogfmtFormat, ReadsPairs) {
   const Parse parse = by_path(Kind::kLogfmt, {"a", "http.msg", "ok", "none", ""});
   EXPECT_EQ(row.parse(parse, R"(a=1 http.msg="x \"y\"" ok none= u=/p?q=1)"),
             R"(1|x "y"|true|~|{"a":1,"http.msg":"x \"y\"","ok":true,"none":null,"u":"/p?q=1"})");
-  EXPECT_EQ(row.parse(by_path(Kind::kLogfmt, {"a"}), "a=1 a=2\r"), "2");
+  EXPECT_EQ(row.parse(by_path(Kind::kLogfmt, {"a", ""}), "a=1 a=2\r"), R"(2|{"a":2})");
   for (const char* wrong : {"starting up", "a=\"x", "a=\"x\\"})
     EXPECT_EQ(row.parse(parse, wrong), OneRow::error(ErrorId::kNoMatch)) << wrong;
 }
@@ -214,6 +214,7 @@ TEST(CombinedFormat, ReadsAccessLogs) {
   EXPECT_EQ(read("- -", R"("-" 408 0 "-" "-")"), start + "~|~|~|~|408|0|~|~|~");
   EXPECT_EQ(read("- -", R"("\x16\x03 ?" 400 0)"), start + R"(~|\x16\x03 ?|~|~|400|0|~|~|~)");
   EXPECT_TRUE(read("- Ann Lee", R"("GET /" 200 1)").starts_with("::1|~|Ann Lee|"));
+  EXPECT_EQ(OneRow().parse({{Kind::kCombined}}, R"(h - - [now] "GET /" 200 1)"), OneRow::error(ErrorId::kNoMatch));
   EXPECT_EQ(read("192.0.2.1 - -", R"("GET /" 200 1)"), OneRow::error(ErrorId::kNoMatch));
   for (const char* rest :
        {"", R"("GET /)", R"("GET /" ok 1)", R"("GET /" 200)", R"("GET /" 200 1x)", R"("-" 200 1 "r)"})

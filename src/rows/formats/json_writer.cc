@@ -71,23 +71,22 @@ class JsonWriter final : public FormatStep {
   }
 
   std::string_view merge_objects() {
-    std::vector<std::pair<std::string_view, std::string_view>> members;
-    absl::flat_hash_map<std::string, size_t> positions;
-    std::vector<JsonSpan> children;
+    members_.clear();
+    positions_.clear();
     for (const std::string_view object : objects_) {
-      if (!scanner_.scan_children(object, &children) || scanner_.whole().kind != JsonSpan::Kind::kObject) continue;
-      RS_CHECK(children.size() % 2 == 0, "each key has a value");
-      for (size_t i = 0; i < children.size(); i += 2) {
-        const std::string_view key = children[i].in(object);
+      if (!scanner_.scan_children(object, &children_) || scanner_.whole().kind != JsonSpan::Kind::kObject) continue;
+      RS_CHECK(children_.size() % 2 == 0, "each key has a value");
+      for (size_t i = 0; i < children_.size(); i += 2) {
+        const std::string_view key = children_[i].in(object);
         std::string name(key);
         name.resize(static_cast<size_t>(unescape_json(key, name.data()) - name.data()));
-        const auto [position, is_new] = positions.try_emplace(std::move(name), members.size());
-        if (is_new) members.emplace_back();
-        members[position->second] = {key, children[i + 1].in(object)};
+        const auto [position, is_new] = positions_.try_emplace(std::move(name), members_.size());
+        if (is_new) members_.emplace_back();
+        members_[position->second] = {key, children_[i + 1].in(object)};
       }
     }
     merged_ = "{";
-    for (const auto& [key, value] : members)
+    for (const auto& [key, value] : members_)
       merged_.append(merged_.size() > 1 ? "," : "").append(key).append(":").append(value);
     return merged_ += '}';
   }
@@ -159,6 +158,9 @@ class JsonWriter final : public FormatStep {
   std::vector<std::string_view> objects_;
   std::string_view object_;  // What the scanner has read, and the edits refer to.
   std::vector<Edit> edits_;
+  std::vector<std::pair<std::string_view, std::string_view>> members_;  // These three are for merge_objects().
+  absl::flat_hash_map<std::string, size_t> positions_;
+  std::vector<JsonSpan> children_;
   std::string merged_, line_, strict_;
 };
 }  // namespace

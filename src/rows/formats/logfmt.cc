@@ -1,4 +1,5 @@
 // Reads lines such as: level=info msg="request done" took=12ms cached
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "format/json/text.h"
 #include "rows/formats/parse_step.h"
@@ -91,7 +92,10 @@ class LogfmtFormat {
   Value as_object(Arena* arena) {
     RS_CHECK(!pairs_.empty(), "a record has a pair");
     object_.clear();
+    last_of_key_.clear();
+    for (const Pair& pair : pairs_) last_of_key_[pair.key] = &pair;
     for (const Pair& pair : pairs_) {
+      if (last_of_key_.size() < pairs_.size() && last_of_key_[pair.key] != &pair) continue;
       object_ += object_.empty() ? '{' : ',';
       put_json_string(pair.key, &object_);
       object_ += ':';
@@ -104,6 +108,7 @@ class LogfmtFormat {
   std::vector<std::string> keys_;  // Of each column; empty for the whole record.
   std::vector<Pair> pairs_;
   bool has_open_quote_ = false;
+  absl::flat_hash_map<std::string_view, const Pair*> last_of_key_;
   std::string object_;
 };
 }  // namespace
