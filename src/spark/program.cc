@@ -46,11 +46,11 @@ class ProgramWriter {
     RS_RETURN_IF_ERROR(look_at_inputs());
     for (StageSpec& stage : job_.stages) stage.parallel_most = 0;  // Spark chooses the number of tasks.
     const bool batches = job_.source.unbounded() && to_file();
-    RS_RETURN_IF_ERROR(plan_job(job_, {}, {.state = batches}).status());
+    RS_ASSIGN_OR_RETURN(plan, plan_job(job_, {}, {.state = batches}));
     RS_ASSIGN_OR_RETURN(table, resolve_columns(job_));
     RS_ASSIGN_OR_RETURN(stages, translate_stages(job_, table, batches));
     RS_ASSIGN_OR_RETURN(names, input_names());
-    notes_ = table.notes;
+    notes_ = plan.notes;
     notes_.insert(notes_.end(), stages.notes.begin(), stages.notes.end());
     for (const std::string& statement : stages.setup) put(statement);
     if (job_.source.unbounded())
