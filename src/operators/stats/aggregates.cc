@@ -3,7 +3,6 @@
 #include <cmath>
 
 #include "base/check.h"
-#include "operators/stats/exact_sum.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -46,11 +45,5 @@ std::optional<rows::Value> Units::apply(const rows::Value& number) const {
   if (number.type == rows::Type::kInteger) return rows::Value::of_duration(number.integer);
   const double micros = rows::to_double(number);
   return std::abs(micros) < 0x1p63 ? rows::Value::of_duration(std::llround(micros)) : rows::Value();
-}
-
-rows::Value exact_value(const aggregate::Decimal& number) {
-  if (number.scale == 0 && fits_64_bits(number.mantissa))
-    return rows::Value::of_integer(static_cast<int64_t>(number.mantissa));
-  return rows::Value::of_decimal(number);
 }
 }  // namespace rs::stats

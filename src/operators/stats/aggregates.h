@@ -53,6 +53,4 @@ class Units {
   static constexpr uint8_t kNumbers = 1, kDurations = 2;  // Zero goes with both.
   uint8_t bits_ = 0;
 };
-
-rows::Value exact_value(const aggregate::Decimal& number);  // An integer if it is one and fits, otherwise a decimal.
 }  // namespace rs::stats

@@ -6,6 +6,7 @@
 #include "operators/stats/aggregates.h"
 #include "operators/stats/exact_sum.h"
 #include "rows/value/convert.h"
+#include "rows/value/numbers.h"
 
 namespace rs::stats {
 namespace {
@@ -94,7 +95,7 @@ class Sum final : public PerGroup<Total> {
     const bool is_sum = spec_.kind == Aggregation::Kind::kSum;
     if (spec_.kind != Aggregation::Kind::kAverage) {
       if (const std::optional<aggregate::Decimal> sum = total.sum.decimal())
-        return exact_value(is_sum ? *sum : aggregate::quotient(*sum, total.count));
+        return rows::exact_value(is_sum ? *sum : aggregate::quotient(*sum, total.count));
     }
     return Value::of_float(total.sum.mean(is_sum ? 1 : total.count));
   }

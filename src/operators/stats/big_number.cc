@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "base/check.h"
+#include "rows/value/numbers.h"
 
 namespace rs::stats {
 namespace {
@@ -14,13 +15,6 @@ constexpr int64_t kDigitMask = 0xffffffff;
 constexpr uint32_t kMostAdditions = 1u << 29;  // Each adds less than 2^32 to a digit.
 constexpr int kMostStoredDigits = 256;         // A sum of squared floats spans about 140.
 constexpr int kDecimalStep = 18;               // The highest power of ten that fits into 63 bits.
-
-int64_t small_power_of_ten(int exponent) {
-  RS_CHECK(exponent >= 0 && exponent <= kDecimalStep, "the power fits into 63 bits");
-  int64_t power = 1;
-  for (int i = 0; i < exponent; ++i) power *= 10;
-  return power;
-}
 }  // namespace
 
 // Makes room for the digits with the indexes [from, to).
@@ -98,7 +92,7 @@ BigNumber BigNumber::times_power_of_ten(int exponent) const {
   RS_CHECK(exponent >= 0, "a multiplication stays exact");
   BigNumber product = *this;
   for (; exponent > 0; exponent -= kDecimalStep)
-    product = product.times(BigNumber(small_power_of_ten(std::min(exponent, kDecimalStep))));
+    product = product.times(BigNumber(rows::power_of_ten(std::min(exponent, kDecimalStep))));
   return product;
 }
 
@@ -121,7 +115,7 @@ BigNumber BigNumber::over(uint64_t divisor) const {
 BigNumber BigNumber::over_power_of_ten(int exponent) const {
   BigNumber quotient = *this;
   for (; exponent > 0; exponent -= kDecimalStep)
-    quotient = quotient.over(static_cast<uint64_t>(small_power_of_ten(std::min(exponent, kDecimalStep))));
+    quotient = quotient.over(static_cast<uint64_t>(rows::power_of_ten(std::min(exponent, kDecimalStep))));
   return quotient;
 }
 

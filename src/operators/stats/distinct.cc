@@ -26,7 +26,7 @@ class ExactDistinct final : public PerGroup<TextSet> {
 
   void add(const GroupedRows& in) override {
     for_each_value(in, argument_, [&](TextSet& set, const Value& value) {
-      if (!rows::is_absent(value)) insert(set, rows::to_text(value, in.arena));
+      if (!rows::is_missing(value)) insert(set, rows::to_text(value, in.arena));
     });
   }
   void write(GroupId group, PartWriter& out) const override {
@@ -90,7 +90,7 @@ class ApproximateDistinct final : public PerGroup<Sketch> {
 
   void add(const GroupedRows& in) override {
     for_each_value(in, argument_, [&](Sketch& sketch, const Value& value) {
-      if (!rows::is_absent(value)) insert(sketch, hash64(rows::to_text(value, in.arena)));
+      if (!rows::is_missing(value)) insert(sketch, hash64(rows::to_text(value, in.arena)));
     });
   }
 

@@ -1,4 +1,5 @@
 // min, max, arg_min and arg_max.
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "operators/stats/aggregates.h"
 #include "operators/stats/exact_sum.h"
 #include "rows/value/convert.h"
+#include "rows/value/numbers.h"
 
 namespace rs::stats {
 namespace {
@@ -28,9 +30,11 @@ struct Best {
   bool has_number = false;
 };
 
-// Such a cell, like a postal code, is ordered as a number but keeps its spelling.
-bool has_leading_zero(std::string_view cell) {
-  return cell.size() > 1 && cell[0] == '0' && absl::ascii_isdigit(static_cast<unsigned char>(cell[1]));
+// A postal code with a leading zero keeps its spelling, and an address such as 10.100.100.100 is no number.
+bool may_become_number(const Value& cell) {
+  const std::string_view text = cell.text();
+  if (text.size() > 1 && text[0] == '0' && absl::ascii_isdigit(static_cast<unsigned char>(text[1]))) return false;
+  return cell.mark == DecimalMark::kComma || std::ranges::count(text, '.') <= 1;
 }
 
 class Extreme final : public PerGroup<Best> {
@@ -79,7 +83,7 @@ class Extreme final : public PerGroup<Best> {
 
   std::optional<Value> result(GroupId group, rows::Arena* arena) const override {
     const Best& best = states_[group];
-    if (number_wins(best)) return exact_value({best.mantissa, best.scale});
+    if (number_wins(best)) return rows::exact_value({best.mantissa, best.scale});
     if (!best.other) return Value();
     const std::optional<Value> value = rows::read_typed(best.other->value, arena);
     RS_CHECK(value.has_value(), "merge() has checked the value");
@@ -93,7 +97,7 @@ class Extreme final : public PerGroup<Best> {
     if (value.type == rows::Type::kInteger) return offer_number(best, value.integer, 0);
     if (value.type == rows::Type::kDecimal && fits_64_bits(value.mantissa))
       return offer_number(best, static_cast<int64_t>(value.mantissa), value.scale);
-    if (value.type == rows::Type::kCell && !has_leading_zero(value.text())) {
+    if (value.type == rows::Type::kCell && may_become_number(value)) {
       if (const std::optional<Value> number = rows::as_number(value)) return add(best, *number);
     }
     if (!value.is_null()) offer(best, value, value);
@@ -142,7 +146,7 @@ class Extreme final : public PerGroup<Best> {
 
   bool number_wins(const Best& best) const {
     if (!best.has_number || !best.other) return best.has_number;
-    const Value number = exact_value({best.mantissa, best.scale});
+    const Value number = rows::exact_value({best.mantissa, best.scale});
     Candidate candidate;
     rows::put_order_key(number, greatest_, &candidate.rank);
     complete(number, &candidate);

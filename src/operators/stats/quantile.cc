@@ -187,7 +187,7 @@ class Quantile final : public PerGroup<Histogram> {
     const unsigned __int128 scaled = static_cast<unsigned __int128>(histogram.total) * spec_.fraction;
     const auto rank = static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole);
     const double real = value_at(histogram, sorted_buckets(histogram), rank);
-    if (histogram.has_fractions || !(std::abs(real) < 0x1p63)) return Value::of_float(real);
+    if (histogram.has_fractions || !(std::abs(real) <= 0x1p53)) return Value::of_float(real);
     return Value::of_integer(static_cast<int64_t>(real));
   }
 
