@@ -68,9 +68,10 @@ def input_of(place: Place, source: str, megabytes: int) -> str:
 
 
 def round_numbers(output: Path) -> None:
-    """The engines write different numbers of digits, and Polars adds floats."""
+    """The engines write different numbers of digits, and Polars adds floats. The offset keeps ties from going both ways."""
     rows = [line.split("\t") for line in output.read_text().splitlines()]
-    output.write_text("".join("\t".join([key, *(f"{float(cell):.2f}" for cell in cells)]) + "\n" for key, *cells in rows))
+    rounded = ([key, *(f"{float(cell) + 1e-5:.2f}" for cell in cells)] for key, *cells in rows)
+    output.write_text("".join("\t".join(row) + "\n" for row in rounded))
 
 
 def drop_quantiles(output: Path, seen: dict[str, float]) -> None:
@@ -132,7 +133,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5)")
     parser.add_argument("--mb", type=int, default=0, help="size of each input (1000)")
     parser.add_argument("--only-task", choices=[query.task for query in QUERIES])
-    parser.add_argument("--simdjson", type=os.path.abspath, default=os.path.join(ROOT, "build", "release", "micro_json"))
+    parser.add_argument("--simdjson", type=os.path.abspath, default=os.path.join(ROOT, "build", "release", "bench", "micro_json"))
     options = parser.parse_args()
     return measure_parts("rows", options, is_standard=not options.mb and not options.only_task)
 
