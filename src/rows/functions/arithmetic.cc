@@ -99,7 +99,7 @@ Value apply_to_ticks(Arithmetic operation, Value a, Value b, Operands& in) {
   }
   const auto kind = [](const Value& value) { return value.is_number() ? Type::kFloat : value.type; };
   const Type type = result_type(operation, kind(a), kind(b));
-  if (type == Type::kNull || (a.type == b.type && a.type == Type::kTime && read_value(a).form != read_value(b).form)) {
+  if (type == Type::kNull || (a.type == b.type && a.type == Type::kTime && has_no_year(a) != has_no_year(b))) {
     return in.refuse(
         a.is_number() ? 1 : 0,
         {type == Type::kNull ? "is a time or a duration, which this operator cannot combine with the other value"
@@ -108,7 +108,8 @@ Value apply_to_ticks(Arithmetic operation, Value a, Value b, Operands& in) {
   }
   const auto plain = [](const Value& value) { return value.is_number() ? value : Value::of_integer(value.integer); };
   const Value number = apply_to_numbers(operation, plain(a), plain(b), in);
-  return type == Type::kFloat ? number : ticks_result(type, number, in);
+  if (type == Type::kFloat) return number;
+  return derived_time(a.type == Type::kTime ? a : b, ticks_result(type, number, in), in.arena());
 }
 
 // Returns a number, a time, a duration or null. nullopt: the value is none of them.

@@ -6,6 +6,7 @@
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/numbers.h"
+#include "rows/value/reading.h"
 #include "rows/value/times.h"
 
 namespace rs::rows {
@@ -101,6 +102,9 @@ std::optional<Value> time_or_duration(Operands& in, size_t argument) {
 Value part_of_argument(DatePart part, Operands& in, size_t argument) {
   const std::optional<Value> value = time_or_duration(in, argument);
   if (!value || value->is_null()) return {};
+  const bool needs_year =
+      part == DatePart::kYear || part == DatePart::kWeek || (part > DatePart::kMicrosecond && part != DatePart::kEpoch);
+  if (needs_year && has_no_year(*value)) return refuse_no_year(in, argument);
   if (value->type == Type::kTime || part == DatePart::kEpoch) return part_of_time(part, value->integer);
   if (part < DatePart::kHour || part > DatePart::kMicrosecond)
     return in.refuse(argument, {"is a duration, not a time", "divide it to get days: COLUMN / 1d"});
@@ -138,6 +142,10 @@ struct PartOfTime : NamedPart<DatePart::kEpoch> {
 
 struct TruncateTime : NamedPart<DatePart::kMicrosecond> {
   Value operator()(Operands& in) const {
+    if (part == DatePart::kWeek && has_no_year(in[1])) return refuse_no_year(in, 1);
+    return derived_time(in[1], truncated(in), in.arena());
+  }
+  Value truncated(Operands& in) const {
     const int64_t time = in.integer(1);
     if (part >= DatePart::kWeek)
       return checked_time(in, 1, kBucketOrigin + floor_to(time - kBucketOrigin, micros_in(part)));
@@ -149,6 +157,7 @@ struct TruncateTime : NamedPart<DatePart::kMicrosecond> {
 // Counts the borders that are crossed. Weeks are the exception: they count as seven such days.
 struct TimeDifference : NamedPart<DatePart::kMicrosecond> {
   Value operator()(Operands& in) const {
+    if (has_no_year(in[1]) != has_no_year(in[2])) return refuse_no_year(in, has_no_year(in[1]) ? 1 : 2);
     const auto units = [&](int64_t time) {
       if (part < DatePart::kWeek) return month_number(time) / months_in(part);
       return floor_divide(time, micros_in(std::max(part, DatePart::kDay)));
@@ -163,7 +172,7 @@ Value bucket_of_time(Operands& in) {
   const int64_t rest = (in.integer(1) - origin) % width;
   int64_t start = 0;
   const bool overflows = __builtin_sub_overflow(in.integer(1), rest < 0 ? rest + width : rest, &start);
-  return checked_time(in, 1, overflows ? std::nullopt : std::optional(start));
+  return derived_time(in[1], checked_time(in, 1, overflows ? std::nullopt : std::optional(start)), in.arena());
 }
 
 // A day that the new month lacks becomes its last day.
@@ -171,7 +180,7 @@ Value add_months_to_time(Operands& in) {
   const absl::CivilDay day = day_of(in.integer(0));
   const absl::CivilMonth month = absl::CivilMonth(day) + std::clamp<int64_t>(in.integer(1), -240'000, 240'000);
   const absl::CivilDay moved = std::min(absl::CivilDay(month) + (day.day() - 1), absl::CivilDay(month + 1) - 1);
-  return checked_time(in, 0, in.integer(0) + (moved - day) * kDayMicros);
+  return derived_time(in[0], checked_time(in, 0, in.integer(0) + (moved - day) * kDayMicros), in.arena());
 }
 
 // Converts a number to a time, or else a time or a duration to a number, as DuckDB's epoch_ms() does.
@@ -190,7 +199,10 @@ Value time_from_seconds(Operands& in) {
       0, {"is too large for Unix seconds", "use epoch_ms(COLUMN), or cast(COLUMN as timestamp) for any unit"});
 }
 
-Value name_of_day(Operands& in) { return Value::of_text(weekday_name(absl::GetWeekday(day_of(in.integer(0))))); }
+Value name_of_day(Operands& in) {
+  if (has_no_year(in[0])) return refuse_no_year(in, 0);
+  return Value::of_text(weekday_name(absl::GetWeekday(day_of(in.integer(0)))));
+}
 Value name_of_month(Operands& in) { return Value::of_text(month_name(day_of(in.integer(0)).month())); }
 
 // Converts between UTC and the wall clock of a zone. The latter is spelled without the Z.
@@ -217,6 +229,7 @@ struct ShiftZone {
 
   Value operator()(Operands& in) const {
     const int64_t time = in.integer(1);
+    if (has_no_year(in[1])) return refuse_no_year(in, 1);  // The offset depends on the year.
     if (!kToLocal) {
       const int64_t seconds = floor_divide(time, kSecondMicros);
       const absl::TimeZone::TimeInfo info = zone.At(absl::CivilSecond(1970) + seconds);
@@ -287,6 +300,26 @@ constexpr Function kCalendarFunctions[] = {
      with_state<ShiftZone<false>, Need::kSetting, Need::kTime>},
 };
 }  // namespace
+
+bool has_no_year(const Value& time) {
+  return time.type == Type::kTime && time.data != nullptr && read_value(time).form == Ticks::Form::kNoYear;
+}
+
+Value derived_time(const Value& source, Value result, Arena* arena) {
+  if (result.type != Type::kTime || !has_no_year(source)) return result;
+  char iso[kMaxTimeText];
+  const std::string_view printed(iso, print_time(result.integer, iso) - 1);
+  RS_CHECK(printed[10] == 'T', "a year has four digits");
+  char* to =
+      std::ranges::copy(month_name(day_of(result.integer).month()).substr(0, 3), arena->reserve(kMaxTimeText)).out;
+  to = std::ranges::copy(std::initializer_list<char>{' ', printed[8] == '0' ? ' ' : printed[8], printed[9], ' '}, to)
+           .out;
+  return result.spelled(arena->commit(std::ranges::copy(printed.substr(11), to).out));
+}
+
+Value refuse_no_year(Operands& in, size_t argument) {
+  return in.refuse(argument, {"has no year", "add one: strptime('2026 ' || COLUMN, '%Y %b %d %H:%M:%S')"});
+}
 
 std::span<const Function> calendar_functions() { return kCalendarFunctions; }
 }  // namespace rs::rows

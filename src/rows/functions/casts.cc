@@ -52,7 +52,8 @@ std::optional<Value> to_duration(Operands& in) { return as_duration(in[0]); }
 
 template <std::optional<Value> (*kConvert)(Operands&), Type kType, bool kRefuses>
 Value cast_value(Operands& in) {
-  if (const std::optional<Value> value = kConvert(in)) return without_spelling(*value);
+  if (const std::optional<Value> value = kConvert(in))
+    return derived_time(*value, without_spelling(*value), in.arena());
   if (!kRefuses) return {};
   const bool overflows = kType == Type::kDecimal && as_number(in[0]).has_value();
   return in.refuse(0, overflows ? Reason{"is out of range for the type", "cast it to double, or use try_cast"}
@@ -79,6 +80,7 @@ Value cast_to_date(Operands& in) {
   const Value time = cast_value<to_time, Type::kTime, kRefuses>(in);
   if (time.is_null()) return time;
   const Value date = Value::of_time(floor_to(time.integer, kDayMicros));
+  if (has_no_year(time)) return date.spelled(time.text().substr(0, std::string_view("Mar  1").size()));
   char* const text = in.arena()->reserve(kMaxTimeText);
   print_time(date.integer, text);
   RS_CHECK(text[10] == 'T', "a year has four digits");

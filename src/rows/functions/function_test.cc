@@ -172,17 +172,19 @@ TEST(Functions, Text) {
                 "url_decode;'a+b%20%zz%4;a+b %zz%4",
                 "field;' a  b c\r;2;b",
                 "field;'a b c ;-1;c",
+                "field;'a\nb c;2;b",
                 "field;'a b;-3;null",
                 "field;'a b;3;null"});
 }
 
 TEST(Functions, Patterns) {
   expect_calls({"like;'/api/v1;'/api%;true", "like;'aba;'ab%ba;false", "like;'a\u00e9\n;'a__;true",
-                "like;'a.b;'a!_b;'!;false", "ilike;'\u00c9COLE;'\u00e9c%;true", "~;'abc;'b;true", "~;'a;'(;refused",
-                "regexp_matches;'ABC;'b;'i;true", "regexp_full_match;'abc;'b;false",
-                "regexp_extract;'id=42;'id=(\\d+);1;42", "regexp_extract;'a;'x;", "regexp_extract;'a;'a;1;refused",
-                "regexp_replace;'abab;'(a);'\\1\\1;aabab", "regexp_replace;'axb;'x*;'-;'g;-a-b-",
-                "regexp_replace;'a;'a;'\\3;refused", "regexp_extract_all;'ab;'(a)|b;1;[\"a\",null]"});
+                "like;'a.b;'a!_b;'!;false", "ilike;'\u00c9COLE;'\u00e9c%;true", "~;'abc;'b;true",
+                "~;'a\xff z;'^a.*z;true", "~;'a;'(;refused", "regexp_matches;'ABC;'b;'i;true",
+                "regexp_full_match;'abc;'b;false", "regexp_extract;'id=42;'id=(\\d+);1;42", "regexp_extract;'a;'x;",
+                "regexp_extract;'a;'a;1;refused", "regexp_replace;'abab;'(a);'\\1\\1;aabab",
+                "regexp_replace;'axb;'x*;'-;'g;-a-b-", "regexp_replace;'a;'a;'\\3;refused",
+                "regexp_extract_all;'ab;'(a)|b;1;[\"a\",null]"});
 }
 
 TEST(Functions, Times) {
@@ -194,6 +196,12 @@ TEST(Functions, Times) {
                 "time_bucket;0s;'2026-03-01;refused",
                 "date_diff;'hour;'1969-12-31 23:59;'1970-01-01 00:01;1",
                 "date_diff;'month;'2026-01-31;'2025-12-01;-1",
+                "date_trunc;'minute;'Mar  1 10:00:05;Mar  1 10:00:00",
+                "+;'Dec 31 23:00:00;2h;Jan  1 01:00:00",
+                "date;'Mar 10 10:00:05;Mar 10",
+                "year;'Mar  1 10:00:05;refused",
+                "strftime;'Mar  1 10:00:05;'%a;refused",
+                "hour;'Mar  1 10:00:05;10",
                 "dayofweek;'2026-03-01;0",
                 "week;'2027-01-01;53",
                 "hour;26h;26",
@@ -244,8 +252,9 @@ TEST(Functions, JsonAndCasts) {
 
 TEST(Functions, InputsOfVerbs) {
   expect_calls({"number;`+5;5", "number;'N/A;null", "number;`$5;refused", "number;true;refused", "summand;`1s;1s",
-                "ordered;`$5;$5", "ordered;'2026-03-01 10:00;2026-03-01 10:00", "ordered;'abc;refused",
-                "sortable;`12/31/2025;refused", "sortable;`NA;null", "sortable;'abc;abc", "order_key;null;true;ff"});
+                "summand;`3:45;refused", "ordered;`$5;$5", "ordered;'2026-03-01 10:00;2026-03-01 10:00",
+                "ordered;'abc;refused", "sortable;`12/31/2025;refused", "sortable;`NA;null", "sortable;'abc;abc",
+                "order_key;null;true;ff"});
 }
 
 TEST(Functions, ShortWhere) {

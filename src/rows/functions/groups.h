@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <span>
 
-#include "rows/functions/function.h"
+#include "rows/functions/row_kernel.h"
 
 namespace rs::rows {
 constexpr uint32_t kAnyCount = UINT32_MAX;
@@ -18,6 +18,15 @@ std::span<const Function> time_format_functions();
 std::span<const Function> json_functions();
 std::span<const Function> cast_functions();
 std::span<const Function> verb_functions();
+
+// A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
+// refused in a comparison with a dated time.
+bool has_no_year(const Value& time);
+Value derived_time(const Value& source, Value result, Arena* arena);  // `result` may be null.
+Value refuse_no_year(Operands& in, size_t argument);
+
+// Like std::string_view::find(), but in linear time.
+size_t find_part(std::string_view text, std::string_view part);
 
 // Rounds half away from zero, also before the point if `places` is negative. The result never has more places than
 // `number`, which is kInteger or kDecimal.

@@ -55,7 +55,9 @@ class ArrayBody {
   }
   static Value refuse_other(Operands& in) {
     if (is_missing(in[0])) return {};
-    return in.refuse(0, {"is not an array", "string_split(COLUMN, ',') makes an array of a text"});
+    return in.refuse(
+        0, {"is not an array", in[0].type == Type::kJson ? "name a member of the object, as in COLUMN.items"
+                                                         : "string_split(COLUMN, ',') makes an array of a text"});
   }
   Value holds(const Value& wanted) const {
     const auto is_wanted = [&](const Value& element) { return !element.is_null() && equal(element, wanted); };
@@ -88,7 +90,7 @@ struct ContainsPart : ArrayBody {
   Value operator()(Operands& in) {
     if (in[0].type == Type::kJson && read(in)) return holds(in[1]);
     const std::string_view text = to_text(in[0], in.arena());
-    return Value::of_boolean(text.find(to_text(in[1], in.arena())) != text.npos);
+    return Value::of_boolean(find_part(text, to_text(in[1], in.arena())) != text.npos);
   }
 };
 

@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "format/text/utf8_bytes.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/characters.h"
@@ -33,6 +34,7 @@ class PatternBody {
     }
     global_ = letters.find('g') != letters.npos;
     regex_ = std::make_unique<re2::RE2>(piece_of(pattern), options);
+    for_bytes_.reset();
     if (!regex_->ok())
       in.refuse(1, {"is not a valid regular expression: " + regex_->error(),
                     "use RE2's syntax, which has no lookahead or backreferences"});
@@ -47,10 +49,21 @@ class PatternBody {
     return false;
   }
 
-  // Fills groups_ up to `last_group`.
+  // Fills groups_ up to `last_group`. The first search in a text starts at 0.
   bool search(std::string_view text, size_t from, int64_t last_group, re2::RE2::Anchor anchor = re2::RE2::UNANCHORED) {
     RS_CHECK(regex_ != nullptr && from <= text.size(), "the pattern is compiled before the first row");
-    return regex_->Match(piece_of(text), from, text.size(), anchor, groups_.data(), static_cast<int>(last_group) + 1);
+    if (from == 0) current_ = is_utf8(text) ? regex_.get() : regex_for_bytes();
+    return current_->Match(piece_of(text), from, text.size(), anchor, groups_.data(), static_cast<int>(last_group) + 1);
+  }
+
+  // A dot does not match a byte that is invalid in UTF-8, so such a text is read as Latin-1.
+  const re2::RE2* regex_for_bytes() {
+    if (for_bytes_ == nullptr) {
+      re2::RE2::Options options = regex_->options();
+      options.set_encoding(re2::RE2::Options::EncodingLatin1);
+      for_bytes_ = std::make_unique<re2::RE2>(regex_->pattern(), options);
+    }
+    return for_bytes_->ok() ? for_bytes_.get() : regex_.get();
   }
 
   // Where to search after the last match. After an empty one this is a character later, which may be beyond the text.
@@ -60,7 +73,8 @@ class PatternBody {
     return end + (end < text.size() ? first_character(text.substr(end)).size() : 1);
   }
 
-  std::unique_ptr<re2::RE2> regex_;
+  std::unique_ptr<re2::RE2> regex_, for_bytes_;
+  const re2::RE2* current_ = nullptr;  // The one for the text of this row.
   std::array<re2::StringPiece, 10> groups_;
   bool global_ = false;
 };
@@ -176,7 +190,7 @@ class LikeTest : PatternBody {
     if (!text.starts_with(parts_[0])) return false;
     text.remove_prefix(parts_[0].size());
     for (size_t i = 1; i + 1 < parts_.size(); ++i) {
-      const size_t at = text.find(parts_[i]);
+      const size_t at = find_part(text, parts_[i]);
       if (at == text.npos) return false;
       text.remove_prefix(at + parts_[i].size());
     }

@@ -1,9 +1,9 @@
 // Functions of text. Positions and lengths count characters, from 1.
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "format/text/field.h"
 #include "format/text/utf8_bytes.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/letter_case.h"
@@ -73,7 +73,7 @@ Value trim_ends(Operands& in) {
 template <class Visit>
 void for_each_part(std::string_view text, std::string_view separator, Visit visit) {
   for (;;) {
-    size_t end = text.find(separator);
+    size_t end = find_part(text, separator);
     if (separator.empty())
       end = text.empty() || first_character(text) == text ? text.npos : first_character(text).size();
     if (!visit(text.substr(0, end)) || end == text.npos) return;
@@ -82,7 +82,7 @@ void for_each_part(std::string_view text, std::string_view separator, Visit visi
 }
 
 Value replace_all(Operands& in) {
-  if (in.text(1).empty() || in.text(0).find(in.text(1)) == std::string_view::npos) return in[0];
+  if (in.text(1).empty() || find_part(in.text(0), in.text(1)) == std::string_view::npos) return in[0];
   std::string& out = in.empty_buffer();
   bool first = true;
   for_each_part(in.text(0), in.text(1), [&](std::string_view part) {
@@ -122,7 +122,7 @@ Value test_suffix(Operands& in) { return Value::of_boolean(in.text(0).ends_with(
 Value count_bytes(Operands& in) { return Value::of_integer(in[0].size); }
 
 Value position_of(Operands& in) {
-  const size_t at = in.text(0).find(in.text(1));
+  const size_t at = find_part(in.text(0), in.text(1));
   return Value::of_integer(at == std::string_view::npos ? 0 : length_of(in.text(0).substr(0, at)) + 1);
 }
 
@@ -216,12 +216,24 @@ Value field_of_line(Operands& in) {
   std::string_view line = in.text(0), field;
   if (line.ends_with('\r')) line.remove_suffix(1);
   const int64_t number = std::clamp<int64_t>(in.integer(1), -INT32_MAX, INT32_MAX);
-  if (number >= 0) field = number == 0 ? line : awk_field(line, static_cast<uint32_t>(number));
-  for (int64_t i = number; i < 0; ++i) {
-    line = line.substr(0, line.find_last_not_of(" \t") + 1);
-    field = line.substr(line.find_last_of(" \t") + 1);
-    if (field.empty()) break;
-    line.remove_suffix(field.size());
+  if (number == 0) field = line;
+  // As in awk, a line feed within a record of several lines also ends a field.
+  const auto is_blank = [](char c) { return c == ' ' || c == '\t' || c == '\n'; };
+  const auto nth_field = [&](auto at, auto end) {
+    auto begin = at;
+    for (int64_t left = std::abs(number); left > 0; --left) {
+      begin = std::find_if_not(at, end, is_blank);
+      at = std::find_if(begin, end, is_blank);
+      if (begin == end) break;
+    }
+    return std::pair(begin, at);
+  };
+  if (number > 0) {
+    const auto [begin, end] = nth_field(line.begin(), line.end());
+    field = {begin, end};
+  } else if (number < 0) {
+    const auto [last, before] = nth_field(line.rbegin(), line.rend());
+    field = {before.base(), last.base()};
   }
   return field.empty() ? Value() : Value::of_cell(field);
 }
@@ -290,6 +302,12 @@ constexpr Function kTextFunctions[] = {
      by_row<encode_url, Need::kText>},
 };
 }  // namespace
+
+size_t find_part(std::string_view text, std::string_view part) {
+  if (part.size() <= 32) return text.find(part);
+  const void* const found = memmem(text.data(), text.size(), part.data(), part.size());
+  return found != nullptr ? static_cast<size_t>(static_cast<const char*>(found) - text.data()) : text.npos;
+}
 
 std::span<const Function> text_functions() { return kTextFunctions; }
 }  // namespace rs::rows

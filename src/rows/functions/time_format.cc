@@ -1,4 +1,5 @@
 // strftime() and strptime(), with DuckDB's specifiers. The C library's versions depend on the locale.
+#include <algorithm>
 #include <charconv>
 
 #include "absl/strings/str_replace.h"
@@ -93,6 +94,10 @@ class FormatTime {
   bool compile(Operands& in) { return compile_format(in, "YymdHIMSgfnjuwUWVGaAbBpzZ", &items_); }
 
   Value operator()(Operands& in) const {
+    const auto needs_year = [](const FormatItem& item) {
+      return item.is_specifier && std::string_view("YyjuwUWVGaA").find(item.letter) != std::string_view::npos;
+    };
+    if (has_no_year(in[0]) && std::ranges::any_of(items_, needs_year)) return refuse_no_year(in, 0);
     const absl::CivilDay day = day_of(in.integer(0));
     std::string& out = in.empty_buffer();
     for (const FormatItem& item : items_) put_item(item, day, in.integer(0) - start_of(day), &out);

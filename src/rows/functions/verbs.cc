@@ -48,6 +48,13 @@ class AggregateInput final : public Kernel {
     const Value& value = call.arguments[0][row];
     if (is_text && is_missing_text(value.text())) return {};
     const Reading reading = read_value(value);
+    if (besides_ == Besides::kDurations && reading.form == Ticks::Form::kShortClock) {
+      call.faults->push_back(
+          {row, 0, "is ambiguous: it may be hours and minutes, or minutes and seconds",
+           "write cast(COLUMN as interval) for the first, or '0:' || lpad(COLUMN, 5, '0') for the second",
+           ErrorId::kNotANumber});
+      return {};
+    }
     if (besides_ >= Besides::kDurations && reading.kind == kDuration) return reading.value;
     if (besides_ == Besides::kOrderedValues && reading.kind == kTime) return reading.value;
     if (besides_ == Besides::kOrderedValues && reading.kind == kNumber) return value;  // An amount keeps its unit.

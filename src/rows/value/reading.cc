@@ -149,9 +149,10 @@ void read_text(const Value& value, Reading* reading) {
 
 // A parser or recognize() may have read a time of syslog earlier, and then only its spelling shows the lack of a year.
 bool lacks_year(const Value& time) {
+  // Most times are recent and need not be parsed again. The margin allows for arithmetic.
   constexpr absl::CivilDay kEpoch(1970, 1, 1);
-  constexpr int64_t kStart = (absl::CivilDay(kAssumedYear, 1, 1) - kEpoch - 1) * kDayMicros;
-  if (time.data == nullptr || time.integer < kStart || time.integer > kStart + 368 * kDayMicros) return false;
+  constexpr int64_t kStart = (absl::CivilDay(kAssumedYear - 10, 1, 1) - kEpoch) * kDayMicros;
+  if (time.data == nullptr || time.integer < kStart || time.integer > kStart + 20 * 366 * kDayMicros) return false;
   const std::optional<Ticks> ticks = parse_time(time.text());
   return ticks && ticks->form == Ticks::Form::kNoYear;
 }
