@@ -1,69 +1,108 @@
 #include "format/table/irregular_lines.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 
 #include "base/check.h"
+#include "format/text/byte_vector.h"
 #include "format/text/kernels.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
-// A rule judges a byte and the one before it. Rules have no branches, so that the compiler vectorizes their loop.
-constexpr uint8_t flag(bool condition) { return condition ? 1 : 0; }
+using NarrowBytes = int8_t __attribute__((vector_size(16)));
+using WideBytes = int8_t __attribute__((vector_size(32)));
 
+// A rule judges each byte of `c` together with the byte before it, and marks the suspects in `hits`. Vectors are passed
+// by reference because the calling convention for wide ones depends on the processor.
 struct ConversionRule {
-  char also = '\r';
-  [[gnu::always_inline]] uint8_t operator()(char /*before*/, char c) const {
-    return flag(static_cast<int8_t>(c) < 0) | flag(c == '\r') | flag(c == also);
+  int8_t also;
+  template <class Bytes>
+  [[gnu::always_inline]] void operator()(const Bytes& /*before*/, const Bytes& c, Bytes& hits) const {
+    hits |= (c < 0) | (c == '\r') | (c == also);
+  }
+};
+
+// As signed numbers, the bytes outside ASCII are less than a space, like the control characters.
+struct GluedJsonRule {
+  template <class Bytes>
+  [[gnu::always_inline]] void operator()(const Bytes& before, const Bytes& c, Bytes& hits) const {
+    constexpr int8_t kFold = '{' ^ ' ';  // A few other bytes match too, but not those that usually follow a brace.
+    hits |= ((c < ' ') & ~(c == '\n')) | ((before == '}') & ((c | kFold) == '{'));
   }
 };
 
 struct JsonLineRule {
-  [[gnu::always_inline]] uint8_t operator()(char before, char c) const {
-    const uint8_t closed = flag(before == '}'), ends = flag(c == '\n'), opens = flag(c == '{');
-    const uint8_t unusual = flag(static_cast<int8_t>(c) < ' ');  // A line feed, another control byte, or not ASCII.
-    return (unusual ^ (ends & closed)) | (closed & (opens | flag(c == ' '))) | (flag(before == '\n') & (opens ^ 1));
+  template <class Bytes>
+  [[gnu::always_inline]] void operator()(const Bytes& before, const Bytes& c, Bytes& hits) const {
+    const Bytes closed = before == '}', opens = c == '{';
+    hits |= ((c < ' ') ^ ((c == '\n') & closed)) | (closed & (opens | (c == ' ') | (c == ','))) |
+            ((before == '\n') & ~opens);
   }
 };
 
 struct RewriteRule {
-  char separator, quote;
-  char new_separator;  // A quote if the separator stays.
-  [[gnu::always_inline]] uint8_t operator()(char before, char c) const {
-    const uint8_t starts_line = flag(before == '\n'), ends_line = flag(c == '\n'), separates = flag(c == separator);
-    const uint8_t needs_quotes =
-        flag(c == '"') | flag(c == quote) | flag(c == new_separator) | flag(c == '\r') | flag(c == kCellBreak);
-    const uint8_t bad_start = flag(c == ' ') | flag(c == '=') | flag(c == '@') | flag(c == '+') | flag(c == '-') |
-                              (flag(c == '\t') & (separates ^ 1));
-    return needs_quotes | ((starts_line | flag(before == separator)) & bad_start) |
-           (flag(before == ' ') & (separates | ends_line)) | (starts_line & ends_line);
+  int8_t separator, quote;
+  int8_t new_separator;  // A quote if the separator stays.
+  template <class Bytes>
+  [[gnu::always_inline]] void operator()(const Bytes& before, const Bytes& c, Bytes& hits) const {
+    const Bytes starts_line = before == '\n', ends_line = c == '\n', ends_cell = ends_line | (c == separator);
+    const Bytes bad_start = (c == ' ') | (c == '=') | (c == '@') | (c == '+') | (c == '-');
+    hits |= (c == '"') | (c == quote) | (c == new_separator) | ((c >= '\t') & (c <= '\r') & ~ends_cell) |
+            ((starts_line | (before == separator)) & bad_start) | ((before == ' ') & ends_cell) |
+            (starts_line & ends_line);
   }
 };
 
+// Applies the rule to the bytes from `at` on. The byte before them must be readable.
+template <class Bytes, class Rule>
+[[gnu::always_inline]] inline void apply_rule(const Rule& rule, const char* at, Bytes& hits) {
+  Bytes before, c;
+  std::memcpy(&before, at - 1, sizeof before);
+  std::memcpy(&c, at, sizeof c);
+  rule(before, c, hits);
+}
+
+template <class Bytes>
+[[gnu::always_inline]] inline uint32_t bits_of_hits(const Bytes& hits) {
+  ByteTests parts[sizeof(Bytes) / sizeof(ByteTests)];
+  std::memcpy(parts, &hits, sizeof hits);
+  return bits_of(parts[0] | parts[std::size(parts) - 1]);
+}
+
+// Returns the first suspect among the next 16 bytes, or npos. It reads nothing outside the text.
 template <class Rule>
+[[gnu::always_inline]] inline size_t find_nearby(std::string_view text, size_t at, const Rule& rule) {
+  NarrowBytes hits = {};
+  const size_t size = std::min(sizeof hits, text.size() - at);
+  if (at > 0 && size == sizeof hits) {
+    apply_rule(rule, text.data() + at, hits);
+  } else {
+    char copy[1 + sizeof hits] = {at > 0 ? text[at - 1] : '\n'};
+    std::memcpy(copy + 1, text.data() + at, size);
+    apply_rule(rule, copy + 1, hits);
+  }
+  const auto first = static_cast<size_t>(std::countr_zero(bits_of_hits(hits)));
+  return first < size ? at + first : std::string_view::npos;
+}
+
+template <class Bytes, class Rule>
 [[gnu::always_inline]] inline void find_lines_inline(std::string_view text, const Rule rule, LineViews* lines) {
-  constexpr size_t kBlock = 4096, kStep = 64;
-  uint8_t flags[kBlock];
-  size_t next = 0;  // The end of the last line that was reported.
-  const auto report = [&](size_t at) {
-    const size_t begin = line_begin(text, at);
-    next = line_end(text, at);
-    lines->push_back(text.substr(begin, next - 1 - begin));
-  };
-  if (rule('\n', text[0]) != 0) report(0);
-  for (size_t block = 1; block < text.size(); block = std::max(block + kBlock, next)) {
-    const size_t size = std::min(kBlock, text.size() - block);
-    const char* const before = text.data() + block - 1;
-    size_t done = 0;
-    for (; done + kStep <= size; done += kStep) {
-      for (size_t i = 0; i < kStep; ++i) flags[done + i] = rule(before[done + i], before[done + i + 1]);
+  constexpr size_t kStep = 128;
+  for (size_t at = 0; at < text.size();) {
+    for (; at > 0 && at + kStep <= text.size(); at += kStep) {
+      Bytes hits = {};
+#pragma GCC unroll 8
+      for (size_t i = 0; i < kStep; i += sizeof hits) apply_rule(rule, text.data() + at + i, hits);
+      if (bits_of_hits(hits) != 0) break;
     }
-    for (; done < size; ++done) flags[done] = rule(before[done], before[done + 1]);
-    for (size_t at = std::max(block, next) - block; at < size; at = next - block) {
-      const void* const hit = std::memchr(flags + at, 1, size - at);
-      if (hit == nullptr) break;
-      report(block + static_cast<size_t>(static_cast<const uint8_t*>(hit) - flags));
+    for (const size_t end = std::min(at + kStep, text.size()); at < end;) {
+      const size_t hit = find_nearby(text, at, rule);
+      at = hit == text.npos ? at + sizeof(NarrowBytes) : line_end(text, hit);
+      if (hit == text.npos) continue;
+      const size_t begin = line_begin(text, hit);
+      lines->push_back(text.substr(begin, at - 1 - begin));
     }
   }
 }
@@ -73,28 +112,31 @@ template <class Rule>
 __attribute__((target("avx2")))
 #endif
 void find_lines_wide(std::string_view text, const Rule rule, LineViews* lines) {
-  find_lines_inline(text, rule, lines);
+  find_lines_inline<WideBytes>(text, rule, lines);
 }
 
 template <class Rule>
 void find_lines_by(std::string_view text, const Rule rule, LineViews* lines) {
   RS_CHECK(text.empty() || text.back() == '\n', "a block consists of whole lines");
   lines->clear();
-  if (text.empty()) return;
   if (avx2_kernels() != nullptr) return find_lines_wide(text, rule, lines);
-  find_lines_inline(text, rule, lines);
+  find_lines_inline<NarrowBytes>(text, rule, lines);
 }
+
+int8_t as_signed(char c) { return static_cast<int8_t>(c); }
 }  // namespace
 
 void find_lines_to_convert(std::string_view text, bool backslashes, LineViews* lines) {
-  find_lines_by(text, ConversionRule{backslashes ? '\\' : '\r'}, lines);
+  find_lines_by(text, ConversionRule{as_signed(backslashes ? '\\' : '\r')}, lines);
 }
 
+void find_glued_json(std::string_view text, LineViews* lines) { find_lines_by(text, GluedJsonRule(), lines); }
 void find_irregular_json(std::string_view text, LineViews* lines) { find_lines_by(text, JsonLineRule(), lines); }
 
 void find_rows_to_rewrite(std::string_view text, CsvDialect dialect, char separator, LineViews* lines) {
   RS_CHECK(separator != '\n' && dialect.separator != '\n', "a line feed ends a row");
-  find_lines_by(text, RewriteRule{dialect.separator, dialect.quote, separator == dialect.separator ? '"' : separator},
+  const char new_separator = separator == dialect.separator ? '"' : separator;
+  find_lines_by(text, RewriteRule{as_signed(dialect.separator), as_signed(dialect.quote), as_signed(new_separator)},
                 lines);
 }
 }  // namespace rs

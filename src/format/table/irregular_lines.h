@@ -11,7 +11,9 @@ using LineViews = std::vector<std::string_view>;
 
 // The lines with a carriage return, a byte outside ASCII or, if `backslashes` is true, a backslash.
 void find_lines_to_convert(std::string_view text, bool backslashes, LineViews* lines);
-// The lines that have such a byte, do not run from { to }, or may hold several objects.
+// The lines of JSON that have such a byte, or in which an object may directly follow another.
+void find_glued_json(std::string_view text, LineViews* lines);
+// Those lines, and also the ones that do not run from { to } or that may have objects with a comma between them.
 void find_irregular_json(std::string_view text, LineViews* lines);
 // The rows of `dialect` that put_file_cell() may change by more than their separator.
 void find_rows_to_rewrite(std::string_view text, CsvDialect dialect, char separator, LineViews* lines);

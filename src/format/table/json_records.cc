@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "format/text/json_field.h"
+#include "format/json/text.h"
 
 namespace rs {
 namespace {
@@ -51,9 +51,10 @@ class JsonOutliner {
 
   // Appends the key to path_. Returns false if the path cannot be listed.
   bool add_path(std::string_view quoted) {
-    std::set<std::string> decoded;
-    if (quoted.find('\\') != quoted.npos) collect_json_names("{" + std::string(quoted) + ":0}", &decoded);
-    path_ += decoded.empty() ? quoted.substr(1, quoted.size() - 2) : std::string_view(*decoded.begin());
+    const size_t begin = path_.size();
+    path_.resize(begin + quoted.size());
+    const char* const end = unescape_json(quoted.substr(1, quoted.size() - 2), path_.data() + begin);
+    path_.resize(static_cast<size_t>(end - path_.data()));
     const bool fits = path_.size() <= kLongestPath && names_.paths.size() < kMostPaths;
     if (fits) names_.paths.insert(path_);
     names_.complete &= fits;
@@ -113,9 +114,9 @@ bool split_objects(std::string_view line, std::vector<std::string_view>* objects
   return true;
 }
 
-bool may_hold_several_objects(std::string_view line) {
+bool may_hold_several_objects(std::string_view line, bool commas) {
   for (size_t at = line.find('}'); at != line.npos; at = line.find('}', at)) {
-    at = line.find_first_not_of(kJsonSpaces, at + 1);
+    at = line.find_first_not_of(commas ? ", \t\r" : kJsonSpaces, at + 1);
     if (at != line.npos && line[at] == '{') return true;
   }
   return false;

@@ -9,7 +9,8 @@ namespace rs {
 // Replaces *objects with the objects that follow each other on the line. Only braces and strings are examined. Returns
 // false if an object is not closed, or if anything but white space separates them.
 bool split_objects(std::string_view line, std::vector<std::string_view>* objects);
-bool may_hold_several_objects(std::string_view line);  // A cheap test that is never wrong when it says no.
+// A cheap test that is never wrong when it says no. With `commas`, it also finds objects that a comma separates.
+bool may_hold_several_objects(std::string_view line, bool commas);
 
 struct JsonNames {
   std::set<std::string> paths;  // Joined by dots. An object is listed as well as its members.

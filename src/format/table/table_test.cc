@@ -152,12 +152,14 @@ TEST(IrregularLines, TheOtherLinesOfJsonAreOneObjectInAscii) {
     io::SimRandom random(seed, "json");
     std::string text;
     while (text.size() < 20'000)
-      text += (seed % 4 == 0 ? "" : "{") + random_text(random, "aaaaaaaaaaaa{}} \t\r\n\xe4", seed % 5 == 0 ? 9000 : 8) +
-              "}\n";
+      text += (seed % 4 == 0 ? "" : "{") +
+              random_text(random, "aaaaaaaaaaaa{}}, \t\r\n\xe4", seed % 5 == 0 ? 9000 : 8) + "}\n";
     LineViews reported;
-    find_irregular_json(text, &reported);
+    const bool all = seed % 2 == 0;
+    (all ? find_irregular_json : find_glued_json)(text, &reported);
     for_other_lines(text, reported, [&](std::string_view line) {
-      EXPECT_TRUE(line.starts_with('{') && line.ends_with('}') && !may_hold_several_objects(line)) << line;
+      EXPECT_TRUE(!all || (line.starts_with('{') && line.ends_with('}'))) << line;
+      EXPECT_FALSE(may_hold_several_objects(line, all)) << line;
       EXPECT_EQ(line.find_first_of("\r\xe4"), line.npos);
       ++regular;
     });

@@ -100,7 +100,8 @@ class JsonReading final : public TableReading {
 
  private:
   void read(std::string_view lines) override {
-    find_irregular_json(lines, &irregular_);
+    const bool parser_suffices = spec().parsed_next && spec().syntax.comment == '\0' && !spec().syntax.glued;
+    (parser_suffices ? find_glued_json : find_irregular_json)(lines, &irregular_);
     const char* next = lines.data();
     for (const std::string_view line : irregular_) {
       keep(next, line.data());
@@ -117,7 +118,7 @@ class JsonReading final : public TableReading {
     if (spec().syntax.glued && row[row.find_first_not_of(" \t")] != '{') row = opened_.assign("{").append(row);
     if (row[row.find_first_not_of(" \t")] != '{' || row[row.find_last_not_of(" \t")] != '}')
       return refuse(row, incomplete_object(row));
-    if (!may_hold_several_objects(row)) return pass(row, line);
+    if (!may_hold_several_objects(row, !spec().parsed_next)) return pass(row, line);
     if (!split_objects(row, &objects_)) return refuse(row, incomplete_object(row));
     if (objects_.size() == 1) return pass(row, line);
     for (const std::string_view object : objects_) pass(object, line);
@@ -234,11 +235,12 @@ class CsvReading final : public TableReading {
 
   bool is_other_header(const std::vector<std::string>& cells, bool starts_log) const {
     const auto is_name = [this](const std::string& cell) { return known_names_.contains(cell); };
-    const auto is_word = [](const std::string& cell) { return cell.size() > 1; };  // A letter may well be data.
+    const auto is_word = [](const std::string& cell) { return cell.size() > 1; };
     const auto is_number = [&](const std::string& cell) { return absl::ascii_isdigit(cell[0]) && !is_name(cell); };
     if (starts_log)
       return !cells.empty() && std::ranges::count_if(cells, is_name) * 2 >= std::ssize(cells) &&
              std::ranges::none_of(cells, is_number);
+    if (cells.size() < 3) return false;  // Two names, like single letters, may well be data.
     const std::unordered_set<std::string_view> distinct(cells.begin(), cells.end());
     return cells.size() == names_.size() && distinct == known_names_ && std::ranges::any_of(cells, is_word);
   }

@@ -177,6 +177,7 @@ class CsvRecognizer {
     RS_ASSIGN_OR_RETURN(shape, find_csv_shape(sample, options_, wanted_));
     table_.files.back() = shape.layout;
     table_.syntax.backslashes |= shape.layout.backslashes;
+    if (!shape.layout.backslashes && sample.text.find("\\\\") != std::string::npos) literal_backslashes_ = sample.name;
     if (!live_ && ends_with_totals(sample))
       table_.notes.push_back(sample.name +
                              " seems to end with a row of totals, which counts as data unless a `where` excludes it");
@@ -209,6 +210,9 @@ class CsvRecognizer {
     for (size_t i = 0; i < seen_.size(); ++i)
       if (table_.decimals[i] == DecimalMark::kComma) with_comma.push_back(table_.names[i]);
     if (!with_comma.empty()) table_.description += "; decimal comma in: " + names_text(with_comma);
+    if (table_.syntax.backslashes && !literal_backslashes_.empty())
+      table_.notes.push_back("another file uses backslash escapes, so \\\\ in " + literal_backslashes_ +
+                             " is read as one backslash too; to confirm that, set escape=backslash");
     if (table_.syntax.backslashes) table_.description += "; a backslash escapes quotes";
     if (table_.syntax.comment != '\0')
       table_.description += std::string("; comments start with ") + table_.syntax.comment;
@@ -300,6 +304,7 @@ class CsvRecognizer {
   const std::vector<std::string> wanted_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
+  std::string literal_backslashes_;  // A file that has two backslashes in a row, and no sign of escapes.
   bool warned_of_width_ = false, warned_of_comments_ = false;
 };
 

@@ -86,6 +86,8 @@ TEST(ReadingCsv, CommentsAreSkippedOnlyWhereNoRowIsLost) {
 TEST(ReadingCsv, BackslashesEscapeOnlyIfThatExplainsMoreRows) {
   EXPECT_EQ(rows_read("csv:-", {"t,n\n\"a \\\"b\\\", c\\\\\",1\n"}), "\"a \"\"b\"\", c\\\",1\n");
   EXPECT_EQ(rows_read("csv:-", {"t,n\n\"C:\\\",1\n\"D:\\\",2\n"}), "\"C:\\\",1\n\"D:\\\",2\n");
+  const TableTexts mixed = {"t,n\n\"a \\\"b\\\" c\",1\n", "t,n\n\\\\host,2\n"};
+  EXPECT_EQ(table_in(table_job("csv:a csv:b"), mixed).value().notes.size(), 1U);
 }
 
 TEST(ReadingCsv, FilesMayOrderTheirColumnsDifferently) {
@@ -93,7 +95,8 @@ TEST(ReadingCsv, FilesMayOrderTheirColumnsDifferently) {
             "a,1\n\"b,c\",2\nrefused 3\n");
   EXPECT_EQ(rows_read("csv:a csv:b ragged=true", {"k,n\na,1\n", "n,k\n2,b\n3\n4,c\n"}), "a,1\nb,2\n,3\nc,4\n");
   EXPECT_TRUE(rows_read("csv:a csv:b", {"k,n\na,1\n", "n,m\n2,3\n"}).starts_with("error: in has different columns"));
-  EXPECT_TRUE(rows_read("csv:-", {"city,n\na,1\nn,city\n2,b\n"}).starts_with("a,1\nerror: the input has a new header"));
+  EXPECT_TRUE(
+      rows_read("csv:-", {"id,k,n\n7,a,1\nid,n,k\n8,2,b\n"}).starts_with("7,a,1\nerror: the input has a new header"));
 }
 
 TEST(ReadingCsv, RaggedRowsDoNotShiftUnderAShortHeader) {
@@ -123,6 +126,7 @@ TEST(ReadingJson, RecordsMayShareOrSpanLines) {
   EXPECT_EQ(rows_read("json:-", {"{}\n{\"a\":{}\n}\n"}), "{}\n{\"a\":{} }\n");
   EXPECT_EQ(rows_read("json:-", {"{\"a\":[\n{\"n\":2}\n{\"n\":3}\n"}), "refused {\"a\":[\n{\"n\":2}\n{\"n\":3}\n");
   EXPECT_EQ(rows_read("json:- comment=#", {"# a \" {\n{\n\"a\":1}\n"}), "{ \"a\":1}\n");
+  EXPECT_EQ(rows_read("json:tail:x", {"{},{}\n{\"a\":[{},{}]}\n"}), "refused {},{}\n{\"a\":[{},{}]}\n");
   std::string glued, lines;
   for (int i = 0; i < 20'000; ++i) {
     glued += "{\"a\":{}}";
