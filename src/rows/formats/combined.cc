@@ -6,6 +6,7 @@
 
 #include "format/text/byte_vector.h"
 #include "rows/formats/parse_step.h"
+#include "rows/value/short_number.h"
 
 namespace rs::rows {
 namespace {
@@ -171,9 +172,10 @@ class CombinedFormat {
     if (text.empty() || text == "-") {
       *value = {};
     } else if (field == kStatus || field == kBytes) {
-      int64_t number = 0;
-      for (const char digit : text) number = number * 10 + (digit - '0');
-      *value = Value::of_integer(number).spelled(text);
+      const bool is_number = parse_short_number(text, DecimalMark::kPlain, value);
+      RS_CHECK(is_number, "read_number() has checked the digits");
+      value->data = text.data();
+      value->size = static_cast<uint32_t>(text.size());
     } else if (field == kTime) {
       *value = Value::of_time(last_time_);
     } else if (field == kExtra) {

@@ -12,75 +12,85 @@ namespace rs::rows {
 namespace {
 class CsvFormat {
  public:
-  explicit CsvFormat(const Parse& parse) : parse_(parse), dialect_(parse.format.dialect) {
-    for (uint32_t i = 0; i < parse.columns.size(); ++i) order_.push_back(i);
-    std::ranges::sort(order_, {}, [&](uint32_t i) { return parse.columns[i].position; });
+  explicit CsvFormat(const Parse& parse) : dialect_(parse.format.dialect), width_(parse.format.width) {
+    for (uint32_t i = 0; i < parse.columns.size(); ++i)
+      wanted_.push_back({parse.columns[i].position, i, parse.columns[i].mark});
+    std::ranges::sort(wanted_, {}, &Wanted::position);
   }
 
   bool read(std::string_view text, ParsedRow row, Arena* arena) {
     const bool is_plain = find_plain_cells(text);
-    auto next = order_.begin();
-    for (; next != order_.end() && parse_.columns[*next].position < cells_; ++next) {
-      const ParsedColumn& column = parse_.columns[*next];
-      const uint32_t begin = starts_[column.position], end = starts_[column.position + 1] - 1;
-      row[*next] = cell_or_null(without_spaces({text.data() + begin, end - begin}), column.mark);
+    const uint32_t* const starts = starts_.data();
+    const size_t plain_cells = cells_;
+    auto next = wanted_.cbegin();
+    for (const auto last = wanted_.cend(); next != last && next->position < plain_cells; ++next) {
+      const uint32_t begin = starts[next->position], end = starts[next->position + 1] - 1;
+      row[next->column] = cell_or_null(without_spaces({text.data() + begin, end - begin}), next->mark);
     }
     is_broken_ = false;
     if (!is_plain) {
       CellReader reader(text.substr(starts_[cells_]), dialect_);
-      for (std::string_view cell; next != order_.end(); ++next) {
-        const ParsedColumn& column = parse_.columns[*next];
-        if (column.position >= cells_) {
-          cells_ += reader.skip(column.position - cells_, &scratch_);
+      for (std::string_view cell; next != wanted_.end(); ++next) {
+        if (next->position >= cells_) {
+          cells_ += reader.skip(next->position - cells_, &scratch_);
           if (!reader.next(&scratch_, &cell)) break;
           ++cells_;
           cell = with_line_feeds(cell.data() == scratch_.data() ? arena->copy(cell) : cell, arena);
         }
-        row[*next] = cell_or_null(cell, column.mark);
+        row[next->column] = cell_or_null(cell, next->mark);
       }
       cells_ += reader.skip(SIZE_MAX, &scratch_);
       is_broken_ = reader.broken();
     }
-    for (; next != order_.end(); ++next) row[*next] = {};
-    return !is_broken_ && (cells_ == parse_.format.width || parse_.format.width == 0);
+    for (; next != wanted_.end(); ++next) row[next->column] = {};
+    return !is_broken_ && (cells_ == width_ || width_ == 0);
   }
 
   Status refusal(std::string_view text) const {
-    return is_broken_ ? broken_quotes(text) : wrong_row_width(text, cells_, parse_.format.width);
+    return is_broken_ ? broken_quotes(text) : wrong_row_width(text, cells_, width_);
   }
 
  private:
-  // Finds the cells that end before the first quote or kCellBreak, and the start of the next one. Returns true if that
-  // covers the whole row.
+  struct Wanted {
+    uint32_t position, column;
+    DecimalMark mark;
+  };
+
+  // Finds the cells that end before the first block with a quote or a kCellBreak, and the start of the next cell.
+  // Returns true if that covers the whole row.
   bool find_plain_cells(std::string_view text) {
-    if (starts_.size() < text.size() + 2) starts_.resize(2 * text.size() + 2);
+    const size_t size = text.size();
+    if (starts_.size() < size + 2) starts_.resize(2 * size + 2);
     const ByteVector separator = each_byte(dialect_.separator);
     const ByteVector quote = each_byte(dialect_.quote != '\0' ? dialect_.quote : kCellBreak);
-    const char* const bytes = padded_.assign(text);
     uint32_t* last = starts_.data();
-    uint64_t stops = 0;
-    for (uint32_t block = 0; block < text.size() && stops == 0; block += 64) {
+    bool is_plain = size >= sizeof(ByteVector);
+    for (size_t block = 0; is_plain && block < size; block += 64) {
       uint64_t ends = 0;
+      ByteTests stops = {};
 #pragma GCC unroll 4
-      for (uint32_t i = 0; i < 64; i += 16) {
-        const ByteVector part = load_bytes(bytes + block + i);
-        ends |= uint64_t{bits_of(part == separator)} << i;
-        stops |= uint64_t{bits_of((part == quote) | (part == kCellBreak))} << i;
+      for (size_t i = 0; i < 64; i += 16) {
+        if (block + i >= size) break;
+        const size_t at = std::min(block + i, size - 16);  // The last part overlaps the one before it.
+        const ByteVector part = load_bytes(text.data() + at);
+        ends |= uint64_t{bits_of(part == separator)} >> (block + i - at) << i;
+        stops |= (part == quote) | (part == kCellBreak);
       }
-      for (ends &= (stops - 1) & ~stops; ends != 0; ends &= ends - 1) *++last = block + std::countr_zero(ends) + 1;
+      is_plain = bits_of(stops) == 0;
+      for (; is_plain && ends != 0; ends &= ends - 1)
+        *++last = static_cast<uint32_t>(block + std::countr_zero(ends) + 1);
     }
-    if (stops == 0) *++last = static_cast<uint32_t>(text.size()) + 1;
+    if (is_plain) *++last = static_cast<uint32_t>(size) + 1;
     cells_ = static_cast<size_t>(last - starts_.data());
-    return stops == 0;
+    return is_plain;
   }
 
-  const Parse& parse_;
   const CsvDialect dialect_;
-  std::vector<uint32_t> order_;   // Indexes of the columns, by position.
+  const uint32_t width_;
+  std::vector<Wanted> wanted_;    // By position.
   std::vector<uint32_t> starts_;  // The offset of each cell. The first is always 0.
   size_t cells_ = 0;
   bool is_broken_ = false;
-  PaddedText padded_;
   std::string scratch_;
 };
 

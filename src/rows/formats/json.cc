@@ -7,6 +7,7 @@
 #include "format/table/row_errors.h"
 #include "format/text/field.h"
 #include "rows/formats/parse_step.h"
+#include "rows/value/short_number.h"
 
 namespace rs::rows {
 namespace {
@@ -14,10 +15,7 @@ namespace {
 inline int64_t up_to_eight_digits(const char* digits, size_t count) {
   uint64_t word = 0;
   std::memcpy(&word, digits, sizeof word);
-  word = (word << 8 * (8 - count)) & 0x0f0f0f0f0f0f0f0f;
-  word = (word * 10 + (word >> 8)) & 0x00ff00ff00ff00ff;
-  word = (word * 100 + (word >> 16)) & 0x0000ffff0000ffff;
-  return static_cast<int64_t>((word * 10000 + (word >> 32)) & 0xffffffff);
+  return value_of_digits(word, count);
 }
 
 [[gnu::noinline]] Value uncommon_json_value(JsonSpan::Kind kind, std::string_view text, Arena* arena) {
@@ -59,7 +57,10 @@ inline int64_t up_to_eight_digits(const char* digits, size_t count) {
     const int64_t size =
         count <= 8 ? up_to_eight_digits(digits, count)
                    : up_to_eight_digits(digits, count - 8) * 100'000'000 + up_to_eight_digits(digits + count - 8, 8);
-    *value = Value::of_integer(negative ? -size : size).spelled(text);
+    set_exact(negative ? -size : size, 0, text, value);
+  } else if (span.kind == JsonSpan::Kind::kNumber && parse_short_number(text, DecimalMark::kPlain, value)) {
+    value->data = text.data();
+    value->size = static_cast<uint32_t>(text.size());
   } else {
     *value = uncommon_json_value(span.kind, text, arena);
   }

@@ -4,6 +4,7 @@
 #include "rows/functions/short_condition.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
+#include "rows/value/short_number.h"
 
 namespace rs::rows {
 namespace {
@@ -31,6 +32,11 @@ class AggregateInput final : public Kernel {
     for (const uint32_t row : call.rows) {
       const Value& value = call.arguments[0][row];
       Value& result = call.result[row];
+      if (value.type == Type::kCell && parse_short_number(value.text(), value.mark, &result)) continue;
+      if (value.type == Type::kInteger) {
+        set_exact(value.integer, 0, {}, &result);
+        continue;
+      }
       const bool is_text = value.type == Type::kText || value.type == Type::kCell;
       if (value.is_number() || value.is_null()) {
         result = value;
@@ -69,11 +75,32 @@ std::unique_ptr<Kernel> make_aggregate_input(std::span<const ArgumentShape>, Cal
   return std::make_unique<AggregateInput>(kBesides);
 }
 
-Value sortable_value(Operands& in) {
-  if (in[0].type != Type::kText && in[0].type != Type::kCell) return in[0];
-  const Reading::Kind kind = read_value(in[0]).kind;
-  if (kind > Reading::Kind::kMissing) return in.refuse(0, why_unordered(in[0], in[0]));
-  return kind == Reading::Kind::kMissing ? Value() : in[0];
+// Refuses what has no certain place in an order. A cell that is the usual spelling of a number becomes that number, so
+// that it is read only once.
+class SortableInput final : public Kernel {
+ public:
+  void run(const Call& call) override {
+    for (const uint32_t row : call.rows) {
+      const Value& value = call.arguments[0][row];
+      Value& result = call.result[row];
+      if (value.type != Type::kText && value.type != Type::kCell) {
+        result = value;
+      } else if (value.type == Type::kCell && value.size > 0 && value.data[0] > '0' &&
+                 parse_short_number(value.text(), value.mark, &result)) {
+        continue;
+      } else {
+        const Reading::Kind kind = is_absent(value) ? Reading::Kind::kMissing : read_value(value).kind;
+        result = kind >= Reading::Kind::kMissing ? Value() : value;
+        if (kind <= Reading::Kind::kMissing) continue;
+        Reason reason = why_unordered(value, value);
+        call.faults->push_back({row, 0, std::move(reason.problem), reason.next, ErrorId::kValueType});
+      }
+    }
+  }
+};
+
+std::unique_ptr<Kernel> make_sortable_input(std::span<const ArgumentShape>, CallProblem*) {
+  return std::make_unique<SortableInput>();
 }
 
 // The key in hexadecimal, which keeps its order and fits into a line.
@@ -124,7 +151,7 @@ constexpr Function kVerbFunctions[] = {
     {"number", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kNothing>},
     {"summand", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kDurations>},
     {"ordered", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kOrderedValues>},
-    {"sortable", 1, 1, {}, {}, {}, by_row<sortable_value, Need::kAny>},
+    {"sortable", 1, 1, {}, {}, {}, make_sortable_input},
     {"order_key", 2, 2, {}, {}, Type::kText, by_row<printable_order_key, Need::kNullable>},
     {"where", 4, 4, {}, {}, Type::kBoolean, make_short_where},
 };

@@ -13,6 +13,7 @@
 #include "format/table/cell_number.h"
 #include "rows/value/convert.h"
 #include "rows/value/cursor.h"
+#include "rows/value/short_number.h"
 
 namespace rs::rows {
 namespace {
@@ -23,26 +24,6 @@ constexpr std::array<__int128, aggregate::kMaxDigits + 1> kPowersOfTen = [] {
   for (size_t i = 1; i < powers.size(); ++i) powers[i] = powers[i - 1] * 10;
   return powers;
 }();
-
-// Reads up to 18 digits with an optional minus sign and point, which covers nearly all numbers of real input.
-bool parse_short_number(std::string_view text, bool allows_point, Value* number) {
-  const bool negative = text.starts_with('-');
-  text.remove_prefix(negative ? 1 : 0);
-  if (text.empty() || text.size() > 18) return false;
-  int64_t digits = 0;
-  size_t scale = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (is_ascii_digit(text[i]))
-      digits = digits * 10 + (text[i] - '0');
-    else if (text[i] == '.' && allows_point && scale == 0 && i + 1 < text.size())
-      scale = text.size() - i - 1;
-    else
-      return false;
-  }
-  if (negative) digits = -digits;
-  *number = scale == 0 ? Value::of_integer(digits) : Value::of_decimal({digits, static_cast<uint8_t>(scale)});
-  return true;
-}
 
 // Only the spellings of common programs count, so that a name such as Nan remains a word.
 bool parse_non_finite(std::string_view text, Value* number) {
@@ -108,8 +89,7 @@ __int128 power_of_ten(int exponent) {
 NumberFault parse_number(const Value& text, Value* number) {
   const bool is_cell = text.type == Type::kCell;
   const DecimalMark mark = is_cell ? text.mark : DecimalMark::kPlain;
-  const bool allows_point = mark == DecimalMark::kPlain || mark == DecimalMark::kPoint;
-  const NumberFault fault = parse_short_number(text.text(), allows_point, number)
+  const NumberFault fault = parse_short_number(text.text(), mark, number)
                                 ? NumberFault::kNone
                                 : parse_other_number(text.text(), is_cell, mark, number);
   number->mark = mark;
