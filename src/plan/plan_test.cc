@@ -127,7 +127,7 @@ TEST(Plan, AProgramWithStateOrParallelismRunsByEpochs) {
 
 TEST(Plan, ProgramsThatLookBeyondALineAreRefusedThere) {
   for (const char* line :
-       {"file:a | sort > file:o", "file:a | exec uniq -c > file:o", "file:a | /usr/bin/wc -l > file:o",
+       {"file:a | exec sort > file:o", "file:a | exec uniq -c > file:o", "file:a | /usr/bin/wc -l > file:o",
         "file:a | awk 'END { print NR }' > file:o", "file:a | grep -c x > file:o", "file:a | sed 1d > file:o"}) {
     EXPECT_EQ(error_id(plan(line, kState).status()), ErrorId::kBeyondLine) << line;
     EXPECT_TRUE(plan(line).ok()) << line;
@@ -151,7 +151,7 @@ TEST(Plan, HowTheOutputIsWritten) {
   EXPECT_EQ(sink_mode("file:a | count > file:o", {}), SinkMode::kTemporary);
   EXPECT_EQ(sink_mode("file:a > file:o", {.state = true, .sink_is_stream = true}), SinkMode::kStream);
   EXPECT_EQ(sink_mode("file:a > file:o", kState), SinkMode::kAppendLean);
-  EXPECT_EQ(sink_mode("file:a | grep x | by 2 | words > file:o", kState), SinkMode::kAppendLean);
+  EXPECT_EQ(sink_mode("file:a | grep x | words | by 2 > file:o", kState), SinkMode::kAppendLean);
   EXPECT_EQ(sink_mode("tail:a | grep x > file:o", kState), SinkMode::kAppend) << "the log may be gone after a crash";
   EXPECT_EQ(sink_mode("file:a | ./tok > file:o", kState), SinkMode::kAppend);
   EXPECT_EQ(sink_mode("file:a | ./tok | grep x > file:o", kState), SinkMode::kAppend);
@@ -228,7 +228,7 @@ TEST(Plan, ErrorsSayWhatToWriteInstead) {
     const char *message, *next;
   };
   const Row rows[] = {
-      {"file:a | sort > file:o", kState, ErrorId::kBeyondLine, "`sort` depends on more than one line",
+      {"file:a | exec sort > file:o", kState, ErrorId::kBeyondLine, "`sort` depends on more than one line",
        "one process reads the whole"},
       {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and any task count"},
       {"tail:a | count | top 1",

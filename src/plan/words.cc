@@ -49,8 +49,10 @@ class Splitter {
   Status backslash();
   Status into();
   Status refuse(char c) const;
-  bool blank();          // steps over white space; true if there was some
-  void literal(char c);  // takes c as it is
+  bool in_lookup() const;
+  std::span<const Token> stage_so_far() const;  // Without a task count and `builtin`.
+  bool blank();                                 // steps over white space; true if there was some
+  void literal(char c);                         // takes c as it is
   void operation(Token::Kind kind);
   bool at_end() const { return at_ == line_.size(); }
   bool next_is(char c) const { return at_ + 1 < line_.size() && line_[at_ + 1] == c; }
@@ -117,13 +119,20 @@ Status Splitter::into() {
   return Ok();
 }
 
-// The verb that begins here, if it reads its stage as typed. Only a task count and `builtin` may stand before it.
-const VerbDescriptor* Splitter::typed_verb() const {
-  if (stage_begin_ > 0 && tokens_[stage_begin_ - 1].kind == Token::Kind::kInto) return nullptr;
+std::span<const Token> Splitter::stage_so_far() const {
   std::span words = std::span(tokens_).subspan(stage_begin_);
   if (!words.empty() && words[0].text.ends_with('x') && words[0].text[0] <= '9') words = words.subspan(1);
   if (!words.empty() && words[0].text == "builtin") words = words.subspan(1);
-  if (!words.empty()) return nullptr;
+  return words;
+}
+
+// `lookup` takes ordinary words, but the name of a column may be in backticks there as in an expression.
+bool Splitter::in_lookup() const { return !stage_so_far().empty() && stage_so_far()[0].text == "lookup"; }
+
+// The verb that begins here, if it reads its stage as typed.
+const VerbDescriptor* Splitter::typed_verb() const {
+  if (stage_begin_ > 0 && tokens_[stage_begin_ - 1].kind == Token::Kind::kInto) return nullptr;
+  if (!stage_so_far().empty()) return nullptr;
   const VerbDescriptor* verb = find_verb(line_.substr(at_, line_.find_first_of(" \t\n(", at_) - at_));
   return verb != nullptr && verb->reads_text ? verb : nullptr;
 }
@@ -168,7 +177,7 @@ Status Splitter::refuse(char c) const {
   const auto* row = std::find_if(kRefused.begin(), kRefused.end(), [&](const Refused& r) { return r.character == c; });
   if (row == kRefused.end()) return Ok();
   // The syntax may be that of an expression after a mistyped verb.
-  const std::string first = stage_begin_ < tokens_.size() ? tokens_[stage_begin_].text : "";
+  const std::string first = stage_so_far().empty() ? "" : stage_so_far()[0].text;
   const VerbDescriptor* meant =
       first.size() > 3 && find_verb(first) == nullptr ? find_verb(nearest(first, verb_names())) : nullptr;
   const bool suggests = meant != nullptr && meant->reads_text;
@@ -191,7 +200,7 @@ Status Splitter::word() {
   while (!at_end()) {
     const char c = line_[at_];
     if (c == ' ' || c == '\t' || c == '\n' || c == '|' || (c == '>' && !compares_)) break;
-    if (c == '\'') {
+    if (c == '\'' || (c == '`' && in_lookup())) {
       RS_RETURN_IF_ERROR(single_quoted());
     } else if (c == '"') {
       RS_RETURN_IF_ERROR(double_quoted());
@@ -214,7 +223,9 @@ Status Splitter::word() {
 Status Splitter::single_quoted() {
   const size_t open = at_++;
   token_.quoted = true;
-  for (; !at_end() && line_[at_] != '\''; ++at_) literal(line_[at_]);
+  for (; !at_end() && line_[at_] != line_[open]; ++at_) literal(line_[at_]);
+  if (at_end() && line_[open] == '`')
+    return error_at(ErrorId::kJobQuotes, line_, open, "unterminated backtick", "close it");
   if (at_end())
     return error_at(ErrorId::kJobQuotes, line_, open, "unterminated ' quote",
                     "close it; for a literal ', write \\' outside single quotes, or \"'\"");

@@ -45,6 +45,11 @@ StatusOr<std::vector<RowColumn>> plan_column_list(const VerbCall& call, bool add
       columns.insert(columns.end(), rows->columns().begin(), rows->columns().end());
       continue;
     }
+    if (adds && item.name && item.value.kind == rows::Syntax::Kind::kLiteral) {
+      const std::string typed(call.arguments.substr(item.begin, item.end - item.begin));
+      return rows::expression_error(item.begin, "this gives every row the same key",
+                                    "to filter, write where " + typed + "; to group by the test, by (" + typed + ")");
+    }
     RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, call.arguments));
     if (adds && item.name) rows->set(column);
     columns.push_back(std::move(column));

@@ -11,6 +11,13 @@
 
 namespace rs {
 namespace {
+// The key would keep the old value, which nobody expects.
+Status check_not_key(const RowColumn& column, const rows::ListItem& item, const RowBuilder& rows) {
+  if (std::ranges::count(rows.keys(), column.name, &RowColumn::name) == 0) return Ok();
+  return rows::expression_error(item.begin, "`" + column.name + "` is already the key, so it cannot change here",
+                                "move `by` after this stage");
+}
+
 // Each assignment sees those before it.
 StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
   if (call.arguments.empty()) return wrong_use("set", "expected NAME = EXPRESSION", "set seconds = ms / 1000");
@@ -21,6 +28,7 @@ StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
       return rows::expression_error(item.begin, "this expression has no column to go into",
                                     "write NAME = EXPRESSION, as in set seconds = ms / 1000");
     RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, call.arguments));
+    RS_RETURN_IF_ERROR(check_not_key(column, item, *rows));
     rows->set(column);
   }
   return VerbPtr();
@@ -33,13 +41,14 @@ StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
   if (items.size() > 1)
     return rows::expression_error(items[1].begin, "`unnest` takes one array", "use one `unnest` stage for each array");
   const rows::ListItem& item = items.front();
-  if (!item.name && item.value.kind == rows::Syntax::Kind::kCall)
+  if (!item.name && item.value.kind != rows::Syntax::Kind::kColumn && item.value.kind != rows::Syntax::Kind::kLiteral)
     return rows::expression_error(item.begin, "the elements need a column to go into",
                                   "unnest item = " + std::string(call.arguments));
   if (rows->unnests() == rows::kMaxUnnests)
     return wrong_use("unnest", "at most " + std::to_string(rows::kMaxUnnests) + " arrays can be unnested in a row",
                      "unnest tags");
   RS_ASSIGN_OR_RETURN(array, rows->compile_item(item, call.arguments));
+  RS_RETURN_IF_ERROR(check_not_key(array, item, *rows));
   const RowColumn element{.name = array.name, .slot = rows->new_slot()};
   const std::string typed(call.arguments.substr(item.value.begin, item.value.end - item.value.begin));
   rows->add_step(rows::Unnest{.array = array.slot, .name = typed, .slot = element.slot});

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/match.h"
 #include "base/check.h"
 
 namespace rs {
@@ -10,6 +10,11 @@ using FormatKind = rows::InputFormat::Kind;
 
 RowBuilder::RowBuilder(bool multiline) : record_(Record{}), dialect_(kUnquotedTabs), multiline_(multiline) {
   read_record(rows::kLineSlot);
+}
+
+bool RowBuilder::is_within(std::string_view path, std::string_view parent) {
+  return path.size() > parent.size() && path.starts_with(parent) &&
+         (path[parent.size()] == '.' || path[parent.size()] == '[');
 }
 
 bool RowBuilder::is_plain() const { return record_ && !record_->format; }
@@ -50,7 +55,11 @@ rows::Slot RowBuilder::first_present(rows::Slot first, rows::Slot second, const 
 void RowBuilder::set(const RowColumn& column) {
   RS_CHECK(column.slot < program_.slots, "the column belongs to the current program");
   record_.reset();
-  const auto found = std::ranges::find(columns_, column.name, &RowColumn::name);
+  if (is_open()) std::erase_if(columns_, [&](const RowColumn& old) { return is_within(old.name, column.name); });
+  auto found = std::ranges::find(columns_, column.name, &RowColumn::name);
+  if (found == columns_.end() && !is_open())
+    found = std::ranges::find_if(columns_,
+                                 [&](const RowColumn& old) { return absl::EqualsIgnoreCase(old.name, column.name); });
   if (found == columns_.end()) {
     columns_.push_back(column);
   } else {

@@ -155,6 +155,7 @@ class RowBuilder {
   void read_typed(std::span<rows::Slot* const> slots);
   std::vector<rows::Slot*> packed_slots();
   bool has_fields() const;
+  static bool is_within(std::string_view path, std::string_view parent);  // As user.id is within user.
 
   rows::Program program_;
   std::vector<Object> objects_;  // Later ones win.

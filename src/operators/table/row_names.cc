@@ -30,6 +30,8 @@ bool has_index(const JsonPath& path) {
   return std::ranges::any_of(path, [](const JsonStep& step) { return step.index >= 0; });
 }
 
+bool has_operator(const std::string& name) { return name.find_first_of("+/%") != std::string::npos; }
+
 // A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
 bool is_sampled(const SampledNames& sample, std::string_view name) {
   return std::ranges::any_of(sample.names, [&](std::string_view each) {
@@ -75,6 +77,7 @@ Status RowBuilder::no_column(const std::string& name, bool in_expression) const 
   std::string next = "run the source alone with --plan to see how the table is read";
   if (!is_input()) next = "use one of the columns that the rows have at this stage";
   if (is_plain()) next = "plain lines have only `line` and field(N); to name columns, put `parse` before this stage";
+  if (has_operator(name)) next = "for arithmetic, put spaces around the operator";
   if (!near.empty()) next = "did you mean " + names_text({near}) + "?";
   if (is_open())
     next += "   (" + (in_expression ? "`" + name + "` in backticks" : "json:." + name) + " is used without checking)";
@@ -112,7 +115,12 @@ std::optional<rows::BoundColumn> RowBuilder::named_prefix(const JsonPath& path) 
 
 Status RowBuilder::check_member(const std::string& name, bool in_expression) {
   RS_CHECK(is_open(), "only records have members");
-  if (has_column(name) || accepts_any_name()) return Ok();
+  if (has_column(name)) return Ok();
+  if (accepts_any_name()) {
+    if (guesses_columns && has_operator(name))
+      notes.push_back("`" + name + "` is taken as the name of a key; for arithmetic, put spaces around the operator");
+    return Ok();
+  }
   const std::vector<std::string> names = known_names();
   const bool complete = std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
   if (complete || !similar_name(name, names).empty()) return no_column(name, in_expression);
@@ -139,6 +147,11 @@ rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
 
 rows::Slot RowBuilder::member(const JsonPath& path, const std::string& name) {
   RS_CHECK(is_open(), "only records have members");
+  // A stage has changed a part of the member, so it is read from the row as that would be written.
+  if (std::ranges::any_of(columns_, [&](const RowColumn& column) { return is_within(column.name, name); })) {
+    Object written{.format = {}, .text = json()};
+    return member_of(written, path);
+  }
   rows::Slot slot = member_of(objects_.front(), path);
   for (Object& later : std::span(objects_).subspan(1)) slot = first_present(member_of(later, path), slot, name);
   return slot;
@@ -155,7 +168,7 @@ StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
   }
   if (named_prefix(*path)) return compile({.kind = rows::Syntax::Kind::kColumn, .text = name, .path = *path}, name);
   if (!is_open()) return no_column(name);
-  if (!forced && !has_index(*path)) RS_RETURN_IF_ERROR(check_member(name, false));
+  if (!forced) RS_RETURN_IF_ERROR(check_member(has_index(*path) ? name.substr(0, name.find('[')) : name, false));
   return RowColumn{.name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint};
 }
 
@@ -210,14 +223,20 @@ StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
   if (std::optional<rows::BoundColumn> prefix = named_prefix(column.path)) return *std::move(prefix);
   if (!is_open()) return no_column(column.text);
   // Backticks say that the name is meant, so it may be a key that the sample lacks.
-  if (!column.quoted && !has_index(column.path)) RS_RETURN_IF_ERROR(check_member(column.text, true));
+  if (!column.quoted) RS_RETURN_IF_ERROR(check_member(column.text.substr(0, column.text.find('[')), true));
   const bool unseen = !accepts_any_name() && !has_column(column.path.front().name);
-  return rows::BoundColumn{.slot = member(column.path, column.text), .unseen = unseen};
+  return rows::BoundColumn{.slot = member(column.path, column.text),
+                           .unseen = unseen,
+                           .unchecked = accepts_any_name() && !has_column(column.text)};
 }
 
 rows::Scope RowBuilder::scope() {
   return {.column = [this](const rows::Syntax& column) { return bind(column); },
-          .line = [this]() -> StatusOr<rows::Slot> { return has_fields() ? named("line")->slot : line(); }};
+          .line = [this]() -> StatusOr<rows::Slot> { return has_fields() ? named("line")->slot : line(); },
+          .warn =
+              [this](std::string message) {
+                if (std::ranges::count(notes, message) == 0) notes.push_back(std::move(message));
+              }};
 }
 
 StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {

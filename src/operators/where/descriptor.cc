@@ -82,11 +82,13 @@ rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& ro
                                                   : std::string(call.arguments);
   rows::ConditionForm form = rows::condition_form(text, [&](std::string_view name) { return rows.has_column(name); });
   if (call.arguments.empty()) form.is_expression = false;
+  // Releases refused a parenthesis outside quotes, so a call is never taken for a bare word.
+  if (call.as_typed && text.find('(') != text.npos) form.is_expression |= rows::may_be_expression(text);
   if (form.is_expression || call.arguments.empty() || !rows.guesses_columns || !rows.accepts_any_name()) return form;
   // Without known columns, spaces tell a = b + 1 from id=abc-def, and a key is assumed to have no operator but `-`.
   const size_t sign = std::min(text.find_first_of("=!<>~"), text.size());
   const bool computes_name = without_spaces(std::string_view(text).substr(0, sign)).find_first_of(" +*/%") != text.npos;
-  const bool computes_value = text.find(' ', text.find_first_not_of("=!<>~ ", sign)) != text.npos;
+  const bool computes_value = text.find_first_of(" *", text.find_first_not_of("=!<>~ ", sign)) != text.npos;
   return {.is_expression = (computes_name || computes_value) && rows::may_be_expression(text)};
 }
 

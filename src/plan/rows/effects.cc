@@ -42,6 +42,9 @@ class EffectChecker {
     const VerbDescriptor* verb = verb_of_stage(stage);
     const std::string& name = stage.argv[0];
     if (only_orders(stage)) {
+      if (sort_ != nullptr && stage.as_typed)
+        notes_.push_back(absl::StrCat("`", sort_->text, "` has no effect, because `", stage.text,
+                                      "` orders the rows anew; list all columns in one sort"));
       sort_ = &stage;
     } else if (verb == nullptr || name == "dedup") {
       sort_ = nullptr;

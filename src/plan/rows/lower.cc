@@ -1,6 +1,7 @@
 #include "plan/rows/lower.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -111,6 +112,10 @@ class RowLowering {
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
     const bool has_keys = !rows_.keys().empty() || !batch_keys_.empty();
     if (verb.name == "distinct" && stage.argv.size() == 1 && !has_keys) return false;
+    // The fields of a record end at its line breaks, which line verbs do not know.
+    const bool names_field = verb.name == "by" || verb.name == "where" ||
+                             ((verb.name == "count" || verb.name == "distinct") && stage.argv.size() > 1);
+    if (names_field && job_.source.settings.contains("multiline")) return true;
     return !rows_.is_plain() || has_keys || is_new_on_lines(stage) || (verb.name == "by" && key_reaches_rows());
   }
 
@@ -233,6 +238,12 @@ class RowLowering {
 
   Status finish() {
     if (job_.sink.json) {
+      std::set<std::string_view> names;
+      for (const RowColumn& column : rows_.columns())
+        if (!names.insert(column.name).second)
+          return make_error(ErrorId::kBadSink,
+                            "json: needs distinct keys, but two columns are named `" + column.name + "`",
+                            {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
       flush(rows_.json());
       return Ok();
     }

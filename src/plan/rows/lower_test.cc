@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -161,6 +162,23 @@ TEST(Rows, ChangedRowsKeepTheirForm) {
   EXPECT_EQ(answer("json:x | where ms > 500 | select path, f = '=' || path > csv:-", kEvents), "/b,'=/b");
 }
 
+TEST(Rows, ANestedMemberAndItsObjectAgree) {
+  EXPECT_EQ(answer("json:x | where ms < 500 | set user.id = 7 | select u = user > json:-", kEvents),
+            R"({"u":{"id":7}})");
+  EXPECT_EQ(answer("json:x | set u = user, user.id = 7, user = u | where user.id = 7", kEvents), "");
+  EXPECT_EQ(answer(R"(json:x | select p = replace(path, "/", "\") | where p != "x")", kEvents), "\\a;\\b");
+}
+
+TEST(Rows, LikelyMistakesAreNotEvaluated) {
+  EXPECT_EQ(from_caret("json:x | by tags | unnest tags | count"), "tags | count");
+  EXPECT_EQ(from_caret("json:x | by ms=120 | count"), "ms=120 | count");
+  EXPECT_EQ(from_caret("json:x | select tgas[0]"), "tgas[0]");
+  EXPECT_EQ(from_caret("json:x | where path = lower(pth)"), "pth)");
+  EXPECT_EQ(answer("file:x | parse json | where path = lower(path) | count", kEvents), "2");
+  EXPECT_NE(notes("file:x | parse json | by ms/10 | count").find("arithmetic"), std::string::npos);
+  EXPECT_EQ(error_id(plan_on_tables("csv:x | select city,city > json:-").status()), ErrorId::kBadSink);
+}
+
 TEST(Rows, ParseNamesTheColumnsOfLines) {
   EXPECT_EQ(answer("file:x | grep ^{ | parse json | by a | count", "#\n{\"a\":1}\n"), "1\t1");
   EXPECT_EQ(answer("file:x | parse csv a, b | where b > 1", "x,1\ny,2\n"), "y,2");
@@ -203,7 +221,7 @@ TEST(Rows, AStoredProgramIsChecked) {
   Graph graph;
   ASSERT_TRUE(read_fields(bytes, &graph.tasks.emplace_back()));
   EXPECT_TRUE(check_operators(graph).ok());
-  bytes.replace(bytes.find("length"), 6, "lenxyz");
+  absl::StrReplaceAll({{"length", "lenxyz"}}, &bytes);
   graph.tasks[0] = {};
   ASSERT_TRUE(read_fields(bytes, graph.tasks.data()));
   EXPECT_EQ(error_id(check_operators(graph)), ErrorId::kJournalFormat);
@@ -217,6 +235,7 @@ TEST(RowSyntax, OnlyASinkEndsAnExpression) {
   EXPECT_TRUE(job.sink.json);
   EXPECT_EQ(parse_job("csv:x | where a > -1 > -").value().stages[0].argv,
             (std::vector<std::string>{"where", "a", ">", "-1"}));
+  EXPECT_EQ(parse_job("csv:x | lookup csv:y on `a b`=c").value().stages[0].argv.back(), "a b=c");
   EXPECT_EQ(parse_job("csv:x | by a > \"file:a b\"").value().sink.path, "a b");
   EXPECT_NE(detail(parse_job("csv:x | where a > 5 > out.txt").status(), "next").find("file:out.txt"),
             std::string::npos);
@@ -276,7 +295,8 @@ TEST(RowEffects, AKeyThatIsLostIsAnError) {
 }
 
 TEST(RowEffects, AUselessStageGetsAWarning) {
-  for (const char* line : {"file:x | by 1", "file:x | by 1 | head", "file:x | sort | count"})
+  for (const char* line :
+       {"file:x | by 1", "file:x | by 1 | head", "file:x | sort | count", "csv:x | sort city | sort amount"})
     EXPECT_NE(notes(line).find("has no effect"), std::string::npos) << line;
   for (const char* line : {"file:x | by 1 | 2x cat", "file:x | by 1 | 2x cat | by 2 | count",
                            "file:x | sort -u | count", "file:x | sort | head | count", "csv:x | set a = 1 | count"})

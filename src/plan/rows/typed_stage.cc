@@ -51,7 +51,10 @@ size_t typed_stage_end(std::string_view line, size_t begin, bool compares) {
     const char c = line[at];
     compares |= c == '=';
     if (c == '"' || c == '\'' || c == '`') {
-      at = closing_quote(line, at);
+      // Within parentheses this is an expression, in which a backslash does not escape a quote.
+      const size_t escaped = depth == 0 ? closing_quote(line, at) : at;
+      const size_t closing = escaped != at ? escaped : line.find(c, at + 1);
+      if (closing != std::string_view::npos) at = closing;
     } else if (c == '\\' || line.substr(at).starts_with("||")) {
       ++at;
     } else if (c == '(') {
