@@ -97,18 +97,23 @@ class Extreme final : public PerGroup<Best> {
     if (value.type == rows::Type::kInteger) return offer_number(best, value.integer, 0);
     if (value.type == rows::Type::kDecimal && fits_64_bits(value.mantissa))
       return offer_number(best, static_cast<int64_t>(value.mantissa), value.scale);
+    if (!value.is_null()) add_other(best, value);
+  }
+
+  [[gnu::noinline]] void add_other(Best& best, const Value& value) {
     if (value.type == rows::Type::kCell && may_become_number(value)) {
       if (const std::optional<Value> number = rows::as_number(value)) return add(best, *number);
     }
-    if (!value.is_null()) offer(best, value, value);
+    offer(best, value, value);
+  }
+
+  [[gnu::always_inline]] void offer_number(Best& best, int64_t mantissa, uint8_t scale) const {
+    if (!best.has_number || scale != best.scale) return offer_other_scale(best, mantissa, scale);
+    best.mantissa = greatest_ ? std::max(best.mantissa, mantissa) : std::min(best.mantissa, mantissa);
   }
 
   // Of equal numbers, the one with more digits after the point wins.
-  void offer_number(Best& best, int64_t mantissa, uint8_t scale) const {
-    if (best.has_number && scale == best.scale) {
-      best.mantissa = greatest_ ? std::max(best.mantissa, mantissa) : std::min(best.mantissa, mantissa);
-      return;
-    }
+  void offer_other_scale(Best& best, int64_t mantissa, uint8_t scale) const {
     if (best.has_number) {
       const int order = aggregate::compare_value({mantissa, scale}, {best.mantissa, best.scale});
       if (order == 0 ? scale < best.scale : (order > 0) != greatest_) return;

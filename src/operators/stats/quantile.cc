@@ -9,10 +9,8 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
-#include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 #include "operators/stats/aggregates.h"
 #include "operators/stats/big_number.h"
@@ -57,32 +55,97 @@ double middle_of(int64_t bucket, bool of_integers) {
   return with_four_digits(low + half);
 }
 
+struct Tally {
+  int64_t key = 0;  // A code, or a bucket.
+  uint64_t count = 0;
+};
+
+// Counts values by code, and by bucket once there are too many codes. A key that is not found among the sorted tallies
+// is appended, and waits for the next compact(). That is faster than a hash map for the many groups with few values.
+class Tallies {
+ public:
+  void add_code(int64_t code, uint64_t count) { add(has_buckets_ ? bucket_of(code) : code, count); }
+  void add_bucket(int64_t bucket, uint64_t count) {
+    if (!has_buckets_) make_buckets();
+    add(bucket, count);
+  }
+  // Its tallies are ascending, and depend only on the values.
+  Tallies compacted() const {
+    Tallies copy = *this;
+    copy.compact();
+    return copy;
+  }
+  const std::vector<Tally>& all() const { return tallies_; }
+  bool has_buckets() const { return has_buckets_; }
+  size_t bytes() const { return tallies_.capacity() * sizeof(Tally); }
+
+ private:
+  void add(int64_t key, uint64_t count) {
+    if (sorted_ > 0) {
+      Tally* at = tallies_.data();
+      // Unlike std::lower_bound, this search has no branch that depends on the data.
+      for (size_t size = sorted_; size > 1; size -= size / 2) at += at[size / 2].key <= key ? size / 2 : 0;
+      if (at->key == key) {
+        at->count += count;
+        return;
+      }
+    }
+    tallies_.push_back({key, count});
+    if (tallies_.size() >= 2 * size_t{sorted_} + kFewestUnsorted) compact();
+  }
+
+  void compact() {
+    const auto unsorted = tallies_.begin() + sorted_;
+    const auto by_key = [](const Tally& a, const Tally& b) { return a.key < b.key; };
+    std::sort(unsorted, tallies_.end(), by_key);
+    std::inplace_merge(tallies_.begin(), unsorted, tallies_.end(), by_key);
+    join_equal_keys();
+    if (!has_buckets_ && sorted_ > kMostExactValues) make_buckets();
+  }
+
+  // Buckets have the order of their codes, so what was sorted stays sorted.
+  void make_buckets() {
+    RS_CHECK(!has_buckets_, "the keys are still codes");
+    has_buckets_ = true;
+    for (Tally& tally : tallies_) tally.key = bucket_of(tally.key);
+    compact();
+  }
+
+  void join_equal_keys() {
+    sorted_ = 0;
+    for (const Tally& tally : tallies_) {
+      if (sorted_ > 0 && tallies_[sorted_ - 1].key == tally.key)
+        tallies_[sorted_ - 1].count += tally.count;
+      else
+        tallies_[sorted_++] = tally;
+    }
+    tallies_.resize(sorted_);
+  }
+
+  static constexpr size_t kFewestUnsorted = 128;
+  std::vector<Tally> tallies_;
+  uint32_t sorted_ = 0;  // So many leading tallies are ascending.
+  bool has_buckets_ = false;
+};
+
 struct Histogram {
-  absl::flat_hash_map<int64_t, uint64_t> counts;  // By code, or by bucket if `has_buckets`.
+  Tallies tallies;
   uint64_t total = 0;
   int64_t least = kNanCode, greatest = -kNanCode;  // Codes.
   Units units;
-  bool has_fractions = false, has_buckets = false;
+  bool has_fractions = false;
 };
-using Buckets = std::vector<std::pair<int64_t, uint64_t>>;
-constexpr size_t kBytesPerCount = 2 * sizeof(Buckets::value_type);  // In a hash map that is half full.
-
-Buckets sorted_buckets(const Histogram& histogram) {
-  Buckets buckets(histogram.counts.begin(), histogram.counts.end());
-  std::sort(buckets.begin(), buckets.end());
-  return buckets;
-}
 
 // Estimates the value that has `rank` values before it.
-double value_at(const Histogram& histogram, const Buckets& buckets, uint64_t rank) {
+double value_at(const Histogram& histogram, const Tallies& compacted, uint64_t rank) {
   RS_CHECK(rank < histogram.total, "the rank is that of a value");
   if (rank == 0) return real_of(histogram.least);
   if (rank == histogram.total - 1) return real_of(histogram.greatest);
-  for (const auto& [bucket, count] : buckets) {
-    if (rank < count && !histogram.has_buckets) return real_of(bucket);
+  for (const auto& [key, count] : compacted.all()) {
+    if (rank < count && !compacted.has_buckets()) return real_of(key);
     if (rank < count)
       return real_of(
-          std::clamp(code_of(middle_of(bucket, !histogram.has_fractions)), histogram.least, histogram.greatest));
+          std::clamp(code_of(middle_of(key, !histogram.has_fractions)), histogram.least, histogram.greatest));
     rank -= count;
   }
   RS_CHECK(false, "the buckets add up to the total");
@@ -103,25 +166,29 @@ class Quantile final : public PerGroup<Histogram> {
       histogram.has_fractions |= !is_whole && real != std::floor(real);
       histogram.least = std::min(histogram.least, code);
       histogram.greatest = std::max(histogram.greatest, code);
-      count_code(histogram, code, 1);
+      ++histogram.total;
+      heap_bytes_ -= histogram.tallies.bytes();
+      histogram.tallies.add_code(code, 1);
+      heap_bytes_ += histogram.tallies.bytes();
     });
   }
 
   void write(GroupId group, PartWriter& out) const override {
     const Histogram& histogram = states_[group];
-    const Buckets buckets = sorted_buckets(histogram);
+    const Tallies compacted = histogram.tallies.compacted();
+    const std::vector<Tally>& buckets = compacted.all();
     for (size_t begin = 0; begin < buckets.size(); begin += kBucketsInPart) {
       const size_t end = std::min(buckets.size(), begin + kBucketsInPart);
       std::string* const part = out.part();
       histogram.units.write(part);
-      part->push_back(static_cast<char>(histogram.has_fractions + 2 * histogram.has_buckets));
+      part->push_back(static_cast<char>(histogram.has_fractions + 2 * compacted.has_buckets()));
       put_fixed(part, histogram.least);
       put_fixed(part, histogram.greatest);
       put_varint(part, end - begin);
       for (size_t i = begin; i < end; ++i) {
-        const int64_t previous = i > begin && histogram.has_buckets ? buckets[i - 1].first : 0;
-        put_varint(part, zigzag(buckets[i].first - previous));
-        put_varint(part, buckets[i].second);
+        const int64_t previous = i > begin && compacted.has_buckets() ? buckets[i - 1].key : 0;
+        put_varint(part, zigzag(buckets[i].key - previous));
+        put_varint(part, buckets[i].count);
       }
     }
   }
@@ -132,7 +199,6 @@ class Quantile final : public PerGroup<Histogram> {
     const auto flags = in.fixed<uint8_t>();
     const bool has_buckets = (flags & 2) != 0;
     histogram.has_fractions |= (flags & 1) != 0;
-    if (has_buckets && !histogram.has_buckets) make_buckets(histogram);
     const auto least = in.fixed<int64_t>(), greatest = in.fixed<int64_t>();
     const uint64_t buckets = in.varint();
     if (least < -kNanCode || least > greatest || greatest > kNanCode || buckets > kBucketsInPart) return false;
@@ -145,10 +211,13 @@ class Quantile final : public PerGroup<Histogram> {
       const uint64_t values = in.varint();
       if (key < first || key > last) return false;
       if (values == 0 || values > std::numeric_limits<uint64_t>::max() - histogram.total) return false;
+      histogram.total += values;
+      heap_bytes_ -= histogram.tallies.bytes();
       if (has_buckets)
-        count(histogram, static_cast<int64_t>(key), values);
+        histogram.tallies.add_bucket(static_cast<int64_t>(key), values);
       else
-        count_code(histogram, static_cast<int64_t>(key), values);
+        histogram.tallies.add_code(static_cast<int64_t>(key), values);
+      heap_bytes_ += histogram.tallies.bytes();
     }
     return in.ok();
   }
@@ -161,32 +230,11 @@ class Quantile final : public PerGroup<Histogram> {
   }
 
  private:
-  void count(Histogram& histogram, int64_t key, uint64_t values) {
-    uint64_t& count = histogram.counts[key];
-    if (count == 0) heap_bytes_ += kBytesPerCount;
-    count += values;
-    histogram.total += values;
-  }
-
-  void count_code(Histogram& histogram, int64_t code, uint64_t values) {
-    if (histogram.has_buckets) return count(histogram, bucket_of(code), values);
-    count(histogram, code, values);
-    if (histogram.counts.size() > kMostExactValues) make_buckets(histogram);
-  }
-
-  void make_buckets(Histogram& histogram) {
-    RS_CHECK(!histogram.has_buckets, "the keys are still codes");
-    histogram.has_buckets = true;
-    histogram.total = 0;
-    heap_bytes_ -= histogram.counts.size() * kBytesPerCount;
-    for (const auto& [code, values] : std::exchange(histogram.counts, {})) count(histogram, bucket_of(code), values);
-  }
-
   // The least value that is not exceeded by the given fraction of all values.
   Value discrete(const Histogram& histogram) const {
     const unsigned __int128 scaled = static_cast<unsigned __int128>(histogram.total) * spec_.fraction;
     const auto rank = static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole);
-    const double real = value_at(histogram, sorted_buckets(histogram), rank);
+    const double real = value_at(histogram, histogram.tallies.compacted(), rank);
     if (histogram.has_fractions || !(std::abs(real) <= 0x1p53)) return Value::of_float(real);
     return Value::of_integer(static_cast<int64_t>(real));
   }
@@ -195,9 +243,9 @@ class Quantile final : public PerGroup<Histogram> {
     const unsigned __int128 scaled = static_cast<unsigned __int128>(histogram.total - 1) * spec_.fraction;
     const auto rank = static_cast<uint64_t>(scaled / Aggregation::kWhole);
     const double weight = static_cast<double>(scaled % Aggregation::kWhole) / Aggregation::kWhole;
-    const Buckets buckets = sorted_buckets(histogram);
-    const double low = value_at(histogram, buckets, rank);
-    const double high = weight == 0 ? low : value_at(histogram, buckets, rank + 1);
+    const Tallies compacted = histogram.tallies.compacted();
+    const double low = value_at(histogram, compacted, rank);
+    const double high = weight == 0 ? low : value_at(histogram, compacted, rank + 1);
     return Value::of_float(low == high ? low : low * (1 - weight) + high * weight);
   }
 
