@@ -146,7 +146,21 @@ class Binder {
       if (value_begin_ == tree.begin) return unquoted_text_error(tree, found.status());
     }
     if (!found.ok()) return with_offset(found.status(), tree.at);
+    if (found->unchecked && !tree.quoted && value_begin_ == tree.begin) RS_RETURN_IF_ERROR(check_bare_word(tree));
     return bound_column(*found, tree.text, tree.at);
+  }
+
+  // Ordering by a bare word is rare, so only tests for equality and matches are in doubt.
+  Status check_bare_word(const Syntax& tree) const {
+    RS_CHECK(tree.begin > 0 && tree.begin < text_.size(), "the word follows a sign");
+    if (value_sign_.starts_with('<') || value_sign_.starts_with('>')) return Ok();
+    const std::string_view word = bare_value_at(text_, tree.begin);
+    const std::string advice = quote_advice(word) + "; if it is a column, put it in backticks";
+    if (text_[tree.begin - 1] == '=' || text_[tree.begin - 1] == '~')
+      return expression_error(tree.at, "in an expression, `" + tree.text + "` is a column and not a text", advice);
+    if (scope_.warn && word == tree.text && tree.path.size() == 1)
+      scope_.warn("`" + tree.text + "` is read as a column; " + advice);
+    return Ok();
   }
 
   Status unquoted_text_error(const Syntax& tree, const Status& lookup) const {
@@ -200,7 +214,10 @@ class Binder {
       operands.push_back(append({.kind = Node::Kind::kColumn, .text = "line", .slot = *line}, Type::kText, tree.at));
     }
     for (const Syntax& argument : tree.arguments) {
-      if (!operands.empty() && compares_values(tree.text)) value_begin_ = argument.begin;
+      if (!operands.empty() && compares_values(tree.text)) {
+        value_begin_ = argument.begin;
+        value_sign_ = tree.text;
+      }
       RS_ASSIGN_OR_RETURN(operand, bind(argument));
       value_begin_.reset();
       operands.push_back(operand);
@@ -264,6 +281,7 @@ class Binder {
   const Scope& scope_;
   Expression expression_;
   std::optional<uint32_t> value_begin_;  // Of the right side of the comparison that is being bound.
+  std::string_view value_sign_;
 };
 }  // namespace
 

@@ -3,6 +3,7 @@
 #pragma once
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/status.h"
@@ -18,6 +19,9 @@ struct BoundColumn {
   // True if the name was accepted although no such column has been seen, as in JSON with an incomplete sample. Such a
   // name is refused where it looks like a text without quotes, as in city = Oslo.
   bool unseen = false;
+  // True if no names are known, as after `parse json`. Then only the spelling tells city=Oslo from `from = to`: without
+  // a space after the sign the name is refused, and with one it gets a warning.
+  bool unchecked = false;
 };
 
 struct Scope {
@@ -29,6 +33,7 @@ struct Scope {
   // Resolves the call of an aggregate, whose arguments the binder does not visit. If this is not set, aggregates are
   // refused.
   std::function<StatusOr<BoundColumn>(const Syntax& call)> aggregate = {};
+  std::function<void(std::string message)> warn = {};
 };
 
 struct BoundExpression {

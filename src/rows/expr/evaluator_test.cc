@@ -144,6 +144,20 @@ TEST(ExpressionBinding, PointsAtMistakesBeforeAnyData) {
   EXPECT_TRUE(bound_text("rare = a and a = `rare`").ok());
 }
 
+TEST(ExpressionBinding, DoubtsABareWordIfNoColumnIsKnown) {
+  size_t warnings = 0;
+  const Scope scope{.column = [](const Syntax&) -> StatusOr<BoundColumn> { return BoundColumn{.unchecked = true}; },
+                    .warn = [&](const std::string&) { ++warnings; }};
+  const auto binds = [&](std::string_view text) {
+    return bind_condition(parse_expression(text).value(), text, scope).ok();
+  };
+  EXPECT_FALSE(binds("level=info and ms > 5"));
+  EXPECT_TRUE(binds("ms>=limit and a=`b` and c = d.e and f=lower(g)"));
+  EXPECT_EQ(warnings, 0u);
+  EXPECT_TRUE(binds("level = info"));
+  EXPECT_EQ(warnings, 1u);
+}
+
 TEST(ExpressionBinding, LeavesAggregatesToTheScope) {
   constexpr std::string_view kText = "count_if(unknown >= 500) / count()";
   Slot next = 5;

@@ -25,17 +25,26 @@ constexpr size_t kBatchLineBytes = size_t{256} << 10;
 // Each row of an Unnest counts with its whole line, because a later step may copy that line.
 constexpr size_t kUnnestedLineBytes = size_t{16} << 20;
 
+// These functions can make a text of kMaxAddedBytes from a short line.
+bool inflates_text(const Node& node) {
+  return node.kind == Node::Kind::kCall && (node.text == "repeat" || node.text == "lpad" || node.text == "rpad");
+}
+
 size_t batch_rows_of(const Program& program) {
+  constexpr size_t kColumnsOfInflatedText = 1024;  // Leaves room for 32 such texts in a batch.
   size_t columns = 1;
   for (const Step& step : program.steps) {
     columns += slots_written(step).size();
     if (const Expression* expression = expression_of(step))
-      for (const Node& node : expression->nodes) columns += node.arguments.empty() ? 0 : 1;
+      for (const Node& node : expression->nodes)
+        columns += inflates_text(node) ? kColumnsOfInflatedText : node.arguments.empty() ? 0 : 1;
   }
   return std::clamp(kBatchValues / columns, kFewestBatchRows, kMostBatchRows);
 }
 
 }  // namespace
+
+// These types are members of Runner::State, so g++ does not allow them in an unnamed namespace.
 
 // A step other than Unnest. The member for its kind is set.
 struct ReadyStep {
