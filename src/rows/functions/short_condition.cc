@@ -57,7 +57,8 @@ std::optional<bool> ShortCondition::test_number(const Value& value) const {
     if (fault == NumberFault::kMissing)
       return !orders_ && !if_equal_ && std::ranges::any_of(value.text(), is_ascii_letter);
     aggregate::Decimal other_mark;
-    if (!orders_ && parse_cell_number(value.text(), DecimalMark::kAuto, &other_mark) != NumberFault::kNotANumber)
+    if (!orders_ && !is_ascii_letter(value.data[0]) &&
+        parse_cell_number(value.text(), DecimalMark::kAuto, &other_mark) != NumberFault::kNotANumber)
       return std::nullopt;
   }
   if (!orders_) return !if_equal_;

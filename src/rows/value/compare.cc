@@ -110,6 +110,14 @@ bool is_code(const Reading& number) {
          (text.size() > 1 && text[0] == '0' && is_ascii_digit(text[1]));
 }
 
+// True for two dates, or two times in UTC, of the same ISO form. Their bytes then decide whether they are equal.
+bool are_spelled_alike(std::string_view a, std::string_view b) {
+  if (a.size() != b.size() || a.size() < 10 || a[4] != '-' || b[4] != '-' || a[7] != '-' || b[7] != '-') return false;
+  if (a.size() == 10) return true;
+  return a.size() >= 20 && a[10] == b[10] && a[16] == ':' && b[16] == ':' && a[19] == b[19] && a.back() == 'Z' &&
+         b.back() == 'Z';
+}
+
 bool might_equal(const Reading& ambiguous, const Reading& other) {
   if (ambiguous.kind == Kind::kAmbiguousNumber) return other.kind == Kind::kNumber && !other.is_text();
   constexpr std::string_view kWithoutYear = "12/31";
@@ -190,10 +198,8 @@ Order order_with_constant(const Value& value, const Reading& constant) {
 }
 
 Order equality_with_constant(const Value& value, const Reading& constant) {
-  // Two dates of the form 2026-03-01 need not be parsed either.
-  const auto is_date = [](const Value& text) { return text.size == 10 && text.data[4] == '-' && text.data[7] == '-'; };
   if (value.type >= Type::kText && constant.is_text() &&
-      (!may_equal_other_text(constant) || (is_date(value) && is_date(constant.value)))) {
+      (!may_equal_other_text(constant) || are_spelled_alike(value.text(), constant.value.text()))) {
     if (is_absent(value) && constant.value.size > 0) return Order::kUnknown;
     return value.text() == constant.value.text() ? Order::kEqual : Order::kGreater;
   }

@@ -123,6 +123,12 @@ bool prefers_version(const Value& value) {
 void read_text(const Value& value, Reading* reading) {
   using enum Reading::Kind;
   const std::string_view text = value.text();
+  // Most words end here. A single word that is more than a word is short, as NA is, or starts like Infinity, v1.2 or
+  // PT1H.
+  const auto is_separator = [](char c) { return c == ' ' || c == '-' || c == '/' || c == ',' || c < ' '; };
+  if (text.size() > 4 && is_ascii_letter(text[0]) && text[0] != 'I' && text[0] != 'v' && text[0] != 'P' &&
+      std::ranges::none_of(text, is_separator))
+    return;
   if (text.size() > 6 && text[4] == '-' && read_ticks(parse_time(text), Type::kTime, reading)) return;
   const bool is_date = text.size() >= 3 && is_ambiguous_date(text);
   const bool is_version = !is_date && parse_version(text, text.starts_with('v') ? 2 : 3).has_value();
