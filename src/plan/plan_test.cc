@@ -228,7 +228,7 @@ TEST(Plan, ErrorsSayWhatToWriteInstead) {
     const char *message, *next;
   };
   const Row rows[] = {
-      {"file:a | exec sort > file:o", kState, ErrorId::kBeyondLine, "`sort` depends on more than one line",
+      {"file:a | exec sort > file:o", kState, ErrorId::kBeyondLine, "sort` depends on more than one line",
        "one process reads the whole"},
       {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and any task count"},
       {"tail:a | count | top 1",
