@@ -258,6 +258,15 @@ Status restore_lookup_table(const std::string& pin, std::string_view encoded, St
   return Ok();
 }
 
+Status check_shipped_table_bytes(size_t bytes) {
+  constexpr size_t kMostBytes = size_t{4} << 20;
+  if (bytes <= kMostBytes) return Ok();
+  return make_error(
+      ErrorId::kLookupTable,
+      absl::StrCat("on a cluster, the tables of a job's lookups may have ", kMostBytes >> 20, " MiB in all"),
+      {{"next", "write the rows and columns that you need to a smaller file, or use rainstorm run"}});
+}
+
 Status give_shipped_tables(const PinnedTables& tables, JobSpec* job) {
   for (StageSpec& stage : job->stages) {
     const auto table = is_lookup(stage) ? tables.find(stage.argv.back()) : tables.end();

@@ -24,6 +24,9 @@ Status restore_lookup_table(const std::string& pin, std::string_view encoded, St
 
 // On the way to a node, a stage ends with its pin, and its table is a shipped file with this path followed by the pin.
 constexpr std::string_view kShippedTablePath = ".rainstorm/table";
-using PinnedTables = std::map<std::string, std::string>;               // Encoded tables, by their pins.
+using PinnedTables = std::map<std::string, std::string>;  // Encoded tables, by their pins.
+// A node decodes a plan in the loop that also answers probes, so large tables would make it look dead. `bytes` is the
+// size of all encoded tables of a job. Errors: kLookupTable.
+Status check_shipped_table_bytes(size_t bytes);
 Status give_shipped_tables(const PinnedTables& tables, JobSpec* job);  // kLookupTable if one is missing.
 }  // namespace rs

@@ -205,6 +205,8 @@ class Shipping {
     stage->argv.push_back(stage->reads);
     const std::string path = std::string(kShippedTablePath) + stage->reads;
     if (std::ranges::count(shipped_.files, path, &UploadedFile::path) > 0) return Ok();
+    table_bytes_ += encoded.size();
+    RS_RETURN_IF_ERROR(check_shipped_table_bytes(table_bytes_));
     shipped_.files.push_back({path, content_name(hash), hash, false});
     LocalInput input = LocalInput::of(std::move(encoded));
     const Status sent = send(content_name(hash), &input);
@@ -252,6 +254,7 @@ class Shipping {
   Bundle bundle_;
   std::map<uint64_t, std::string> small_files_;  // The contents that wait for their upload, by their hash.
   uint64_t sent_ = 0, total_ = 0;                // bytes; total: 0 if it is not known
+  size_t table_bytes_ = 0;                       // Of the lookups.
   ShippedJob shipped_;
 };
 }  // namespace

@@ -53,9 +53,7 @@ void ShipmentLookup::read_next_table() {
   const auto take = [this, &table](std::string_view piece) {
     table += piece;
     table_bytes_ += piece.size();
-    if (table_bytes_ <= kMostEncodedLookupBytes) return Ok();
-    return make_error(ErrorId::kLookupTable, "together, the tables of this job's lookups are too large for a cluster",
-                      {{"next", "reduce the tables to the rows and columns that the job needs"}});
+    return check_shipped_table_bytes(table_bytes_);
   };
   const auto done = [this](const StatusOr<std::string>& read) {
     read.ok() ? read_next_table() : finish(read.status());
