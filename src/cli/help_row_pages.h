@@ -20,7 +20,7 @@ or from `parse`. A plain line is a row with the one column `line`.
   select A, B as C         keep and rename columns
   unnest COLUMN            one row for each element of an array
   lookup TABLE on A[=B]    add the columns of a local csv: or json: file of up
-                           to 32 MiB; they are null if no row matches
+                           to 32 MiB (4 on a cluster); null if no row matches
   by A, B                  set the key of the next stats, top, count or operator
   stats A=AGG, ...         one row for each key; without `by`, one row in all
   top N A, B asc [ties]    the N greatest rows; of each key directly after `by`
