@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 import engines  # noqa: E402
 from contest import Contestant, Failed, race, run_once  # noqa: E402
 from inputs import MEGABYTE  # noqa: E402
-from parts import Result, command_line, measure_parts  # noqa: E402
+from parts import Result, absolute, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place  # noqa: E402
 from report import flattened, number, spread, table  # noqa: E402
 from row_inputs import write_access_log, write_bids, write_sales  # noqa: E402
@@ -133,7 +133,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5)")
     parser.add_argument("--mb", type=int, default=0, help="size of each input (1000)")
     parser.add_argument("--only-task", choices=[query.task for query in QUERIES])
-    parser.add_argument("--simdjson", type=os.path.abspath, default=os.path.join(ROOT, "build", "release", "bench", "micro_json"))
+    parser.add_argument("--simdjson", type=absolute, default=os.path.join(ROOT, "build", "release", "bench", "micro_json"))
     options = parser.parse_args()
     return measure_parts("rows", options, is_standard=not options.mb and not options.only_task)
 

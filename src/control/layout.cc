@@ -62,6 +62,8 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   if (task.kind == TaskKind::kSource) return refused("source tasks cannot be rescaled", unchain);
   if (task.kind == TaskKind::kSink) return refused("the task that orders the output cannot be rescaled");
   const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
+  if (task.program && task.program->whole_input)
+    return refused("sort and the programs after it always run as one task");
   if (alone != nullptr) return refused(absl::StrCat(alone, " always runs as one task"));
   return Ok();
 }

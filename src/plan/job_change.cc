@@ -67,7 +67,13 @@ bool holds_rows(const Stage& stage) {
   return stage.form == DedupSpec::kForm.name && options_of<DedupSpec>(*stage.head->fold)->keep_last;
 }
 
-// If the whole line is the key, a stage that selects the line's fields selects the key.
+// True for a `dedup` that names no columns.
+bool keys_whole_rows(const StageIdentity& stage) {
+  const auto is_option = [](const std::string& word) { return word.starts_with("keep="); };
+  return stage.argv[0] == "dedup" && std::all_of(stage.argv.begin() + 1, stage.argv.end(), is_option);
+}
+
+// If the whole line is the key, a stage that selects or adds fields decides the key.
 Stages stages_of(const ComparedJob& job) {
   Stages stages = stages_of(job.graph);
   RS_CHECK(stages.size() == job.identity.stages.size(), "the graph was planned from these stages");
@@ -77,10 +83,12 @@ Stages stages_of(const ComparedJob& job) {
     stages[i].identity = &identity;
     stages[i].key = identity.key == "line" ? "the whole line" + fields : "`" + identity.key + "`";
     const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && stages[i].form != AggregateSpec::kForm.name);
-    if (on_rows && identity.key == "line") stages[i].key = "no key";
+    if (on_rows && identity.key == "line" && !keys_whole_rows(identity)) stages[i].key = "no key";
     if (holds_rows(stages[i])) stages[i].rows = form_of_rows(job.identity, i);
     if (stages[i].stateful) fields.clear();
-    if (identity.argv[0] == "cut" || identity.argv[0] == "select")
+    constexpr std::string_view kShapeFields[] = {"select", "set", "unnest", "lookup"};
+    const bool is_verb = identity.kind == StageSpec::Kind::kVerb;
+    if (identity.argv[0] == "cut" || (is_verb && std::ranges::count(kShapeFields, identity.argv[0]) > 0))
       absl::StrAppend(&fields, " after `", absl::StrJoin(identity.argv, " "), "`");
   }
   return stages;

@@ -52,6 +52,10 @@ TEST(JobChange, RowStateKeepsItsMeaning) {
            {"by 1 | count", "by 1 | set n = 1 | count"},
            {"parse json | top 3 a", "parse json | set c = 1 | top 3 a"},
            {"parse json | set c = 1 | top 3 a", "parse json | set c = 1 | grep x | top 3 a"},
+           {"parse json | set c = 1 | set d = 2 | top 3 a", "parse json | set c = 1 | grep x | set d = 2 | top 3 a"},
+           {"parse json | select a,b | dedup", "parse json | select b,a | dedup"},
+           {"parse json | select a,b | dedup", "parse json | select a,b | set c = 1 | dedup"},
+           {"parse json | select a,b | distinct", "parse json | select a,b | set c = 1 | distinct"},
            {"parse csv a,b | dedup a keep=last", "parse csv b,a | dedup a keep=last"},
            {"parse json | sort a", "parse json | sort a desc"},
            {"grep a", "grep a | sort"}})

@@ -47,6 +47,7 @@ std::string form_of_rows(const JobIdentity& job, size_t stage) {
       is_text = verb->name == "parse" && shape.find(" from ") == std::string::npos;
       continue;
     }
+    if (!is_text) form += "written as lines\n";  // The columns so far become part of the record.
     is_text = true;
     const ColumnRule rule = verb != nullptr ? verb->columns : program_column_rule(earlier.argv[0]);
     if (rule == ColumnRule::kLoses) form = earlier.framed ? "the output of an operator\n" : "lines\n";

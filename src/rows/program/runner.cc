@@ -97,6 +97,8 @@ class Runner::State {
     std::vector<Slot> written = {kLineSlot};
     frames_.emplace_back();
     for (const Step& step : program.steps) {
+      if (const auto* parse = std::get_if<Parse>(&step))
+        reads_typed_ |= parse->from == kLineSlot && parse->format.kind == InputFormat::Kind::kTyped;
       if (const auto* unnest = std::get_if<Unnest>(&step)) {
         allocate(&frames_.back(), program.slots, written);
         frames_.emplace_back().source = unnest;
@@ -204,8 +206,25 @@ class Runner::State {
   // Reports in the order of the input, so that a job that stops at a bad line names the first one.
   Status report_refusals(size_t end) {
     for (; any_refused_ && reported_ < end; ++reported_)
-      if (!refused_[reported_].ok()) RS_RETURN_IF_ERROR(to_->refuse(line_text(reported_), refused_[reported_]));
+      if (!refused_[reported_].ok()) RS_RETURN_IF_ERROR(to_->refuse(refused_text(reported_), refused_[reported_]));
     return Ok();
+  }
+
+  // Users never see typed lines, so such a row is reported as its values, separated by tabs.
+  std::string_view refused_text(size_t line) {
+    if (!reads_typed_) return line_text(line);
+    Arena arena;
+    refused_text_.clear();
+    const std::string_view text = line_text(line);
+    for (size_t begin = 0; begin <= text.size();) {
+      const std::string_view cell = text.substr(begin, text.find('\t', begin) - begin);
+      begin += cell.size() + 1;
+      const std::optional<Value> value = read_typed(cell, &arena);
+      refused_text_.append(value ? to_text(*value, &arena) : cell).push_back('\t');
+    }
+    refused_text_.pop_back();
+    std::ranges::replace(refused_text_, '\n', kCellBreak);
+    return refused_text_;
   }
 
   // Turns the selected rows of the previous frame into rows of this one, a line at a time.
@@ -293,6 +312,8 @@ class Runner::State {
   JsonReader arrays_;
   Refusals refusals_;  // Of the step that has just run.
   std::vector<bool> skipped_;
+  bool reads_typed_ = false;
+  std::string refused_text_;
 
   RowReceiver* to_ = nullptr;    // During flush().
   std::vector<Status> refused_;  // By line: the first reason, or OK.
