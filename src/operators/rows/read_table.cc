@@ -2,6 +2,7 @@
 // dialect and column order. Most lines need nothing, and are passed on without a copy after one pass over the block.
 #include <algorithm>
 #include <array>
+#include <set>
 #include <unordered_set>
 
 #include "absl/strings/ascii.h"
@@ -237,9 +238,12 @@ class CsvReading final : public TableReading {
     const auto is_name = [this](const std::string& cell) { return known_names_.contains(cell); };
     const auto is_word = [](const std::string& cell) { return cell.size() > 1; };
     const auto is_number = [&](const std::string& cell) { return absl::ascii_isdigit(cell[0]) && !is_name(cell); };
-    if (starts_log)
-      return !cells.empty() && std::ranges::count_if(cells, is_name) * 2 >= std::ssize(cells) &&
-             std::ranges::none_of(cells, is_number);
+    if (starts_log) {  // One name proves nothing, since a log may also start with a row such as `info,message`.
+      const std::set<std::string_view> found(cells.begin(), cells.end());
+      const auto names =
+          std::ranges::count_if(found, [this](std::string_view cell) { return known_names_.contains(cell); });
+      return names >= 2 && names * 2 >= std::ssize(cells) && std::ranges::none_of(cells, is_number);
+    }
     if (cells.size() < 3) return false;  // Two names, like single letters, may well be data.
     const std::unordered_set<std::string_view> distinct(cells.begin(), cells.end());
     return cells.size() == names_.size() && distinct == known_names_ && std::ranges::any_of(cells, is_word);

@@ -114,7 +114,8 @@ TEST(ReadingCsv, ALiveTableDropsItsHeadersAndStopsAtAnother) {
   EXPECT_EQ(rows_read("csv:tail:x columns=k,n", {""}, {"k,n\na,1\n"}), "a,1\n");
   EXPECT_EQ(rows_read("csv:tail:x header=1 columns=x,y", {"k,n\na,1\n"}), "a,1\n");
   EXPECT_EQ(rows_read("csv:tail:x", {"k,"}), "error: the table has no header yet");
-  for (const char* next : {"n,k\n2,b\n", "k,m\nb,2\n", "k,n,m\nb,2,3\n"})
+  EXPECT_EQ(rows_read("csv:tail:x", {"k,n\na,1\n"}, {"b,n\n", "n,n\n"}), "a,1\nb,n\nn,n\n");
+  for (const char* next : {"n,k\n2,b\n", "k,n,m\nb,2,3\n"})
     EXPECT_TRUE(rows_read("csv:tail:x", {"k,n\na,1\n"}, {next}).starts_with("a,1\nerror: the input has a new header"))
         << next;
 }
