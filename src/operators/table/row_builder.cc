@@ -193,6 +193,11 @@ std::vector<rows::Slot*> RowBuilder::packed_slots() {
 rows::Slot RowBuilder::pack() {
   packed_ = true;
   if (record_ && keys_.empty()) return record_->text;
+  // The record still has the array that was unnested, and a copy of it for each element would take quadratic space.
+  if (unnests() > 0 && objects_.size() == 1 && objects_[0].format.kind == FormatKind::kJson) {
+    objects_[0].text = json();
+    objects_[0].step.reset();
+  }
   std::vector<RowColumn> values;
   for (const rows::Slot* slot : packed_slots()) values.push_back({.slot = *slot});
   return write(rows::Write::Kind::kTyped, values);
