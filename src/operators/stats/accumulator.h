@@ -72,11 +72,14 @@ class Accumulator {
   virtual void prefetch(std::span<const GroupId> groups) const = 0;
   virtual size_t bytes() const = 0;  // An estimate.
   // An upper bound for its parts since clear(), if their size depends on the input.
-  virtual size_t longest_part() const = 0;
+  size_t longest_part() const { return longest_part_; }
 
   virtual void add(const GroupedRows& in) = 0;
   virtual void write(GroupId group, PartWriter& out) const = 0;  // Equal states give equal parts; an empty one, none.
   virtual bool merge(GroupId group, ByteReader& in) = 0;         // Reads one part. Returns false if it is malformed.
+
+ protected:
+  size_t longest_part_ = 0;
 };
 
 // An accumulator whose result is one column.
@@ -97,13 +100,12 @@ class PerGroup : public Interface {
   void clear() final {
     if (states_.size() < states_.capacity() / 16) states_ = std::vector<State>();
     states_.clear();
-    heap_bytes_ = longest_part_ = 0;
+    heap_bytes_ = this->longest_part_ = 0;
   }
   void prefetch(std::span<const GroupId> groups) const final {
     for (const GroupId group : groups) __builtin_prefetch(&states_[group]);
   }
   size_t bytes() const final { return states_.capacity() * sizeof(State) + heap_bytes_; }
-  size_t longest_part() const final { return longest_part_; }
 
  protected:
   // Calls visit(State&, const rows::Value&) for each row.
@@ -116,14 +118,11 @@ class PerGroup : public Interface {
   // Records that a text of `after` bytes has replaced one of `before` bytes.
   void count_text(size_t before, size_t after) {
     heap_bytes_ = heap_bytes_ + after - before;
-    longest_part_ = std::max(longest_part_, after);
+    this->longest_part_ = std::max(this->longest_part_, after);
   }
 
   std::vector<State> states_;
   size_t heap_bytes_ = 0;
-
- private:
-  size_t longest_part_ = 0;
 };
 
 // The accumulators of one verb, which share their groups.
