@@ -283,9 +283,23 @@ class Binder {
   std::optional<uint32_t> value_begin_;  // Of the right side of the comparison that is being bound.
   std::string_view value_sign_;
 };
+
+// In SQL, double quotes name a column. A text that stands alone, or first in a call, is rarely meant as a constant;
+// the exception is the unit that the date functions take.
+void warn_of_quoted_columns(const Syntax& tree, bool expects_column, std::string_view text, const Scope& scope) {
+  if (!scope.warn || !scope.is_known) return;
+  const bool is_quoted = tree.kind == Syntax::Kind::kLiteral && text.substr(tree.begin).starts_with('"');
+  if (is_quoted && expects_column && scope.is_known(tree.text))
+    scope.warn("\"" + tree.text + "\" is a text; write `" + tree.text +
+               "` for the column, or single quotes for the text");
+  const bool takes_column = tree.kind != Syntax::Kind::kCall || !tree.text.starts_with("date");
+  for (const Syntax& argument : tree.arguments)
+    warn_of_quoted_columns(argument, takes_column && &argument == tree.arguments.data(), text, scope);
+}
 }  // namespace
 
 StatusOr<BoundExpression> bind_expression(const Syntax& tree, std::string_view text, const Scope& scope) {
+  warn_of_quoted_columns(tree, true, text, scope);
   Binder binder(text, scope);
   RS_ASSIGN_OR_RETURN(root, binder.bind(tree));
   BoundExpression bound{.expression = binder.take(), .type = root.type};
@@ -294,6 +308,7 @@ StatusOr<BoundExpression> bind_expression(const Syntax& tree, std::string_view t
 }
 
 StatusOr<Expression> bind_condition(const Syntax& tree, std::string_view text, const Scope& scope) {
+  warn_of_quoted_columns(tree, true, text, scope);
   Binder binder(text, scope);
   RS_RETURN_IF_ERROR(binder.condition(tree).status());
   return binder.take();

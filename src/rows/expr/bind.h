@@ -34,6 +34,7 @@ struct Scope {
   // refused.
   std::function<StatusOr<BoundColumn>(const Syntax& call)> aggregate = {};
   std::function<void(std::string message)> warn = {};
+  std::function<bool(const std::string& name)> is_known = {};  // True if the rows are known to have this column.
 };
 
 struct BoundExpression {

@@ -67,7 +67,7 @@ class RegexFormat {
 
   Status refusal(std::string_view text) const {
     return no_match(parse_, text, "matched by the pattern of parse regex",
-                    "to get null instead, make a part optional with (?:...)?, or use regexp_extract in set");
+                    "to keep such rows, use regexp_extract in set instead");
   }
 
  private:

@@ -29,6 +29,9 @@ std::optional<bool> ShortCondition::test(const Value& value, Arena* arena) {
   const std::string_view text = has_text ? value.text() : to_text(value, arena);
   if (pattern_) return search(text);
   if (!orders_) {
+    if (value.is_null() && word_ == "null") return if_equal_;
+    if (word_ == "true" || word_ == "false")  // Excel writes TRUE, and Python True.
+      return std::ranges::equal(text, word_, [](char a, char b) { return (a | ' ') == b; }) == if_equal_;
     if (text == word_ || compares_bytes()) return (text == word_) == if_equal_;
     const Order order = equality_with_constant(value, constant_);
     return order == Order::kUnordered ? std::nullopt : std::optional((order == Order::kEqual) == if_equal_);
