@@ -95,9 +95,9 @@ FORMS = {
              "({int} not in (0, 5, null))", "(k in ('oslo', 'a,b'))", "({exact} between 0 and 300)", "({text} like '%a_%')",
              "({text} ilike 'p%')", "contains({text}, 'art')", "starts_with({text}, '/')", "regexp_matches({text}, '^[a-z]+$')",
              "({int} is distinct from g)"]}
-# A bare number is refused where it could mean a column, so the constants are computed.
+# A bare number or text is refused where it could mean a column, so the constants are computed.
 LEAVES = {"int": ["i", "g", "id", "i", "(1 + 2)", "(1 - 1)"], "exact": ["d", "d", "(1.25 * 2)"], "real": ["(i / 3)"],
-          "text": ["s", "k", "s", "'ab'"], "time": ["t", "t", "timestamp '2026-03-02 00:00:00'"], "bool": ["b", "(g > 1)"]}
+          "text": ["s", "k", "s", "lower('AB')"], "time": ["t", "t", "timestamp '2026-03-02 00:00:00'"], "bool": ["b", "(g > 1)"]}
 GENERIC = ["coalesce({same}, {same})", "if({bool}, {same}, {same})", "case when {bool} then {same} when {bool} then {same} end"]
 
 
