@@ -112,7 +112,8 @@ TEST(ClusterPlan, ACountNamesItsKeyItself) {
   EXPECT_EQ(options_of<AggregateSpec>(*count->graph.tasks[0].outputs[0].combine)->key.column, 3u);
   EXPECT_EQ(options_of<AggregateSpec>(*by->graph.tasks[0].outputs[0].combine)->key.column, 3u);
   const auto twice = cluster_plan("hydfs:a | by 1 | grep x | count csv:3 > hydfs:out");
-  EXPECT_EQ(error_id(twice.status()), ErrorId::kIgnoredStage);
+  ASSERT_TRUE(twice.ok());
+  EXPECT_EQ(twice->graph.tasks[0].chain.size(), 3u) << "the last key counts";
 }
 }  // namespace
 }  // namespace rs

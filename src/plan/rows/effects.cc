@@ -119,7 +119,9 @@ class EffectChecker {
   Status ignored(const std::string& why, const std::string& next) {
     RS_CHECK(by_ != nullptr, "a key is pending");
     const std::string message = absl::StrCat("`", by_->text, "` has no effect on the result, because ", why);
-    if (!job_.former_tables) return at_stage(job_, *by_, make_error(ErrorId::kIgnoredStage, message, {{"next", next}}));
+    // Earlier releases documented what such a job does on plain lines, so it keeps running.
+    const bool is_released = job_.former_tables || (job_.source.format == TableFormat::kNone && !needs_rows(job_));
+    if (!is_released) return at_stage(job_, *by_, make_error(ErrorId::kIgnoredStage, message, {{"next", next}}));
     notes_.push_back(message + "; " + next);
     return Ok();
   }

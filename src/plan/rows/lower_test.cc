@@ -282,9 +282,7 @@ TEST(RowSyntax, MistakesGetACaretUnderTheJob) {
 }
 
 TEST(RowEffects, AKeyThatIsLostIsAnError) {
-  for (const char* line :
-       {"csv:x | by city | by product | count", "json:x | by path | jq -c . | count", "file:x | by 1 | 2x cat | count",
-        "file:x | by 1 | words | count", "file:x | by 1 | count 2"}) {
+  for (const char* line : {"csv:x | by city | by product | count", "json:x | by path | jq -c . | count"}) {
     JobSpec job = job_on_tables(line).value();
     EXPECT_EQ(error_id(plan_job(job, {}, {}).status()), ErrorId::kIgnoredStage) << line;
     use_former_tables(&job, true);
@@ -296,7 +294,8 @@ TEST(RowEffects, AKeyThatIsLostIsAnError) {
 
 TEST(RowEffects, AUselessStageGetsAWarning) {
   for (const char* line :
-       {"file:x | by 1", "file:x | by 1 | head", "file:x | sort | count", "csv:x | sort city | sort amount"})
+       {"file:x | by 1 | 2x cat | count", "file:x | by 1 | words | count", "file:x | by 1 | count 2", "file:x | by 1",
+        "file:x | by 1 | head", "file:x | sort | count", "csv:x | sort city | sort amount"})
     EXPECT_NE(notes(line).find("has no effect"), std::string::npos) << line;
   for (const char* line : {"file:x | by 1 | 2x cat", "file:x | by 1 | 2x cat | by 2 | count",
                            "file:x | sort -u | count", "file:x | sort | head | count", "csv:x | set a = 1 | count"})
