@@ -1,5 +1,6 @@
 #include "operators/where/where.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -104,15 +105,19 @@ class WhereOperator final : public Operator {
     if (field_.skips(line)) return false;
     if (!field_.read(line, &cell)) return holds_without_cell(line);
     if (pattern_) return pattern_->matches(cell);
-    if (always_by_value_) return holds_by_value(cell, line);
     const bool ordering = orders(where_.comparison);
+    // A path is no number, time or amount, which spares the attempts to read it as one.
+    if (cell.starts_with('/') && (where_.numeric ? !ordering : where_.value.starts_with('/')))
+      return fits(cell.compare(where_.value));
+    if (always_by_value_) return holds_by_value(cell, line);
     if (!where_.numeric) return ordering ? orders_text(cell, line) : fits(cell.compare(where_.value));
     aggregate::Decimal number;
     const NumberFault fault = field_.number(cell, &number);
     if (fault == NumberFault::kNone) return fits(aggregate::compare_value(number, number_));
     if (fault == NumberFault::kMissing) return false;
-    if (by_value_) return holds_by_value(cell, line);
-    if (!ordering && fault == NumberFault::kTooLong) return fits(1);
+    if (by_value_ && (ordering || cell.empty() || !absl::ascii_isalpha(cell.front())))
+      return holds_by_value(cell, line);
+    if (!ordering && (by_value_ || fault == NumberFault::kTooLong)) return fits(1);
     // A text is unequal to every number. A number with the other decimal mark is no such text.
     if (!ordering && parse_cell_number(cell, DecimalMark::kAuto, &number) == NumberFault::kNotANumber) return fits(1);
     return aggregate::not_a_number(cell, fault, line, where_.field.kind == FieldSpec::Kind::kCell);
