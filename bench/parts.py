@@ -47,7 +47,8 @@ def publish(root: str, key: str, text: str, record: dict[str, Any]) -> None:
     page, data = Path(root, guard.PAGE), Path(root, guard.SAMPLES)
     records = json.loads(data.read_text()) | {key: record}
     data.write_text("{\n" + ",\n".join(f'"{name}": {json.dumps(records[name])}' for name in sorted(records)) + "\n}\n")
-    page.write_text(block_pattern(key).sub(lambda _: f"\n{text}\n\n", page.read_text(encoding="utf-8")), encoding="utf-8")
+    page.write_text(block_pattern(key).sub(lambda _: f"\n{text}\n\n", page.read_text(encoding="utf-8"), count=1),
+                    encoding="utf-8")
 
 
 def measure_part(suite: str, part: Part, options: argparse.Namespace, is_standard: bool, root: str = ROOT) -> None:
