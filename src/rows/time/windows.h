@@ -1,0 +1,76 @@
+// Tumbling and hopping windows. All times are microseconds since 1970 in UTC, and must satisfy is_valid_time().
+//
+// Windows are numbered consecutively, and neither their starts nor their ends ever decrease with the number. The starts
+// and ends cut time into panes, which are numbered too. All times of a pane lie in the same windows, so rows are
+// aggregated once for each pane, and a window merges its panes.
+#pragma once
+#include <cstdint>
+
+#include "rows/time/zone.h"
+
+namespace rs::rows {
+constexpr int64_t kMaxWindowsPerRow = 20'000;
+constexpr int64_t kMaxWindowMicros = int64_t{36'600} * 86'400'000'000;  // About 100 years.
+constexpr int64_t kMaxWindowMonths = 1200;
+
+struct FixedWindows {
+  int64_t size = 1;
+  int64_t step = 1;     // At most `size`, and equal to it for tumbling windows.
+  bool months = false;  // Both count months. Otherwise they count microseconds.
+  Zone zone = {};       // Sizes and steps are measured on its wall clock.
+  bool operator==(const FixedWindows&) const = default;
+
+  bool is_valid() const;           // Must hold before a description from a stored plan is used.
+  int64_t longest_micros() const;  // No window lasts longer, even across a change of the zone's offset.
+};
+
+struct Pane {
+  int64_t number = 0;
+  int64_t begin = 0, end = 0;  // It holds the times from `begin` up to, but excluding, `end`.
+  int64_t first_window = 0, last_window = 0;
+  int64_t earliest_end = 0;  // Of first_window. A row is late if its partition's watermark has reached it (T3).
+  int64_t latest_end = 0;    // Of last_window. The pane is needed until the watermark reaches it.
+};
+
+// It remembers the last pane, so one object serves one thread.
+class WindowAssigner {
+ public:
+  explicit WindowAssigner(const FixedWindows& windows);  // `windows` must be valid and outlive the assigner.
+
+  // The result is valid until the next call.
+  const Pane& pane_of(int64_t time) {
+    if (time < last_.begin || time >= last_.end) last_ = pane(pane_number(time));
+    return last_;
+  }
+  // The time at or after which a watermark makes a row of this time late (T3).
+  int64_t late_from(int64_t time);
+
+  int64_t pane_number(int64_t time) const;
+  Pane pane(int64_t number) const;
+
+  int64_t window_start(int64_t window) const;
+  int64_t window_end(int64_t window) const;
+  int64_t first_pane(int64_t window) const { return window * panes_per_step_; }
+  int64_t last_pane(int64_t window) const { return first_pane(window) + panes_per_window_ - 1; }
+  int64_t first_window(int64_t pane) const;
+  int64_t last_window(int64_t pane) const;
+  // The first window that ends after `watermark`, which may be any number, even kNoWatermark or kEndOfTime.
+  int64_t first_open_window(int64_t watermark) const;
+
+ private:
+  // A position counts microseconds or months of the wall clock from the start of window 0.
+  int64_t position_of(int64_t time) const;
+  int64_t time_at(int64_t position) const;
+
+  const FixedWindows& windows_;
+  const int64_t origin_;     // The wall time at which window 0 starts.
+  const int64_t remainder_;  // If the size is not a multiple of the step, the ends cut each step here.
+  const int64_t panes_per_step_, panes_per_window_;
+  Pane last_;
+};
+
+template <class Fields>
+void fields_of(FixedWindows& windows, Fields& f) {
+  f(windows.size, windows.step, windows.months, windows.zone);
+}
+}  // namespace rs::rows
