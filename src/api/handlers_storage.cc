@@ -8,7 +8,7 @@ namespace rs {
 namespace {
 bool changes_nothing(const storage::Request& request) {
   return std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::Read>(request) ||
-         std::holds_alternative<storage::WatchStream>(request) ||
+         std::holds_alternative<storage::WatchStream>(request) || std::holds_alternative<storage::ReadIndex>(request) ||
          std::holds_alternative<storage::WatchFiles>(request) || std::holds_alternative<storage::ListFiles>(request);
 }
 

@@ -49,6 +49,12 @@ StorageSink::StorageSink(const SinkContext& context, storage::Target target, std
 
 void StorageSink::open_writer() { opening_ = client_.send(writer_, woken_); }
 
+// The protocol counts nanoseconds, so it has no room for times outside the years 1678 to 2262.
+void StorageSink::set_watermark(int64_t watermark) {
+  constexpr int64_t kLargest = INT64_MAX / 1000;
+  if (watermark > -kLargest && watermark < kLargest) open_.watermark_ns = watermark * 1000;
+}
+
 void StorageSink::write(Bytes bytes) {
   RS_CHECK(last_token_ == nullptr, "nothing is written before the last token is known");
   for (auto& piece : bytes) {
@@ -126,6 +132,7 @@ void StorageSink::begin_append() {
     first.pieces.insert(first.pieces.end(), next.pieces.begin(), next.pieces.end());
     for (const storage::Span& span : next.spans) first.add_span(span.log, span.bytes);
     first.token = std::move(next.token);
+    if (next.watermark_ns) first.watermark_ns = next.watermark_ns;
     first.epochs += next.epochs;
   }
   waiting_.erase(waiting_.begin() + 1, waiting_.begin() + static_cast<ptrdiff_t>(merged));
@@ -150,6 +157,7 @@ void StorageSink::send_part() {
   if (part.last) {
     part.token = batch.token;
     part.spans = batch.spans;
+    if (writer_.target.kind == storage::Target::Kind::kStream) part.watermark_ns = batch.watermark_ns;
   }
   appending_ = client_.send(std::move(part), woken_);
 }

@@ -3,6 +3,7 @@
 #pragma once
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@ class StorageSink final : public Sink {
   StorageSink(const SinkContext& context, storage::Target target, std::string prefix = "");
 
   void set_log(std::string_view log) override { log_ = log; }
+  void set_watermark(int64_t watermark) override;
   void write(Bytes bytes) override;
   void drop() override { open_ = {}; }
   void append(std::string token, Bytes bytes) override;
@@ -27,6 +29,7 @@ class StorageSink final : public Sink {
     std::vector<storage::Span> spans;
     uint64_t bytes = 0;
     std::string token;
+    std::optional<int64_t> watermark_ns;
     uint64_t epochs = 0;  // The calls of append() that it holds.
     void add_span(std::string_view log, uint64_t length);
   };

@@ -2,6 +2,11 @@
 #pragma once
 #include <atomic>
 #include <cstdint>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "base/watermark.h"
 
 namespace rs {
 class Counter {
@@ -12,6 +17,55 @@ class Counter {
 
  private:
   std::atomic<uint64_t> value_{0};
+};
+
+// Why a partition has the lowest watermark. The values are part of the reports of tasks.
+enum class HoldReason : uint8_t {
+  kReading,       // It has input that is not read yet.
+  kWaiting,       // It is read to its end, but has not been quiet for long enough to be idle.
+  kIdle,          // It is idle, so its watermark advances with the wall clock (T5).
+  kDisconnected,  // Its shipper has stopped reporting.
+};
+
+// The state of event time in a task that has clocks, or in a whole job.
+struct TimeReport {
+  int64_t watermark = kNoWatermark;  // The lowest of all partitions, in microseconds.
+  std::string partition = {};        // The name of the one that has it. Empty if there is none.
+  HoldReason reason = HoldReason::kReading;
+  uint64_t late_rows = 0, ahead_rows = 0;  // In all starts. Rows dated ahead do not advance the watermark (T2).
+  uint64_t kept_late_rows = 0;             // Those of the late rows that went to the quarantine.
+  bool has_clocks = false;                 // If false, the other members mean nothing.
+  bool operator==(const TimeReport&) const = default;
+
+  // Includes the report of another task of the same job.
+  void add(const TimeReport& other) {
+    if (!other.has_clocks) return;
+    if (!has_clocks || other.watermark < watermark) {
+      watermark = other.watermark;
+      partition = other.partition;
+      reason = other.reason;
+    }
+    late_rows += other.late_rows;
+    kept_late_rows += other.kept_late_rows;
+    ahead_rows += other.ahead_rows;
+    has_clocks = true;
+  }
+};
+
+class TimeGauge {
+ public:
+  void set(TimeReport report) {
+    const std::lock_guard lock(mutex_);
+    report_ = std::move(report);
+  }
+  TimeReport get() const {
+    const std::lock_guard lock(mutex_);
+    return report_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  TimeReport report_;
 };
 
 struct TaskCounters {
@@ -29,5 +83,7 @@ struct TaskCounters {
   Counter skipped_bytes;                // input that retention had deleted, and that this incarnation skipped
   Counter discards;                     // E8
   Counter retries, unread;  // programs: failed tries of an epoch; epochs whose input was left unread in part
+  Counter spilled_bytes;    // Written to temporary files by this incarnation, because state exceeded the memory limit.
+  TimeGauge time;           // A task that has clocks sets it after recovery and at the end of each epoch.
 };
 }  // namespace rs

@@ -19,6 +19,7 @@ constexpr size_t kMaxLabelBytes = 1024;                // Of a writer's label, a
 constexpr size_t kMaxAppendBytes = size_t{256} << 20;  // Of all parts of one append to a stream.
 constexpr size_t kMaxListingBytes = size_t{2} << 20;   // Of the FileChanges that a task is sent.
 constexpr int64_t kWatchNs = kSecond;                  // A watch without news is answered after this time.
+constexpr int64_t kShipperSilenceNs = 3 * kSecond;     // A shipper whose last report is older counts as disconnected.
 
 // A stream deletes its oldest lines when either limit is exceeded. Zero means no limit.
 struct Retention {
@@ -136,9 +137,25 @@ struct Append {
   std::string key = {};                      // Without a writer: the idempotency key, or empty.
 };
 
+// Asks which writer and log each line from `offset` on came from. Answered with IndexPage as soon as the stream ends
+// after `offset`, or else after kWatchNs. If retention has deleted `offset`, the page has no runs.
+struct ReadIndex {
+  Target target;
+  uint64_t offset = 0;
+};
+
+// Sent every second by a shipper, a job that writes followed logs to a stream (T5). The owner keeps the last report of
+// each label in memory only. Answered with Range.
+struct ReportShipper {
+  Target target;
+  std::string label;
+  bool caught_up = false;  // At some moment since its last report, all lines of its logs were in the stream.
+  bool temporary = false;  // It has no state, so it will not come back with a backlog.
+};
+
 // The order is part of the format.
 using Request = std::variant<Create, Stat, SetRetention, Remove, Read, WatchStream, WatchFiles, OpenWriter, CloseWriter,
-                             Append, ListFiles>;
+                             Append, ListFiles, ReadIndex, ReportShipper>;
 
 struct Range {
   uint64_t first = 0, end = 0;  // Of the bytes that can be read. In a stream both are line boundaries.
@@ -190,8 +207,29 @@ struct Appended {
   uint64_t offset = 0, bytes = 0, lines = 0;  // kCommitted, streams only.
 };
 
+// Lines that were appended together and came from one log. They begin where the run before them ends.
+struct IndexRun {
+  uint64_t bytes = 0;
+  int64_t time_ns = 0;          // When they were appended.
+  uint32_t label = 0, log = 0;  // Positions in IndexPage::names.
+};
+
+struct ShipperInfo {
+  enum class State : uint8_t { kBehind, kCaughtUp, kEnded };  // kEnded: it will send no backlog.
+  std::string label;
+  State state = State::kBehind;
+  int64_t age_ns = 0;  // Of its last report.
+};
+
+struct IndexPage {
+  Range range;
+  std::vector<std::string> names = {};
+  std::vector<IndexRun> runs = {};         // From the requested offset on. They may stop before the stream's end.
+  std::vector<ShipperInfo> shippers = {};  // Those that have reported to the present owner.
+};
+
 // The order is part of the format.
-using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended>;
+using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended, IndexPage>;
 
 const Target* target_of(const Request& request);  // Null for WatchFiles and ListFiles.
 bool is_within_limits(const Request& request);

@@ -80,9 +80,11 @@ class StreamCall final : public storage::Call {
 
   // An append that succeeds has been confirmed by its own commit, and committed lines never change.
   void send(storage::Request request) {
-    const bool needs_round =
-        std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::OpenWriter>(request) ||
-        std::holds_alternative<storage::CloseWriter>(request) || std::holds_alternative<storage::SetRetention>(request);
+    const bool needs_round = std::holds_alternative<storage::Stat>(request) ||
+                             std::holds_alternative<storage::OpenWriter>(request) ||
+                             std::holds_alternative<storage::CloseWriter>(request) ||
+                             std::holds_alternative<storage::SetRetention>(request) ||
+                             std::holds_alternative<storage::ReportShipper>(request);
     request_ = storage::encode(std::move(request));
     ask_owner(needs_round ? Needs::kConfirmedPrimary : Needs::kPrimary);
   }

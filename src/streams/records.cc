@@ -1,6 +1,7 @@
 #include "streams/records.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -55,6 +56,27 @@ RS_STREAM_FIELDS(Index, m.names, m.rows)
 std::optional<uint64_t> Index::offset_at(int64_t time_ns) const {
   const auto row = std::ranges::lower_bound(rows, time_ns, {}, &IndexRow::time_ns);
   return row == rows.end() ? std::nullopt : std::optional(row->offset);
+}
+
+void Index::fill_page(uint64_t offset, uint64_t end, storage::IndexPage* page) const {
+  constexpr size_t kPageBytes = storage::kMaxListingBytes / 4, kRunBytes = 32;
+  RS_CHECK(offset < end && page->runs.empty(), "a page is filled once, with at least one byte");
+  std::map<uint32_t, uint32_t> positions;  // In the page's names.
+  size_t bytes = 0;
+  const auto position_of = [&](uint32_t name) {
+    const auto [entry, is_new] = positions.try_emplace(name, static_cast<uint32_t>(page->names.size()));
+    if (is_new) bytes += page->names.emplace_back(names[name]).size();
+    return entry->second;
+  };
+  auto row = std::ranges::upper_bound(rows, offset, {}, &IndexRow::offset);
+  if (row == rows.begin()) return;
+  for (--row; row != rows.end() && offset < end && bytes < kPageBytes; ++row) {
+    const uint64_t upto = std::next(row) == rows.end() ? end : std::min(end, std::next(row)->offset);
+    if (upto == offset) continue;  // The append held only a watermark.
+    page->runs.push_back({upto - offset, row->time_ns, position_of(row->label), position_of(row->log)});
+    bytes += kRunBytes;
+    offset = upto;
+  }
 }
 
 bool runs_cover(const std::vector<LogRun>& runs, uint64_t bytes) {

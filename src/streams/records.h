@@ -106,6 +106,8 @@ struct Index {
   std::vector<IndexRow> rows;  // Offsets and times never decrease.
 
   std::optional<uint64_t> offset_at(int64_t time_ns) const;  // Of the first row appended at or after that time.
+  // Adds the runs from `offset` to `end` to an empty page, or as many of them as fit into a reply.
+  void fill_page(uint64_t offset, uint64_t end, storage::IndexPage* page) const;
 };
 
 bool runs_cover(const std::vector<LogRun>& runs, uint64_t bytes);  // True also if there are none.

@@ -20,8 +20,14 @@ void Stream::serve(storage::Request request, const Responder& to) {
   if (const auto* bytes = std::get_if<storage::Read>(&request)) return read(*bytes, to);
   if (const auto* watch = std::get_if<storage::WatchStream>(&request))
     return watches_.push_back({to, watch->end, deps_.clock.now_ns() + storage::kWatchNs});
+  if (const auto* index = std::get_if<storage::ReadIndex>(&request))
+    return watches_.push_back({to, index->offset, deps_.clock.now_ns() + storage::kWatchNs, true});
   if (!to.confirmed) return to.ask_for_confirmation();
   if (const auto* facts = std::get_if<storage::Stat>(&request)) return stat(*facts, to);
+  if (const auto* report = std::get_if<storage::ReportShipper>(&request)) {
+    shippers_.take(*report, deps_.clock.now_ns());
+    return to.answer(range());
+  }
   if (const auto* open = std::get_if<storage::OpenWriter>(&request))
     return answer_when_committed(open_writer(*open), to);
   if (const auto* close = std::get_if<storage::CloseWriter>(&request))

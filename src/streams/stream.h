@@ -17,6 +17,7 @@
 #include "streams/ledger.h"
 #include "streams/limits.h"
 #include "streams/parts.h"
+#include "streams/shippers.h"
 
 namespace rs::streams {
 // Where the answer to a request goes (client.h).
@@ -70,6 +71,7 @@ class Stream {
     Responder to;
     uint64_t end = 0;
     int64_t until_ns = 0;
+    bool wants_index = false;  // It is a ReadIndex from `end` on.
   };
 
   // stream_load.cc
@@ -106,6 +108,8 @@ class Stream {
   void stat(const storage::Stat& request, const Responder& to);
   void read(const storage::Read& request, const Responder& to);
   void read_segment(const storage::Read& request, const Responder& to);
+  void read_index(uint64_t offset, const Responder& to);
+  void load_index(const Segment& segment, const Responder& to, std::function<void(const Index&)> loaded);
   int64_t answer_watches();
   const Bounds& oldest_bounds() const;
   storage::Range range() const;
@@ -138,5 +142,6 @@ class Stream {
   bool writer_open_ = false;
   std::deque<Batch> batches_;  // Only the first can be in flight.
   std::vector<Watch> watches_;
+  Shippers shippers_;
 };
 }  // namespace rs::streams

@@ -61,18 +61,42 @@ void Stream::stat(const storage::Stat& request, const Responder& to) {
   const Bounds bounds = segment->bounds;
   facts.offset_at_time = bounds.first;
   if (bounds.oldest_ns >= time_ns) return to.answer(std::move(facts));
-  files_.read(segment->file, bounds.bytes(), UINT64_MAX, [=, this](const StatusOr<std::string>& bytes) mutable {
-    if (!bytes.ok()) {
-      fail(bytes.status());
-      return to.moved();
-    }
-    const std::optional<Index> index = decode_index(*bytes);
-    if (!index)
-      return to.answer(
-          make_error(ErrorId::kStreamDamaged, "an index of the stream " + identity_.name + " is malformed"));
-    facts.offset_at_time = std::clamp(index->offset_at(time_ns).value_or(bounds.end), bounds.first, bounds.end);
+  load_index(*segment, to, [=](const Index& index) mutable {
+    facts.offset_at_time = std::clamp(index.offset_at(time_ns).value_or(bounds.end), bounds.first, bounds.end);
     to.answer(std::move(facts));
   });
+}
+
+// If the index cannot be read, this answers the request itself.
+void Stream::load_index(const Segment& segment, const Responder& to, std::function<void(const Index&)> loaded) {
+  files_.read(
+      segment.file, segment.bounds.bytes(), UINT64_MAX,
+      [this, to, loaded = std::move(loaded)](const StatusOr<std::string>& bytes) {
+        if (!bytes.ok()) {
+          fail(bytes.status());
+          return to.moved();
+        }
+        if (const std::optional<Index> index = decode_index(*bytes)) return loaded(*index);
+        to.answer(make_error(ErrorId::kStreamDamaged, "an index of the stream " + identity_.name + " is malformed"));
+      });
+}
+
+// A page holds the runs of one segment or journal.
+void Stream::read_index(uint64_t offset, const Responder& to) {
+  storage::IndexPage page{.range = range(), .shippers = shippers_.list(deps_.clock.now_ns())};
+  if (offset < page.range.first || offset >= page.range.end) return to.answer(std::move(page));
+  const std::deque<Segment>& segments = archive_.segments();
+  const auto segment = std::ranges::partition_point(segments, [&](const Segment& s) { return s.bounds.end <= offset; });
+  if (segment != segments.end()) {
+    return load_index(*segment, to, [=, end = segment->bounds.end](const Index& index) mutable {
+      index.fill_page(offset, end, &page);
+      to.answer(std::move(page));
+    });
+  }
+  const auto journal = std::ranges::find_if(journals_, [&](const Journal& j) { return j.bounds().end > offset; });
+  RS_CHECK(journal != journals_.end(), "the journals cover everything after the segments");
+  journal->index().fill_page(offset, std::min(journal->bounds().end, committed_.end), &page);
+  to.answer(std::move(page));
 }
 
 void Stream::read(const storage::Read& request, const Responder& to) {
@@ -122,6 +146,8 @@ int64_t Stream::answer_watches() {
     }
     if (committed_.end < watch.end && !watch.to.confirmed) {
       watch.to.ask_for_confirmation();  // The reader has seen more than this node has.
+    } else if (watch.wants_index) {
+      read_index(watch.end, watch.to);
     } else {
       watch.to.answer(range());
     }

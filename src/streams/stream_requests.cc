@@ -73,6 +73,7 @@ StatusOr<storage::Reply> Stream::close_writer(const storage::CloseWriter& reques
   const storage::WriterState state{row ? row->sequence : 0};
   if (row != nullptr && row->closed) return state;
   if (row != nullptr && row->writer.epoch > request.writer.epoch) return fenced(identity_.name, *row);
+  if (row != nullptr) shippers_.end(row->label);
   RS_RETURN_IF_ERROR(write(WriterClosed{deps_.clock.wall_ns(), request.writer}));
   return state;
 }
