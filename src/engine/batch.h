@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/status.h"
+#include "format/partition_clock.h"
 
 namespace rs {
 struct Run {  // text[begin, end): one or more complete lines
@@ -32,9 +33,11 @@ class Emitter {
  public:
   virtual ~Emitter() = default;
   virtual Status emit(const Batch& batch) = 0;  // may be called 0..n times for each input batch
-  // A line of the batch that can't be worked on. OK: it is kept aside, and the rest goes on without it; else the job
-  // ends.
+  // Reports a line that cannot be processed, or a late row (kLateRow). If the result is OK, the line has been set aside
+  // and the batch continues without it. Otherwise the job fails.
   virtual Status refuse(std::string_view /*line*/, const Status& why) { return why; }
+  // The clock of the partition from which the lines at hand come, or null if the task has none.
+  virtual PartitionClock* clock() { return nullptr; }
 };
 
 // A TRANSPARENT operator (design.md E3): pure, per line, no memory of earlier batches. One object serves one

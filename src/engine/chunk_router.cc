@@ -13,16 +13,17 @@
 #include "format/text/scan.h"
 
 namespace rs {
-ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes)
+ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes, size_t input)
     : task_(task.name),
       max_made_bytes_(max_line_bytes + kKeyRoom),
-      writes_rows_(!task.chain.empty() && task.chain.back()->traits().writes_rows),
+      writes_rows_(input == 0 && !task.chain.empty() && task.chain.back()->traits().writes_rows),
       sink_(sink) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
     Group group{.spec = spec, .first_out = first};
     RS_CHECK(!spec.channels.empty(), "an output has a channel");
     first += spec.channels.size();
+    if (spec.input != input && !spec.refused) continue;
     const bool hash = spec.routing == Routing::kHash;
     RS_CHECK(!hash || spec.channels.size() <= kKeyGroups, "each receiver owns a key group");
     RS_CHECK(!spec.combine || hash, "what is added up by key is routed by key");
@@ -113,6 +114,7 @@ StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch) {
 }
 
 Status ChunkRouter::refuse(std::string_view line, const Status& why) {
+  if (!has_quarantine() && error_id(why) == ErrorId::kLateRow) return Ok();  // Its clock has counted it.
   if (refuse_) return refuse_(line, why);
   if (!keeps(why)) return why;
   keep(line, why, 0, "task " + absl::StrReplaceAll(task_, {{"\t", "\\t"}, {"\n", "\\n"}}));
@@ -121,7 +123,8 @@ Status ChunkRouter::refuse(std::string_view line, const Status& why) {
 
 bool ChunkRouter::keeps(const Status& why) const {
   RS_CHECK(!why.ok(), "who refuses says why");
-  return refused_group_ != nullptr && report_of(why).row->id != ErrorId::kInternal;
+  const ErrorId id = report_of(why).row->id;
+  return refused_group_ != nullptr && (keeps_only_late_rows_ ? id == ErrorId::kLateRow : id != ErrorId::kInternal);
 }
 
 void ChunkRouter::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place) {
@@ -257,9 +260,9 @@ void ChunkRouter::entries(Group& group, size_t channel, const std::string& paylo
   }
 }
 
-Chain::Chain(const TaskSpec& task, Emitter* end) : first_(end) {
-  for (size_t i = task.chain.size(); i-- > 0;) {
-    links_.push_back(std::make_unique<Link>(task.chain[i]->make(), first_));
+Chain::Chain(std::span<const OperatorSpecPtr> operators, Emitter* end) : first_(end) {
+  for (size_t i = operators.size(); i-- > 0;) {
+    links_.push_back(std::make_unique<Link>(operators[i]->make(), first_));
     first_ = links_.back().get();
   }
 }

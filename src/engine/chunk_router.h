@@ -20,7 +20,13 @@ class ChunkSink {
 
 class ChunkRouter : public Emitter {
  public:
-  ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes = kDefaultLineLimitBytes);
+  // In a source it serves the outputs of one input, and the one for refused lines.
+  ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes = kDefaultLineLimitBytes, size_t input = 0);
+  // Operators and combiners see this clock from now on. It may be null, and must otherwise stay valid while they run.
+  void set_clock(PartitionClock* clock) { clock_ = clock; }
+  PartitionClock* clock() override { return clock_; }
+  // From now on every refusal but that of a late row fails the job (Graph::quarantines_only_late_rows).
+  void keep_only_late_rows() { keeps_only_late_rows_ = true; }
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
   using Refuse = std::function<Status(std::string_view line, const Status& why)>;
   void set_refuse(Refuse refuse) { refuse_ = std::move(refuse); }
@@ -67,6 +73,8 @@ class ChunkRouter : public Emitter {
   Group* refused_group_ = nullptr;  // none: a refused line ends the job
   std::vector<std::pair<uint64_t, std::string>> refused_;
   Refuse refuse_;
+  PartitionClock* clock_ = nullptr;
+  bool keeps_only_late_rows_ = false;
   const std::string task_;
   const size_t max_made_bytes_;
   const bool writes_rows_;  // See OperatorTraits::writes_rows.
@@ -81,7 +89,8 @@ class ChunkRouter : public Emitter {
 // Operators one behind the other, the last one emitting into `end`.
 class Chain {
  public:
-  Chain(const TaskSpec& task, Emitter* end);
+  Chain(const TaskSpec& task, Emitter* end) : Chain(task.chain, end) {}
+  Chain(std::span<const OperatorSpecPtr> operators, Emitter* end);
   Status process(const Batch& batch);
   Status process_chunk(const Chunk& chunk);  // kLines or kKeyed
 
@@ -91,6 +100,7 @@ class Chain {
     Link(std::unique_ptr<Operator> op, Emitter* next) : op_(std::move(op)), next_(next) {}
     Status emit(const Batch& batch) override { return batch.runs.empty() ? Ok() : op_->process(batch, *next_); }
     Status refuse(std::string_view line, const Status& why) override { return next_->refuse(line, why); }
+    PartitionClock* clock() override { return next_->clock(); }
 
    private:
     std::unique_ptr<Operator> op_;

@@ -13,7 +13,7 @@ class LiveInput {
   };
 
   LiveInput(SplitEnumerator* source, double rate) : source_(*source), rate_(rate) {}
-  StatusOr<Piece> next(int64_t now_ns);
+  StatusOr<Piece> next(int64_t now_ns, Demand demand = {});  // It sets Demand::lines.
   StatusOr<Piece> skip_recorded(int64_t now_ns);  // As SplitEnumerator::skip_recorded; the rate does not apply.
   bool waits() const { return waits_; }           // True while it waits for input or for the rate (E1).
 

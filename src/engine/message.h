@@ -3,11 +3,13 @@
 // order, or the connection breaks and both ends hear Broken (at once in one process, by the socket elsewhere).
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/watermark.h"
 #include "engine/chunk.h"
 #include "engine/split.h"
 
@@ -48,7 +50,8 @@ struct End {
   bool replay = false;  // the receiver has this epoch: it compares, and no data came before (E5)
   bool final = false;
   uint64_t digest = 0;
-  int64_t time_ns = 0;  // the epoch's time (E1, E16)
+  int64_t time_ns = 0;               // the epoch's time (E1, E16)
+  int64_t watermark = kNoWatermark;  // The sender's lowest after this epoch (T4). Only jobs with watermarks set it.
 };
 
 // Either way.
@@ -69,10 +72,19 @@ struct PacerClose {
   int64_t time_ns = 0;
   uint64_t splits = 0;
   bool final = false;
-};  // pacer's record is durable
+  uint8_t done_inputs = 0;  // In a job with watermarks, bit i is set if no later epoch has a split of input i.
+};                          // pacer's record is durable
+struct ReadProgress {
+  uint32_t file = 0;
+  int64_t watermark = kNoWatermark;  // Of that file.
+  int64_t lowest = kNoWatermark;     // Of all files that the source task reads.
+  bool operator==(const ReadProgress&) const = default;
+};
+// From a source to the pacer: it has processed a split, and can take another.
 struct PacerDone {
   uint64_t split = 0;
-};  // source to pacer: worked off, deal another
+  std::optional<ReadProgress> progress = {};  // Only after a split of an input with clocks.
+};
 struct PacerRecorded {
   Epoch epoch;
 };  // source to pacer: its record of the epoch is durable

@@ -22,11 +22,45 @@ constexpr size_t kReadBytes = 256u << 10;  // A block of this size stays in the 
 Status line_too_long(const std::string& place, size_t most);
 std::string_view first_lines(std::string_view text, uint64_t lines);  // All of `text` if it has no more lines.
 
+// In a job with several inputs, the high bits of Split::file name the input.
+constexpr int kInputShift = 29;
+constexpr uint32_t input_of_file(uint32_t file) { return file >> kInputShift; }
+constexpr uint32_t file_in_input(uint32_t file) { return file & ((1u << kInputShift) - 1); }
+constexpr uint32_t file_of_input(size_t input, uint32_t file) {
+  return static_cast<uint32_t>(input) << kInputShift | file;
+}
+// The source task that reads a file of an input with clocks, unless the source is sequential (T1).
+constexpr size_t reader_of_file(uint32_t file, size_t readers) {
+  return (file_in_input(file) + input_of_file(file)) % readers;
+}
+
+enum class PartitionState : uint8_t {
+  kBehind,        // It has, or may have, input that has not been handed out.
+  kCaughtUp,      // It is read to its end for now, and becomes idle if it has no rows for long enough (T5).
+  kDisconnected,  // Its shipper is silent. It holds time back until the connector calls it kCaughtUp.
+  kFinished,      // All of it has been handed out.
+};
+
+// A part of an input in which time advances by itself (T1): a file, a followed log, or one log of a shipper.
+struct PartitionInfo {
+  uint64_t id = 0;  // As SplitReading::partition_of() returns it.
+  uint32_t input = 0;
+  PartitionState state = PartitionState::kBehind;
+  std::string_view name = {};  // For people. It is valid until the next call of poll(), discover() or partitions().
+  // For kCaughtUp: the last moment, by Clock::now_ns(), at which it is known to have had no more input. Silence after
+  // that moment counts neither towards idleness nor as time that has passed. The default means now.
+  int64_t caught_up_ns = INT64_MAX;
+};
+
 // What the pacer can take next.
 struct Demand {
   uint64_t bytes = kSplitBytes;  // The largest split that a source which is not sequential may offer.
   uint64_t lines = UINT64_MAX;   // The most lines that a sequential source may offer; --rate lowers it.
   size_t reader = 0;             // The index of the source task that will read the split.
+  // The last known watermark of a partition. A source offers the lowest partition that has input first, so that few
+  // windows are open. It is null in a job without clocks, and returns kNoWatermark for an input without them.
+  std::function<int64_t(uint32_t input, uint64_t partition)> watermark_of = nullptr;
+  uint64_t number = 0;  // The next split has at least this number. With several inputs, those of one input have gaps.
 };
 
 struct Offer {
@@ -41,6 +75,7 @@ struct Offer {
   uint64_t begin = 0, end = 0;
   std::string_view lines = {};  // From a sequential source: the whole lines of the split, valid until the next call.
   bool last = false;            // No split follows.
+  int64_t appended_ns = 0;      // From a sequential source: when the lines were stored, or 0 if that is not known.
 };
 
 // The half of a source that finds the input and cuts it into splits. Only the pacer uses it.
@@ -61,11 +96,18 @@ class SplitEnumerator {
   // How many more splits there will be, counted up to `most`. Source tasks that get none can finish early (E18).
   virtual size_t splits_left(size_t most) const { return most; }
 
+  // Lists all partitions that are known now, including those not opened yet. It is called on a sequential source with
+  // clocks when an epoch closes. A partition that is no longer listed holds nothing back, and its clock is dropped.
+  virtual void partitions(const std::function<void(const PartitionInfo&)>& /*each*/) {}
+  // True if all splits of this input have been handed out, although other inputs may have more.
+  virtual bool is_input_done(size_t /*input*/) const { return false; }
+
   // The position after all splits so far, for the record of the epoch that closes. The engine does not look into it.
   // It is empty, or has at least kMinPositionBytes.
   virtual std::string position() { return ""; }
   // False if the position holds only the changes since the one before, which the log must then keep.
   virtual bool is_complete(std::string_view /*position*/) const { return true; }
+  virtual void require_complete_position() {}  // The next position is complete.
   // The pacer's receivers hold this split and all before it, so the pacer never reads them again.
   virtual void acknowledge(const Split&) {}
   // For SourceTraits::resends: consumes some of the input that earlier starts have recorded. Returns kSplit after
@@ -96,6 +138,10 @@ class SplitReading {
   // Runs before an epoch ends, and fails if the input of these splits has changed since it was read.
   virtual Status verify(std::span<const Split> /*splits*/) { return Ok(); }
 
+  // The partition to which all lines of the split belong. It is the same in every task and after every restart, and for
+  // a followed log also after rotation. For the files of a finite input it must be Split::file, with the input's bits.
+  virtual uint64_t partition_of(const Split& split) { return split.file; }
+
   virtual const std::string& name(uint32_t file) = 0;  // Of a partition, for messages.
   virtual std::string place(const Split& split, const Fault& fault);
 };
@@ -123,5 +169,6 @@ struct SourceContext {
   std::function<void()> woken = nullptr;  // Wakes the task. Any thread may call it.
   std::function<void(const std::string&)> note = nullptr;        // Tells the user; the job continues.
   std::function<void(std::string_view lines)> resent = nullptr;  // Counts the lines that skip_recorded() consumes.
+  bool sequential = false;  // The source must be sequential, because another input of the job is.
 };
 }  // namespace rs

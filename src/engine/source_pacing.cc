@@ -35,9 +35,9 @@ Status SourceTask::pace(io::Wake* wake) {
 
 void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
   const bool due = pacer_->due(now_ns, live, true) || (drain_ && pacer_->plan(pacer_->open()));
-  if (due && !recording_ && outbox_.may_open(pacer_->open())) {
+  if (due && !recording_ && !closing_ && outbox_.may_open(pacer_->open())) {
     close_epoch();
-    settle();
+    record_closed_epoch();
     wake->kind = io::Wake::Kind::kAgain;
   } else if (const int64_t at = pacer_->due_at(live); at != 0 && !due) {
     earlier(wake, at);
@@ -47,6 +47,8 @@ void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
 // Offers a split to each source task that has room for one, until none takes any.
 Status SourceTask::deal(int64_t now_ns) {
   if (!outbox_.may_open(pacer_->open())) return Ok();
+  Demand demand;
+  if (time_.has_clocks()) demand.watermark_of = [this](uint32_t, uint64_t file) { return skew_.watermark_of(file); };
   for (bool dealt = true; dealt;) {
     dealt = false;
     const size_t first = next_reader_;
@@ -54,9 +56,11 @@ Status SourceTask::deal(int64_t now_ns) {
       const size_t s = (first + turn) % peers_.size();
       Peer& peer = peers_[s];
       if (peer.outstanding >= kDealtAhead || (s > 0 && peer.connection == 0)) continue;
-      const uint64_t room = pacer_->room(s, now_ns, source_->is_caught_up());
-      if (room == 0) continue;
-      RS_ASSIGN_OR_RETURN(offer, source_->poll({.bytes = room, .reader = s}));
+      demand.bytes = pacer_->room(s, now_ns, source_->is_caught_up());
+      demand.reader = s;
+      if (demand.bytes == 0 || !skew_.may_read(s)) continue;
+      RS_ASSIGN_OR_RETURN(offer, source_->poll(demand));
+      dealt |= skew_.set_starved(s, offer.kind != Offer::Kind::kSplit);
       RS_CHECK(offer.kind != Offer::Kind::kRetry, "a source whose splits are dealt wakes its task");
       if (offer.kind == Offer::Kind::kEnd) pacer_->end_input();
       if (offer.kind != Offer::Kind::kSplit) continue;
@@ -79,13 +83,16 @@ Status SourceTask::deal(int64_t now_ns) {
 Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
   if (outbox_.congested() || !outbox_.may_open(pacer_->open()) || pacer_->due(now_ns, live_->waits(), false))
     return Ok();
-  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns));
+  Demand demand;
+  if (time_.has_clocks())
+    demand.watermark_of = [this](uint32_t input, uint64_t partition) { return time_.watermark_of(input, partition); };
+  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns, std::move(demand)));
   if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
   if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
   if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
   wake->kind = io::Wake::Kind::kAgain;
   const Epoch epoch = pacer_->open();
-  return process(epoch, pacer_->add(0, piece.offer, now_ns), piece.offer.lines);
+  return process(epoch, pacer_->add(0, piece.offer, now_ns), piece.offer);
 }
 
 // Returns false until a source that resends its input has passed all that is recorded.
@@ -106,17 +113,24 @@ void SourceTask::count_resent(std::string_view lines) {
   count_earlier(tuples, bytes);
 }
 
-// E1: the pacer's record of an epoch is durable before another source records it.
 void SourceTask::close_epoch() {
-  RS_CHECK(!recording_, "one record at a time");
-  SourceRecord record = pacer_->close(world_.clock->wall_ns(), source_->splits_left(peers_.size()));
-  record.position = source_->position();
-  SectionWriter writer(log_.get());
-  writer.source(record);
-  const Epoch epoch = record.epoch;
-  recording_ = {epoch, writer.end()};
-  recorded_[epoch] = {std::move(record), recording_->second};
+  RS_CHECK(!recording_ && !closing_, "one record at a time");
+  // With clocks each file has its own reader, so the number of splits does not show which readers will get none.
+  const size_t splits_left = time_.has_clocks() ? SIZE_MAX : source_->splits_left(peers_.size());
+  closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
+  closing_->record.position = source_->position();
+}
+
+// The pacer's record of an epoch is durable before another source records it (E1). If it holds clocks, it waits for the
+// pacer's own splits of that epoch (T6). Returns true if it has been written.
+bool SourceTask::record_closed_epoch() {
+  if (!closing_) return false;
+  if (time_.has_clocks() && !queue_.empty() && queue_.front().epoch <= closing_->record.epoch) return false;
+  write_record(std::move(closing_->record), closing_->done_inputs);
+  closing_.reset();
   failpoint("source.record-appended");
+  settle();
+  return true;
 }
 
 void SourceTask::tell_peers() {
@@ -127,7 +141,8 @@ void SourceTask::tell_peers() {
       if (!plan || !plan->durable) break;
       peer.told = peer.told.next();
       send(peer.task, peer.incarnation, kPacerLink, peer.connection,
-           PacerClose{peer.told, plan->time_ns, plan->shares[s].splits.size(), plan->shares[s].final});
+           PacerClose{peer.told, plan->time_ns, plan->shares[s].splits.size(), plan->shares[s].final,
+                      done_inputs_of(recorded_.at(peer.told).record)});
     }
   }
 }
@@ -155,6 +170,7 @@ void SourceTask::pacer_message(const Message& message) {
     if (hello->recorded.value > 0) peer->recorded = std::max(peer->recorded, Epoch(hello->recorded.value - 1));
     peer->outstanding = 0;
     size_t s = static_cast<size_t>(peer - peers_.data());
+    skew_.restart(s);
     for (Epoch e = hello->recorded.next(); e <= pacer_->open(); e = e.next()) {
       const Pacer::Plan* plan = pacer_->plan(e);
       if (!plan) continue;
@@ -167,9 +183,10 @@ void SourceTask::pacer_message(const Message& message) {
     return trim();
   }
   if (message.connection != peer->connection) return;
-  if (std::holds_alternative<PacerDone>(message.body)) {
+  if (const auto* done = std::get_if<PacerDone>(&message.body)) {
     RS_CHECK(peer->outstanding > 0, "a split is worked off once");
     --peer->outstanding;
+    if (done->progress) skew_.report(static_cast<size_t>(peer - peers_.data()), *done->progress);
   } else if (const auto* recorded = std::get_if<PacerRecorded>(&message.body)) {
     peer->recorded = std::max(peer->recorded, recorded->epoch);
     peer->told = std::max(peer->told, peer->recorded);
@@ -217,6 +234,7 @@ void SourceTask::lose_pacer() {
     pipeline_.discard();
     working_ = Epoch(0);
   }
+  if (const Status restored = time_.restore(recorded_, kept); !restored.ok()) return fail(restored);
   dial_pacer();
 }
 

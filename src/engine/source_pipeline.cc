@@ -11,48 +11,76 @@ namespace {
 struct Nowhere : ChunkSink {
   void made(size_t, Chunk) override {}
 } nowhere;
+
+const std::vector<OperatorSpecPtr>& chain_of_input(const TaskSpec& task, size_t input) {
+  return input == 0 ? task.chain : task.joined_chains[input - 1];
+}
 }  // namespace
 
-SourcePipeline::Tracer::Tracer(const Graph& graph, const TaskSpec& task)
-    : router(task, &nowhere, graph.max_line_bytes), chain(task, &router) {}
-
-SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink)
-    : graph_(graph), task_(task), router_(task, sink, graph.max_line_bytes), chain_(task, &router_) {
-  router_.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
+SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)
+    : router(task, sink, graph.max_line_bytes, input), chain(chain_of_input(task, input), &router) {
+  if (graph.quarantines_only_late_rows) router.keep_only_late_rows();
 }
 
-void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view input) {
+SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink) : graph_(graph), task_(task) {
+  RS_CHECK(task.joined_chains.size() == graph.joined.size(), "a source has a chain for each input");
+  for (size_t input = 0; input < graph.inputs(); ++input) inputs_.push_back({make_path(input, sink)});
+}
+
+std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(size_t input, ChunkSink* sink) {
+  auto path = std::make_unique<Path>(graph_, task_, input, sink);
+  path->router.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
+  return path;
+}
+
+void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, PartitionClock* clock) {
+  RS_CHECK(input < inputs_.size(), "a split belongs to an input of the job");
   input_ = input;
-  router_.begin(epoch, origin);
+  name_ = name;
+  router().set_clock(clock);
+  router().begin(epoch, origin);
 }
 
 void SourcePipeline::end_split() {
-  router_.flush_lines();
-  if (++splits_ % graph_.policy.combine_splits == 0) router_.flush_combined();
+  router().set_clock(nullptr);
+  router().flush_lines();
+  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0) router().flush_combined();
 }
 
 void SourcePipeline::end_epoch() {
-  router_.flush_combined();
-  splits_ = 0;
+  for (Input& input : inputs_) {
+    input.path->router.flush_combined();
+    input.splits = 0;
+  }
 }
 
 void SourcePipeline::discard() {
-  router_.discard();
-  splits_ = 0;
+  for (Input& input : inputs_) {
+    input.path->router.discard();
+    input.splits = 0;
+  }
+}
+
+uint64_t SourcePipeline::held_bytes() const {
+  uint64_t bytes = 0;
+  for (const Input& input : inputs_) bytes += input.path->router.held_bytes();
+  return bytes;
 }
 
 // How many bytes from `offset` on are no data: a byte-order mark, or title and header of a table.
 uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const {
-  const uint64_t preamble = task_.chain.empty() ? 0 : task_.chain[0]->preamble_bytes(file);
+  const std::vector<OperatorSpecPtr>& chain = chain_of_input(task_, input_);
+  const uint64_t preamble = chain.empty() ? 0 : chain[0]->preamble_bytes(file);
   if (offset < preamble) return preamble - offset;
   if (offset > 0 || !text.starts_with(kByteOrderMark) || graph_.former_text_rules) return 0;
-  const bool from_program = graph_.stream != Graph().stream;
+  const bool from_program = input_ == 0 && graph_.stream != Graph().stream;
   return from_program ? 0 : kByteOrderMark.size();
 }
 
 Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text) {
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
+  if (inputs_.size() > 1) file = file_in_input(file);
   const uint64_t skipped = preamble_bytes(file, offset, text);
   if (skipped >= text.size()) return Ok();
   const bool starts_file = offset == 0;
@@ -61,8 +89,8 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   offset_ = offset;
   text_ = text;
   refused_changed_ = false;
-  if (router_.has_quarantine() || graph_.sink_keeps_logs)
-    router_.set_place(InputPlace{std::string(input_), offset, true}, text);
+  if (router().has_quarantine() || graph_.sink_keeps_logs)
+    router().set_place(InputPlace{std::string(name_), offset, true}, text);
   const Run all{0, static_cast<uint32_t>(text.size())};
   Batch batch{text, {&all, 1}};
   const size_t most = graph_.max_line_bytes;
@@ -77,18 +105,19 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   }
   batch.file = file;
   batch.starts_file = starts_file;
-  status = chain_.process(batch);
+  const std::optional<PartitionClock> clock = router().clock() ? std::optional(*router().clock()) : std::nullopt;
+  status = inputs_[input_].path->chain.process(batch);
   const bool of_many = error_id(status) == ErrorId::kNumberOverflow;  // lines, of earlier blocks too
-  return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status) : status;
+  return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status, clock) : status;
 }
 
-// Operators are pure, line by line (E3): a line by itself is refused as it was among others.
-Status SourcePipeline::trace(const Batch& batch, const Status& untraced) {
-  if (!tracer_) {
-    tracer_ = std::make_unique<Tracer>(graph_, task_);
-    tracer_->router.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
-  }
-  tracer_->router.begin(Epoch(1), Origin());
+// Finds where refused lines stand, by passing each line through the chain alone. Operators treat a line alone as they
+// do among others (E3). `clock` is a copy from before the block, so the same rows are late, and none is counted twice.
+Status SourcePipeline::trace(const Batch& batch, const Status& untraced, std::optional<PartitionClock> clock) {
+  std::unique_ptr<Path>& tracer = inputs_[input_].tracer;
+  if (!tracer) tracer = make_path(input_, &nowhere);
+  tracer->router.set_clock(clock ? &*clock : nullptr);
+  tracer->router.begin(Epoch(1), Origin());
   Status status;
   for (const Run& run : batch.runs) {
     for_each_line(text_of(batch, run), [&](std::string_view line) {
@@ -98,21 +127,22 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced) {
       const Run one{begin, begin + static_cast<uint32_t>(line.size()) + 1};
       Batch alone = batch;
       alone.runs = {&one, 1};
-      status = tracer_->chain.process(alone);
+      status = tracer->chain.process(alone);
       if (status.ok()) return;
       if (!untraced.ok()) return void(fault_ = traced_);
-      tracer_->router.discard();  // a sum of this block alone: the real one had come through
+      tracer->router.discard();  // a sum of this block alone: the real one had come through
       status = Ok();
     });
   }
   traced_.reset();
-  tracer_->router.discard();
+  tracer->router.set_clock(nullptr);
+  tracer->router.discard();
   return status.ok() ? untraced : status;
 }
 
 Status SourcePipeline::refuse(std::string_view line, const Status& why) {
   const bool unchanged = lies_in(line, text_);
-  if (!router_.keeps(why)) {
+  if (!router().keeps(why)) {
     if (unchanged) fault_ = offset_of(line);
     return why;
   }
@@ -121,7 +151,7 @@ Status SourcePipeline::refuse(std::string_view line, const Status& why) {
     return Ok();
   }
   const uint64_t at = unchanged ? offset_of(line) : *traced_;
-  router_.keep(line, why, at, place(at));
+  router().keep(line, why, at, place(at));
   return Ok();
 }
 
@@ -130,5 +160,5 @@ uint64_t SourcePipeline::offset_of(std::string_view line) const {
   return offset_ + static_cast<uint64_t>(line.data() - text_.data());
 }
 
-std::string SourcePipeline::place(uint64_t at) const { return place_text({std::string(input_), at, true}); }
+std::string SourcePipeline::place(uint64_t at) const { return place_text({std::string(name_), at, true}); }
 }  // namespace rs

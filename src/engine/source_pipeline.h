@@ -1,8 +1,9 @@
-// From the lines of splits to chunks: for the same splits of an epoch always the same ones (E3), the first time and in
-// a replay. Knows where in the input each refused line stands.
+// Turns the lines of splits into chunks. The same splits of an epoch always give the same chunks, also in a replay
+// (E3). It knows where in the input each refused line or late row stands.
 #pragma once
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "engine/chunk_router.h"
 #include "engine/selection.h"
@@ -11,37 +12,43 @@ namespace rs {
 class SourcePipeline {
  public:
   SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink);
-  void begin(Epoch epoch, Origin origin, std::string_view input);       // a split, and the name of its input
+  // Starts a split of one of the job's inputs. `name` is that of its file or stream. `clock` may be null.
+  void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, PartitionClock* clock = nullptr);
   Status lines(uint32_t file, uint64_t offset, std::string_view text);  // whole ones of it, and where they stand
   void end_split();
   void end_epoch();
   void discard();  // what is open
-  uint64_t held_bytes() const { return router_.held_bytes(); }
+  uint64_t held_bytes() const;
   // Where the line stands that ended the job; none: it was no line's fault.
   std::optional<uint64_t> fault() const { return fault_; }
 
  private:
-  struct Tracer {  // the same chain once more; what it makes is dropped
-    Tracer(const Graph& graph, const TaskSpec& task);
+  struct Path {
+    Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink);
     ChunkRouter router;
     Chain chain;
   };
+  struct Input {
+    std::unique_ptr<Path> path;
+    std::unique_ptr<Path> tracer = {};  // The same chain again, whose chunks are dropped. It is made when first needed.
+    uint64_t splits = 0;                // In this epoch.
+  };
+  std::unique_ptr<Path> make_path(size_t input, ChunkSink* sink);
+  ChunkRouter& router() { return inputs_[input_].path->router; }
   uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
   Status refuse(std::string_view line, const Status& why);
-  Status trace(const Batch& batch, const Status& untraced);
+  Status trace(const Batch& batch, const Status& untraced, std::optional<PartitionClock> clock);
   uint64_t offset_of(std::string_view line) const;
   std::string place(uint64_t at) const;
 
   const Graph& graph_;
   const TaskSpec& task_;
-  ChunkRouter router_;
-  Chain chain_;
-  std::unique_ptr<Tracer> tracer_;  // from the first time on that one is needed
-  uint64_t splits_ = 0;             // of the epoch
+  std::vector<Input> inputs_;
   Selection short_lines_;
 
   // The block that is being worked on.
-  std::string_view input_;  // The name of its file or stream.
+  size_t input_ = 0;
+  std::string_view name_;  // The name of its file or stream.
   uint64_t offset_ = 0;
   std::string_view text_;
   bool refused_changed_ = false;    // a line that a stage had changed

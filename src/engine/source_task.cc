@@ -26,7 +26,9 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .note = [this](const std::string& text) { world_.events->task_noted(id_, text); },
           .resent = [this](std::string_view lines) { count_resent(lines); },
       })),
-      traits_(source_->traits()) {}
+      traits_(source_->traits()),
+      time_(graph, id, source_.get(), world.clock),
+      skew_(graph.sources.size()) {}
 
 // A rate makes many short splits. Over a network, adjacent ones are fetched together.
 std::vector<Split> SourceTask::fetched_runs(const std::vector<Split>& splits) const {
@@ -61,6 +63,8 @@ Status SourceTask::recover(LogContents&& contents) {
     recorded_.emplace(epoch, std::move(logged));
   }
   ended_ = last_recorded_;
+  RS_RETURN_IF_ERROR(time_.restore(recorded_, last_recorded_));
+  if (time_.has_clocks()) counters_.time.set(time_.report());
   restore_counts(*history);
   outbox_.start(base, last_recorded_);
   return Ok();
@@ -105,15 +109,17 @@ void SourceTask::count_earlier(uint64_t tuples, uint64_t bytes) {
 
 // All receivers said what they have: what they lack of the recorded epochs is made again when they ask.
 void SourceTask::outbox_base(Epoch base) {
-  for (const auto& [epoch, logged] : recorded_) {
-    if (epoch <= base) continue;
-    outbox_.close(epoch, logged.record.shares[0].final, logged.record.time_ns);
-    outbox_.release(epoch);
-  }
+  for (const auto& [epoch, logged] : recorded_)
+    if (epoch > base) close_outbox(logged.record);
   bool all_known = !recorded_.empty() && last_recorded_ <= base;
   if (all_known && recorded_.at(last_recorded_).record.shares[0].final) outbox_.ended(last_recorded_);
   if (!is_pacer()) dial_pacer();
   acknowledge_source(base);
+}
+
+void SourceTask::close_outbox(const SourceRecord& record) {
+  outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record));
+  outbox_.release(record.epoch);
 }
 
 void SourceTask::made(size_t out, Chunk chunk) {
@@ -159,6 +165,7 @@ StatusOr<io::Wake> SourceTask::work() {
     RS_RETURN_IF_ERROR(work_split());
     wake.kind = io::Wake::Kind::kAgain;
   }
+  if (record_closed_epoch()) wake.kind = io::Wake::Kind::kAgain;
   RS_RETURN_IF_ERROR(finish_epochs());
   if (drain_ && pacer_ && nothing_open()) report_drained();
   return wake;
@@ -206,21 +213,24 @@ void SourceTask::enter(Epoch epoch) {
 Status SourceTask::work_split() {
   Dealt dealt = queue_.front();
   queue_.pop_front();
-  RS_RETURN_IF_ERROR(process(dealt.epoch, dealt.split, {}));
+  RS_RETURN_IF_ERROR(process(dealt.epoch, dealt.split));
   source_->release(dealt.split);
+  const PacerDone done{dealt.split.number, time_.end_split(dealt.split)};
   if (pacer_) {
     --peers_[0].outstanding;
+    if (done.progress) skew_.report(0, *done.progress);
   } else {
-    send(graph_.sources[0], pacer_incarnation_, kPacerLink, pacer_connection_, PacerDone{dealt.split.number});
+    send(graph_.sources[0], pacer_incarnation_, kPacerLink, pacer_connection_, done);
   }
   return Ok();
 }
 
-Status SourceTask::process(Epoch epoch, const Split& split, std::string_view live_lines) {
+Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) {
   RS_CHECK(epoch > ended_, "what has ended does not grow (E1)");
   enter(epoch);
   const uint64_t before = counters_.tuples_in.get();
-  RS_RETURN_IF_ERROR(make(&pipeline_, epoch, split, live_lines, &counters_.tuples_in));
+  PartitionClock* const clock = time_.begin_split(epoch, split, offer.appended_ns);
+  RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clock, offer.lines, &counters_.tuples_in));
   counters_.bytes_in.add(split.end - split.begin);
   counters_.state_bytes.set(pipeline_.held_bytes());
   Draft& draft = drafts_[epoch];
@@ -230,9 +240,10 @@ Status SourceTask::process(Epoch epoch, const Split& split, std::string_view liv
   return Ok();
 }
 
-Status SourceTask::make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text,
+Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
                         Counter* tuples) {
-  pipeline->begin(epoch, Origin{id_, split.number}, source_->name(split.file));
+  const Split& split = dealt.split;
+  pipeline->begin(dealt.epoch, Origin{id_, split.number}, source_->name(split.file), time_.input_of(split), clock);
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
     tuples->add(count_newlines(block));
@@ -246,6 +257,17 @@ Status SourceTask::make(SourcePipeline* pipeline, Epoch epoch, const Split& spli
   if (!read.ok()) return placed(read, source_->place(split, fault));
   pipeline->end_split();
   return Ok();
+}
+
+void SourceTask::write_record(SourceRecord record, uint8_t done_inputs) {
+  RS_CHECK(!recording_, "one record at a time");
+  time_.complete(&record, done_inputs);
+  if (time_.has_clocks()) counters_.time.set(time_.report());
+  SectionWriter writer(log_.get());
+  writer.source(record);
+  const Epoch epoch = record.epoch;
+  recording_ = {epoch, writer.end()};
+  recorded_[epoch] = {std::move(record), recording_->second};
 }
 
 // E1: END(e) leaves when this task has worked off its splits of e and the record of them is durable.
@@ -263,11 +285,7 @@ Status SourceTask::finish_epochs() {
       const PacerClose& close = *draft->second.close;
       if (done.size() < close.splits) return Ok();
       RS_RETURN_IF_ERROR(source_->verify(done));
-      SourceRecord record{.epoch = epoch, .time_ns = close.time_ns, .shares = {{done, close.final}}};
-      SectionWriter writer(log_.get());
-      writer.source(record);
-      recording_ = {epoch, writer.end()};
-      recorded_[epoch] = {record, recording_->second};
+      write_record({.epoch = epoch, .time_ns = close.time_ns, .shares = {{done, close.final}}}, close.done_inputs);
       settle();
       continue;
     }
@@ -279,8 +297,7 @@ Status SourceTask::finish_epochs() {
     }
     const SourceRecord& record = recorded_.at(epoch).record;
     RS_CHECK(done.size() == record.shares[0].splits.size(), "END speaks of the recorded splits, all worked off (E1)");
-    outbox_.close(epoch, record.shares[0].final, record.time_ns);
-    outbox_.release(epoch);
+    close_outbox(record);
     tuples_ended_ += drafts_[epoch].tuples;
     bytes_ended_ += drafts_[epoch].bytes;
     drafts_.erase(epoch);
@@ -294,14 +311,18 @@ Status SourceTask::finish_epochs() {
   }
 }
 
-// By a pipeline of their own, beside what the open epoch has in its combiner.
+// A replay has its own pipeline and clocks, because those of the task are in the middle of a later epoch.
 Status SourceTask::make_again(Epoch epoch) {
   auto logged = recorded_.find(epoch);
   RS_CHECK(logged != recorded_.end(), "what is not acknowledged by all is still recorded");
   SourcePipeline again(graph_, spec(), this);
   Counter tuples;
   const std::vector<Split>& splits = logged->second.record.shares[0].splits;
-  for (const Split& split : splits) RS_RETURN_IF_ERROR(make(&again, epoch, split, {}, &tuples));
+  SourceTime time(graph_, id_, source_.get(), world_.clock);
+  RS_RETURN_IF_ERROR(time.restore(recorded_, Epoch(epoch.value - 1)));
+  RS_ASSIGN_OR_RETURN(times, decode_source_clocks(logged->second.record.clocks));
+  for (size_t i = 0; i < splits.size(); ++i)
+    RS_RETURN_IF_ERROR(make(&again, {epoch, splits[i]}, time.replay_split(times, i, splits[i]), {}, &tuples));
   for (const Split& run : fetched_runs(splits)) source_->release(run);
   for (const Split& split : splits) source_->release(split);  // Reading one may have fetched more.
   again.end_epoch();
@@ -316,10 +337,13 @@ void SourceTask::outbox_acknowledged(Epoch epoch) {
 }
 
 void SourceTask::acknowledge_source(Epoch epoch) {
-  const auto logged = recorded_.find(epoch);
-  if (!pacer_ || logged == recorded_.end()) return;
-  for (const SourceShare& share : logged->second.record.shares)
-    for (const Split& split : share.splits) source_->acknowledge(split);
+  if (!pacer_) return;
+  for (auto logged = recorded_.upper_bound(told_source_); logged != recorded_.end() && logged->first <= epoch;
+       ++logged) {
+    for (const SourceShare& share : logged->second.record.shares)
+      for (const Split& split : share.splits) source_->acknowledge(split);
+    told_source_ = logged->first;
+  }
 }
 
 // A restart needs the last durable record with a complete position, and all records after it.
@@ -330,12 +354,13 @@ Epoch SourceTask::oldest_needed() const {
 }
 
 // E9. The last durable record stays: it says where the input goes on, and one that is on its way may be lost though the
-// trim is not. Also kept are the last durable count and the records of the epochs that it does not cover.
+// trim is not. Also kept are the last durable count and the records of the epochs that it does not cover. A replay
+// starts from the clocks of the epoch before it, so the records that hold those stay too (T6).
 void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);
   acknowledge_source(gone);
-  const Epoch needed = oldest_needed();
+  const Epoch needed = std::min(oldest_needed(), time_.oldest_needed(recorded_, std::min(gone, last_recorded_)));
   while (!recorded_.empty() && recorded_.begin()->first <= gone && recorded_.begin()->first < needed) {
     // Its input may have been fetched for a replay that nobody needed in the end.
     for (const Split& run : fetched_runs(recorded_.begin()->second.record.shares[0].splits)) source_->release(run);

@@ -12,6 +12,8 @@
 #include "engine/source_pipeline.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
+#include "engine/time/reader_skew.h"
+#include "engine/time/source_time.h"
 
 namespace rs {
 class SourceTask : public Task, ChunkSink {
@@ -39,6 +41,10 @@ class SourceTask : public Task, ChunkSink {
     Epoch recorded, told;                     // recorded: durably; told: closed epochs it was told of
     uint64_t outstanding = 0;                 // dealt, not yet worked off
   };
+  struct Closing {  // An epoch that the pacer has closed, but not yet recorded.
+    SourceRecord record;
+    uint8_t done_inputs = 0;
+  };
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
   bool finished() const override { return outbox_.drained() && uncounted_.empty(); }
@@ -57,6 +63,7 @@ class SourceTask : public Task, ChunkSink {
   Status deal(int64_t now_ns);
   void close_if_due(int64_t now_ns, bool live, io::Wake* wake);
   void close_epoch();
+  bool record_closed_epoch();
   bool dealt_at_hand();
   bool recorded_at_hand(Epoch epoch);
   std::vector<Split> fetched_runs(const std::vector<Split>& splits) const;
@@ -72,9 +79,12 @@ class SourceTask : public Task, ChunkSink {
   Epoch recorded_for_pacer() const;
   void source_message(const Message& message);
   Status work_split();
-  Status process(Epoch epoch, const Split& split, std::string_view live_lines);
+  Status process(Epoch epoch, const Split& split, const Offer& offer = {});
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
-  Status make(SourcePipeline* pipeline, Epoch epoch, const Split& split, std::string_view text, Counter* tuples);
+  Status make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
+              Counter* tuples);
+  void write_record(SourceRecord record, uint8_t done_inputs);
+  void close_outbox(const SourceRecord& record);
   void enter(Epoch epoch);
   Status finish_epochs();
   void settle();
@@ -91,7 +101,10 @@ class SourceTask : public Task, ChunkSink {
   SourcePipeline pipeline_;
   const std::unique_ptr<Source> source_;
   const SourceTraits traits_;
+  SourceTime time_;
   std::optional<Pacer> pacer_;
+  std::optional<Closing> closing_;
+  ReaderSkew skew_;
   std::optional<LiveInput> live_;
   std::vector<Peer> peers_;  // of the pacer; index 0 is itself
   bool drain_ = false, drained_ = false;
@@ -99,9 +112,10 @@ class SourceTask : public Task, ChunkSink {
 
   std::deque<Dealt> queue_;
   std::map<Epoch, Draft> drafts_;
-  Epoch working_;                                        // the epoch that the combiner holds
-  std::map<Epoch, LoggedSource> recorded_;               // not yet acknowledged by all
-  Epoch last_recorded_, ended_;                          // recorded durably; END sent or to be sent
+  Epoch working_;                // the epoch that the combiner holds
+  SourceRecords recorded_;       // not yet acknowledged by all
+  Epoch last_recorded_, ended_;  // recorded durably; END sent or to be sent
+  Epoch told_source_;            // The connector knows that all splits up to here are acknowledged.
   std::optional<std::pair<Epoch, uint64_t>> recording_;  // record on its way to the disk
   uint64_t tuples_ended_ = 0, bytes_ended_ = 0;          // of all epochs up to ended_, for people
   uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // that skip_recorded() consumed in this life

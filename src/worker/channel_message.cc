@@ -103,6 +103,10 @@ void fields_of(PacerDone& m, Fields& f) {
   f(m.split);
 }
 template <class Fields>
+void fields_of(ReadProgress& m, Fields& f) {
+  f(m.file, m.watermark, m.lowest);
+}
+template <class Fields>
 void fields_of(PacerRecorded& m, Fields& f) {
   f(m.epoch);
 }
@@ -139,12 +143,48 @@ bool read_data(std::string body, Data* data) {
   return data->chunk.digest == chunk_digest(data->chunk);
 }
 
+// Jobs with watermarks add a last field to some messages. It is left out while it has its default value, so the
+// messages of other jobs are those that earlier releases read.
+int64_t& time_field(End& m) { return m.watermark; }
+uint8_t& time_field(PacerClose& m) { return m.done_inputs; }
+std::optional<ReadProgress>& time_field(PacerDone& m) { return m.progress; }
+template <class Content>
+concept HasTimeField = requires(Content& content) { time_field(content); };
+
+template <class Content>
+std::string write_content(Content content) {
+  std::string fields = write_fields(content), body;
+  if constexpr (HasTimeField<Content>) {
+    Content plain;
+    if (time_field(content) != time_field(plain)) fields += write_fields(time_field(content));
+  }
+  end_body(&body, fields);
+  return body;
+}
+
+template <class Content>
+bool read_content(std::string body, Content* content) {
+  std::string fields;
+  if (!split_body(&body, &fields) || !body.empty()) return false;
+  ByteReader in(fields);
+  StructReader reader(&in);
+  reader(*content);
+  if constexpr (HasTimeField<Content>) {
+    if (!in.done()) {
+      Content plain;
+      reader(time_field(*content));
+      if (time_field(*content) == time_field(plain)) return false;
+    }
+  }
+  return reader.ok() && in.done();
+}
+
 template <size_t kind = 0>
 bool read_body_of(size_t wanted, std::string bytes, Body* body) {
   if constexpr (kind < std::variant_size_v<Body>) {
     if (kind != wanted) return read_body_of<kind + 1>(wanted, std::move(bytes), body);
     if constexpr (kind == kDataKind) return read_data(std::move(bytes), &body->emplace<kind>());
-    if constexpr (kind != kDataKind) return read_message(std::move(bytes), &body->emplace<kind>());
+    if constexpr (kind != kDataKind) return read_content(std::move(bytes), &body->emplace<kind>());
   }
   return false;
 }
@@ -172,7 +212,7 @@ io::Frame encode_body(const Body& body) {
         if constexpr (std::is_same_v<decltype(content), const Data&>) {
           frame.body = write_data(content);
         } else {
-          frame.body = write_message(content);
+          frame.body = write_content(content);
         }
       },
       body);

@@ -36,6 +36,7 @@ bool prune_step(Step* step, const std::vector<bool>& needed) {
     return true;
   }
   if (std::holds_alternative<Filter>(*step) || std::holds_alternative<Unnest>(*step)) return true;
+  if (std::holds_alternative<EventTime>(*step)) return true;
   if (std::ranges::none_of(slots_written(*step), [&](Slot slot) { return needed[slot]; })) return false;
   if (auto* lookup = std::get_if<Lookup>(step)) prune_table(lookup, needed);
   return true;
@@ -65,6 +66,8 @@ Status check_step(const Step& step) {
     return damaged_program("a malformed format");
   if (const auto* lookup = std::get_if<Lookup>(&step); lookup && !is_valid_table(*lookup))
     return damaged_program("a malformed lookup table");
+  if (const auto* time = std::get_if<EventTime>(&step); time && time->windows && !time->windows->is_valid())
+    return damaged_program("malformed windows");
   return Ok();
 }
 }  // namespace
@@ -79,6 +82,7 @@ std::vector<Slot> slots_read(const Step& step) {
   if (const auto* parse = std::get_if<Parse>(&step)) return {parse->from};
   if (const auto* unnest = std::get_if<Unnest>(&step)) return {unnest->array};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return lookup->keys;
+  if (const auto* time = std::get_if<EventTime>(&step)) return {time->from};
   std::vector<Slot> slots;
   if (const auto* write = std::get_if<Write>(&step)) {
     slots = write->objects;
@@ -98,6 +102,11 @@ std::vector<Slot> slots_written(const Step& step) {
   if (const auto* unnest = std::get_if<Unnest>(&step)) return {unnest->slot};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return lookup->slots;
   std::vector<Slot> slots;
+  if (const auto* time = std::get_if<EventTime>(&step)) {
+    slots.push_back(time->slot);
+    for (const std::optional<Slot>& slot : {time->partition, time->sequence})
+      if (slot) slots.push_back(*slot);
+  }
   if (const auto* parse = std::get_if<Parse>(&step))
     for (const ParsedColumn& column : parse->columns) slots.push_back(column.slot);
   return slots;
@@ -127,7 +136,7 @@ Status check_program(const Program& program, std::span<const Slot> results) {
   std::vector<bool> written(program.slots);
   written[kLineSlot] = true;
   const auto is_written = [&](Slot slot) { return slot < written.size() && written[slot]; };
-  size_t unnests = 0;
+  size_t unnests = 0, times = 0;
   for (const Step& step : program.steps) {
     if (!std::ranges::all_of(slots_read(step), is_written)) return damaged_program("a step that reads no column");
     for (const Slot slot : slots_written(step)) {
@@ -135,8 +144,10 @@ Status check_program(const Program& program, std::span<const Slot> results) {
       written[slot] = true;
     }
     unnests += std::holds_alternative<Unnest>(step) ? 1 : 0;
+    times += std::holds_alternative<EventTime>(step) ? 1 : 0;
     RS_RETURN_IF_ERROR(check_step(step));
   }
+  if (times > 1) return damaged_program("several event times");
   if (unnests > kMaxUnnests) return damaged_program("too many steps that unnest");
   return std::ranges::all_of(results, is_written) ? Ok() : damaged_program("a result that no step computes");
 }

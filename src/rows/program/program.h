@@ -2,6 +2,7 @@
 // lines and computes columns. It is a value, so that a plan can store it.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <variant>
@@ -10,6 +11,7 @@
 #include "base/status.h"
 #include "rows/expr/expression.h"
 #include "rows/formats/format.h"
+#include "rows/time/windows.h"
 
 namespace rs::rows {
 constexpr Slot kLineSlot = 0;  // Holds the input line as kText. Every other slot is written by exactly one step.
@@ -36,7 +38,20 @@ struct Lookup {
   std::string table;  // Lines of InputFormat::Kind::kTyped: the keys, and then one value for each of `slots`.
   std::vector<Slot> slots;
 };
-using Step = std::variant<Parse, Write, Filter, Compute, Unnest, Lookup>;
+// Reads the event time of each row, and refuses a row that has none. If the receiver has a clock, the step advances it
+// (T2) and removes late rows (T3). A program has at most one.
+struct EventTime {
+  Slot from = 0;
+  std::string name;  // Of the column, for messages.
+  Slot slot = 0;     // Receives the time as kTime, for which is_valid_time() holds.
+  // With windows, a row is late if the watermark has reached the end of its earliest one. Without them it is late if
+  // the watermark has passed its time.
+  std::optional<FixedWindows> windows = {};
+  // These receive kInteger values that order the rows of a source by partition and position. Without a clock both are
+  // 0.
+  std::optional<Slot> partition = {}, sequence = {};
+};
+using Step = std::variant<Parse, Write, Filter, Compute, Unnest, Lookup, EventTime>;
 
 struct Program {
   uint32_t slots = 1;
@@ -71,6 +86,10 @@ void fields_of(Unnest& unnest, Fields& f) {
 template <class Fields>
 void fields_of(Lookup& lookup, Fields& f) {
   f(lookup.keys, lookup.table, lookup.slots);
+}
+template <class Fields>
+void fields_of(EventTime& time, Fields& f) {
+  f(time.from, time.name, time.slot, time.windows, time.partition, time.sequence);
 }
 template <class Fields>
 void fields_of(Program& program, Fields& f) {

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "format/text/scan.h"
 #include "rows/expr/evaluator.h"
+#include "rows/program/event_time_step.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/convert.h"
 
@@ -52,12 +53,14 @@ struct ReadyStep {
   std::unique_ptr<Evaluator> evaluator = {};
   std::optional<Slot> result = {};  // Of a Compute; a Filter has none.
   std::unique_ptr<LookupTable> table = {};
+  std::unique_ptr<EventTimeStep> time = {};
 };
 
 static ReadyStep prepare_step(const Step& step) {
   if (const auto* parse = std::get_if<Parse>(&step)) return {.format = make_parser(*parse)};
   if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
+  if (const auto* time = std::get_if<EventTime>(&step)) return {.time = std::make_unique<EventTimeStep>(*time)};
   const Expression* expression = expression_of(step);
   RS_CHECK(expression != nullptr, "the remaining steps evaluate an expression");
   ReadyStep ready{.evaluator = std::make_unique<Evaluator>(*expression)};
@@ -105,6 +108,10 @@ class Runner::State {
         frames_.back().inherited = written;
       } else {
         frames_.back().steps.push_back(prepare_step(step));
+        if (EventTimeStep* time = frames_.back().steps.back().time.get()) {
+          RS_CHECK(time_ == nullptr, "a program has one event time");
+          time_ = time;
+        }
       }
       for (const Slot slot : slots_written(step)) written.push_back(slot);
     }
@@ -133,6 +140,7 @@ class Runner::State {
     to_ = &to;
     Status status = run(0, RowPass::kWholeLines);
     if (status.ok()) status = report_refusals(lines);
+    if (time_ != nullptr) status = report_late_rows(std::move(status));
     if (any_refused_) std::fill_n(refused_.begin(), lines, Ok());
     any_refused_ = false;
     reported_ = 0;
@@ -166,6 +174,9 @@ class Runner::State {
       if (frame.selected.empty()) break;
       run_step(step, &frame);
       if (!refusals_.empty()) drop_refused(&frame);
+      // A trial must leave the clock alone, because its rows come again.
+      PartitionClock* const clock = step.time && pass != RowPass::kTrial ? to_->clock() : nullptr;
+      if (clock != nullptr) step.time->remove_late(clock, frame.slots, frame.lines, &frame.selected);
     }
     if (frame.selected.empty()) return Ok();
     if (index + 1 < frames_.size()) return unnest(index + 1, pass);
@@ -177,6 +188,7 @@ class Runner::State {
   void run_step(ReadyStep& step, RowFrame* frame) {
     if (step.format) return step.format->run(frame->slots, frame->selected, &frame->arena, &refusals_);
     if (step.table) return step.table->run(frame->slots, frame->selected);
+    if (step.time) return step.time->read_times(frame->slots, frame->selected, &refusals_);
     const Evaluator::Input input{.slots = frame->slots, .arena = &frame->arena, .refusals = &refusals_};
     if (step.result) return step.evaluator->compute(input, frame->selected, frame->slots[*step.result].data());
     step.evaluator->filter(input, &frame->selected);
@@ -208,6 +220,15 @@ class Runner::State {
     for (; any_refused_ && reported_ < end; ++reported_)
       if (!refused_[reported_].ok()) RS_RETURN_IF_ERROR(to_->refuse(refused_text(reported_), refused_[reported_]));
     return Ok();
+  }
+
+  Status report_late_rows(Status status) {
+    const std::vector<uint32_t> lines = time_->end_batch();
+    if (lines.empty()) return status;
+    const Status why = make_error(ErrorId::kLateRow, "the watermark of its partition had already passed it");
+    for (const uint32_t line : lines)
+      if (status.ok()) status = to_->refuse(refused_text(line), why);
+    return status;
   }
 
   // Users never see typed lines, so such a row is reported as its values, separated by tabs.
@@ -309,6 +330,7 @@ class Runner::State {
 
   const size_t capacity_;  // Rows in a batch.
   std::deque<RowFrame> frames_;
+  EventTimeStep* time_ = nullptr;  // One of the steps of the frames, if the program has it.
   JsonReader arrays_;
   Refusals refusals_;  // Of the step that has just run.
   std::vector<bool> skipped_;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/status.h"
+#include "format/partition_clock.h"
 #include "rows/program/program.h"
 
 namespace rs::rows {
@@ -21,7 +22,11 @@ class RowReceiver {
   virtual ~RowReceiver() = default;
   virtual Status take(const RowBatch& batch) = 0;
   // Called once for a line that a step refuses, with a view into the input. None of that line's rows is passed on.
+  // It is also called, with kLateRow, for a line that has late rows. The other rows of that line are passed on.
   virtual Status refuse(std::string_view line, const Status& why) = 0;
+  // The clock for an EventTime step. A receiver in a task returns Emitter::clock(). It must be the same for all lines
+  // between two calls of Runner::flush().
+  virtual PartitionClock* clock() { return nullptr; }
 };
 
 // The rows and refusals of a line do not depend on its neighbours (E3). One runner serves one task.

@@ -1,0 +1,75 @@
+// Event time in one source task: the clock that each split sees, and what each epoch's record says about time (T6).
+// Splits must come in the order of their epochs. The clocks after an epoch are taken before the first split of a later
+// one, so a replay that starts from the previous record finds the same late rows.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/message.h"
+#include "engine/source.h"
+#include "engine/time/clocks.h"
+
+namespace rs {
+// The content of SourceRecord::clocks (docs/formats/task-log.md).
+struct SourceClocks {
+  bool sequential = false;                // The pacer reads all input.
+  uint8_t done_inputs = 0;                // As in PacerClose.
+  std::vector<int64_t> watermarks = {};   // For each input: what END carries.
+  std::vector<uint64_t> read_times = {};  // For each split of live input: when it was stored or read, in Unix seconds.
+  std::string clocks = {};                // Clocks::encode_changes(), or empty if the task has none.
+};
+std::string encode_source_clocks(const SourceClocks& record);
+// The empty text, which a job had before an update gave it watermarks, yields an empty record.
+StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes);
+uint8_t done_inputs_of(const SourceRecord& record);  // The record must have passed SourceTime::restore(), or be new.
+
+using SourceRecords = std::map<Epoch, LoggedSource>;
+
+class SourceTime {
+ public:
+  SourceTime(const Graph& graph, TaskId task, Source* source, io::Clock* clock);
+  bool has_clocks() const { return clocks_.any_runs(); }
+
+  // Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Errors: kStateDamaged, and
+  // kJobChanged if the partitions would now be read by other tasks.
+  Status restore(const SourceRecords& records, Epoch last);
+  // The oldest record that restore() needs for `last`.
+  Epoch oldest_needed(const SourceRecords& records, Epoch last) const;
+
+  // The clock for the lines of a split, which is valid until the next call of a method. Null without watermarks.
+  PartitionClock* begin_split(Epoch epoch, const Split& split, int64_t appended_ns);
+  // The same for the split with this index in `record`, which must follow the epoch that was restored.
+  PartitionClock* replay_split(const SourceClocks& record, size_t index, const Split& split);
+  std::optional<ReadProgress> end_split(const Split& split);  // A result only for a dealt file with a clock.
+
+  uint8_t done_inputs();  // For the pacer, when it closes an epoch.
+  // Fills in the clocks of a record, after all of this task's splits of its epoch. The first share is this task's.
+  void complete(SourceRecord* record, uint8_t done_inputs);
+  std::vector<int64_t> output_watermarks(const SourceRecord& record) const;  // For Outbox::close().
+
+  int64_t watermark_of(size_t input, uint64_t partition) const { return clocks_.watermark_of(input, partition); }
+  TimeReport report() const { return clocks_.report(); }
+  size_t input_of(const Split& split) const { return graph_.joined.empty() ? 0 : input_of_file(split.file); }
+
+ private:
+  bool is_live(size_t input) const;
+  PartitionClock* clock_of(const Split& split, uint64_t read_time);
+  int64_t lowest_file(size_t input);
+  void end_epochs(Epoch last);
+
+  const Graph& graph_;
+  const TaskSpec& task_;
+  Source& source_;
+  io::Clock& clock_;
+  const bool sequential_, lists_partitions_;
+  std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
+  Clocks clocks_;
+  PartitionClock numbering_;  // For the split at hand, if its input has no clocks.
+  uint8_t done_inputs_ = 0;
+  Epoch ended_;                           // The clocks of all epochs up to here have been taken.
+  std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.
+};
+}  // namespace rs

@@ -1,0 +1,98 @@
+#include "rows/program/event_time_step.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/variants.h"
+#include "rows/expr/evaluator.h"
+#include "rows/value/convert.h"
+#include "rows/value/times.h"
+
+namespace rs::rows {
+namespace {
+Status no_event_time(const EventTime& step, const Value& value, bool is_missing, std::string_view line) {
+  const std::string subject = "column " + step.name;
+  if (is_missing)
+    return value_error({subject, value, "is missing, but every row needs an event time",
+                        "filter out such rows first, as in where ts is not null"},
+                       line);
+  const Reason reason = why_not(Type::kTime, value);
+  return value_error({subject, value, reason.problem, reason.next}, line);
+}
+}  // namespace
+
+EventTimeStep::EventTimeStep(const EventTime& step) : step_(step) {
+  if (step.windows) windows_.emplace(*step.windows);
+}
+
+void EventTimeStep::read_times(std::span<Column> slots, Selected rows, Refusals* refusals) const {
+  const Column& from = slots[step_.from];
+  Column& times = slots[step_.slot];
+  for (const uint32_t row : rows) {
+    const std::optional<Value> time = as_time(from[row]);
+    if (time && !time->is_null() && is_valid_time(time->integer)) {
+      times[row] = *time;
+      continue;
+    }
+    times[row] = Value();
+    refusals->push_back({row, no_event_time(step_, from[row], time && time->is_null(), slots[kLineSlot][row].text())});
+  }
+  for (const std::optional<Slot>& slot : {step_.partition, step_.sequence}) {
+    if (!slot) continue;
+    for (const uint32_t row : rows) slots[*slot][row] = Value::of_integer(0);
+  }
+}
+
+void EventTimeStep::remove_late(PartitionClock* clock, std::span<Column> slots, std::span<const uint32_t> lines,
+                                std::vector<uint32_t>* rows) {
+  RS_CHECK(clock_ == nullptr || clock_ == clock, "the lines of a batch belong to one partition");
+  if (step_.partition)
+    for (const uint32_t row : *rows) slots[*step_.partition][row].integer = static_cast<int64_t>(clock->partition);
+  if (step_.sequence)
+    for (uint64_t next = clock->rows; const uint32_t row : *rows)
+      slots[*step_.sequence][row].integer = static_cast<int64_t>(next++);
+  clock->rows += rows->size();
+  if (!clock->runs) return;
+  clock_ = clock;
+  const Column& times = slots[step_.slot];
+  size_t kept = 0;
+  for (const uint32_t row : *rows) {
+    if (lines[row] != record_) end_record();
+    record_ = lines[row];
+    const int64_t time = times[row].integer;
+    if (time <= clock->latest)
+      record_time_ = std::max(record_time_, time);
+    else
+      ++clock->ahead_rows;
+    const int64_t watermark = broken(Variant::kLateByJobWatermark) ? clock->floor : clock->watermark();
+    // A window ends after the times of its rows, so most rows need no look at their windows.
+    if (time >= watermark || (windows_ && windows_->late_from(time) > watermark)) {
+      (*rows)[kept++] = row;
+      continue;
+    }
+    ++clock->late_rows;
+    if (clock->kept_rows < kMostKeptLateRows && (late_records_.empty() || late_records_.back() != record_)) {
+      ++clock->kept_rows;
+      late_records_.push_back(record_);
+    }
+  }
+  rows->resize(kept);
+}
+
+void EventTimeStep::end_record() {
+  const int64_t time = std::exchange(record_time_, kNoWatermark);
+  if (time == kNoWatermark) return;
+  RS_CHECK(clock_ != nullptr, "a record is opened with its clock");
+  const int64_t both = broken(Variant::kOneRowMovesClock) ? time : std::min(time, clock_->previous);
+  clock_->reached = std::max(clock_->reached, both);
+  clock_->previous = time;
+}
+
+std::vector<uint32_t> EventTimeStep::end_batch() {
+  end_record();
+  clock_ = nullptr;
+  return std::exchange(late_records_, {});
+}
+}  // namespace rs::rows
