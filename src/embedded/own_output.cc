@@ -1,6 +1,7 @@
 #include "embedded/own_output.h"
 
 #include "connectors/file/file_writer.h"
+#include "connectors/partitioned/partition_writer.h"
 #include "embedded/sink_log.h"
 #include "io/path.h"
 
@@ -9,12 +10,13 @@ namespace {
 Status note(const std::string& path, OutputFile which, StateFolder* state, io::Directory* directory) {
   const StatusOr<std::optional<OutputRecord>> noted = state->output(which);
   if (!noted.ok() || *noted) return noted.status();
-  if (Status made = directory->open(path, io::OpenMode::kCreate).status(); !made.ok()) return made;
-  const StatusOr<io::FileStat> stat = directory->stat(path);
-  if (!stat.ok()) return stat.status();
-  if (stat->size > 0) return Ok();  // nothing was written before it was noted: it is not ours
+  const bool is_partitioned = directory->stat(path).value_or(io::FileStat()).type == io::FileStat::Type::kDirectory;
+  if (!is_partitioned) RS_RETURN_IF_ERROR(directory->open(path, io::OpenMode::kCreate).status());
+  RS_ASSIGN_OR_RETURN(stat, directory->stat(path));
+  // A state writes nothing before it has noted its output, so any content belongs to somebody else.
+  if (is_partitioned ? has_partitions(path, directory) : stat.size > 0) return Ok();
   RS_RETURN_IF_ERROR(directory->sync(io::folder_of(path)));
-  return state->save_output(which, {stat->inode});
+  return state->save_output(which, {stat.inode});
 }
 
 bool appended_to(const io::FileStat& found, OutputFile which, StateFolder* state) {
@@ -34,6 +36,10 @@ Status note_output(const StateJob& record, StateFolder* state, io::Directory* di
 
 bool wrote_output(const StateJob& record, StateFolder* state, io::Directory* directory) {
   const StatusOr<io::FileStat> found = directory->stat(record.sink_path);
+  if (found.ok() && found->type == io::FileStat::Type::kDirectory) {
+    const std::optional<OutputRecord> noted = state->output(OutputFile::kResult).value_or(std::nullopt);
+    return noted && noted->inode == found->inode;
+  }
   if (!found.ok() || found->type != io::FileStat::Type::kRegular) return false;
   if (!record.final_values)  // a new file may have got the inode of one that was removed
     return appended_to(*found, OutputFile::kResult, state) && found->size >= synced_length(state->path(), directory);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/partitioned/partition_writer.h"
 #include "embedded/own_output.h"
 #include "io/path.h"
 #include "io/real/signals.h"
@@ -36,6 +37,8 @@ Status RunOutputs::take(const std::string& path, std::unique_ptr<OutputLock>* he
 Status RunOutputs::lock() {
   if (!site_.quarantine.empty()) RS_RETURN_IF_ERROR(take(site_.quarantine, &quarantine_lock_));
   if (site_.replaces_file()) RS_RETURN_IF_ERROR(take(site_.job.sink.path, &output_lock_));
+  if (site_.replaces_file() && !site_.job.sink.partitions.empty())
+    RS_RETURN_IF_ERROR(directory_->make_shared(site_.job.sink.path));
   site_.look_again();
   return Ok();
 }
@@ -68,6 +71,8 @@ Status RunOutputs::claim_quarantine() {
 // A removed output that came back after a power failure would look like bytes that no record explains.
 Status RunOutputs::remove_durably(const std::string& path) {
   RS_CHECK(!path.empty(), "a local output has a path");
+  if (directory_->stat(path).value_or(io::FileStat()).type == io::FileStat::Type::kDirectory)
+    return remove_partitions(path, directory_);
   RS_RETURN_IF_ERROR(directory_->remove(path));
   return directory_->sync(io::folder_of(path));
 }

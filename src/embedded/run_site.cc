@@ -5,11 +5,13 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "connectors/file/output.h"
+#include "connectors/partitioned/partition_writer.h"
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
 #include "format/packed_file.h"
 #include "io/path.h"
 #include "io/real/real.h"
+#include "io/real/signals.h"
 #include "plan/lookup_tables.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
@@ -108,6 +110,7 @@ Status RunSite::look_at_sink() {
                       absl::StrCat("could not create the output ", job.sink.path, ": ", stat.status().message()),
                       {{"next", "choose an output in a writable directory"}});
   if (!stat.ok()) return stat.status();
+  if (!job.sink.partitions.empty()) return look_at_partitions(*stat);
   if (stat->type == io::FileStat::Type::kDirectory) {
     return make_error(ErrorId::kBadSink, absl::StrCat(job.sink.path, " is a directory"),
                       {{"next", "specify a file in it"}});
@@ -123,6 +126,19 @@ Status RunSite::look_at_sink() {
                                   : "write to a regular file, or omit --state"}});
 }
 
+Status RunSite::look_at_partitions(const io::FileStat& root) {
+  if (root.type != io::FileStat::Type::kDirectory)
+    return make_error(ErrorId::kOutputPath, job.sink.path + " is not a directory, so it cannot hold partitions",
+                      {{"next", "choose another output"}});
+  const std::string prefix = directory_.real_path(job.sink.path).value_or(job.sink.path) + "/";
+  for (const InputFile& file : files)
+    if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
+      return make_error(ErrorId::kOutputIsInput, "the input " + file.path + " is in the directory of the output",
+                        {{"next", "write to another directory"}});
+  look_again();
+  return Ok();
+}
+
 Status RunSite::look_at_quarantine() {
   quarantine = absolute(options_.quarantine);
   if (StatusOr<std::string> target = io::follow_links_to_new(quarantine); target.ok()) quarantine = *target;
@@ -131,7 +147,9 @@ Status RunSite::look_at_quarantine() {
 }
 
 void RunSite::look_again() {
-  if (job.sink.is_local_file() && !sink_is_stream) output_exists = directory_.stat(job.sink.path).ok();
+  if (job.sink.is_local_file() && !sink_is_stream)
+    output_exists =
+        job.sink.partitions.empty() ? directory_.stat(job.sink.path).ok() : has_partitions(job.sink.path, &directory_);
   quarantine_exists = !quarantine.empty() && directory_.stat(quarantine).ok();
 }
 

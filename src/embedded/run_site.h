@@ -39,6 +39,7 @@ class RunSite {
   Status look_at_quarantine();
   Status look_at_picture() const;
   Status look_at_sink();
+  Status look_at_partitions(const io::FileStat& root);
   Status look_at_folder(const std::string& path) const;
 
   const RunOptions& options_;

@@ -29,12 +29,25 @@ FileWriter::FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, i
     : spec_(spec), directory_(directory), stream_(stream) {}
 
 FileWriter::~FileWriter() {
-  if (spec_.mode == SinkMode::kTemporary && !temporary_.empty()) directory_->remove(temporary_).IgnoreError();
+  if (spec_.mode == SinkMode::kTemporary && !temporary_.empty()) remove_temporary().IgnoreError();
+}
+
+Status FileWriter::remove_temporary() {
+  if (!spec_.partitioning.empty()) RS_RETURN_IF_ERROR(remove_partitions(temporary_, directory_));
+  const Status removed = directory_->remove(temporary_);
+  return absl::IsNotFound(removed) ? Ok() : removed;
+}
+
+Status FileWriter::open_partitions(const std::string& root) {
+  RS_ASSIGN_OR_RETURN(partitioning, decode_partitioning(spec_.partitioning));
+  partitions_.emplace(root, partitioning, directory_);
+  return Ok();
 }
 
 std::string FileWriter::folder() const { return io::folder_of(spec_.path); }
 
 Status FileWriter::open_output() {
+  if (!spec_.partitioning.empty()) return open_partitions(spec_.path);
   StatusOr<std::unique_ptr<io::File>> file = directory_->open(spec_.path, io::OpenMode::kCreate);
   if (!file.ok()) return file.status();
   file_ = *std::move(file);
@@ -60,19 +73,27 @@ void FileWriter::sweep(const std::string& prefix) {
 
 Status FileWriter::open_temporary(uint64_t job_id) {
   const bool state = spec_.mode == SinkMode::kFinal;
+  if (!spec_.partitioning.empty()) {
+    RS_CHECK(!state, "with a state, partitions are appended to");
+    temporary_ = spec_.path + "/.rainstorm-run";  // The lock of the output keeps other jobs out.
+    RS_RETURN_IF_ERROR(remove_partitions(temporary_, directory_));
+    return open_partitions(temporary_);
+  }
   temporary_ = result_path(spec_.path, spec_.mode, job_id);
   if (!state && !broken(Variant::kTemporaryLeft)) sweep(prefix_of(spec_.path, spec_.mode));
-  const Status removed = directory_->remove(temporary_);  // of an earlier life
-  if (!removed.ok() && removed.code() != absl::StatusCode::kNotFound) return removed;
+  RS_RETURN_IF_ERROR(remove_temporary());  // An earlier start may have left one.
   StatusOr<std::unique_ptr<io::File>> file = directory_->open_like(temporary_, io::OpenMode::kCreateNew, spec_.path);
   if (!file.ok()) return file.status();
   file_ = *std::move(file);
   return state ? Ok() : file_->lock("").status();
 }
 
-Status FileWriter::write(std::string_view bytes) { return (file_ ? file_.get() : stream_)->append(bytes); }
+Status FileWriter::write(std::string_view bytes) {
+  return partitions_ ? partitions_->write(bytes) : (file_ ? file_.get() : stream_)->append(bytes);
+}
 
 Status FileWriter::pwrite(uint64_t offset, std::string_view bytes) {
+  if (partitions_) return partitions_->write(bytes);
   if (failpoints_armed()) {  // a write is not atomic
     RS_RETURN_IF_ERROR(file_->pwrite(offset, bytes.substr(0, bytes.size() / 2)));
     failpoint("sink.mid-pwrite");
@@ -92,6 +113,7 @@ bool FileWriter::holds(uint64_t offset, const std::vector<Chunk>& chunks) {
 }
 
 Status FileWriter::sync() {
+  if (partitions_) return partitions_->sync();
   RS_RETURN_IF_ERROR(file_->fdatasync());
   if (directory_synced_) return Ok();
   directory_synced_ = true;
@@ -99,6 +121,10 @@ Status FileWriter::sync() {
 }
 
 StatusOr<FinalRecord> FileWriter::seal_temporary(uint64_t digest) {
+  if (partitions_) {
+    RS_RETURN_IF_ERROR(partitions_->sync());
+    return FinalRecord{temporary_};
+  }
   if (!broken(Variant::kTemporaryUnsynced)) RS_RETURN_IF_ERROR(file_->fdatasync());
   RS_RETURN_IF_ERROR(directory_->sync(folder()));
   StatusOr<io::FileStat> stat = directory_->stat(temporary_);
@@ -119,6 +145,10 @@ Status FileWriter::refuse_foreign_output(const FinalRecord& record) {
 }
 
 Status FileWriter::publish(const FinalRecord& record) {
+  if (partitions_) {
+    RS_RETURN_IF_ERROR(partitions_->move_to(spec_.path));
+    return remove_temporary();
+  }
   auto is_ours = [&](const StatusOr<io::FileStat>& stat) { return stat.ok() && stat->inode == record.inode; };
   const StatusOr<io::FileStat> temporary = directory_->stat(record.temporary), output = directory_->stat(spec_.path);
   for (const StatusOr<io::FileStat>& stat : {temporary, output}) {

@@ -1,9 +1,11 @@
 // The bytes of a sink: where they go for each SinkMode, in the order of design.md E12a. Knows no epochs.
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "connectors/partitioned/partition_writer.h"
 #include "engine/graph.h"
 #include "engine/task_log.h"
 #include "io/file.h"
@@ -30,8 +32,13 @@ class FileWriter {
   StatusOr<FinalRecord> seal_temporary(uint64_t digest);          // fsync; what the state must know before the rename
   Status publish(const FinalRecord& record);                      // rename, fsync of the directory; idempotent
   StatusOr<uint64_t> output_size();                               // 0: missing
+  // Set by open_output() and open_temporary() if the output is partitioned. The methods above then pass their bytes to
+  // it, and offsets have no meaning.
+  PartitionWriter* partitions() { return partitions_ ? &*partitions_ : nullptr; }
 
  private:
+  Status open_partitions(const std::string& root);
+  Status remove_temporary();
   std::string folder() const;
   void sweep(const std::string& prefix);
   Status refuse_foreign_output(const FinalRecord& record);
@@ -39,6 +46,7 @@ class FileWriter {
   io::Directory* directory_;
   io::File* stream_;
   std::unique_ptr<io::File> file_;
+  std::optional<PartitionWriter> partitions_;
   std::string temporary_;
   bool directory_synced_ = false;
 };

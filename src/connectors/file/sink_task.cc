@@ -28,6 +28,12 @@ uint64_t content_bytes(const std::vector<Chunk>& chunks) {
   for (const Chunk& chunk : chunks) bytes += chunk.bytes();
   return bytes;
 }
+
+StatusOr<std::string> placement_of(const LoggedEpoch& logged) {
+  if (logged.states.empty()) return "";
+  RS_ASSIGN_OR_RETURN(bytes, logged.states[0]->read());
+  return *bytes;
+}
 }  // namespace
 
 SinkTask::SinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken)
@@ -59,9 +65,9 @@ Status SinkTask::recover(LogContents&& contents) {
     state.add(record.epoch, record.finals, record.digests, graph_.window_epochs);
     durable_ = record.epoch;
     Pending pending{.record = record, .first_position = logged.position, .inbox = state};
-    if (!logged.bytes.empty()) {
-      pending.chunks.push_back(make_chunk(record.epoch, Origin{id_}, PayloadKind::kLines, std::move(logged.bytes), 0));
-    }
+    RS_ASSIGN_OR_RETURN(placement, placement_of(logged));
+    pending.placement = std::move(placement);
+    for (StoredPtr& bytes : logged.bytes) pending.chunks.push_back({.epoch = record.epoch, .stored = std::move(bytes)});
     end_ = record.offset + record.length;
     counters_.tuples_out.add(record.tuples - counters_.tuples_out.get());
     pending_.push_back(std::move(pending));
@@ -78,6 +84,14 @@ Status SinkTask::recover(LogContents&& contents) {
 // Recovery rewrites from the last synced offset and never truncates. A file that is longer than the records explain
 // means that a record is gone: bytes reach it only behind their durable record (E11, E12a).
 Status SinkTask::recover_append(TaskHistory* history) {
+  if (!spec().sink->partitioning.empty()) {
+    RS_RETURN_IF_ERROR(writer_.open_output());
+    for (const LoggedEpoch& logged : history->epochs) {
+      RS_ASSIGN_OR_RETURN(placement, placement_of(logged));
+      RS_RETURN_IF_ERROR(writer_.partitions()->restore(placement));
+    }
+    return Ok();
+  }
   StatusOr<uint64_t> size = writer_.output_size();
   if (!size.ok()) return size.status();
   RS_RETURN_IF_ERROR(check_length(*size));
@@ -105,7 +119,7 @@ Status SinkTask::check_length(uint64_t size) const {
 void SinkTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   uint64_t bytes = chunk.bytes();
-  overlay_.push_back(without_keys(std::move(chunk)));
+  overlay_.push_back(spool_.keep(without_keys(std::move(chunk))));
   inbox_.handled(in, bytes);
 }
 
@@ -116,8 +130,9 @@ void SinkTask::inbox_discard() {
 
 StatusOr<io::Wake> SinkTask::work() {
   settle_sync();
+  if (recording_) RS_RETURN_IF_ERROR(record());
   RS_RETURN_IF_ERROR(write_recorded());
-  while (inbox_.complete() && pending_.size() < kPendingEpochs) {
+  while (inbox_.complete() && !recording_ && pending_.size() < kPendingEpochs) {
     RS_RETURN_IF_ERROR(close_epoch());
     RS_RETURN_IF_ERROR(write_recorded());
   }
@@ -142,7 +157,7 @@ Status SinkTask::close_epoch() {
   for (const Chunk& chunk : chunks) counters_.tuples_out.add(chunk.tuples);
   if (mode_ == SinkMode::kTemporary || mode_ == SinkMode::kStream) {
     const int64_t begin_ns = world_.clock->now_ns();
-    for (const Chunk& chunk : chunks) RS_RETURN_IF_ERROR(writer_.write(*chunk.payload));
+    RS_RETURN_IF_ERROR(write_chunks(chunks));
     if (mode_ == SinkMode::kStream) waited_ns_ += world_.clock->now_ns() - begin_ns;
     inbox_.durable(durable_ = closed.epoch);
     return Ok();
@@ -158,34 +173,62 @@ Status SinkTask::close_epoch() {
   pending.record.digest = content_digest(pending.chunks);
   pending.record.tuples = counters_.tuples_out.get();
   end_ += pending.record.length;
-  if (auto known = recorded_.find(closed.epoch); known != recorded_.end()) {
-    RS_RETURN_IF_ERROR(compare(&pending));
-  } else {
-    RS_RETURN_IF_ERROR(record(&pending));
-  }
+  pending.position = UINT64_MAX;
   pending_.push_back(std::move(pending));
+  if (recorded_.contains(closed.epoch)) return compare(&pending_.back());
+  recording_.emplace(log_.get()).begin();
+  recorded_chunks_ = 0;
+  if (writer_.partitions() != nullptr) RS_RETURN_IF_ERROR(record_placement());
+  return record();
+}
+
+Status SinkTask::record_placement() {
+  Pending& pending = pending_.back();
+  for (const Chunk& chunk : pending.chunks) {
+    RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
+    RS_RETURN_IF_ERROR(writer_.partitions()->reserve(*whole.payload));
+  }
+  pending.placement = writer_.partitions()->take_placement();
+  if (!pending.placement.empty()) recording_->state(pending.placement);
   return Ok();
 }
 
-Status SinkTask::record(Pending* pending) {
-  SectionWriter writer(log_.get());
-  writer.begin();
-  if (mode_ == SinkMode::kAppend) {
-    for (const Chunk& chunk : pending->chunks) writer.bytes(*chunk.payload);
+Status SinkTask::write_chunks(const std::vector<Chunk>& chunks) {
+  for (const Chunk& chunk : chunks) {
+    RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
+    RS_RETURN_IF_ERROR(writer_.write(*whole.payload));
   }
-  if (mode_ == SinkMode::kFinal && pending->record.final) {
+  return Ok();
+}
+
+// Logs the last pending epoch, or as much of it as the log has room for. The log wakes the task for the rest.
+Status SinkTask::record() {
+  RS_CHECK(recording_ && !pending_.empty(), "an epoch is being recorded");
+  Pending& pending = pending_.back();
+  SectionWriter& writer = *recording_;
+  for (; mode_ == SinkMode::kAppend && recorded_chunks_ < pending.chunks.size(); ++recorded_chunks_) {
+    if (writer.is_congested(spool_.limit_bytes())) {
+      writer.end();  // A SYNCED section may come next, and must not separate the parts of a long one.
+      pending.first_position = writer.first_position();
+      return Ok();
+    }
+    RS_ASSIGN_OR_RETURN(whole, loaded(pending.chunks[recorded_chunks_]));
+    writer.bytes(*whole.payload);
+  }
+  if (mode_ == SinkMode::kFinal && pending.record.final) {
     RS_RETURN_IF_ERROR(writer_.open_temporary(graph_.job_id));
-    for (const Chunk& chunk : pending->chunks) RS_RETURN_IF_ERROR(writer_.write(*chunk.payload));
-    StatusOr<FinalRecord> sealed = writer_.seal_temporary(pending->record.digest);
+    RS_RETURN_IF_ERROR(write_chunks(pending.chunks));
+    StatusOr<FinalRecord> sealed = writer_.seal_temporary(pending.record.digest);
     if (!sealed.ok()) return sealed.status();
     final_ = *std::move(sealed);
     writer.final(*final_);
   }
-  RS_CHECK(mode_ != SinkMode::kFinal || pending->record.final || pending->chunks.empty(),
+  RS_CHECK(mode_ != SinkMode::kFinal || pending.record.final || pending.chunks.empty(),
            "final values come with the final epoch");
-  writer.commit(pending->record);
-  pending->position = writer.end();
-  pending->first_position = writer.first_position();
+  writer.commit(pending.record);
+  pending.position = writer.end();
+  pending.first_position = writer.first_position();
+  recording_.reset();
   failpoint("sink.record-appended");
   return Ok();
 }
@@ -196,13 +239,21 @@ Status SinkTask::compare(Pending* pending) {
   const EpochRecord& first = known.record;
   const EpochRecord& now = pending->record;
   bool same = now.offset == first.offset && now.length == first.length && now.digest == first.digest;
-  if (broken(Variant::kLeanComparesFile)) same = same && writer_.holds(now.offset, pending->chunks);
+  if (broken(Variant::kLeanComparesFile)) {
+    for (Chunk& chunk : pending->chunks) {
+      RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
+      chunk = whole;
+    }
+    same = same && writer_.holds(now.offset, pending->chunks);
+  }
   if (!same && !broken(Variant::kNoDigestCompare)) {
     return make_error(
         ErrorId::kNondeterminism,
         absl::StrCat("epoch ", now.epoch.value, " of ", spec().sink->path,
                      " was replayed with different content: the input changed, or a stage is not deterministic"));
   }
+  RS_ASSIGN_OR_RETURN(placement, placement_of(known));
+  pending->placement = std::move(placement);
   pending->first_position = pending->position = known.position;
   recorded_.erase(now.epoch);
   counters_.duplicates_rejected.add(1);
@@ -213,23 +264,30 @@ Status SinkTask::compare(Pending* pending) {
 Status SinkTask::write_recorded() {
   for (Pending& pending : pending_) {
     bool durable = pending.position <= log_->durable_end() || broken(Variant::kFileBeforeRecord);
-    if (!durable) break;
+    if (!durable || pending.position == UINT64_MAX) break;
     if (pending.written) continue;
     pending.written = true;
     failpoint("sink.record-durable");
     if (!lean() || broken(Variant::kLeanAcksAtRecord))
       inbox_.durable(durable_ = std::max(durable_, pending.record.epoch));
-    uint64_t offset = pending.record.offset;
-    for (const Chunk& chunk : pending.chunks) {
-      if (!appends()) break;
-      RS_RETURN_IF_ERROR(writer_.pwrite(offset, *chunk.payload));
-      offset += chunk.bytes();
-    }
+    if (appends()) RS_RETURN_IF_ERROR(write_epoch(pending));
     if (unsynced_ == 0) oldest_unsynced_ns_ = world_.clock->now_ns();
     unsynced_ += pending.record.length + 1;
     pending.chunks.clear();
   }
   return Ok();
+}
+
+Status SinkTask::write_epoch(const Pending& pending) {
+  PartitionWriter* const partitions = writer_.partitions();
+  if (partitions != nullptr) RS_RETURN_IF_ERROR(partitions->begin(pending.placement));
+  uint64_t offset = pending.record.offset;
+  for (const Chunk& chunk : pending.chunks) {
+    RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
+    RS_RETURN_IF_ERROR(writer_.pwrite(offset, *whole.payload));
+    offset += chunk.bytes();
+  }
+  return partitions != nullptr ? partitions->flush() : Ok();
 }
 
 bool SinkTask::sync_due() const {
@@ -297,7 +355,7 @@ Status SinkTask::finish() {
   if (unsynced) return Ok();
   if (!finishing_) {
     if (final_) RS_RETURN_IF_ERROR(writer_.publish(*final_));
-    if (appends()) {
+    if (appends() && writer_.partitions() == nullptr) {
       StatusOr<uint64_t> size = writer_.output_size();
       RS_RETURN_IF_ERROR(size.ok() ? check_length(*size) : size.status());
     }

@@ -17,10 +17,11 @@ class SinkTask : public Task {
   struct Pending {  // closed; its record is on its way, or its bytes are
     EpochRecord record;
     std::vector<Chunk> chunks;
-    uint64_t position = 0;  // of its record's last part
+    uint64_t position = 0;  // Of its last record. UINT64_MAX until that has been appended.
     uint64_t first_position = 0;
     bool written = false;
-    InboxState inbox;  // as of this epoch's end
+    InboxState inbox;            // as of this epoch's end
+    std::string placement = {};  // Of a partitioned output (partition_writer.h).
   };
 
   Status recover(LogContents&& contents) override;
@@ -33,7 +34,10 @@ class SinkTask : public Task {
   Status recover_append(TaskHistory* history);
   Status check_length(uint64_t size) const;
   Status close_epoch();
-  Status record(Pending* pending);
+  Status record();
+  Status record_placement();
+  Status write_epoch(const Pending& pending);
+  Status write_chunks(const std::vector<Chunk>& chunks);
   Status compare(Pending* pending);
   Status write_recorded();
   Status sync_output();
@@ -46,7 +50,9 @@ class SinkTask : public Task {
   SinkMode mode_;
   FileWriter writer_;
   std::vector<Chunk> overlay_;
-  std::deque<Pending> pending_;            // recorded or to be recorded; leaves when synced
+  std::deque<Pending> pending_;             // recorded or to be recorded; leaves when synced
+  std::optional<SectionWriter> recording_;  // Of the last pending epoch, until its COMMIT has been appended.
+  size_t recorded_chunks_ = 0;
   std::map<Epoch, LoggedEpoch> recorded_;  // lean: recorded in an earlier life, bytes must come again
   Epoch durable_;                          // acknowledged
   uint64_t end_ = 0;                       // where the next epoch's bytes begin

@@ -161,6 +161,7 @@ class JobCleanup::Removal {
   // Fences the writer of another connector. If its output was removed, there is nothing left to fence. On a full
   // disk the writer stays open, because the deletions that would make room must not wait for it.
   void close_writer(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
+    if (!sink.partitioning.empty()) return;  // Its files keep the few bytes of their tokens.
     ++left_;
     const Uuid writer = sink_writer(job, record_.layout, task);
     const storage::Request close = find_sink(sink.connector)->close(sink, {writer, UINT64_MAX});

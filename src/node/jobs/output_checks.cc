@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/hydfs/lookup.h"
+#include "connectors/partitioned/partitioning.h"
 
 namespace rs {
 namespace {
@@ -44,9 +45,11 @@ StatusOr<std::vector<storage::FileChange>> outputs_to_replace(const FreshStart& 
     RS_RETURN_IF_ERROR(check_stream_is_empty(path, resolver));
     return doomed;
   }
-  RS_ASSIGN_OR_RETURN(found, look_up_files(path, resolver));
+  const bool is_partitioned = !start.sink.partitions.empty();
+  RS_ASSIGN_OR_RETURN(found, look_up_files(is_partitioned ? path + "/" : path, resolver));
   for (const storage::FileChange& file : found) {
-    const bool is_result = !path.ends_with('/') || file.name.starts_with(path + "part-");
+    const bool is_result = is_partitioned ? is_partition_file(std::string_view(file.name).substr(path.size()))
+                                          : !path.ends_with('/') || file.name.starts_with(path + "part-");
     if (!is_result || (file.size == 0 && !start.replaces_job)) continue;
     if (std::ranges::count(start.inputs, file.name, &InputFile::path) > 0)
       return make_error(ErrorId::kOutputIsInput, absl::StrCat(file.name, " is both an input and the output"),
@@ -67,10 +70,9 @@ Status check_outputs_remain(const SubmittedJob& job, Resolver* resolver) {
     const JobOutput* const file = output_of(job, TaskId(id));
     if (file != nullptr && file->file != Uuid())
       targets.push_back({storage::Target::Kind::kFile, file->name, file->file});
-    else if (sink && !writes_file(job.graph.tasks[id]))
+    else if (sink && !writes_file(job.graph.tasks[id]) && sink->partitioning.empty())
       targets.push_back(*storage::target_of(find_sink(sink->connector)->close(*sink, {})));
   }
-  RS_CHECK(!targets.empty(), "a job on a cluster has an output");
   for (const storage::Target& target : targets) {
     const Status found = resolver->ask<storage::Info>(storage::Stat{target}).status();
     if (found.ok()) continue;

@@ -211,6 +211,25 @@ Value encode_url(Operands& in) {
   return in.buffered();
 }
 
+// Turns a value into part of a directory name (connectors/partitioned/partitioning.h).
+Value partition_name(Operands& in) {
+  constexpr std::string_view kHex = "0123456789ABCDEF";
+  constexpr size_t kMaxNameBytes = 200;
+  const std::string_view text = in[0].is_null() ? "" : to_text(in[0], in.arena());
+  if (text.empty()) return Value::of_text("null");
+  std::string& out = in.empty_buffer();
+  for (const char c : text.substr(0, kMaxNameBytes + 1)) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (absl::ascii_isalnum(byte) || byte >= 0x80 || c == '-' || c == '_' || (c == '.' && !out.empty()))
+      out += c;
+    else
+      out.append({'%', kHex[byte >> 4], kHex[byte & 15]});
+  }
+  if (out.size() <= kMaxNameBytes) return in.buffered();
+  return in.refuse(0, {"is too long for the name of a directory", "shorten it, as in: set name = left(name, 50)"},
+                   ErrorId::kPartitionName);
+}
+
 // An absent field is null. The others are cells, so that they are numbers or times wherever they read as such.
 Value field_of_line(Operands& in) {
   std::string_view line = in.text(0), field;
@@ -300,6 +319,7 @@ constexpr Function kTextFunctions[] = {
      by_row<decode_url, Need::kText>},
     {"url_encode", 1, 1, "url_encode(text)", "escapes the text for use in a URL", Type::kText,
      by_row<encode_url, Need::kText>},
+    {"partition_name", 1, 1, "", "", Type::kText, by_row<partition_name, Need::kNullable>},
 };
 }  // namespace
 

@@ -1,0 +1,148 @@
+#include "connectors/partitioned/partitioned_sink.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "connectors/partitioned/partitioning.h"
+#include "connectors/storage_sink.h"
+#include "engine/task_log.h"
+
+namespace rs {
+namespace {
+constexpr size_t kActivePartitions = 64;  // Files with requests in flight.
+constexpr size_t kIdlePartitions = 1024;  // Files that stay open although they have nothing to append.
+
+// The appends to one file, in the order of their epochs.
+class PartitionFile {
+ public:
+  PartitionFile(const SinkContext& context, std::string name, const std::string& header)
+      : context_(context), name_(std::move(name)), header_(header) {
+    context_.last_token = &last_token_;
+  }
+
+  void add(Epoch epoch, std::string lines) {
+    RS_CHECK(epochs_.empty() || epochs_.back().epoch < epoch, "epochs come in order");
+    epochs_.push_back({epoch, std::make_shared<const std::string>(std::move(lines))});
+  }
+  std::optional<Epoch> oldest_uncommitted() const {
+    return epochs_.empty() ? std::nullopt : std::optional(epochs_.front().epoch);
+  }
+
+  Status step() {
+    if (!sink_) RS_RETURN_IF_ERROR(create());
+    if (!sink_) return Ok();
+    if (const Status status = sink_->status(); !status.ok()) return absl::IsUnavailable(status) ? Ok() : status;
+    const Epoch present(last_token_.empty() ? 0 : ByteReader(last_token_).varint());
+    while (!epochs_.empty() && epochs_.front().epoch <= present) epochs_.pop_front();
+    for (Pending& pending : epochs_) {
+      if (!pending.lines) continue;
+      std::string token;
+      put_varint(&token, pending.epoch.value);
+      sink_->append(std::move(token), {std::exchange(pending.lines, nullptr)});
+    }
+    for (const uint64_t committed = sink_->committed(); committed_ < committed; ++committed_) epochs_.pop_front();
+    return Ok();
+  }
+
+ private:
+  struct Pending {
+    Epoch epoch;
+    std::shared_ptr<const std::string> lines;  // Null once they have been passed to sink_.
+  };
+
+  Status create() {
+    storage::Target target{storage::Target::Kind::kFile, name_};
+    if (!creating_) {
+      std::string seed;
+      put_uuid(&seed, context_.writer.id);
+      target.id = derived_uuid(absl::StrCat(seed, context_.writer.epoch, name_));
+      creating_ = context_.storage->send(storage::Create{.target = target, .may_exist = true}, context_.woken);
+    }
+    const std::optional<StatusOr<storage::Info>> file = take_reply<storage::Info>(&creating_);
+    if (!file) return Ok();
+    RS_RETURN_IF_ERROR(file->status());
+    target.id = (*file)->id;
+    sink_ = std::make_unique<StorageSink>(context_, std::move(target), (*file)->range.end == 0 ? header_ : "");
+    return Ok();
+  }
+
+  SinkContext context_;
+  const std::string name_;
+  const std::string& header_;
+  std::string last_token_;
+  std::unique_ptr<PendingReply> creating_;
+  std::unique_ptr<StorageSink> sink_;
+  std::deque<Pending> epochs_;
+  uint64_t committed_ = 0;
+};
+
+class PartitionedSink final : public Sink {
+ public:
+  PartitionedSink(SinkContext context, const StatusOr<Partitioning>& partitioning)
+      : context_(std::move(context)), lines_(partitioning.value_or(Partitioning())), status_(partitioning.status()) {}
+
+  bool keeps_tokens() const override { return false; }
+  void write(Bytes bytes) override {
+    for (const auto& piece : bytes)
+      if (status_.ok()) status_ = lines_.add(*piece);
+  }
+  void drop() override { lines_.take(); }
+
+  void append(std::string token, Bytes bytes) override {
+    write(std::move(bytes));
+    const StatusOr<TokenRecord> record = decode_token(token);
+    status_.Update(record.status());
+    if (!status_.ok()) return;
+    for (auto& [name, lines] : lines_.take())
+      files_.try_emplace(name, context_, context_.spec.path + name, lines_.header())
+          .first->second.add(record->inbox.last, std::move(lines));
+    appended_.push_back(record->inbox.last);
+    step();
+  }
+
+  uint64_t committed() override {
+    step();
+    return committed_;
+  }
+  Status status() override {
+    step();
+    return status_;
+  }
+
+ private:
+  void step() {
+    if (appended_.empty()) return;
+    Epoch oldest = appended_.back().next();
+    size_t active = 0;
+    for (auto& [name, file] : files_) {
+      if (status_.ok() && active < kActivePartitions && file.oldest_uncommitted()) status_ = file.step();
+      if (const std::optional<Epoch> epoch = file.oldest_uncommitted()) {
+        oldest = std::min(oldest, *epoch);
+        ++active;
+      }
+    }
+    for (; status_.ok() && !appended_.empty() && appended_.front() < oldest; ++committed_) appended_.pop_front();
+    if (files_.size() - active > kIdlePartitions)
+      std::erase_if(files_, [](const auto& file) { return !file.second.oldest_uncommitted(); });
+  }
+
+  const SinkContext context_;
+  PartitionedLines lines_;
+  Status status_;
+  std::map<std::string, PartitionFile> files_;
+  std::deque<Epoch> appended_;  // Not yet committed in all of their files.
+  uint64_t committed_ = 0;
+};
+}  // namespace
+
+std::unique_ptr<Sink> open_partitioned_sink(const SinkContext& context) {
+  return std::make_unique<PartitionedSink>(context, decode_partitioning(context.spec.partitioning));
+}
+}  // namespace rs

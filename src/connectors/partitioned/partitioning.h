@@ -1,0 +1,54 @@
+// Output that is partitioned by columns or by time (docs/using/files.md). The last stage puts the partition before each
+// line, as "/2026-03-01/NO/" and one separating byte. The sink removes it again, and appends the rest of the line to
+// the one file of that directory.
+#pragma once
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rs {
+constexpr size_t kMaxPartitionsAtOnce = 10'000;  // That one epoch writes to.
+constexpr std::string_view kPartitionFiles[] = {"part-00001.jsonl", "part-00001.csv", "part-00001.txt"};
+
+// The content of SinkSpecPhysical::partitioning.
+struct Partitioning {
+  std::string file_name;             // One of kPartitionFiles.
+  std::string header = {};           // Each file starts with it.
+  bool restores_line_feeds = false;  // kCellBreak stands for a line feed.
+};
+std::string encode_partitioning(const Partitioning& partitioning);
+StatusOr<Partitioning> decode_partitioning(std::string_view bytes);  // Errors: kStateDamaged.
+
+// True if a path below the output, with a leading slash, is that of a partition's file.
+bool is_partition_file(std::string_view path);
+// True for the bytes that the name of a partition may contain. All others are escaped as %XX.
+bool is_partition_byte(char c);
+
+// Sorts lines into their partitions, and keeps their order within each.
+class PartitionedLines {
+ public:
+  using Files = std::map<std::string, std::string, std::less<>>;  // By path below the output, with a leading slash.
+
+  explicit PartitionedLines(Partitioning partitioning) : partitioning_(std::move(partitioning)) {}
+  Status add(std::string_view text);  // A line may continue in the next call. Errors: kPartitionName.
+  size_t bytes() const { return bytes_; }
+  Files take();  // The complete lines so far.
+  const std::string& header() const { return partitioning_.header; }
+
+ private:
+  Status add_line(std::string_view line);
+
+  Partitioning partitioning_;
+  Files files_;
+  std::string partition_;        // Of the last line.
+  std::string* last_ = nullptr;  // Its entry in files_.
+  std::string unfinished_;
+  size_t bytes_ = 0;
+};
+
+Status check_partition_count(size_t count);  // Errors: kPartitionName.
+}  // namespace rs
