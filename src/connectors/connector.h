@@ -44,6 +44,7 @@ struct SinkAddress {
   std::string scheme = "stdout";
   std::string path = {};
   Settings settings = {};
+  std::string partitions = {};  // What follows `path` and a slash if the output is partitioned, such as "{day}/".
   const SinkConnector& connector() const;
   bool is_stdout() const { return scheme == "stdout"; }
   bool is_local_file() const;

@@ -4,10 +4,29 @@
 
 #include "base/check.h"
 #include "connectors/file/sink_task.h"
+#include "connectors/joined_source.h"
+#include "connectors/registry.h"
+#include "connectors/stream/shipper.h"
 
 namespace rs {
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
-  const SourceConnector* connector = find_source(graph_.source.connector);
+  if (graph_.inputs() > 1)
+    return std::make_unique<JoinedSource>(context, [this](const SourceContext& input) { return open_input(input); });
+  std::unique_ptr<Source> source = open_input(context);
+  const auto writes_stream = [](const TaskSpec& task) {
+    return task.sink && task.sink->mode == SinkMode::kToken && task.sink->connector == kStreamSink.scheme;
+  };
+  const auto writer = std::ranges::find_if(graph_.tasks, writes_stream);
+  const bool follows_logs = graph_.source.endless && find_source(graph_.source.connector)->names_logs;
+  if (!follows_logs || writer == graph_.tasks.end()) return source;
+  const storage::ReportShipper report{.target = output_stream(*writer->sink),
+                                      .label = cluster_.label.substr(0, storage::kMaxLabelBytes),
+                                      .temporary = cluster_.temporary};
+  return shipper_source(std::move(source), report, context, cluster_.storage);
+}
+
+std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) const {
+  const SourceConnector* connector = find_source(context.graph.source.connector);
   RS_CHECK(connector != nullptr, "a graph names registered connectors");
   RS_CHECK(connector->location != Location::kCluster || cluster_.storage != nullptr, "the job can reach its source");
   return connector->open(context, cluster_.storage);
@@ -37,8 +56,9 @@ bool has_cluster_connectors(const Graph& graph) {
   const auto fits = [](const auto* connector) {
     return connector != nullptr && connector->location == Location::kCluster;
   };
-  return fits(find_source(graph.source.connector)) && std::ranges::all_of(graph.tasks, [&](const TaskSpec& task) {
-           return !task.sink || fits(find_sink(task.sink->connector));
-         });
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (!fits(find_source(graph.source_of(input).connector))) return false;
+  return std::ranges::all_of(graph.tasks,
+                             [&](const TaskSpec& task) { return !task.sink || fits(find_sink(task.sink->connector)); });
 }
 }  // namespace rs

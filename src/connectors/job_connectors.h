@@ -29,6 +29,8 @@ class JobConnectors final : public Connectors, public SinkStore {
                              std::function<void()> woken) override;
 
  private:
+  std::unique_ptr<Source> open_input(const SourceContext& context) const;
+
   const Graph& graph_;
   const ClusterAccess cluster_;
 };

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "connectors/connector.h"
+#include "connectors/job_connectors.h"
 #include "connectors/test_storage.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
@@ -41,17 +41,16 @@ class SourceRig : public testing::Test {
     stdin_.emplace(&world_.processes, process_.id, io::SimRandom(++incarnation_, "stdin"));
     stdin_->feed(piped_);
     stdin_->end();
-    source_ = find_source(graph_.source.connector)
-                  ->open({.graph = graph_,
-                          .incarnation = Incarnation(incarnation_),
-                          .clock = &world_.clock,
-                          .directory = process_.directory.get(),
-                          .stream = &*stdin_,
-                          .counters = &counters_,
-                          .woken = [] {},
-                          .note = [this](const std::string& text) { notes_.push_back(text); },
-                          .resent = [](std::string_view) {}},
-                         &storage_);
+    source_ = JobConnectors(&graph_, {.storage = &storage_})
+                  .open_source({.graph = graph_,
+                                .incarnation = Incarnation(incarnation_),
+                                .clock = &world_.clock,
+                                .directory = process_.directory.get(),
+                                .stream = &*stdin_,
+                                .counters = &counters_,
+                                .woken = [] {},
+                                .note = [this](const std::string& text) { notes_.push_back(text); },
+                                .resent = [](std::string_view) {}});
     RS_RETURN_IF_ERROR(source_->restore(records_));
     while (true) {
       RS_ASSIGN_OR_RETURN(skipped, source_->skip_recorded());

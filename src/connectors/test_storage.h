@@ -23,6 +23,10 @@ class TestStorage final : public StorageClient {
     std::string staged;
     uint32_t parts = 0;
   };
+  struct Run {
+    uint64_t end = 0;
+    std::string label, log;
+  };
   struct Object {
     Uuid id;
     std::string text;
@@ -30,6 +34,8 @@ class TestStorage final : public StorageClient {
     uint64_t version = 0;              // Of its last change.
     std::map<Uuid, Writer> writers;
     std::vector<storage::Span> spans;
+    std::vector<Run> runs;  // The index. A test that reads it fills it in.
+    std::vector<storage::ShipperInfo> shippers;
   };
   struct Call {
     storage::Request request;
@@ -108,6 +114,8 @@ class TestStorage final : public StorageClient {
   }
   bool has_news(const storage::Request& request) {
     if (const auto* files = std::get_if<storage::WatchFiles>(&request)) return !changes(*files).files.empty();
+    if (const auto* index = std::get_if<storage::ReadIndex>(&request))
+      return has_news(storage::WatchStream{index->target, index->offset});
     const auto* watch = std::get_if<storage::WatchStream>(&request);
     if (watch == nullptr) return true;
     const StatusOr<Object*> stream = find(watch->target);
@@ -133,6 +141,25 @@ class TestStorage final : public StorageClient {
   }
   Answer serve(const storage::WatchStream& watch) {
     RS_ASSIGN_OR_RETURN(stream, find(watch.target));
+    return range_of(*stream);
+  }
+  Answer serve(const storage::ReadIndex& read) {
+    RS_ASSIGN_OR_RETURN(stream, find(read.target));
+    storage::IndexPage page{.range = range_of(*stream), .shippers = stream->shippers};
+    uint64_t offset = read.offset;
+    for (const Run& run : stream->runs) {
+      if (run.end <= offset) continue;
+      const auto label = static_cast<uint32_t>(page.names.size());
+      page.names.insert(page.names.end(), {run.label, run.log});
+      page.runs.push_back({run.end - offset, kSecond, label, label + 1});
+      offset = run.end;
+    }
+    return page;
+  }
+  Answer serve(const storage::ReportShipper& report) {
+    using State = storage::ShipperInfo::State;
+    RS_ASSIGN_OR_RETURN(stream, find(report.target));
+    stream->shippers = {{report.label, report.caught_up ? State::kCaughtUp : State::kBehind}};
     return range_of(*stream);
   }
   Answer serve(const storage::WatchFiles& watch) { return changes(watch); }

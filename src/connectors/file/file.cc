@@ -6,7 +6,7 @@
 namespace rs {
 namespace {
 std::unique_ptr<Source> open_files(const SourceContext& context, StorageClient*) {
-  return std::make_unique<FileSource>(context.graph, context.directory);
+  return std::make_unique<FileSource>(context.graph, context.directory, context.sequential);
 }
 }  // namespace
 

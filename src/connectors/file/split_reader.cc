@@ -28,29 +28,28 @@ SplitReader::SplitReader(const std::vector<InputFile>* files, io::Directory* dir
       multiline_(Multiline::of(multiline)) {}
 
 Status SplitReader::open(uint32_t file) {
-  if (open_ && open_index_ == file) return Ok();
-  RS_CHECK(file < files_->size(), "a split is of a known file");
-  StatusOr<std::unique_ptr<io::File>> opened = directory_->open((*files_)[file].path, io::OpenMode::kRead);
-  if (absl::IsNotFound(opened.status())) return changed((*files_)[file], "was removed");
-  if (!opened.ok()) return opened.status();
-  packing_ = Packing::kNone;
-  if (kind_ == Kind::kPacked) {
-    const StatusOr<Packing> packing = packing_of(**opened);
-    if (!packing.ok()) return packing.status();
-    packing_ = *packing;
+  if (const auto known = std::ranges::find(open_, file, &OpenFile::index); known != open_.end()) {
+    std::rotate(known, known + 1, open_.end());
+    return Ok();
   }
-  open_ = unpacked(*std::move(opened), packing_, (*files_)[file].path);
-  if (!counts_lines_) open_ = record_view(std::move(open_), (*files_)[file].records);
+  RS_CHECK(file < files_->size() && most_open_ > 0, "a split is of a known file");
+  const InputFile& input = (*files_)[file];
+  StatusOr<std::unique_ptr<io::File>> opened = directory_->open(input.path, io::OpenMode::kRead);
+  if (absl::IsNotFound(opened.status())) return changed(input, "was removed");
+  if (!opened.ok()) return opened.status();
+  RS_ASSIGN_OR_RETURN(packing, kind_ == Kind::kPacked ? packing_of(**opened) : Packing::kNone);
+  std::unique_ptr<io::File> text = unpacked(*std::move(opened), packing, input.path);
+  if (!counts_lines_) text = record_view(std::move(text), input.records);
   if (!counts_lines_ && multiline_)
-    open_ = joined_file(std::move(open_), multiline_.get(),
-                        packing_ == Packing::kNone ? (*files_)[file].at_start.size : kUnknown);
-  open_index_ = file;
+    text = joined_file(std::move(text), multiline_.get(), packing == Packing::kNone ? input.at_start.size : kUnknown);
+  if (open_.size() == most_open_) open_.erase(open_.begin());
+  open_.push_back({file, packing, std::move(text)});
   return unchanged(file);
 }
 
 StatusOr<uint64_t> SplitReader::size(uint32_t file) {
   RS_RETURN_IF_ERROR(open(file));
-  return packing_ == Packing::kNone ? (*files_)[file].at_start.size : kUnknown;
+  return is_packed() ? kUnknown : (*files_)[file].at_start.size;
 }
 
 Status SplitReader::shorter(uint32_t file) const {
@@ -62,7 +61,7 @@ StatusOr<size_t> SplitReader::fill(uint64_t offset, size_t at, size_t most) {
   if (buffer_.size() < at + most + 1) buffer_.resize(at + most + 1);  // room for a '\n' that is missing
   size_t got = 0;
   while (got < most) {
-    StatusOr<io::ReadResult> read = open_->read(offset + got, {buffer_.data() + at + got, most - got});
+    StatusOr<io::ReadResult> read = open_.back().text->read(offset + got, {buffer_.data() + at + got, most - got});
     if (!read.ok()) return read.status();
     if (read->kind != io::ReadResult::Kind::kData) break;
     got += read->size;
@@ -73,7 +72,7 @@ StatusOr<size_t> SplitReader::fill(uint64_t offset, size_t at, size_t most) {
 Status SplitReader::read(const Split& split, const std::function<Status(std::string_view lines)>& lines) {
   RS_RETURN_IF_ERROR(open(split.file));
   // Of a compressed file all splits end with a line, or where a '\n' was missing.
-  const bool packed = packing_ != Packing::kNone;
+  const bool packed = is_packed();
   const uint64_t limit = packed ? split.end : std::max((*files_)[split.file].at_start.size, split.end);
   bool skipping = split.begin > 0;                    // up to the end of the line that an earlier split has
   uint64_t start = split.begin - (skipping ? 1 : 0);  // file offset of buffer_[0]
@@ -122,7 +121,7 @@ StatusOr<std::string_view> SplitReader::block(uint32_t file, uint64_t offset, ui
     if (!got.ok()) return got.status();
     std::string_view text(buffer_.data(), *got);
     size_t end = text.empty() || text.back() == '\n' ? text.size() : line_begin(text, text.size());
-    const bool ended = packing_ != Packing::kNone && *got < most;
+    const bool ended = is_packed() && *got < most;
     if (at_end && *got < most && !ended) return shorter(file);
     bool all = offset + *got >= limit || ended;
     if (line_end(text, 0) > max_line_bytes_ + (end > 0)) return too_long(file, offset);
@@ -164,7 +163,7 @@ Status SplitReader::unchanged(uint32_t file) {
 std::string SplitReader::place(uint32_t file, uint64_t offset) {
   uint64_t line = 1;
   counts_lines_ = true;
-  open_.reset();
+  open_.clear();
   if (!open(file).ok()) return absl::StrCat(name(file), ", byte ", offset);
   for (uint64_t at = 0; at < offset;) {
     StatusOr<size_t> got = fill(at, 0, std::min<uint64_t>(kReadBytes, offset - at));

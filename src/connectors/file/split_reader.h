@@ -22,6 +22,7 @@ class SplitReader {
   };
   SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind = Kind::kWhole,
               size_t max_line_bytes = kDefaultLineLimitBytes, std::string_view multiline = {});
+  void keep_open(size_t files) { most_open_ = files; }  // So many of the files that were read last. The default is 1.
   // Calls `lines` with blocks of complete lines, valid during the call.
   Status read(const Split& split, const std::function<Status(std::string_view lines)>& lines);
   uint64_t block_offset() const { return block_offset_; }  // of what `lines` is called with
@@ -37,7 +38,13 @@ class SplitReader {
   static constexpr uint64_t kUnknown = UINT64_MAX;
 
  private:
+  struct OpenFile {
+    uint32_t index = 0;
+    Packing packing = Packing::kNone;
+    std::unique_ptr<io::File> text;
+  };
   Status open(uint32_t file);
+  bool is_packed() const { return open_.back().packing != Packing::kNone; }
   const std::string& name(uint32_t file) const { return (*files_)[file].path; }
   Status shorter(uint32_t file) const;
   StatusOr<size_t> fill(uint64_t offset, size_t at, size_t most);
@@ -49,10 +56,9 @@ class SplitReader {
   const size_t max_line_bytes_;
   std::unique_ptr<const Multiline> multiline_;  // If it is set, each record is read as one line.
   uint64_t block_offset_ = 0;
-  std::unique_ptr<io::File> open_;
-  uint32_t open_index_ = 0;
-  Packing packing_ = Packing::kNone;  // of the open file
-  bool counts_lines_ = false;         // place() needs the lines of the file, and not the records of its table.
+  std::vector<OpenFile> open_;  // The one that is being read is last.
+  size_t most_open_ = 1;
+  bool counts_lines_ = false;  // place() needs the lines of the file, and not the records of its table.
   std::string buffer_;
 };
 }  // namespace rs

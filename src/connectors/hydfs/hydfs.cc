@@ -1,5 +1,6 @@
 // `hydfs:` as a finite source and as a sink, and their descriptors.
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "connectors/file/file_source.h"
 #include "connectors/hydfs/lookup.h"
 #include "connectors/hydfs/remote_files.h"
+#include "connectors/partitioned/partitioned_sink.h"
 #include "connectors/registry.h"
 #include "connectors/storage_sink.h"
 
@@ -18,8 +20,11 @@ constexpr uint64_t kWindowBytes = uint64_t{1} << 20;  // Under a rate a file is 
 
 class HydfsSource final : public FileSource {
  public:
-  HydfsSource(const Graph& graph, std::unique_ptr<RemoteFiles> files)
-      : FileSource(graph, files.get()), inputs_(graph.files), files_(std::move(files)) {}
+  HydfsSource(const SourceContext& context, std::unique_ptr<RemoteFiles> files)
+      : FileSource(context.graph, files.get(), context.sequential),
+        inputs_(context.graph.files),
+        files_(std::move(files)),
+        most_windows_(clock_of_input(context.graph) == nullptr ? 2 : 16) {}
 
   SourceTraits traits() const override { return {.sequential = FileSource::traits().sequential, .remote = true}; }
   bool fetch(const Split& split) override { return files_->ready(split.file, split.begin, split.end); }
@@ -31,16 +36,25 @@ class HydfsSource final : public FileSource {
   bool fetch_ahead(uint32_t file, uint64_t offset) override {
     const uint64_t size = inputs_[file].at_start.size, begin = offset - offset % kWindowBytes;
     const auto window = [&](uint64_t first) { return Split{0, file, first, std::min(first + kWindowBytes, size)}; };
-    if (window_ && *window_ != window(begin)) release(*window_);
-    window_ = window(begin);
-    const bool ready = fetch(*window_);
-    if (begin + kWindowBytes < size) fetch(window(begin + kWindowBytes));
+    const bool ready = hold(window(begin));
+    if (offset > 0 && begin + kWindowBytes < size) hold(window(begin + kWindowBytes));
     return ready;
+  }
+
+  bool hold(const Split& window) {
+    std::erase(windows_, window);
+    windows_.push_back(window);
+    if (windows_.size() > most_windows_) {
+      release(windows_.front());
+      windows_.pop_front();
+    }
+    return fetch(window);
   }
 
   const std::vector<InputFile>& inputs_;
   const std::unique_ptr<RemoteFiles> files_;
-  std::optional<Split> window_;
+  const size_t most_windows_;  // With clocks several files take turns.
+  std::deque<Split> windows_;  // Those that are held, the most recent one last.
 };
 
 // A file that is named twice may grow between the two lookups. It is read twice as it was at the first.
@@ -62,6 +76,7 @@ StatusOr<ResolvedSource> resolve_files(const SourceAddress& source, Resolver* re
 
 // The config is the file's id, followed by a newline if the file's last line lacks one.
 StatusOr<std::string> resolve_output(const SinkAddress& sink, Resolver* resolver) {
+  if (!sink.partitions.empty()) return "";
   storage::Target target{storage::Target::Kind::kFile, sink.path, resolver->fresh_id()};
   RS_ASSIGN_OR_RETURN(file, resolver->ask<storage::Info>(storage::Create{.target = target, .may_exist = true}));
   target.id = file.id;
@@ -78,6 +93,7 @@ storage::Target output_file(const SinkSpecPhysical& sink) {
 }
 
 std::unique_ptr<Sink> open_output(const SinkContext& context) {
+  if (!context.spec.partitioning.empty()) return open_partitioned_sink(context);
   RS_CHECK(context.spec.config.size() >= kUuidBytes, "the output was resolved");
   return std::make_unique<StorageSink>(context, output_file(context.spec), context.spec.config.substr(kUuidBytes));
 }
@@ -91,7 +107,7 @@ const SourceConnector kHydfsSource = {
     .settings = kMultilineSettings,
     .resolve = resolve_files,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
-      return std::make_unique<HydfsSource>(context.graph,
+      return std::make_unique<HydfsSource>(context,
                                            std::make_unique<RemoteFiles>(context.graph, storage, context.woken));
     },
 };

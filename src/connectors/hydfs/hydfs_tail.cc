@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/hash.h"
 #include "connectors/hydfs/lookup.h"
 #include "connectors/hydfs/remote_files.h"
 #include "connectors/registry.h"
@@ -84,6 +85,7 @@ StatusOr<int64_t> HydfsTail::discover() {
   if (const auto changes = take_reply<storage::FileChanges>(&watching_)) {
     RS_RETURN_IF_ERROR(changes->status());
     take_changes(**changes);
+    heard_ns_ = now_ns;
     if (!(*changes)->files.empty()) timer_.heard_news(now_ns);
   }
   forget_removed();
@@ -155,6 +157,7 @@ void HydfsTail::release_quiet() {
 StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
   release_quiet();
   while (!turns_.empty()) {
+    if (demand.watermark_of && turn_bytes_ == 0) begin_turn(demand);
     File& file = files_.at(turns_.front());
     if (!file.has_lines() || turn_bytes_ >= kTurnBytes) {
       end_turn();
@@ -178,12 +181,38 @@ StatusOr<Offer> HydfsTail::poll(const Demand& demand) {
     if (multiline_) multiline_->join({buffer_.data(), lines->text.size()}, true);
     const std::string_view text = first_lines(lines->text, demand.lines);
     file.mark.offset += text.size();
-    turn_bytes_ += text.size();
+    turn_bytes_ += demand.watermark_of && begin == 0 ? kTurnBytes : text.size();  // The first lines tell its time.
     changed_.insert(file.mark.number);
     unacknowledged_.push_back({0, file.mark.number, begin, file.mark.offset});
     return Offer{Offer::Kind::kSplit, file.mark.number, begin, file.mark.offset, text};
   }
   return Offer{.kind = holding_.empty() ? Offer::Kind::kWait : Offer::Kind::kRetry};
+}
+
+// The file with the lowest watermark comes first (T1).
+void HydfsTail::begin_turn(const Demand& demand) {
+  RS_CHECK(!turns_.empty(), "a file has unread lines");
+  const auto lowest = std::ranges::min_element(
+      turns_, {}, [&](uint32_t number) { return demand.watermark_of(0, partition_of({.file = number})); });
+  if (lowest != turns_.begin()) files_.at(turns_.front()).cache.release(RangeCache::kSequentialReader);
+  std::rotate(turns_.begin(), lowest, lowest + 1);
+}
+
+// The number of a file is not stored until some of it has been read.
+uint64_t HydfsTail::partition_of(const Split& split) {
+  std::string id;
+  put_uuid(&id, files_.at(split.file).mark.id);
+  return hash64(id);
+}
+
+// Until the first watch is answered, files that are not known yet must hold time back too.
+void HydfsTail::partitions(const std::function<void(const PartitionInfo&)>& each) {
+  if (!heard_ns_) each({.name = watch_.names.front()});
+  for (const auto& [number, file] : files_) {
+    if (file.removed) continue;
+    const PartitionState state = !heard_ns_ || file.has_lines() ? PartitionState::kBehind : PartitionState::kCaughtUp;
+    each({partition_of({.file = number}), 0, state, file.mark.name, heard_ns_.value_or(0)});
+  }
 }
 
 void HydfsTail::end_turn() {

@@ -38,13 +38,17 @@ class HydfsTail final : public Source {
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
+  bool is_caught_up() const override { return heard_ns_ && turns_.empty(); }
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   std::string position() override;
+  void require_complete_position() override { marks_until_complete_ = 0; }
   bool is_complete(std::string_view position) const override;
   void acknowledge(const Split& split) override;
 
   bool fetch(const Split& split) override;
   void release(const Split& split) override;
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  uint64_t partition_of(const Split& split) override;
   const std::string& name(uint32_t file) override;
 
  private:
@@ -63,6 +67,7 @@ class HydfsTail final : public Source {
   void take_changes(const storage::FileChanges& changes);
   void forget_removed();
   void lose(File* file);
+  void begin_turn(const Demand& demand);
   void end_turn();
   void release_quiet();
 
@@ -84,6 +89,7 @@ class HydfsTail final : public Source {
   storage::WatchFiles watch_;
   std::unique_ptr<PendingReply> watching_;
   WatchTimer timer_;
+  std::optional<int64_t> heard_ns_;  // When a watch was last answered.
 
   // The search for files that were removed: one listing for each name, and the known files that none has had so far.
   size_t files_at_next_search_;

@@ -45,6 +45,18 @@ Status PipeSource::restore(std::span<const LoggedSource> records) {
   return Ok();
 }
 
+StatusOr<Offer> PipeSource::poll(const Demand& demand) {
+  RS_ASSIGN_OR_RETURN(offer, take(demand.lines, UINT64_MAX));
+  last_offer_ = offer.kind;
+  return offer;
+}
+
+void PipeSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
+  if (last_offer_ == Offer::Kind::kEnd) return;
+  each({.state = last_offer_ == Offer::Kind::kRetry ? PartitionState::kCaughtUp : PartitionState::kBehind,
+        .name = graph_.stream});
+}
+
 // The checksum, and a zero byte (docs/formats/task-log.md). With ticks the log may hold no split, so the offset
 // follows.
 std::string PipeSource::position() {

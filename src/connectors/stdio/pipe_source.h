@@ -16,7 +16,8 @@ class PipeSource final : public Source {
 
   SourceTraits traits() const override { return {.sequential = true, .resends = true}; }
   Status restore(std::span<const LoggedSource> records) override;
-  StatusOr<Offer> poll(const Demand& demand) override { return take(demand.lines, UINT64_MAX); }
+  StatusOr<Offer> poll(const Demand& demand) override;
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   std::string position() override;
   void acknowledge(const Split& split) override;
   StatusOr<Offer::Kind> skip_recorded() override;
@@ -41,6 +42,7 @@ class PipeSource final : public Source {
   uint64_t offset_ = 0;
   uint32_t crc_ = 0;  // CRC-32C of all bytes before offset_.
   bool ended_ = false;
+  Offer::Kind last_offer_ = Offer::Kind::kSplit;
 
   uint64_t recorded_end_ = 0;
   std::string recorded_position_;

@@ -8,7 +8,7 @@ namespace {
 // A regular file on standard input is in Graph::files if the job has a state or the file is compressed.
 std::unique_ptr<Source> open_stdin(const SourceContext& context, StorageClient*) {
   if (context.graph.files.empty()) return std::make_unique<PipeSource>(context);
-  return std::make_unique<FileSource>(context.graph, context.directory);
+  return std::make_unique<FileSource>(context.graph, context.directory, context.sequential);
 }
 }  // namespace
 

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "connectors/registry.h"
 #include "connectors/storage_sink.h"
+#include "connectors/stream/shipper.h"
 #include "connectors/stream/stream_source.h"
 #include "storage/start.h"
 
@@ -38,11 +39,6 @@ StatusOr<std::string> create_stream(const SinkAddress& sink, Resolver* resolver)
   std::string config;
   put_uuid(&config, info.id);
   return config;
-}
-
-storage::Target output_stream(const SinkSpecPhysical& sink) {
-  ByteReader config(sink.config);
-  return {.name = sink.path, .id = take_uuid(&config)};
 }
 }  // namespace
 

@@ -11,13 +11,23 @@
 namespace rs {
 namespace {
 constexpr std::string_view kExtentMark = "STX1", kOffsetMark = "STP1";  // They name the formats.
-constexpr uint64_t kLineAheadBytes = 16u << 10;  // Requested after a split that ends inside a line.
+constexpr std::string_view kPartitionsMark = "STP2";  // With clocks. Complete or not is the byte after it.
+constexpr uint64_t kLineAheadBytes = 16u << 10;       // Requested after a split that ends inside a line.
 
 template <class Value>
 std::optional<Value> decode_marked(std::string_view mark, std::string_view bytes) {
   Value value;
   if (!bytes.starts_with(mark) || !read_fields(bytes.substr(mark.size()), &value)) return std::nullopt;
   return value;
+}
+
+struct PartitionedPosition {
+  StreamPartitionList list;
+  StreamPosition next;
+};
+template <class Fields>
+void fields_of(PartitionedPosition& position, Fields& f) {
+  f(position.list.complete, position.next, position.list.next_number, position.list.partitions);
 }
 
 Status overtaken(const std::string& name, const std::string& missed) {
@@ -39,6 +49,10 @@ template <class Fields>
 void fields_of(StreamPosition& position, Fields& f) {
   f(position.offset, position.at_line);
 }
+template <class Fields>
+void fields_of(StreamPartition& partition, Fields& f) {
+  f(partition.number, partition.label, partition.log, partition.appended_ns, partition.shipper);
+}
 
 std::string encode_extent(const StreamExtent& extent) { return std::string(kExtentMark) + write_fields(extent); }
 std::optional<StreamExtent> decode_extent(std::string_view bytes) {
@@ -58,11 +72,43 @@ StreamSource::StreamSource(const SourceContext& context, StorageClient* client)
       target_{storage::Target::Kind::kStream, context.graph.source.names.at(0), extent_.id},
       name_("stream:" + target_.name),
       cache_(client, target_, context.woken),
-      next_{extent_.begin} {}
+      next_{extent_.begin} {
+  if (const ClockSpec* clock = clock_of_input(context.graph)) partitions_.emplace(*clock, extent_.end);
+}
+
+// An update may have given the job clocks or taken them away, so both formats are read.
+std::optional<StreamPosition> StreamSource::restore_positions(std::span<const LoggedSource> records) {
+  std::optional<StreamPosition> last = next_;
+  for (const LoggedSource& logged : records) {
+    const auto position = decode_marked<PartitionedPosition>(kPartitionsMark, logged.record.position);
+    if (position && partitions_) partitions_->restore(position->list);
+    last = position ? position->next : decode_stream_position(logged.record.position);
+    if (!last) return last;
+  }
+  if (partitions_) partitions_->seek(last->offset);
+  return last;
+}
+
+std::string StreamSource::position() {
+  if (!partitions_) return encode_position(next_);
+  PartitionedPosition position{partitions_->stored(acknowledged_), next_};
+  return std::string(kPartitionsMark) + write_fields(position);
+}
+
+bool StreamSource::is_complete(std::string_view position) const {
+  return !position.starts_with(kPartitionsMark) || !position.substr(kPartitionsMark.size()).starts_with('\0');
+}
+
+void StreamSource::require_complete_position() {
+  if (partitions_) partitions_->require_complete();
+}
+
+void StreamSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
+  if (partitions_) partitions_->list(context_.clock->now_ns(), each);
+}
 
 Status StreamSource::restore(std::span<const LoggedSource> records) {
-  const std::optional<StreamPosition> last =
-      records.empty() ? next_ : decode_stream_position(records.back().record.position);
+  const std::optional<StreamPosition> last = restore_positions(records);
   if (extent_.id == Uuid() || !last)
     return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + name_);
   next_ = *last;
@@ -77,6 +123,7 @@ Status StreamSource::restore(std::span<const LoggedSource> records) {
 
 // A finite job watches too, to learn of retention, but does not wait for news.
 StatusOr<int64_t> StreamSource::discover() {
+  if (partitions_) return discover_partitions();
   const int64_t now_ns = context_.clock->now_ns();
   if (const auto range = take_reply<storage::Range>(&watching_)) {
     RS_RETURN_IF_ERROR(range->status());
@@ -86,6 +133,29 @@ StatusOr<int64_t> StreamSource::discover() {
   if (watching_) return kNever;
   if (now_ns < timer_.next_ns()) return timer_.next_ns();
   watching_ = client_.send(storage::WatchStream{target_, extent_.end ? UINT64_MAX : range_.end}, context_.woken);
+  return kNever;
+}
+
+// A request for the index also serves as the watch.
+StatusOr<int64_t> StreamSource::discover_partitions() {
+  const int64_t now_ns = context_.clock->now_ns();
+  if (const auto page = take_reply<storage::IndexPage>(&watching_)) {
+    if (error_id(page->status()) == ErrorId::kApiRequest)
+      return make_error(ErrorId::kNotYet, "a node of an earlier release serves " + name_ + ", so it has no event time",
+                        {{"why", report_of(page->status()).message}, {"next", "upgrade all nodes of the cluster"}});
+    RS_RETURN_IF_ERROR(page->status());
+    const bool has_news = (*page)->range.end > range_.end;
+    RS_RETURN_IF_ERROR(take_range((*page)->range));
+    partitions_->seek(next_.offset);
+    if (!partitions_->take(**page, index_offset_, now_ns))
+      return make_error(ErrorId::kStreamDamaged, "an index of " + name_ + " is malformed");
+    if (has_news && partitions_->wanted() == range_.end) timer_.heard_news(now_ns);
+  }
+  const std::optional<uint64_t> wanted = partitions_->wanted();
+  if (watching_ || !wanted) return kNever;
+  if (now_ns < timer_.next_ns()) return timer_.next_ns();
+  index_offset_ = *wanted;
+  watching_ = client_.send(storage::ReadIndex{target_, index_offset_}, context_.woken);
   return kNever;
 }
 
@@ -187,6 +257,7 @@ StatusOr<Offer> StreamSource::poll(const Demand& demand) {
   if (!knows_retention()) return Offer{.kind = Offer::Kind::kWait};
   RS_RETURN_IF_ERROR(retention_status_);
   if (retained_from_ > 0) skip_deleted(retained_from_);
+  if (partitions_) partitions_->seek(next_.offset);
   if (next_.offset >= known_end_) return Offer{.kind = extent_.end ? Offer::Kind::kEnd : Offer::Kind::kWait};
   if (traits().sequential) return read_in_order(demand.lines);
   const StreamPosition begin = next_;
@@ -199,19 +270,31 @@ StatusOr<Offer> StreamSource::poll(const Demand& demand) {
 // If an earlier start without a rate stopped inside a line, the rest of that line belongs to its last split.
 StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
   const uint64_t from = next_.offset - (next_.at_line ? 0 : 1);
-  const auto whole = cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_);
-  if (meets_deleted_bytes()) return Offer{.kind = Offer::Kind::kWait};
-  RS_RETURN_IF_ERROR(cache_status());
-  RS_RETURN_IF_ERROR(whole.status());
-  if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
-  RS_CHECK(!whole->text.empty(), "a stream ends with a whole line");
+  StreamPartitions::Run run{known_end_, kAtLine};
+  if (partitions_ && partitions_->next() == nullptr) return Offer{.kind = Offer::Kind::kWait};
+  if (partitions_) run = *partitions_->next();
+  RS_CHECK(from >= ordered_offset_ && from < run.end, "the stream is read in order");
+  if (from >= ordered_offset_ + ordered_.size()) {
+    const auto whole = cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_);
+    if (meets_deleted_bytes()) return Offer{.kind = Offer::Kind::kWait};
+    RS_RETURN_IF_ERROR(cache_status());
+    RS_RETURN_IF_ERROR(whole.status());
+    if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
+    RS_CHECK(!whole->text.empty(), "a stream ends with a whole line");
+    buffer_.resize(whole->text.size());
+    ordered_.swap(buffer_);
+    ordered_offset_ = from;
+  }
+  const std::string_view rest = std::string_view(ordered_).substr(from - ordered_offset_);
   const bool skips = !next_.at_line;
   // The split is no longer than the first block that read() would make of it.
-  const size_t block_end = std::min(whole->text.find('\n', kReadBytes - 1), whole->text.size() - 1) + 1;
-  const std::string_view text = first_lines(whole->text.substr(0, block_end), skips ? 1 : lines);
+  const size_t last_byte = std::min<uint64_t>(kReadBytes, run.end - from) - 1;
+  const size_t block_end = std::min(rest.find('\n', last_byte), rest.size() - 1) + 1;
+  const std::string_view text = first_lines(rest.substr(0, block_end), skips ? 1 : lines);
   next_ = {from + text.size()};
   if (skips) return poll({.lines = lines});
-  return Offer{Offer::Kind::kSplit, kAtLine, from, next_.offset, text};
+  if (partitions_) partitions_->seek(next_.offset);
+  return Offer{Offer::Kind::kSplit, run.number, from, next_.offset, text, false, run.appended_ns};
 }
 
 bool StreamSource::fetch(const Split& split) {
@@ -252,7 +335,7 @@ Status StreamSource::read(const Split& split, Purpose purpose, const Lines& line
   RS_RETURN_IF_ERROR(cache_status());
   const Split part = retained_part(split);
   if (purpose == Purpose::kProcess) count_skipped(split.begin, part.begin);
-  uint64_t at = part.file == kAtLine ? part.begin : cache_.find_newline(part.begin - 1, split.end) + 1;
+  uint64_t at = part.file != kInsideLine ? part.begin : cache_.find_newline(part.begin - 1, split.end) + 1;
   if (at >= split.end) return Ok();  // No line starts in it.
   const uint64_t end = fetch_last_line(split).value();
   const size_t longest = context_.graph.read_line_bytes;

@@ -1,11 +1,13 @@
 // The source `stream:` (docs/design/0038-streams.md). The pacer watches where the stream ends and deals ranges of
-// offsets to all source tasks. A line belongs to the range in which it starts. Under a rate the pacer reads in order.
+// offsets to all source tasks. A line belongs to the range in which it starts. Under a rate or with clocks the pacer
+// reads in order, and with clocks each split lies within one partition (stream_partitions.h).
 #pragma once
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "connectors/range_cache.h"
+#include "connectors/stream/stream_partitions.h"
 #include "connectors/watch_timer.h"
 #include "engine/source.h"
 
@@ -31,26 +33,36 @@ class StreamSource final : public Source {
  public:
   StreamSource(const SourceContext& context, StorageClient* client);
 
-  SourceTraits traits() const override { return {.sequential = context_.graph.policy.rate > 0, .remote = true}; }
+  SourceTraits traits() const override {
+    return {.sequential = context_.graph.policy.rate > 0 || context_.sequential || partitions_, .remote = true};
+  }
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override { return !extent_.end && next_.offset >= known_end_; }
-  std::string position() override { return encode_position(next_); }
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override;
+  bool is_input_done(size_t) const override { return extent_.end && next_.offset >= *extent_.end; }
+  std::string position() override;
+  bool is_complete(std::string_view position) const override;
+  void require_complete_position() override;
   void acknowledge(const Split& split) override;
 
   bool fetch(const Split& split) override;
   void release(const Split& split) override { cache_.release({split.begin, split.end}); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
   Status verify(std::span<const Split> splits) override;
+  uint64_t partition_of(const Split& split) override { return partitions_ ? partitions_->id_of(split.file) : 0; }
   const std::string& name(uint32_t) override { return name_; }
 
  private:
   // Split::file tells whether the byte before the split is needed to find its first line. Retention may have deleted
-  // that byte while all of the split is still there.
+  // that byte while all of the split is still there. With clocks every split starts at a line, and Split::file is the
+  // number of its partition.
   enum SplitStart : uint32_t { kAtLine, kInsideLine };
 
   static uint64_t first_needed(const Split& split) { return split.begin - (split.file == kInsideLine ? 1 : 0); }
+  std::optional<StreamPosition> restore_positions(std::span<const LoggedSource> records);
+  StatusOr<int64_t> discover_partitions();
   Status take_range(const storage::Range& range);
   void report_lag();
   StatusOr<Offer> read_in_order(uint64_t lines);
@@ -72,6 +84,12 @@ class StreamSource final : public Source {
   const std::string name_;
   RangeCache cache_;
   std::string buffer_;
+  std::optional<StreamPartitions> partitions_;  // Only with clocks.
+  uint64_t index_offset_ = 0;                   // Of the request in watching_, if that is for the index.
+
+  // The whole lines that were fetched for reading in order, and the offset of the first one.
+  std::string ordered_;
+  uint64_t ordered_offset_ = 0;
 
   StreamPosition next_;
   uint64_t known_end_ = 0, acknowledged_ = 0;

@@ -42,6 +42,7 @@ class FollowedLog {
     std::string_view text;         // In the context's buffer.
   };
   StatusOr<Lines> peek();
+  bool is_behind() const;  // It may have lines that have not been read.
   void close_finished();
   bool is_abandoned() const;  // The name has long been gone, and no file is needed any more.
   std::string place(FollowedFile& file, uint64_t offset) const;

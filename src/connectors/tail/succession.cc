@@ -77,6 +77,11 @@ StatusOr<FollowedLog::Lines> FollowedLog::peek() {
   return Lines{};
 }
 
+bool FollowedLog::is_behind() const {
+  return std::ranges::any_of(files_,
+                             [](const FollowedFile& file) { return file.queued && (file.wanted || !file.at_end()); });
+}
+
 // The next file waits a little, so that late lines keep their order. False: not yet.
 StatusOr<bool> FollowedLog::hand_over(FollowedFile& file, FollowedFile& next) {
   RS_CHECK(file.at_end() && file.mark.stage == FileStage::kCurrent, "a file hands over once, at its end");

@@ -213,7 +213,18 @@ Status Tail::search_for_logs(int64_t wall_ns) {
   return Ok();
 }
 
-StatusOr<std::string_view> Tail::peek() {
+StatusOr<std::string_view> Tail::peek(const std::function<int64_t(const std::string& log)>& watermark_of) {
+  std::vector<std::tuple<int64_t, bool, FollowedLog*>> behind;  // Logs with equal watermarks take turns.
+  for (auto& [name, log] : logs_)
+    if (watermark_of && log.is_behind()) behind.emplace_back(watermark_of(name), name <= turn_, &log);
+  std::ranges::stable_sort(behind, {}, [](const auto& log) { return std::pair(std::get<0>(log), std::get<1>(log)); });
+  for (const auto& [watermark, had_turn, log] : behind) {
+    RS_ASSIGN_OR_RETURN(lines, log->peek());
+    peeked_ = lines.file;
+    if (!peeked_) continue;
+    turn_ = log->name();
+    return lines.text;
+  }
   auto log = logs_.upper_bound(turn_);
   for (size_t left = logs_.size(); left > 0; --left, ++log) {
     if (log == logs_.end()) log = logs_.begin();
@@ -226,7 +237,8 @@ StatusOr<std::string_view> Tail::peek() {
   return std::string_view();
 }
 
-Split Tail::consume(std::string_view lines) {
+Split Tail::consume(std::string_view lines, uint64_t number) {
+  next_split_ = std::max(next_split_, number);
   RS_CHECK(peeked_ != nullptr, "lines are consumed right after they were peeked");
   Split split{next_split_++, peeked_->mark.number, peeked_->mark.read};
   peeked_->consume(lines, context_.now_ns);

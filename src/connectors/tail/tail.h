@@ -31,14 +31,18 @@ class Tail {
   Status look(int64_t now_ns, int64_t wall_ns);
 
   // Whole lines of the next log in turn that has any, or nothing. They are valid until the next peek.
-  StatusOr<std::string_view> peek();
-  Split consume(std::string_view lines);  // The first lines of the last peek.
+  // With `watermark_of`, the log with the lowest watermark comes first.
+  StatusOr<std::string_view> peek(const std::function<int64_t(const std::string& log)>& watermark_of = nullptr);
+  // Takes the first lines of the last peek. The split has at least this number.
+  Split consume(std::string_view lines, uint64_t number = 0);
+  void require_whole_record() { marks_until_whole_ = 0; }
   TailRecord close_epoch();               // The positions behind all that was consumed.
   void acknowledged(const Split& split);  // It and all before it are never read again.
 
   // The lines of a recorded split, as far as they still exist. If they are `needed`, a loss is reported.
   StatusOr<std::string> read_again(const Split& split, bool needed);
 
+  const std::map<std::string, FollowedLog>& logs() const { return logs_; }
   const std::string& name(uint32_t file);  // Of its log.
   std::string place(uint32_t file, uint64_t offset);
 

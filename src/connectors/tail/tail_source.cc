@@ -1,9 +1,11 @@
 // The source `tail:` and its descriptor. Following the logs is the work of Tail (tail.h).
+#include <algorithm>
 #include <map>
 #include <optional>
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/time.h"
 #include "connectors/file/inputs.h"
 #include "connectors/registry.h"
@@ -40,14 +42,27 @@ class TailSource final : public Source {
   }
 
   StatusOr<Offer> poll(const Demand& demand) override {
-    RS_ASSIGN_OR_RETURN(whole, tail().peek());
+    const auto watermark_of = [&demand](const std::string& log) { return demand.watermark_of(0, hash64(log)); };
+    RS_ASSIGN_OR_RETURN(whole, demand.watermark_of ? tail().peek(watermark_of) : tail().peek());
     silent_ = whole.empty();
     if (silent_) return Offer{.kind = Offer::Kind::kRetry};
     const std::string_view lines = first_lines(joined(whole), demand.lines);
-    const Split split = tail().consume(whole.substr(0, lines.size()));
+    const Split split = tail().consume(whole.substr(0, lines.size()), demand.number);
     return Offer{Offer::Kind::kSplit, split.file, split.begin, split.end, lines};
   }
 
+  bool is_caught_up() const override {
+    return silent_ && std::ranges::none_of(tail_->logs(), [](const auto& log) { return log.second.is_behind(); });
+  }
+
+  // A log keeps its name through rotation.
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override {
+    for (const auto& [name, log] : tail().logs())
+      each({hash64(name), 0, log.is_behind() ? PartitionState::kBehind : PartitionState::kCaughtUp, name});
+  }
+  uint64_t partition_of(const Split& split) override { return hash64(name(split.file)); }
+
+  void require_complete_position() override { tail().require_whole_record(); }
   std::string position() override {
     TailRecord record = tail().close_epoch();
     std::string bytes = encode_tail_position(record);

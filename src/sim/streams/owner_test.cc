@@ -68,6 +68,39 @@ TEST_F(StreamOwner, RefusesWhatWouldBreakLinesOrOrder) {
   EXPECT_EQ(stat().range.end, 2u);
 }
 
+TEST_F(StreamOwner, TheIndexIsTheSameInAJournalAndInItsSegment) {
+  ASSERT_TRUE(call(storage::SetRetention{web, {.age_ns = 40 * kSecond}}).ok());
+  ASSERT_TRUE(
+      call(storage::Append{.target = web, .text = "a\nb\nc\n", .spans = {{"x", 4}, {"y", 2}}, .label = "w"}).ok());
+  ASSERT_TRUE(call(storage::Append{.target = web, .watermark_ns = 1}).ok());
+  ASSERT_TRUE(call(lines("d\n")).ok());
+  for (const int64_t wait_ns : {int64_t{0}, 8 * kSecond}) {
+    pass(wait_ns);
+    const auto page = std::get<storage::IndexPage>(call(storage::ReadIndex{web, 2}).value());
+    std::string runs;
+    for (const storage::IndexRun& run : page.runs)
+      runs += page.names.at(run.label) + ":" + page.names.at(run.log) + "=" + std::to_string(run.bytes) + " ";
+    EXPECT_EQ(runs, "w:x=2 w:y=2 :=2 ");
+  }
+}
+
+TEST_F(StreamOwner, AShipperEndsWhenItIsClosedOrHasNoStateAndIsSilent) {
+  using State = storage::ShipperInfo::State;
+  const auto states = [this] {
+    const auto page = std::get<storage::IndexPage>(call(storage::ReadIndex{web, 0}).value());
+    std::vector<State> all;
+    for (const storage::ShipperInfo& shipper : page.shippers) all.push_back(shipper.state);
+    return all;
+  };
+  ASSERT_TRUE(call(storage::OpenWriter{web, {{3, 3}, 1}, "c"}).ok());
+  for (const char* label : {"a", "b", "c"})
+    ASSERT_TRUE(call(storage::ReportShipper{web, label, true, label[0] == 'b'}).ok());
+  EXPECT_EQ(states(), std::vector(3, State::kCaughtUp));
+  ASSERT_TRUE(call(storage::CloseWriter{web, {{3, 3}, 1}}).ok());
+  pass(storage::kShipperSilenceNs);
+  EXPECT_EQ(states(), (std::vector{State::kCaughtUp, State::kEnded, State::kEnded}));
+}
+
 TEST_F(StreamOwner, AnIdleStreamWritesNothing) {
   ASSERT_TRUE(call(storage::SetRetention{web, {.age_ns = kSecond}}).ok());
   ASSERT_TRUE(call(lines("a\n")).ok());

@@ -1,0 +1,279 @@
+#include "connectors/joined_source.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/fields.h"
+#include "base/time.h"
+#include "connectors/partitions.h"
+#include "connectors/stream/stream_source.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kJoinedMark = "JIP1";  // Names the format. Complete or not is the byte after it.
+
+struct JoinedPosition {
+  bool complete = false;
+  std::vector<std::string> inputs = {};
+};
+template <class Fields>
+void fields_of(JoinedPosition& position, Fields& f) {
+  f(position.complete, position.inputs);
+}
+
+Graph graph_of_input(const Graph& job, size_t input) {
+  Graph graph = job;
+  graph.source = job.source_of(input);
+  graph.files = job.files_of(input);
+  if (input > 0) graph.find_logs = job.joined[input - 1].find_logs;
+  graph.joined.clear();
+  // As with ticks, all epochs that the log holds may be without a split of this input, so a position must stand alone.
+  graph.policy.tick_ns = std::max<int64_t>(graph.policy.tick_ns, 1);
+  for (const TaskId source : graph.sources) {
+    std::vector<OutputSpec>& outputs = graph.tasks[source.value].outputs;
+    std::erase_if(outputs, [input](const OutputSpec& output) { return output.input != input; });
+    for (OutputSpec& output : outputs) output.input = 0;
+  }
+  return graph;
+}
+
+uint64_t known_size(const Graph& graph) {
+  if (graph.source.endless) return UINT64_MAX;
+  if (const std::optional<StreamExtent> extent = decode_extent(graph.source.config); extent && extent->end)
+    return *extent->end - extent->begin;
+  uint64_t bytes = 0;
+  for (const InputFile& file : graph.files) bytes += file.at_start.size;
+  return graph.files.empty() ? UINT64_MAX : bytes;
+}
+
+// The id of a file is Split::file, with the input's bits. Other ids only have to differ within their input.
+uint64_t joined_id(size_t input, uint64_t id) { return id ^ file_of_input(input, 0); }
+}  // namespace
+
+JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : context_(context) {
+  const Graph& graph = context.graph;
+  RS_CHECK(graph.inputs() > 1 && graph.joined.size() <= kMaxJoinedInputs, "Split::file can name each input");
+  const auto open_input = [&](Input& input) {
+    input.source =
+        open({input.graph, context.task, context.incarnation, context.clock, context.directory, context.stream,
+              &input.counters, context.woken, context.note, context.resent, traits_.sequential});
+  };
+  for (size_t i = 0; i < graph.inputs(); ++i) {
+    Input& input = *inputs_.emplace_back(std::make_unique<Input>());
+    input.graph = graph_of_input(graph, i);
+    input.has_clocks = clock_of_input(graph, i) != nullptr;
+    if (!input.has_clocks) input.size = known_size(input.graph);
+    input.levels.assign(graph.sources.size(), kNoWatermark);
+    open_input(input);
+    const SourceTraits own = input.source->traits();
+    traits_ = {traits_.sequential || own.sequential, traits_.remote || own.remote, traits_.resends || own.resends};
+  }
+  for (const auto& input : inputs_) {
+    if (input->source->traits().sequential != traits_.sequential) open_input(*input);
+    RS_CHECK(input->source->traits().sequential == traits_.sequential, "every source can be read in order");
+  }
+}
+
+Split JoinedSource::within_input(Split split) {
+  split.file = file_in_input(split.file);
+  return split;
+}
+
+Source& JoinedSource::source_of(uint32_t file) const {
+  RS_CHECK(input_of_file(file) < inputs_.size(), "a split belongs to an input of the job");
+  return *inputs_[input_of_file(file)]->source;
+}
+
+Status JoinedSource::restore(std::span<const LoggedSource> records) {
+  std::vector<std::vector<LoggedSource>> parts(inputs_.size());
+  const auto damaged = [] {
+    return make_error(ErrorId::kStateDamaged, "could not read the saved positions of the job's inputs");
+  };
+  for (const auto& [record, place] : records) {
+    JoinedPosition position;
+    if (!record.position.starts_with(kJoinedMark) ||
+        !read_fields(std::string_view(record.position).substr(kJoinedMark.size()), &position) ||
+        position.inputs.size() != inputs_.size())
+      return damaged();
+    for (size_t i = 0; i < inputs_.size(); ++i) {
+      const std::vector<SourceShare> shares(record.shares.size());
+      parts[i].push_back({{record.epoch, record.time_ns, shares, std::move(position.inputs[i])}, place});
+    }
+    for (size_t reader = 0; reader < record.shares.size(); ++reader) {
+      for (const Split& split : record.shares[reader].splits) {
+        if (input_of_file(split.file) >= inputs_.size()) return damaged();
+        parts[input_of_file(split.file)].back().record.shares[reader].splits.push_back(within_input(split));
+        next_number_ = std::max(next_number_, split.number + 1);
+        unacknowledged_.push_back(split);
+      }
+    }
+  }
+  std::ranges::sort(unacknowledged_, {}, &Split::number);
+  for (size_t i = 0; i < inputs_.size(); ++i) RS_RETURN_IF_ERROR(inputs_[i]->source->restore(parts[i]));
+  return Ok();
+}
+
+StatusOr<int64_t> JoinedSource::discover() {
+  int64_t earliest_ns = kNever;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (is_input_done(i)) continue;
+    RS_ASSIGN_OR_RETURN(next_ns, inputs_[i]->source->discover());
+    earliest_ns = std::min(earliest_ns, next_ns);
+  }
+  add_up_counters();
+  return earliest_ns;
+}
+
+void JoinedSource::add_up_counters() {
+  for (const auto member : {&TaskCounters::lag_bytes, &TaskCounters::expiring_bytes, &TaskCounters::skipped_bytes}) {
+    uint64_t sum = 0;
+    for (const auto& input : inputs_) sum += (input->counters.*member).get();
+    (context_.counters->*member).set(sum);
+  }
+}
+
+// Finite inputs without clocks are read one after another, the smallest first, so that a join need not store the rows
+// of the largest. Of the inputs with clocks, the one that is furthest behind comes first.
+std::vector<size_t> JoinedSource::reading_order(size_t reader) {
+  std::vector<size_t> order;
+  for (size_t i = 0; i < inputs_.size(); ++i)
+    if (!is_input_done(i)) order.push_back(i);
+  std::ranges::sort(order, {}, [&](size_t i) {
+    const Input& input = *inputs_[i];
+    return std::tuple(input.size, input.has_clocks != clocks_first_, input.levels[reader], input.offered_bytes, i);
+  });
+  if (!order.empty() && inputs_[order[0]]->size != UINT64_MAX) order.resize(1);
+  return order;
+}
+
+StatusOr<Offer> JoinedSource::poll_input(size_t index, const Demand& demand) {
+  Input& input = *inputs_[index];
+  const size_t readers = input.levels.size();
+  Demand own{.bytes = demand.bytes,
+             .lines = demand.lines,
+             .reader = (demand.reader + readers - index % readers) % readers,  // See reader_of_file().
+             .number = next_number_};
+  if (demand.watermark_of && input.has_clocks)
+    own.watermark_of = [&demand, index](uint32_t, uint64_t id) {
+      return demand.watermark_of(static_cast<uint32_t>(index), joined_id(index, id));
+    };
+  RS_ASSIGN_OR_RETURN(offer, input.source->poll(own));
+  input.ended = offer.kind == Offer::Kind::kEnd || offer.last;
+  if (offer.kind != Offer::Kind::kSplit) return offer;
+  RS_CHECK(input_of_file(offer.file) == 0, "the number of a file leaves room for the input");
+  if (own.watermark_of)
+    input.levels[demand.reader] =
+        own.watermark_of(0, input.source->partition_of({0, offer.file, offer.begin, offer.end}));
+  input.offered_bytes += offer.end - offer.begin;
+  clocks_first_ = !input.has_clocks;
+  offer.file = file_of_input(index, offer.file);
+  unacknowledged_.push_back({next_number_++, offer.file, offer.begin, offer.end});
+  offer.last = offer.last && reading_order(demand.reader).empty();
+  return offer;
+}
+
+StatusOr<Offer> JoinedSource::poll(const Demand& demand) {
+  RS_CHECK(demand.reader < context_.graph.sources.size(), "a split goes to a source task");
+  Offer nothing{.kind = Offer::Kind::kEnd};
+  for (const size_t input : reading_order(demand.reader)) {
+    RS_ASSIGN_OR_RETURN(offer, poll_input(input, demand));
+    if (offer.kind == Offer::Kind::kSplit) return offer;
+    if (offer.kind == Offer::Kind::kEnd) return poll(demand);
+    if (nothing.kind != Offer::Kind::kRetry) nothing.kind = offer.kind;
+  }
+  return nothing;
+}
+
+bool JoinedSource::is_input_done(size_t input) const {
+  return inputs_[input]->ended || inputs_[input]->source->is_input_done(0);
+}
+
+bool JoinedSource::is_caught_up() const {
+  bool waits = false;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (is_input_done(i)) continue;
+    if (!inputs_[i]->source->is_caught_up()) return false;
+    waits = true;
+  }
+  return waits;
+}
+
+size_t JoinedSource::splits_left(size_t most) const {
+  size_t left = 0;
+  for (size_t i = 0; i < inputs_.size(); ++i)
+    if (!is_input_done(i)) left += inputs_[i]->source->splits_left(most);
+  return std::min(left, most);
+}
+
+void JoinedSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
+  for (uint32_t i = 0; i < inputs_.size(); ++i) {
+    if (!inputs_[i]->has_clocks) continue;
+    inputs_[i]->source->partitions([&each, i](PartitionInfo partition) {
+      partition.id = joined_id(i, partition.id);
+      partition.input = i;
+      each(partition);
+    });
+  }
+}
+
+// The inputs write their complete positions at different times, so they are made to write one together now and then.
+std::string JoinedSource::position() {
+  JoinedPosition position{.complete = true};
+  for (const auto& input : inputs_) {
+    if (bytes_until_complete_ == 0) input->source->require_complete_position();
+    position.complete &= input->source->is_complete(position.inputs.emplace_back(input->source->position()));
+  }
+  RS_CHECK(position.complete || bytes_until_complete_ > 0, "a source writes a complete position when it is told to");
+  const std::string bytes = std::string(kJoinedMark) + write_fields(position);
+  bytes_until_complete_ =
+      position.complete ? bytes.size() : bytes_until_complete_ - std::min(bytes_until_complete_, bytes.size());
+  return bytes;
+}
+
+bool JoinedSource::is_complete(std::string_view position) const {
+  return position.size() > kJoinedMark.size() && position[kJoinedMark.size()] != 0;
+}
+
+void JoinedSource::acknowledge(const Split& split) {
+  RS_CHECK(split.number < next_number_, "the split was offered or restored");
+  // The engine may skip epochs when it acknowledges, so all splits up to this one count, of every input.
+  for (; !unacknowledged_.empty() && unacknowledged_.front().number <= split.number; unacknowledged_.pop_front())
+    source_of(unacknowledged_.front().file).acknowledge(within_input(unacknowledged_.front()));
+  add_up_counters();
+}
+
+StatusOr<Offer::Kind> JoinedSource::skip_recorded() {
+  for (const auto& input : inputs_)
+    if (input->source->traits().resends) return input->source->skip_recorded();
+  return Offer::Kind::kEnd;
+}
+
+Status JoinedSource::read(const Split& split, Purpose purpose, const Lines& lines) {
+  return source_of(split.file).read(within_input(split), purpose, lines);
+}
+
+Status JoinedSource::verify(std::span<const Split> splits) {
+  std::vector<Split> own;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    own.clear();
+    for (const Split& split : splits)
+      if (input_of_file(split.file) == i) own.push_back(within_input(split));
+    RS_RETURN_IF_ERROR(inputs_[i]->source->verify(own));
+  }
+  add_up_counters();
+  return Ok();
+}
+
+uint64_t JoinedSource::partition_of(const Split& split) {
+  return joined_id(input_of_file(split.file), source_of(split.file).partition_of(within_input(split)));
+}
+
+// A pipe takes its line numbers from the task, which counts the lines of all inputs.
+std::string JoinedSource::place(const Split& split, const Fault& fault) {
+  Source& source = source_of(split.file);
+  return source.traits().resends ? Source::place(split, fault) : source.place(within_input(split), fault);
+}
+}  // namespace rs

@@ -1,0 +1,64 @@
+// Reads all inputs of a job with joins as one Source. The high bits of Split::file name the input, and the position
+// holds those of all inputs. Each connector sees a graph in which its input is the only one.
+#pragma once
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/source.h"
+
+namespace rs {
+class JoinedSource final : public Source {
+ public:
+  using Open = std::function<std::unique_ptr<Source>(const SourceContext&)>;
+  JoinedSource(const SourceContext& context, const Open& open);
+
+  SourceTraits traits() const override { return traits_; }
+  Status restore(std::span<const LoggedSource> records) override;
+  StatusOr<int64_t> discover() override;
+  StatusOr<Offer> poll(const Demand& demand) override;
+  bool is_caught_up() const override;
+  size_t splits_left(size_t most) const override;
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override;
+  bool is_input_done(size_t input) const override;
+  std::string position() override;
+  bool is_complete(std::string_view position) const override;
+  void acknowledge(const Split& split) override;
+  StatusOr<Offer::Kind> skip_recorded() override;
+
+  bool fetch(const Split& split) override { return source_of(split.file).fetch(within_input(split)); }
+  void release(const Split& split) override { source_of(split.file).release(within_input(split)); }
+  Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  Status verify(std::span<const Split> splits) override;
+  uint64_t partition_of(const Split& split) override;
+  const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }
+  std::string place(const Split& split, const Fault& fault) override;
+
+ private:
+  struct Input {
+    Graph graph;
+    TaskCounters counters;
+    std::unique_ptr<Source> source;
+    bool has_clocks = false;
+    uint64_t size = UINT64_MAX;  // Of a finite input without clocks, if it is known. Such inputs are read first.
+    bool ended = false;
+    uint64_t offered_bytes = 0;
+    std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.
+  };
+  static Split within_input(Split split);
+  Source& source_of(uint32_t file) const;
+  std::vector<size_t> reading_order(size_t reader);
+  StatusOr<Offer> poll_input(size_t input, const Demand& demand);
+  void add_up_counters();
+
+  const SourceContext context_;
+  std::vector<std::unique_ptr<Input>> inputs_;  // Their sources refer to their other members.
+  SourceTraits traits_;
+  std::deque<Split> unacknowledged_;  // By number.
+  uint64_t next_number_ = 0;          // The one that the pacer gives to the next split.
+  size_t bytes_until_complete_ = 0;   // So many bytes of positions may follow the last complete one.
+  bool clocks_first_ = false;         // Inputs with clocks take turns with live inputs that have none.
+};
+}  // namespace rs

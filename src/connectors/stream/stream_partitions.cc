@@ -1,0 +1,153 @@
+#include "connectors/stream/stream_partitions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/time.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kAppendGrainNs = 60 * kSecond;
+constexpr int64_t kForgottenAfterNs = int64_t{24} * 3600 * kSecond;
+
+uint64_t stream_partition_id(const std::string& label, const std::string& log) { return hash64(log, hash64(label)); }
+}  // namespace
+
+StreamPartitions::Partition& StreamPartitions::add(StreamPartition stored) {
+  Partition& partition = partitions_[stored.number];
+  partition.id = stream_partition_id(stored.label, stored.log);
+  partition.name = stored.log.empty() ? stored.label : stored.label + ":" + stored.log;
+  uint32_t& number = numbers_[partition.id];
+  number = std::max(number, stored.number);  // A partition that was forgotten and came back has a new one.
+  partition.stored = std::move(stored);
+  return partition;
+}
+
+void StreamPartitions::restore(const StreamPartitionList& list) {
+  next_number_ = std::max(next_number_, list.next_number);
+  for (const StreamPartition& stored : list.partitions) add(stored);
+}
+
+// A partition that has had no lines for a day is idle, and would start at the same watermark if it were new. It is
+// forgotten, so that logs with dated names do not pile up.
+StreamPartitionList StreamPartitions::stored(uint64_t acknowledged) {
+  StreamPartitionList list{cycle_.next_is_complete(changed_.size(), partitions_.size()), next_number_};
+  if (list.complete) {
+    std::erase_if(partitions_, [&](const auto& entry) {
+      const Partition& partition = entry.second;
+      const int64_t quiet_ns = read_appended_ns_ - partition.stored.appended_ns;
+      const bool forgotten = partition.end <= acknowledged && quiet_ns > kForgottenAfterNs &&
+                             is_outage_over(quiet_ns) && (partition.caught_up || !partition.stored.shipper);
+      const auto current = numbers_.find(partition.id);
+      if (forgotten && current != numbers_.end() && current->second == entry.first) numbers_.erase(current);
+      return forgotten;
+    });
+    for (const auto& [number, partition] : partitions_) list.partitions.push_back(partition.stored);
+  } else {
+    for (const uint32_t number : changed_) list.partitions.push_back(partitions_.at(number).stored);
+  }
+  changed_.clear();
+  return list;
+}
+
+bool StreamPartitions::is_ahead_by(uint64_t factor) const {
+  RS_CHECK(indexed_ >= offset_, "the index is read ahead of the lines");
+  return indexed_ - offset_ >= factor * kAheadBytes || runs_.size() >= factor * kAheadRuns;
+}
+
+// A finite input whose index is complete still has to learn of retention, so it waits for lines that never come.
+std::optional<uint64_t> StreamPartitions::wanted() const {
+  if (end_ && knows_all()) return UINT64_MAX;
+  return is_ahead_by(2) ? std::nullopt : std::optional(indexed_);
+}
+
+StreamPartitions::Partition& StreamPartitions::partition_of(const std::string& label, const std::string& log) {
+  const auto known = numbers_.find(stream_partition_id(label, log));
+  if (known != numbers_.end()) return partitions_.at(known->second);
+  changed_.insert(next_number_);
+  return add({next_number_++, label, log});
+}
+
+bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int64_t now_ns) {
+  if (page.runs.empty() && page.range.first <= offset && offset < page.range.end) return false;
+  for (const storage::IndexRun& run : page.runs) {
+    if (std::max(run.label, run.log) >= page.names.size() || run.bytes == 0) return false;
+    offset += run.bytes;
+    const uint64_t end = std::min(offset, end_.value_or(offset));
+    if (end <= indexed_) continue;
+    Partition& partition = partition_of(page.names[run.label], page.names[run.log]);
+    const Run next{end, partition.stored.number, (run.time_ns / kAppendGrainNs + 1) * kAppendGrainNs};
+    if (!runs_.empty() && runs_.back().number == next.number && runs_.back().appended_ns == next.appended_ns)
+      runs_.pop_back();
+    runs_.push_back(next);
+    partition.end = indexed_ = end;
+    if (std::exchange(partition.stored.appended_ns, next.appended_ns) != next.appended_ns) changed_.insert(next.number);
+  }
+  stream_end_ = std::max(stream_end_, page.range.end);
+  heard_ns_ = now_ns;
+  take_reports(page.shippers, now_ns);
+  return true;
+}
+
+bool StreamPartitions::is_outage_over(int64_t silent_ns) const {
+  return clock_.idle_micros > 0 && silent_ns > storage::kShipperSilenceNs &&
+         silent_ns / 1000 / kOutageIdles >= clock_.idle_micros;
+}
+
+// An owner that has just taken over knows no shipper. Their silence then counts from the last report that was seen.
+void StreamPartitions::take_reports(const std::vector<storage::ShipperInfo>& shippers, int64_t now_ns) {
+  using State = storage::ShipperInfo::State;
+  std::map<std::string_view, const storage::ShipperInfo*> reports;
+  for (const storage::ShipperInfo& shipper : shippers) reports[shipper.label] = &shipper;
+  for (auto& [number, partition] : partitions_) {
+    bool expected = partition.stored.shipper;
+    if (const auto report = reports.find(partition.stored.label); report != reports.end()) {
+      expected = report->second->state != State::kEnded;
+      partition.caught_up = report->second->state == State::kCaughtUp;
+      partition.reported_ns = now_ns - report->second->age_ns;
+    } else if (!partition.reported_ns) {
+      partition.reported_ns = now_ns;
+    }
+    expected = expected && !is_outage_over(now_ns - *partition.reported_ns);
+    if (std::exchange(partition.stored.shipper, expected) != expected) changed_.insert(number);
+  }
+}
+
+void StreamPartitions::seek(uint64_t offset) {
+  RS_CHECK(offset >= offset_, "a stream is read in order");
+  offset_ = offset;
+  indexed_ = std::max(indexed_, offset);
+  for (; !runs_.empty() && runs_.front().end <= offset; runs_.pop_front())
+    read_appended_ns_ = runs_.front().appended_ns;
+}
+
+const StreamPartitions::Run* StreamPartitions::next() const {
+  return !runs_.empty() && (knows_all() || is_ahead_by(1)) ? &runs_.front() : nullptr;
+}
+
+PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now_ns) const {
+  PartitionInfo info{.id = partition.id, .name = partition.name};
+  if (partition.end > offset_ || !(knows_all() || is_ahead_by(1))) return info;
+  RS_CHECK(heard_ns_.has_value() && partition.reported_ns.has_value(), "a page has arrived");
+  info.caught_up_ns = partition.stored.shipper ? *partition.reported_ns : *heard_ns_;
+  if (end_ && knows_all()) {
+    info.state = PartitionState::kFinished;
+  } else if (partition.stored.shipper && *heard_ns_ - *partition.reported_ns > storage::kShipperSilenceNs) {
+    info.state = PartitionState::kDisconnected;
+  } else if (now_ns - *heard_ns_ <= storage::kShipperSilenceNs && (partition.caught_up || !partition.stored.shipper)) {
+    info.state = PartitionState::kCaughtUp;
+  }
+  return info;
+}
+
+void StreamPartitions::list(int64_t now_ns, const std::function<void(const PartitionInfo&)>& each) const {
+  for (const auto& [id, number] : numbers_) each(describe(partitions_.at(number), now_ns));
+}
+
+uint64_t StreamPartitions::id_of(uint32_t number) const {
+  const auto found = partitions_.find(number);
+  return found == partitions_.end() ? number : found->second.id;
+}
+}  // namespace rs
