@@ -908,6 +908,15 @@ components:
         tasks: { type: integer, description: "number of task processes" }
         retries: { type: integer, description: "number of task restarts" }
         duplicates_rejected: { type: integer, description: "number of duplicate epochs that were dropped" }
+        watermark: { type: string, format: date-time, description: "for a running job in event time, the lowest watermark of its partitions; absent until each has one" }
+        held_by:
+          type: object
+          description: "the partition that has the lowest watermark"
+          properties:
+            partition: { type: string }
+            state: { type: string, enum: [reading, waiting, idle, disconnected] }
+        late_rows: { type: integer, description: "for a job in event time, the rows that came too late for their window or join" }
+        ahead_rows: { type: integer, description: "for a job in event time, the rows dated more than an hour ahead, which do not advance the watermark" }
         missing_numbers: { type: integer, description: "for a finished job, the lines that aggregates skipped for lack of a number, if any" }
     Tasks:
       type: object

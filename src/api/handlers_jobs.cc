@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <functional>
 
 #include "api/handlers.h"
@@ -8,6 +9,13 @@
 
 namespace rs {
 namespace {
+void add_event_time(const JobTime& time, Json* job) {
+  if (time.watermark_micros)
+    (*job)["watermark"] = time_text(std::clamp(*time.watermark_micros, int64_t{0}, INT64_MAX / 1000) * 1000);
+  if (!time.partition.empty()) (*job)["held_by"] = {{"partition", time.partition}, {"state", time.partition_state}};
+  job->update({{"late_rows", time.late_rows}, {"ahead_rows", time.ahead_rows}});
+}
+
 Json json_of(const JobInfo& job) {
   Json json = {{"job", job.id}, {"state", job.state}};
   if (!job.reason.empty()) json["reason"] = job.reason;
@@ -35,6 +43,7 @@ Json json_of(const JobInfo& job) {
   json["partial"] = job.partial;
   if (job.resumable_until_wall_ns != 0) json["resumable_until"] = time_text(job.resumable_until_wall_ns);
   if (job.changing) json["changing"] = true;
+  if (job.event_time) add_event_time(*job.event_time, &json);
   return json;
 }
 

@@ -57,6 +57,14 @@ struct JobRequest {
   bool skip_missing = false;   // Continue after input that retention has removed.
 };
 
+// The state of a job that works in event time.
+struct JobTime {
+  std::optional<int64_t> watermark_micros = {};  // The lowest of its partitions, if each of them has one.
+  std::string partition = {};                    // The one that holds time back. Empty if there is none.
+  std::string partition_state = {};              // "reading", "waiting", "idle" or "disconnected".
+  uint64_t late_rows = 0, ahead_rows = 0;
+};
+
 struct JobInfo {
   std::string id;             // "j12"
   std::string text;           // as it was typed
@@ -76,9 +84,10 @@ struct JobInfo {
   // Of a stream or of followed files: input that is not yet processed, and the part that retention will delete soon.
   uint64_t lag_bytes = 0, expiring_bytes = 0;
   std::string name;
-  bool partial = false;                 // A finite job that was drained before the end of its input.
-  int64_t resumable_until_wall_ns = 0;  // Of a failed or stopped job. 0: it cannot be resumed.
-  bool changing = false;                // A rescale or an update was accepted and has not taken effect yet.
+  bool partial = false;                    // A finite job that was drained before the end of its input.
+  int64_t resumable_until_wall_ns = 0;     // Of a failed or stopped job. 0: it cannot be resumed.
+  bool changing = false;                   // A rescale or an update was accepted and has not taken effect yet.
+  std::optional<JobTime> event_time = {};  // Of a job that has ended, only if it has counted such rows.
 };
 
 struct JobTask {  // a process, as people see it

@@ -72,4 +72,17 @@ std::string missing_numbers_warning(uint64_t lines) {
   if (lines == 0) return "";
   return "warning: " + count_of(lines, "line had no number and was", "lines had no number and were") + " skipped\n";
 }
+
+std::string late_rows_warning(uint64_t rows, const std::string& where) {
+  if (rows == 0) return "";
+  return "warning: " + count_of(rows, "row was late and is", "rows were late and are") +
+         " not in the result; a longer delay= accepts more" + (where.empty() ? "" : "; " + where) + "\n";
+}
+
+std::string ahead_rows_warning(uint64_t rows) {
+  if (rows == 0) return "";
+  return "warning: " + count_of(rows, "row was", "rows were") +
+         " dated more than an hour ahead and did not advance the watermark; check the clock and time zone of the "
+         "producer\n";
+}
 }  // namespace rs

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/check.h"
+#include "base/time_text.h"
 #include "cli/format.h"
 
 namespace rs {
@@ -12,6 +13,16 @@ constexpr double kSmoothSeconds = 2;
 
 std::string whole_seconds(double seconds) {
   return seconds < 59.5 ? grouped(static_cast<uint64_t>(std::llround(seconds))) + " s" : duration_text(seconds);
+}
+
+std::string event_time_progress(const TimeReport& time) {
+  constexpr size_t kSecondBytes = 19;
+  std::string text;
+  if (time.late_rows > 0) text += "  " + grouped(time.late_rows) + " late";
+  if (time.ahead_rows > 0) text += "  " + grouped(time.ahead_rows) + " dated ahead";
+  if (time.watermark >= 0 && time.watermark < INT64_MAX / 1000)
+    text += "  watermark " + time_text(time.watermark * 1000).substr(0, kSecondBytes) + "Z";
+  return text;
 }
 
 // Cuts at a character, never inside one.
@@ -38,7 +49,8 @@ std::string ProgressLine::text(const Progress& now) {
   RS_CHECK(bytes_per_second_ >= 0, "bytes are not given back");
   std::string line;
   const auto done = static_cast<double>(now.bytes_done), total = static_cast<double>(now.bytes_total);
-  const std::string tuples = tuples_ ? "  " + grouped(now.tuples_in) + " → " + grouped(now.tuples_out) + " tuples" : "";
+  std::string tuples = tuples_ ? "  " + grouped(now.tuples_in) + " → " + grouped(now.tuples_out) + " tuples" : "";
+  tuples += event_time_progress(now.time);
   if (!now.waits_for.empty())
     return bytes_text(done) + " read, waiting for " + now.waits_for + "  " + whole_seconds(now.seconds) + tuples;
   if (now.bytes_total > 0)

@@ -121,7 +121,8 @@ std::string end_line(const RunOptions& options, const RunReport& report) {
   }
   for (const auto& [name, number] : {std::pair<const char*, uint64_t>{"retries", report.retries},
                                      {"repeated batches discarded", report.duplicates_rejected},
-                                     {"quarantined", report.quarantined}})
+                                     {"quarantined", report.quarantined},
+                                     {"late", report.time.late_rows}})
     if (number > 0) text += std::string(", ") + name + " " + grouped(number);
   if (report.spilled_bytes > 0) text += ", spilled to disk " + bytes_text(static_cast<double>(report.spilled_bytes));
   return missing_numbers_warning(report.missing_numbers) + text + "\n";
@@ -140,6 +141,8 @@ std::string end_json(const RunOptions& options, const RunReport& report, bool pr
       .number("spilled_bytes", report.spilled_bytes)
       .object("this_run", this_run);
   if (report.missing_numbers > 0) end.number("missing_numbers", report.missing_numbers);
+  if (report.time.has_clocks)
+    end.number("late_rows", report.time.late_rows).number("ahead_rows", report.time.ahead_rows);
   if (profile) end.array("profile", profile_json(report.profile));
   return end.str() + "\n";
 }

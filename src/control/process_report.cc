@@ -7,7 +7,7 @@
 namespace rs {
 namespace {
 // Each format has more fields than the one before.
-constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4;
+constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4, kTimeReportFormat = 5;
 
 // The first three formats have no field for the kind. They encode kEveryLine as these words in the failure's text.
 FailureKind implied_kind(const ProcessReport& report) {
@@ -17,6 +17,7 @@ FailureKind implied_kind(const ProcessReport& report) {
 
 // A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
 char report_format(const ProcessReport& report) {
+  if (report.time.has_clocks) return kTimeReportFormat;
   if (report.failure_kind != implied_kind(report)) return kFailureFormat;
   if (report.lag_bytes > 0 || report.expiring_bytes > 0) return kLagFormat;
   return report.stopped_behind || report.at_ns != 0 || report.missing_numbers > 0 ? kLongFormat : kReportFormat;
@@ -31,6 +32,11 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
     f(choice(report.failure_kind, FailureKind::kPermanent));
   else
     report.failure_kind = implied_kind(report);
+  if (format < kTimeReportFormat) return;
+  TimeReport& time = report.time;
+  f(time.watermark, time.partition, choice(time.reason, HoldReason::kDisconnected), time.late_rows, time.ahead_rows,
+    time.kept_late_rows);
+  time.has_clocks = true;
 }
 }  // namespace
 
@@ -56,7 +62,10 @@ FailureKind failure_kind_of(const Status& error) {
   return permanent ? FailureKind::kPermanent : FailureKind::kTransient;
 }
 
-void drop_recent_fields(ProcessReport* report) { report->failure_kind = implied_kind(*report); }
+void drop_recent_fields(ProcessReport* report) {
+  report->failure_kind = implied_kind(*report);
+  report->time = {};
+}
 
 void encode_report(const ProcessReport& report, std::string* out) {
   out->push_back(report_format(report));

@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "control/job_record.h"
+#include "engine/metrics.h"
 
 namespace rs {
 struct TaskFacts {  // since its incarnation started
@@ -65,6 +66,7 @@ struct ProcessReport {
   // Of the pacer: input that is not yet acknowledged, and the part of it that retention will delete soon.
   uint64_t lag_bytes = 0, expiring_bytes = 0;
   FailureKind failure_kind = FailureKind::kTransient;  // Of an own failure.
+  TimeReport time = {};                                // Of the clocks of its tasks.
   bool operator==(const ProcessReport&) const = default;
 };
 

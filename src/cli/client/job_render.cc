@@ -83,7 +83,56 @@ void add_optional_column(const char* title, const Json& jobs, std::string (*valu
     (*table)[row].insert((*table)[row].end() - 1, value.empty() ? "-" : value);
   }
 }
+
+// "2026-01-31 23:59:59", or nothing.
+std::string watermark_of(const Json& job) {
+  constexpr size_t kDateBytes = 10, kSecondBytes = 19;
+  std::string time = text_in(job, "watermark").substr(0, kSecondBytes);
+  if (time.size() == kSecondBytes) time[kDateBytes] = ' ';
+  return time;
+}
+
+std::string late_rows_of(const Json& job) { return has(job, "late_rows") ? count_in(job, "late_rows") : ""; }
+
+// The partition that has the lowest watermark and what it is doing, or nothing.
+std::string holder_of(const Json& job) {
+  if (!has(job, "held_by")) return "";
+  const std::string state = text_in(job["held_by"], "state");
+  const std::string doing = state == "reading"        ? "being read"
+                            : state == "waiting"      ? "waiting for rows"
+                            : state == "disconnected" ? "its shipper is disconnected"
+                                                      : state;
+  return on_one_line(text_in(job["held_by"], "partition") + " (" + doing + ")");
+}
+
+std::string late_rows_command(const Json& job) { return "rainstorm dlq ls " + text_in(job, "job"); }
+
+void add_event_time(const Json& job, Table* rows) {
+  if (!has(job, "late_rows")) return;
+  if (!has_ended(job)) rows->push_back({"watermark", has(job, "watermark") ? watermark_of(job) + " UTC" : "none yet"});
+  if (has(job, "held_by")) rows->push_back({"held by", holder_of(job)});
+  const bool any = number_in(job, "late_rows") > 0;
+  rows->push_back({"late rows", late_rows_of(job) + (any ? ": " + late_rows_command(job) : "")});
+  if (number_in(job, "ahead_rows") > 0)
+    rows->push_back(
+        {"ahead", count_of(number_in(job, "ahead_rows"), "row", "rows") + " dated more than an hour ahead"});
+}
 }  // namespace
+
+std::string event_time_text(const Json& job) {
+  if (!has(job, "late_rows") || has_ended(job)) return "";
+  std::string text =
+      text_in(job, "job") + ": " + (has(job, "watermark") ? "watermark " + watermark_of(job) : "no watermark");
+  text += ", " + late_rows_of(job) + " late";
+  if (number_in(job, "ahead_rows") > 0) text += ", " + count_in(job, "ahead_rows") + " dated ahead";
+  return has(job, "held_by") ? text + ", held by " + holder_of(job) : text;
+}
+
+std::string omission_warnings(const Json& job) {
+  return missing_numbers_warning(number_in(job, "missing_numbers")) +
+         late_rows_warning(number_in(job, "late_rows"), "list them with " + late_rows_command(job)) +
+         ahead_rows_warning(number_in(job, "ahead_rows"));
+}
 
 std::string output_text(const Json& job) {
   return (job.contains("sink") ? text_in(job, "sink") : "hydfs") + ":" + text_in(job, "output");
@@ -151,11 +200,14 @@ std::string jobs_table(const Json& answer) {
                      on_one_line(text_in(job, "text"))});
     if (text_in(job, "state") == "WAITING") waiting += waiting_text(job) + "\n";
     if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
+    if (has(job, "held_by")) waiting += job_label(job) + ": time is held by " + holder_of(job) + "\n";
     if (flag_in(job, "partial")) waiting += partial_text(job) + "\n";
   }
   const Json& jobs = list_in(answer, "jobs");
   add_optional_column(
       "NAME", jobs, [](const Json& job) { return text_in(job, "name"); }, &table);
+  add_optional_column("WATERMARK (UTC)", jobs, watermark_of, &table);
+  add_optional_column("LATE", jobs, late_rows_of, &table);
   add_optional_column("RESUMABLE UNTIL", jobs, deadline_of, &table);
   return table.size() == 1 ? "no jobs are running, and none ended in the last week\n" : aligned(table) + waiting;
 }
@@ -184,6 +236,7 @@ std::string job_text(const Json& job) {
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});
   if (job.contains("lag_bytes")) rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes")))});
   if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
+  add_event_time(job, &rows);
   rows.insert(rows.end(),
               {{"tasks", count_in(job, "tasks") + ", restarts " + count_in(job, "retries")},
                {"duplicates", count_of(number_in(job, "duplicates_rejected"), "epoch", "epochs") + " rejected"}});
@@ -222,6 +275,6 @@ std::string job_end_line(const Json& job, bool classic) {
   if (text_in(job, "delivery") == "at-least-once") text += ", at-least-once";
   if (flag_in(job, "partial")) text += "; the result is partial (drained before the end of the input)";
   text += classic ? "; in " : "; output: ";
-  return missing_numbers_warning(number_in(job, "missing_numbers")) + text + output_text(job) + "\n";
+  return omission_warnings(job) + text + output_text(job) + "\n";
 }
 }  // namespace rs

@@ -90,6 +90,9 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
                .lag_bytes = job.contains("lag_bytes") ? number_in(job, "lag_bytes") : total - std::min(total, read),
                .restarts = number_in(job, "retries"),
                .name = text_in(job, "name")};
+    for (const char* field : {"watermark", "held_by", "late_rows", "ahead_rows"})
+      if (has(job, field)) one.event_time[field] = job[field];
+    one.event_time_text = event_time_text(job);
     for (const Json& task : list_in(tasks, "tasks"))
       if (text_in(task, "job") == one.id && number_in(task, "task") > 0)
         add_task(task, &one);  // 0: nobody knows it yet
@@ -126,6 +129,7 @@ Json top_json(const TopJob& job) {
   Json json = {{"job", job.id}, {"state", job.state}, {"text", job.text}};
   if (!job.name.empty()) json["name"] = job.name;
   json.update(load_json(job.load));
+  json.update(job.event_time);
   json.update({{"lag_bytes", job.lag_bytes}, {"retries", job.restarts}, {"stages", Json::array()}});
   for (const TopStage& stage : job.stages) {
     Json one = {{"stage", stage.number}, {"operator", stage.operation}, {"bottleneck", stage.bottleneck}};

@@ -37,6 +37,8 @@ struct TopJob {
   TopLoad load;  // in: of its sources; out: of its last stage
   std::vector<TopStage> stages;
   std::string name = {};
+  Json event_time = Json::object();  // The fields of the job that describe it, if it has any.
+  std::string event_time_text = {};
 };
 
 std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks);  // the whole answers, in their order

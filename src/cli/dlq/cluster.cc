@@ -1,6 +1,7 @@
 // The quarantine of `rainstorm submit`. A replay is a job of its own on the cluster. Each record of the ledger is a
 // numbered file, so that of two commands only one can create the next.
 #include <algorithm>
+#include <utility>
 
 #include "api/target.h"
 #include "base/check.h"
@@ -229,8 +230,14 @@ bool has_quarantined(const std::string& job, ApiClient* client) {
 
 StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client) {
   uint64_t rows = 0;
-  const auto count = [&rows](std::string_view bytes) {
-    rows += static_cast<uint64_t>(std::ranges::count(bytes, '\n'));
+  std::string row;
+  const auto count = [&](std::string_view bytes) {
+    for (size_t end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
+      row += bytes.substr(0, end);
+      rows += !is_late(parse_quarantine_row(std::exchange(row, "")).value_or(QuarantineRow{}));
+      bytes.remove_prefix(end + 1);
+    }
+    row += bytes;
     return Ok();
   };
   RS_RETURN_IF_ERROR(download({.name = quarantine_name(job), .bytes = count}, client).status());

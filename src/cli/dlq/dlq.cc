@@ -209,6 +209,7 @@ class DlqCommand {
     if (undelivered_) RS_RETURN_IF_ERROR(complete_interrupted());
     if (const size_t done = std::erase_if(entries, std::mem_fn(&DlqEntry::appended)); done > 0)
       tell("skipped " + count_of(done, "line", "lines") + " that an earlier replay has appended");
+    if (command_.through.empty()) RS_RETURN_IF_ERROR(set_late_rows_aside(&entries));
     std::map<uint32_t, DlqEntries> by_stage;
     for (const DlqEntry* entry : entries) {
       if (command_.through.empty() && entry->stage == 0) return needs_stages(*entry);
@@ -225,6 +226,21 @@ class DlqCommand {
          (prints() ? "" : "; " + grouped(made) + " appended to " + output_));
     if (entries.empty() && !prints()) name_printed_lines();
     return Ok();
+  }
+
+  // The windows of late rows have been emitted, so a replay cannot add to them. They must not keep the other lines from
+  // being replayed.
+  Status set_late_rows_aside(DlqEntries* entries) const {
+    const size_t late = std::erase_if(*entries, [](const DlqEntry* entry) { return is_late(entry->row); });
+    if (late == 0) return Ok();
+    if (!entries->empty()) {
+      tell("skipped " + count_of(late, "late row", "late rows") + ", which only --through can replay");
+      return Ok();
+    }
+    return make_error(ErrorId::kReplayRefused, "late rows cannot be added to results that were already written",
+                      {{"next", absl::StrCat("rainstorm dlq replay ", name_,
+                                             " --through 'STAGE | ...' prints their own result; for a complete one, "
+                                             "run the job again with a longer delay=")}});
   }
 
   void name_printed_lines() const {
@@ -307,6 +323,7 @@ class DlqCommand {
     const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
+    if (!job_.sink.partitions.empty()) return cannot_append("the output is partitioned");
     if (replays_keyed_operator(stages)) return cannot_append("the replay would run without an operator's state");
     return job_.sink.is_table() && !stages.sink.json ? cannot_append("the output is a table")
                                                      : store_.claim_output().status();
@@ -404,6 +421,11 @@ Status check_unambiguous(const std::string& word, const std::string& path, ApiCl
   return Ok();
 }
 }  // namespace
+
+bool is_late(const QuarantineRow& row) {
+  const ErrorRow* error = find_error(row.code);
+  return error != nullptr && error->id == ErrorId::kLateRow;
+}
 
 Status cannot_append(const std::string& why) {
   return make_error(ErrorId::kReplayRefused, "cannot append the replay to the output: " + why,

@@ -4,6 +4,7 @@
 
 #include "cli/client/api_client.h"
 #include "embedded/dlq_ledger.h"
+#include "engine/quarantine_row.h"
 #include "plan/job.h"
 
 namespace rs {
@@ -35,10 +36,11 @@ std::unique_ptr<DlqStore> cluster_dlq(std::string job, const ClientCommand& comm
                                       const ClientBackend& backend, ApiClient* client,
                                       const std::function<bool()>& cancelled);
 
+bool is_late(const QuarantineRow& row);        // The row is valid, but came after its watermark (T3).
 Status cannot_append(const std::string& why);  // kReplayRefused
 // Records the line and the output of a job that was just submitted or updated. Without that its replays can only be
 // printed.
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend);
 bool has_quarantined(const std::string& job, ApiClient* client);  // Also false if that takes over a second to learn.
-StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client);
+StatusOr<uint64_t> count_quarantined(const std::string& job, ApiClient* client);  // Without the late rows.
 }  // namespace rs

@@ -104,6 +104,21 @@ void add_process(const AnswerFacts& facts, const JobRecord& record, ProcessId pr
   if (report->writes_output && !report->tasks.empty()) info->tuples_out += report->tasks.back().tuples_out;
 }
 
+std::optional<JobTime> event_time_of(const AnswerFacts& facts, const JobRecord& record) {
+  constexpr const char* kReasons[] = {"reading", "waiting", "idle", "disconnected"};
+  TimeReport all;
+  for (uint32_t i = 0; i < record.processes.size(); ++i)
+    if (const ProcessReport* report = facts.leader.report(record, ProcessId(i))) all.add(report->time);
+  if (!all.has_clocks) return std::nullopt;
+  JobTime time{.late_rows = all.late_rows, .ahead_rows = all.ahead_rows};
+  if (all.watermark == kEndOfTime) return time;
+  if (all.watermark != kNoWatermark) time.watermark_micros = all.watermark;
+  time.partition = all.partition;
+  RS_CHECK(static_cast<size_t>(all.reason) < std::size(kReasons), "each reason has a name");
+  time.partition_state = kReasons[static_cast<size_t>(all.reason)];
+  return time;
+}
+
 // A task is blocked by its own sink while that works: the time counts once.
 void add_rates(const Leader::Rates& now, JobTask* task) {
   task->rate = now.tuples_per_second;
@@ -143,6 +158,8 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.bytes_in = record.totals.bytes_in;
   info.duplicates_rejected = record.totals.duplicates_rejected;
   info.missing_numbers = record.totals.missing_numbers;
+  if (record.totals.late_rows > 0 || record.totals.ahead_rows > 0)
+    info.event_time = {.late_rows = record.totals.late_rows, .ahead_rows = record.totals.ahead_rows};
   return info;
 }
 
@@ -183,6 +200,7 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job) {
     JobInfo& info = answer.jobs.emplace_back(job_info(*record, facts.wall_ns));
     if (has_ended(record->state)) continue;
     for (uint32_t i = 0; i < record->processes.size(); ++i) add_process(facts, *record, ProcessId(i), &info);
+    info.event_time = event_time_of(facts, *record);
     info.reason = waits_for(facts, *record);
     if (!info.reason.empty() && record->state == JobState::kRunning) info.state = "WAITING";
   }

@@ -8,9 +8,12 @@ namespace rs {
 namespace {
 constexpr char kQuestionFormat = 1;
 constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3, kResumeAnswerFormat = 4;  // Each adds fields.
+constexpr char kTimeAnswerFormat = 5;
 
 // An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char answer_format(const NodeAnswer& answer) {
+  if (std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.event_time.has_value(); }))
+    return kTimeAnswerFormat;
   char format = kQuestionFormat;
   for (const JobInfo& job : answer.answer.jobs) {
     if (job.partial || job.resumable_until_wall_ns != 0 || job.changing) return kResumeAnswerFormat;
@@ -27,10 +30,15 @@ void later_job_fields(char format, std::vector<JobInfo>* jobs, Fields& f) {
     if (format >= kLongAnswerFormat) f(job.missing_numbers);
     if (format >= kLiveAnswerFormat) f(job.sink, job.endless, job.lag_bytes, job.expiring_bytes);
     if (format >= kResumeAnswerFormat) f(job.partial, job.resumable_until_wall_ns, job.changing);
+    if (format >= kTimeAnswerFormat) f(job.event_time);
   }
 }
 }  // namespace
 
+template <class Fields>
+void fields_of(JobTime& time, Fields& f) {
+  f(time.watermark_micros, time.partition, time.partition_state, time.late_rows, time.ahead_rows);
+}
 template <class Fields>
 void fields_of(JobInfo& job, Fields& f) {
   f(job.id, job.text, job.state, job.reason, job.delivery, job.output, job.output_begin, job.submitted_wall_ns,
@@ -59,6 +67,7 @@ void drop_recent_fields(NodeAnswer* answer) {
   for (JobInfo& job : answer->answer.jobs) {
     job.partial = job.changing = false;
     job.resumable_until_wall_ns = 0;
+    job.event_time.reset();
   }
 }
 
