@@ -27,11 +27,12 @@ class Result:
     text: str  # The method and the table, in Markdown.
     samples: dict[str, list[float]] = field(default_factory=dict)  # By contestant and unit; one value for each run.
     missing: list[str] = field(default_factory=list)               # Peers that could not take part.
+    min_runs: int = MIN_RUNS                                       # A part that lowers it states its runs in the text.
 
     def objections(self) -> list[str]:
         reasons = [f"{name} is not installed" for name in self.missing]
-        if min(map(len, self.samples.values()), default=0) < MIN_RUNS:
-            reasons.append(f"a contestant has fewer than {MIN_RUNS} runs")
+        if min(map(len, self.samples.values()), default=0) < self.min_runs:
+            reasons.append(f"a contestant has fewer than {self.min_runs} runs")
         return reasons
 
 
@@ -115,7 +116,7 @@ def command_line(suite: str, description: str | None, parts: Iterable[Part]) -> 
         epilog="parts:\n" + "\n".join(f"  {name:<14}{part.__doc__}" for name, part in known.items()),
         formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--short", action="store_true", help="use small inputs, only to check that everything works")
-    parser.add_argument("-k", "--only", dest="parts", type=select, default=list(known.values()), metavar="PART,PART")
+    parser.add_argument("-k", "--only", "--parts", dest="parts", type=select, default=list(known.values()), metavar="PART,PART")
     parser.add_argument("--binary", type=absolute, default=os.path.join(ROOT, "build", "release", "rainstorm"))
     parser.add_argument("--folder", type=absolute, default=os.path.join(ROOT, "build", "bench"),
                         help="the working directory for inputs, peers and results")

@@ -1,4 +1,4 @@
-"""Line charts as SVG, written by hand: few lines, no dependency, the same bytes for the same figures."""
+"""Charts as SVG, written by hand: few lines, no dependency, the same bytes for the same figures."""
 import math
 from html import escape
 
@@ -70,6 +70,33 @@ class Chart:
             yield f'<text x="{WIDTH - RIGHT + 42}" y="{y}">{escape(name)}</text>'
 
     def svg(self):
-        body = "\n".join([*self.frame(), *self.curves()])
-        return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" font-family="sans-serif" '
-                f'font-size="12">\n<rect width="{WIDTH}" height="{HEIGHT}" fill="white"/>\n{body}\n</svg>\n')
+        return document(HEIGHT, [*self.frame(), *self.curves()])
+
+
+def paired_bars(title: str, unit: str, names: tuple[str, str], rows: list[tuple[str, float, float, str]]) -> str:
+    """A chart with two horizontal bars for each row. A row has a label, two values, and a note that follows the longer bar."""
+    left, right, top, pitch = 200, 60, 56, 24
+    marks, bottom = ticks(max(value for row in rows for value in row[1:3])), top + pitch * len(rows)
+    scale = (WIDTH - left - right) / marks[-1]
+    parts = [f'<text x="{WIDTH / 2}" y="20" text-anchor="middle" font-size="14" font-weight="bold">{escape(title)}</text>',
+             f'<text x="{(left + WIDTH - right) / 2}" y="{bottom + 36}" text-anchor="middle">{escape(unit)}</text>']
+    for side, name in enumerate(names):
+        parts += [f'<rect x="{left + 120 * side}" y="34" width="18" height="9" fill="{COLOURS[side]}"/>',
+                  f'<text x="{left + 120 * side + 24}" y="43">{escape(name)}</text>']
+    for mark in marks:
+        x = left + mark * scale
+        parts += [f'<line x1="{x:.1f}" x2="{x:.1f}" y1="{top - 4}" y2="{bottom}" stroke="#ddd"/>',
+                  f'<text x="{x:.1f}" y="{bottom + 16}" text-anchor="middle">{mark:,.12g}</text>']
+    for line, (label, first, second, note) in enumerate(rows):
+        y = top + pitch * line
+        parts += [f'<rect x="{left}" y="{y + 9 * side}" width="{value * scale:.1f}" height="9" fill="{COLOURS[side]}"/>'
+                  for side, value in enumerate((first, second))]
+        parts += [f'<text x="{left - 8}" y="{y + 13}" text-anchor="end">{escape(label)}</text>',
+                  f'<text x="{left + max(first, second) * scale + 6:.1f}" y="{y + 10}">{escape(note)}</text>']
+    return document(bottom + 48, parts)
+
+
+def document(height: int, parts: list[str]) -> str:
+    body = "\n".join(parts)
+    return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" '
+            f'font-size="12">\n<rect width="{WIDTH}" height="{height}" fill="white"/>\n{body}\n</svg>\n')

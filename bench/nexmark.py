@@ -1,0 +1,223 @@
+#!/usr/bin/env python3
+"""Runs the 22 queries of Nexmark on RainStorm and on Flink SQL, and compares every answer with DuckDB's.
+
+It takes about 40 minutes, and needs Cargo, Maven, Java 17 and 25 GB of disk. The events are generated once, into data/ of the
+working directory. To tune a query without waiting for Flink:
+
+  ./dev bench nexmark -k alone --queries q5,q8 --events 1000000
+"""
+from __future__ import annotations
+
+import argparse
+import contextlib
+import dataclasses
+import functools
+import json
+import shlex
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from statistics import median
+
+sys.dont_write_bytecode = True
+import guard  # noqa: E402
+import nexmark_flink  # noqa: E402
+import nexmark_latency  # noqa: E402
+from job_times import NODES, RunningCluster  # noqa: E402
+from nexmark_answers import Answers  # noqa: E402
+from nexmark_inputs import EVENTS_PER_SECOND, PARTITIONS, generated, read_into_cache  # noqa: E402
+from nexmark_queries import QUERIES, Query  # noqa: E402
+from nexmark_report import Race, comparison, mean_verdict, peak, plot, process_verdicts, rates, verdict  # noqa: E402
+from nexmark_runs import Run, run_in_process, run_on_cluster, upload  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT, Place, say  # noqa: E402
+from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
+
+EVENTS, WARM_UP_EVENTS = 10_000_000, 200_000
+WINDOWED = ("q5", "q7", "q8", "q11")
+PLOT = "docs/nexmark.svg"
+
+
+def times(count: int) -> str:
+    return "once" if count == 1 else f"{count} times"
+
+
+@contextlib.contextmanager
+def workspace(options: argparse.Namespace) -> Iterator[Bench]:
+    with contextlib.ExitStack() as stack:
+        yield Bench(options, stack)
+
+
+class Bench:
+    """The input and the engines of one part. Flink starts when it is first needed."""
+
+    def __init__(self, options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
+        self.options, self.stack, self.place = options, stack, Place(options.binary, options.folder, options.short)
+        self.answers = Answers(generated(self.place, options.events))
+        self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=self.place.path("scratch"))), "run")
+
+    @functools.cached_property
+    def flink(self) -> nexmark_flink.Flink:
+        nexmark_flink.install(self.place)
+        return self.stack.enter_context(contextlib.closing(nexmark_flink.Flink(self.place, self.answers.events / "labels.csv")))
+
+    def flink_runs(self, query: Query) -> list[Run]:
+        """Measures the query unless an earlier part has done so, and saves the runs for --reuse-flink."""
+        options, known = self.options, self.options.flink_results
+        if query.name not in known:
+            runs = [self.flink.run(query, Answers(generated(self.place, WARM_UP_EVENTS)), options.limit, is_small=True)]
+            if options.events > WARM_UP_EVENTS:
+                read_into_cache(self.answers.events)
+                runs = [self.flink.run(query, self.answers, options.limit, is_small=False) for _ in range(options.flink_runs)]
+            known[query.name] = [dataclasses.asdict(run) for run in runs]
+            if not guard.load_objections("after"):
+                flink_file(options).parent.mkdir(exist_ok=True)
+                flink_file(options).write_text(json.dumps(saved_flink_results(options) | {query.name: known[query.name]}))
+            say(f"  {query.name:4}Flink      {spread([run.seconds for run in runs])} s, {peak(runs):,.0f} MB")
+        return [Run(**run) for run in known[query.name]]
+
+    def our_runs(self, query: Query, count: int, run: Callable[..., Run], answers: Answers | None = None) -> list[Run]:
+        answers = answers or self.answers
+        read_into_cache(answers.events)
+        runs = [run(query, answers, self.directory, self.options.run_options) for _ in range(count)]
+        say(f"  {query.name:4}RainStorm  {spread([run.seconds for run in runs])} s, {peak(runs):,.0f} MB")
+        return runs
+
+    def process_runs(self, query: Query, answers: Answers | None = None) -> list[Run]:
+        return self.our_runs(query, self.options.runs, functools.partial(run_in_process, self.options.binary), answers)
+
+
+def flink_file(options: argparse.Namespace) -> Path:
+    return Path(options.folder, "results", f"nexmark-flink-{options.events}.json")
+
+
+def saved_flink_results(options: argparse.Namespace) -> dict[str, list[dict[str, float]]]:
+    path = flink_file(options)
+    return dict(json.loads(path.read_text())) if path.exists() else {}
+
+
+def race_result(method: str, races: list[Race], events: int, verdicts: list[str]) -> Result:
+    runs = f"RainStorm ran each query {times(len(races[0].ours))}, and Flink {times(len(races[0].flink))}."
+    if cancelled := [race for race in races if race.is_bound]:
+        runs += (f" Flink was cancelled after {cancelled[0].flink[0].seconds:.0f} s in "
+                 f"{', '.join(race.name for race in cancelled)}, so those figures are bounds.")
+    return Result(f"{method} {runs}\n\n{comparison(races, events)}\n\n" + "\n".join(f"* {each}" for each in verdicts),
+                  {name: values for race in races for name, values in race.samples().items()}, min_runs=1)
+
+
+def process(options: argparse.Namespace) -> Result:
+    """One process against Flink"""
+    with workspace(options) as bench:
+        races = [Race(query.name, bench.process_runs(query), bench.flink_runs(query)) for query in options.queries]
+        method = (f"{options.events:,} events, with {PARTITIONS} partitions of each kind, against Flink "
+                  f"{nexmark_flink.install(bench.place)}.")
+    return race_result(method, races, options.events, process_verdicts(races))
+
+
+def cluster(options: argparse.Namespace) -> Result:
+    """Three nodes with three replicas against Flink in one process"""
+    with workspace(options) as bench:
+        flink = [bench.flink_runs(query) for query in options.queries]
+        with RunningCluster(options.binary, NODES) as nodes:
+            upload(nodes, bench.answers.events)
+            run = functools.partial(run_on_cluster, nodes)
+            races = [Race(query.name, bench.our_runs(query, options.cluster_runs, run), theirs)
+                     for query, theirs in zip(options.queries, flink)]
+    method = (f"The same jobs on {NODES} nodes, from `submit` to its end. Input, state and output are in HyDFS with three "
+              "replicas. Memory is the sum over the nodes and their tasks, sampled five times a second. Flink is the same "
+              "single process as above.")
+    return race_result(method, races, options.events, [mean_verdict(races, 2)])
+
+
+def memory(options: argparse.Namespace) -> Result:
+    """Memory of windowed queries over ten times the events"""
+    sizes, found = (options.events // 10, options.events), {}
+    with workspace(options) as bench:
+        for query in [each for each in options.queries if each.name in WINDOWED]:
+            found[query.name] = {f"{size:,} events": [run.megabytes for run in bench.process_runs(
+                query, Answers(generated(bench.place, size)))] for size in sizes}
+    growth = {name: median(large) / median(small) - 1 for name, runs in found.items() for small, large in [runs.values()]}
+    worst = max(growth, key=growth.__getitem__)
+    text = table(["query", "runs each", *(f"{size:,} events, MB" for size in sizes), "growth"],
+                 [[name, str(options.runs), *map(spread, runs.values()), f"{growth[name]:+.0%}"] for name, runs in found.items()])
+    judged = verdict("the same memory, within 20 %", growth[worst] <= 0.2, f"at most {growth[worst]:+.0%}, in {worst}")
+    return Result(f"The peak of resident memory in one process.\n\n{text}\n\n{judged}", flattened("MB", found))
+
+
+def latency(options: argparse.Namespace) -> Result:
+    """Latency from the bid that closes a window to its committed result"""
+    seconds = 2 if options.short else 8
+    with workspace(options) as bench, RunningCluster(options.binary, NODES) as nodes:
+        bids = nexmark_latency.first_bids(bench.answers.events, seconds)
+        runs = [nexmark_latency.latencies_ms(nodes, bids) for _ in range(options.runs)]
+    samples = {"p50": [median(run) for run in runs], "p90": [percentile(run, 0.9) for run in runs]}
+    p50 = median(samples["p50"])
+    return Result(f"The bids of {EVENTS_PER_SECOND:,} events/s are appended to a stream on {NODES} nodes, and the job is q5 "
+                  f"with shorter windows: `{nexmark_latency.STAGES}`. The time runs from just before the append of the bid that "
+                  "closes a window until a reader of the output stream has the result. "
+                  f"A run has {len(runs[0])} windows.\n\n"
+                  + table(["runs", "p50, ms", "p90, ms"], [[str(len(runs)), *map(spread, samples.values())]]) + "\n\n"
+                  + verdict("p50 ≤ 50 ms", p50 <= 50, f"{number(p50)} ms"), labeled("ms", samples))
+
+
+def alone(options: argparse.Namespace) -> Result:
+    """RainStorm without Flink, for tuning (only if selected)"""
+    with workspace(options) as bench:
+        found = {query.name: bench.process_runs(query) for query in options.queries}
+    flink = {name: median(run["seconds"] for run in runs) for name, runs in saved_flink_results(options).items()}
+    seconds = {name: [run.seconds for run in runs] for name, runs in found.items()}
+    return Result(table(["query", "s", "M events/s", "MB", "ratio to Flink's last runs"],
+                        [[name, spread(seconds[name]), rates(runs, options.events), number(peak(runs)),
+                          number(flink[name] / median(seconds[name])) if name in flink else ""] for name, runs in found.items()]),
+                  labeled("s", seconds))
+
+
+def flink(options: argparse.Namespace) -> Result:
+    """Flink without RainStorm, for --reuse-flink (only if selected)"""
+    with workspace(options) as bench:
+        found = {query.name: bench.flink_runs(query) for query in options.queries}
+    return Result(table(["query", "M events/s", "MB"],
+                        [[name, rates(runs, options.events), number(peak(runs))] for name, runs in found.items()]))
+
+
+def draw_plots(options: argparse.Namespace) -> None:
+    """Draws the result of this run, and the published one. It comes last, since a changed plot would stop the publishing."""
+    latest = Path(options.folder, "results", "nexmark.process.json")
+    if latest.exists():
+        latest.with_suffix(".svg").write_text(plot(json.loads(latest.read_text())["samples"], options.events), encoding="utf-8")
+    if published := json.loads(Path(ROOT, guard.SAMPLES).read_text()).get("nexmark.process"):
+        Path(ROOT, PLOT).write_text(plot(published["samples"], EVENTS), encoding="utf-8")
+
+
+def queries_of(text: str) -> list[Query]:
+    if unknown := set(text.split(",")) - set(QUERIES):
+        raise argparse.ArgumentTypeError(f"unknown query {min(unknown)}; the queries are {', '.join(QUERIES)}")
+    return [QUERIES[name] for name in text.split(",")]
+
+
+def main() -> int:
+    parser = command_line("nexmark", __doc__, [process, cluster, memory, latency, alone, flink])
+    parser.set_defaults(parts=[process, cluster, memory, latency])
+    parser.add_argument("--events", type=int, default=0, help=f"number of events ({EVENTS})")
+    parser.add_argument("--queries", type=queries_of, default=list(QUERIES.values()), metavar="q0,q1")
+    parser.add_argument("--runs", type=int, default=0, help="runs of RainStorm in one process, and of the latency (3)")
+    parser.add_argument("--cluster-runs", type=int, default=1, help="runs of each query on the cluster (1)")
+    parser.add_argument("--flink-runs", type=int, default=1, help="runs of each query on Flink (1)")
+    parser.add_argument("--limit", type=int, default=180, help="seconds after which a run of Flink is cancelled (180)")
+    parser.add_argument("--reuse-flink", action="store_true",
+                        help="take Flink's runs from earlier commands; they are saved if the machine is quiet after them")
+    parser.add_argument("--run-options", type=shlex.split, default=[], help="for run and submit, such as '--memory 300MiB'")
+    options = parser.parse_args()
+    options.events = options.events or (WARM_UP_EVENTS if options.short else EVENTS)
+    options.runs = options.runs or (1 if options.short else 3)
+    options.flink_results = saved_flink_results(options) if options.reuse_flink else {}
+    is_standard = options.events == EVENTS and options.queries == list(QUERIES.values()) and not options.run_options
+    status = measure_parts("nexmark", options, is_standard)
+    if process in options.parts:
+        draw_plots(options)
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

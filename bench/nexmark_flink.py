@@ -1,0 +1,117 @@
+"""Runs the Nexmark queries on Flink SQL, one after another in one JVM, and checks their answers."""
+from __future__ import annotations
+
+import shutil
+import subprocess
+import time
+from pathlib import Path
+
+from engines import OPENS
+from nexmark_answers import Answers
+from nexmark_inputs import PARTITIONS
+from nexmark_queries import COLUMNS, GRADES, Query
+from nexmark_runs import Run
+from place import ROOT, Place, first_value, text_of
+from real_cluster import check
+
+# The settings of the Nexmark project (nexmark-flink, conf/config.yaml), by their names in Flink 2. The sizes are those that
+# Flink derives from its 8 GB for a TaskManager. The collector is the default of Java 8, for which the options were written.
+JVM_OPTIONS = ["-Xmx3430m", "-XX:+UseParallelGC", "-XX:NewRatio=3"]
+RECOMMENDED = {
+    "taskmanager.memory.managed.size": "2847m",
+    "state.backend.type": "rocksdb",
+    "execution.checkpointing.mode": "EXACTLY_ONCE",
+    "execution.checkpointing.interval": "180s",
+    "execution.checkpointing.incremental": "true",
+    "execution.state-recovery.from-local": "true",
+    "table.exec.mini-batch.enabled": "true",
+    "table.exec.mini-batch.allow-latency": "2s",
+    "table.exec.mini-batch.size": "50000",
+    "table.optimizer.distinct-agg.split.enabled": "true",
+}
+CHANGED = {
+    # Nexmark has 8. A reader reads one file after another, so with fewer readers than files, whole files would be late.
+    "parallelism.default": str(PARTITIONS),
+    "taskmanager.numberOfTaskSlots": str(PARTITIONS),
+    # Nexmark turns it off and discards the output. Without the last checkpoint, no file would be committed.
+    "execution.checkpointing.checkpoints-after-tasks-finish": "true",
+    # The 712 MB of a real TaskManager would be allocated at once, and count as Flink's memory without being used.
+    "taskmanager.memory.network.min": "128m",
+    "taskmanager.memory.network.max": "128m",
+    "pipeline.object-reuse": "true",  # It saves a copy of each row between chained operators.
+    "restart-strategy.type": "none",
+    "table.local-time-zone": "UTC",
+    "rest.bind-address": "127.0.0.1",
+    "jobmanager.bind-host": "127.0.0.1",
+    "taskmanager.bind-host": "127.0.0.1",
+}
+OPEN_TIES = ("q9", "q18", "q19")  # Only the number of rows is certain.
+# The last window of q12 never closes in Flink, and the output of q19 does not tell deleted rows from others.
+UNCHECKED = ("q12", "q19")
+
+
+def install(place: Place) -> str:
+    """Builds the runner if it is out of date, and returns the version of Flink."""
+    project, built = Path(ROOT, "bench", "peers", "flink_sql"), Path(place.path("peers", "flink_sql"))
+    jar = built / "target" / "nexmark.jar"
+    if not jar.exists() or any(each.stat().st_mtime > jar.stat().st_mtime for each in project.rglob("*.*")):
+        subprocess.run(["mvn", "-q", "-B", "-f", project / "pom.xml", "package", f"-Dout={built}"], check=True)
+        jar.touch()
+    return next(built.glob("lib/flink-clients-*.jar")).stem.removeprefix("flink-clients-")
+
+
+def script(query: Query, events: Path, delay: str, output: Path | None) -> str:
+    """Without `output`, the result is discarded."""
+    statements = [f"CREATE TABLE {table} ({columns}, ts AS CAST(TO_TIMESTAMP_LTZ(date_time, 3) AS TIMESTAMP(3)), "
+                  f"WATERMARK FOR ts AS ts - INTERVAL {delay}) "
+                  f"WITH ('connector' = 'filesystem', 'path' = '{events / table}', 'format' = 'json')"
+                  for table, columns in COLUMNS.items()]
+    sink = (f"'connector' = 'filesystem', 'path' = '{output}', 'format' = '{'upsert-json' if query.key else 'json'}'"
+            if output else "'connector' = 'blackhole'")
+    partitions = "PARTITIONED BY (dt, hm)" if query.name == "q10" else ""
+    return ";\n".join([*statements,
+                       "CREATE VIEW graded_bids AS SELECT *, date_format(ts, 'yyyy-MM-dd') AS `day`, "
+                       f"date_format(ts, 'HH:mm') AS clock, {GRADES} FROM bids",
+                       f"CREATE TABLE results {partitions} WITH ({sink}) AS {query.sql('flink')}"])
+
+
+class Flink:
+    """The JVM, which lives until close()."""
+
+    def __init__(self, place: Place, labels: Path) -> None:
+        self.directory, self.errors = Path(place.path("scratch", "flink")), place.path("flink.errors")
+        shutil.rmtree(self.directory, ignore_errors=True)
+        self.directory.mkdir(parents=True)
+        settings = RECOMMENDED | CHANGED | {"execution.checkpointing.dir": (self.directory / "checkpoints").as_uri(),
+                                            "pipeline.global-job-parameters.labels": str(labels)}
+        with open(self.errors, "wb") as errors:
+            self.process = subprocess.Popen(
+                ["java", *OPENS, *JVM_OPTIONS, f"-Djava.io.tmpdir={self.directory}", "-cp",
+                 "peers/flink_sql/target/nexmark.jar:peers/flink_sql/lib/*", "rainstorm.Nexmark",
+                 *(f"{name}={value}" for name, value in settings.items())],
+                cwd=place.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.communicate()
+
+    def run(self, query: Query, answers: Answers, limit_s: int, is_small: bool) -> Run:
+        """Where RainStorm writes only the final rows of an updating query, Flink's updates are discarded, as in Nexmark.
+
+        A small run, such as a warm-up, writes them, so that they can be checked. One reader may get two of its files before
+        another has started, so it has a delay that no row can exceed."""
+        assert self.process.stdin and self.process.stdout
+        output, path = self.directory / "out", self.directory / "query.sql"
+        writes = is_small or not query.key or query.emits_changes
+        path.write_text(script(query, answers.events, "'1' DAY" if is_small else "'4' SECONDS", output if writes else None))
+        Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")  # Resets the peak of resident memory.
+        print(limit_s, path, file=self.process.stdin, flush=True)
+        reply = self.process.stdout.readline().split()
+        check(len(reply) == 3, f"{query.name}: Flink failed; see {self.errors}")
+        kibibytes = int(first_value(text_of(f"/proc/{self.process.pid}/status"), "VmHWM").split()[0])
+        run = Run(float(reply[1]), kibibytes * 1024 / 1e6, float(reply[2]) / float(reply[1]), reply[0] == "finished")
+        time.sleep(0.3)  # The job's cluster is shutting down.
+        if run.finished and writes and query.name not in UNCHECKED:
+            answers.check(query, output, "Flink", has_changes=bool(query.key), only_count=query.name in OPEN_TIES)
+        shutil.rmtree(output, ignore_errors=True)
+        return run

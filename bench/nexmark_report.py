@@ -1,0 +1,90 @@
+"""Turns the runs of the Nexmark queries into tables, verdicts on the targets, and the plot."""
+from __future__ import annotations
+
+from dataclasses import dataclass
+from statistics import geometric_mean, median
+
+from nexmark_queries import QUERIES
+from nexmark_runs import Run
+from plots import paired_bars
+from report import number, spread, table
+
+Samples = dict[str, list[float]]
+
+
+def verdict(target: str, is_met: bool, found: str) -> str:
+    return f"Target: {target}. **{'Met' if is_met else 'Missed'}**: {found}."
+
+
+def peak(runs: list[Run]) -> float:
+    return max(run.megabytes for run in runs)
+
+
+@dataclass
+class Race:
+    """One query on both engines."""
+    name: str
+    ours: list[Run]
+    flink: list[Run]
+
+    @property
+    def is_bound(self) -> bool:
+        """Whether Flink was cancelled, so that the true ratio is higher."""
+        return not all(run.finished for run in self.flink)
+
+    @property
+    def speed_ratio(self) -> float:
+        return median(run.seconds for run in self.flink) / median(run.seconds for run in self.ours)
+
+    @property
+    def memory_ratio(self) -> float:
+        return peak(self.ours) / peak(self.flink)
+
+    def samples(self) -> Samples:
+        flink = "Flink, cancelled" if self.is_bound else "Flink"
+        return {f"{self.name}: RainStorm [s]": [run.seconds for run in self.ours],
+                f"{self.name}: RainStorm [MB]": [run.megabytes for run in self.ours],
+                f"{self.name}: {flink} [s]": [run.seconds for run in self.flink],
+                f"{self.name}: {flink} [MB]": [run.megabytes for run in self.flink]}
+
+
+def rates(runs: list[Run], events: int) -> str:
+    """In millions of events per second."""
+    return ("" if all(run.finished for run in runs) else "< ") + spread([events / run.seconds / 1e6 for run in runs])
+
+
+def comparison(races: list[Race], events: int) -> str:
+    return table(["query", "RainStorm, M events/s", "Flink, M events/s", "ratio", "RainStorm, MB", "Flink, MB", "Flink, cores"],
+                 [[f"{race.name} {QUERIES[race.name].title}", rates(race.ours, events), rates(race.flink, events),
+                   "> " * race.is_bound + number(race.speed_ratio), number(peak(race.ours)), number(peak(race.flink)),
+                   f"{median(run.cores for run in race.flink):.1f}"] for race in races])
+
+
+def mean_verdict(races: list[Race], wanted: float) -> str:
+    mean = geometric_mean(race.speed_ratio for race in races)
+    return verdict(f"{wanted} × Flink in the geometric mean", mean >= wanted,
+                   f"{'more than ' * any(race.is_bound for race in races)}{number(mean)} ×")
+
+
+def process_verdicts(races: list[Race]) -> list[str]:
+    slowest, largest = min(races, key=lambda race: race.speed_ratio), max(races, key=lambda race: race.memory_ratio)
+    share = geometric_mean(race.memory_ratio for race in races)
+    return [mean_verdict(races, 8),
+            verdict("no query below 2 ×", slowest.speed_ratio >= 2,
+                    f"the lowest is {slowest.name}, with {number(slowest.speed_ratio)} ×"),
+            verdict("a quarter of Flink's memory in every query", largest.memory_ratio <= 0.25,
+                    f"{share:.0%} in the geometric mean, and at most {largest.memory_ratio:.0%}, in {largest.name}")]
+
+
+def plot(samples: Samples, events: int) -> str:
+    """Draws the samples of the comparison in one process."""
+    rows, ratios = [], []
+    for name, query in QUERIES.items():
+        if ours := samples.get(f"{name}: RainStorm [s]"):
+            cancelled = samples.get(f"{name}: Flink, cancelled [s]")
+            seconds = median(ours), median(cancelled or samples[f"{name}: Flink [s]"])
+            ratios.append(seconds[1] / seconds[0])
+            rows.append((f"{name} {query.title}", events / seconds[0] / 1e6, events / seconds[1] / 1e6,
+                         f"{'> ' if cancelled else ''}{ratios[-1]:.1f} ×"))
+    return paired_bars(f"Nexmark, exactly once: {geometric_mean(ratios):.1f} × Flink in the geometric mean",
+                       f"million events per second ({events / 1e6:g} M events)", ("RainStorm", "Flink SQL"), rows)

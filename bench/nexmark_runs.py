@@ -1,0 +1,86 @@
+"""Runs a Nexmark query on RainStorm, in one process or on a cluster, and checks its answer."""
+from __future__ import annotations
+
+import os
+import re
+import select
+import shutil
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from nexmark_answers import Answers
+from nexmark_queries import COLUMNS, Query
+from place import ROOT
+from job_faults import read_if_there
+from real_cluster import Cluster, check
+from real_files import rows
+
+LIMIT_S = 600
+SAMPLE_S = 0.2
+
+
+@dataclass
+class Run:
+    seconds: float
+    megabytes: float       # The peak of resident memory.
+    cores: float = 0       # CPU time divided by `seconds`; measured only for Flink.
+    finished: bool = True  # If not, the job was cancelled after `seconds`.
+
+
+def run_in_process(binary: str, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
+    """Runs the example with a state, in a directory that it creates and removes."""
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    for name in (*COLUMNS, "labels.csv"):
+        (directory / name).symlink_to(answers.events / name)
+    command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), "timeout", str(LIMIT_S),
+               binary, "run", "-q", "--state", "./state", *options, *query.arguments]
+    start = time.monotonic()
+    done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    seconds = time.monotonic() - start
+    check(done.returncode == 0, f"{query.name}: {done.stderr.partition('Traceback')[0]}")
+    output = directory / query.name
+    answers.check(query, output if output.exists() else output.with_suffix(".jsonl"), "RainStorm", query.emits_changes)
+    shutil.rmtree(directory)
+    return Run(seconds, int(done.stdout) * 1024 / 1e6)
+
+
+def resident_megabytes(pid: int) -> float:
+    """Of a process and all its descendants. Pages that they share are counted for each of them."""
+    children = [child for path in Path(f"/proc/{pid}").glob("task/*/children") for child in read_if_there(str(path)).split()]
+    pages = sum(map(int, read_if_there(f"/proc/{pid}/statm").split()[1:2]))
+    return pages * os.sysconf("SC_PAGE_SIZE") / 1e6 + sum(resident_megabytes(int(child)) for child in children)
+
+
+def upload(cluster: Cluster, events: Path) -> None:
+    for path in sorted(events.glob("*/*.jsonl")):
+        cluster.run("fs", "put", "-q", str(path), str(path.relative_to(events)))
+
+
+def run_on_cluster(cluster: Cluster, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
+    """Submits the example with the uploaded events as its input, and a directory of HyDFS as its output."""
+    *flags, job = query.arguments
+    job = re.sub(r"json:(\w+)/\*\.jsonl", r"json:hydfs:\1/", job)
+    job = re.sub(rf"> json:{query.name}(\.jsonl|/)", "> json:hydfs:out/", job)
+    nodes, megabytes = [cluster.pid(name) for name in cluster.names], 0.0
+    start = time.monotonic()
+    with subprocess.Popen(["timeout", str(LIMIT_S), cluster.binary, "submit", "-q", "--name", query.name, *options, *flags, job],
+                          cwd=answers.events, env=cluster.environment, stdin=subprocess.DEVNULL) as submit:
+        ended = os.pidfd_open(submit.pid)
+        while not select.select([ended], [], [], SAMPLE_S)[0]:
+            megabytes = max(megabytes, sum(map(resident_megabytes, nodes)))
+        os.close(ended)
+    seconds = time.monotonic() - start
+    check(submit.returncode == 0, f"{query.name}: submit ended with code {submit.returncode}")
+    shutil.rmtree(directory, ignore_errors=True)
+    for name in [each["name"] for each in rows(cluster, cluster.names[0], "fs", "ls", "out/")]:
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        cluster.run("fs", "get", "-q", name, str(directory / name))
+        cluster.run("fs", "rm", "-q", name)
+    cluster.run("jobs", "rm", query.name)
+    answers.check(query, directory, "RainStorm", query.emits_changes)
+    shutil.rmtree(directory, ignore_errors=True)
+    return Run(seconds, megabytes)
