@@ -3,6 +3,15 @@
 #include "base/check.h"
 
 namespace rs::io {
+// A crash between the two calls leaves an empty file, which the next call removes.
+StatusOr<std::unique_ptr<File>> Directory::open_temporary(const std::string& path) {
+  const std::string name = path + "/.temporary";
+  remove(name).IgnoreError();
+  StatusOr<std::unique_ptr<File>> file = open(name, OpenMode::kCreateNew);
+  if (file.ok()) RS_RETURN_IF_ERROR(remove(name));
+  return file;
+}
+
 StatusOr<std::string> read_whole(const std::string& path, size_t most, Directory* directory) {
   StatusOr<std::unique_ptr<File>> file = directory->open(path, OpenMode::kRead);
   if (!file.ok()) return file.status();

@@ -76,13 +76,17 @@ class Directory {
                                                     const std::string& like) = 0;
   virtual StatusOr<std::vector<std::string>> list(const std::string& path) = 0;  // names, byte order, no "." and ".."
   virtual StatusOr<FileStat> stat(const std::string& path) = 0;                  // follows links
-  virtual Status make(const std::string& path) = 0;                           // with parents, mode 0700; existing is OK
+  virtual Status make(const std::string& path) = 0;  // with parents, mode 0700; existing is OK
+  // Like make(), but with the mode that the umask leaves, for results that other users may read.
+  virtual Status make_shared(const std::string& path) { return make(path); }
   virtual Status rename(const std::string& from, const std::string& to) = 0;  // replaces `to`
   virtual Status remove(const std::string& path) = 0;                         // a file or an empty directory
   virtual Status sync(const std::string& path) = 0;                           // fsync of the directory `path`
 
   // The path with all symbolic links resolved. A file system without links returns `path` itself.
   virtual StatusOr<std::string> real_path(const std::string& path) { return path; }
+  // Creates a file without a name in the directory `path`. It vanishes when it is closed or the process dies.
+  virtual StatusOr<std::unique_ptr<File>> open_temporary(const std::string& path);
 };
 
 // kNotFound; kDataLoss: it has more than `most` bytes, or ends before its size.

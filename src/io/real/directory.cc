@@ -72,6 +72,17 @@ class SystemDirectory final : public Directory {
                                       by_offset ? static_cast<uint64_t>(info.st_size) : 0);
   }
 
+  StatusOr<std::unique_ptr<File>> open_temporary(const std::string& path) override {
+    Descriptor fd(uninterrupted([&] { return ::open(path.c_str(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600); }));
+    if (!fd.valid()) {  // Some file systems lack O_TMPFILE.
+      std::string name = path + "/.rainstorm-XXXXXX";
+      fd = Descriptor(::mkostemp(name.data(), O_CLOEXEC));
+      if (!fd.valid()) return os_error(errno, "create a temporary file in", path);
+      if (::unlink(name.c_str()) != 0) return os_error(errno, "remove", name);
+    }
+    return std::make_unique<OpenFile>(std::move(fd), "a temporary file", OpenFile::Access::kByOffset, 0);
+  }
+
   StatusOr<std::vector<std::string>> list(const std::string& path) override {
     std::unique_ptr<DIR, int (*)(DIR*)> dir(::opendir(path.c_str()), ::closedir);
     if (!dir) return os_error(errno, "list", path);
@@ -100,10 +111,13 @@ class SystemDirectory final : public Directory {
     return std::string(resolved);
   }
 
-  Status make(const std::string& path) override {
+  Status make(const std::string& path) override { return make_with_mode(path, 0700); }
+  Status make_shared(const std::string& path) override { return make_with_mode(path, 0777); }
+
+  Status make_with_mode(const std::string& path, mode_t mode) {
     for (size_t slash = path.find('/', 1);; slash = path.find('/', slash + 1)) {
       const std::string part = path.substr(0, slash);
-      if (::mkdir(part.c_str(), 0700) != 0) {
+      if (::mkdir(part.c_str(), mode) != 0) {
         const int error = errno;
         if (!is_directory(part)) return os_error(error, "create directory", part);
       }

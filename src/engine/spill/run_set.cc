@@ -1,0 +1,196 @@
+#include "engine/spill/run_set.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+
+namespace rs::spill {
+namespace {
+// How many runs of equal size are merged into one. Every lookup asks all filters, whereas a scan only needs buffers.
+constexpr uint64_t kLookupFanIn = 4, kScanFanIn = 32;
+}  // namespace
+
+Merger::Merger(std::span<const std::unique_ptr<SortedRun>> oldest_first, Combine combine)
+    : readers_(oldest_first.size()), combine_(std::move(combine)) {
+  for (size_t i = 0; i < readers_.size(); ++i) {
+    readers_[i].open(*oldest_first[i]);
+    if (readers_[i].next()) heap_.push_back({readers_[i].record().rank, &readers_[i]});
+    status_.Update(readers_[i].status());
+  }
+  if (!status_.ok()) heap_.clear();
+  std::ranges::sort(heap_, before);
+}
+
+bool Merger::before(const Head& a, const Head& b) {
+  if (__builtin_expect(a.rank != b.rank, 1)) return a.rank < b.rank;
+  const int order = a.reader->record().key.compare(b.reader->record().key);
+  return order != 0 ? order < 0 : a.reader < b.reader;
+}
+
+// Replaces the first head with the next record of its run.
+void Merger::advance() {
+  RS_CHECK(!heap_.empty(), "there is a record to pass");
+  Head moved = heap_[0];
+  if (moved.reader->next()) {
+    moved.rank = moved.reader->record().rank;
+  } else {
+    status_.Update(moved.reader->status());
+    moved = heap_.back();
+    heap_.pop_back();
+    if (!status_.ok()) heap_.clear();
+    if (heap_.empty()) return;
+  }
+  const size_t size = heap_.size();
+  size_t at = 0;
+  for (size_t child = 1; child < size; child = 2 * at + 1) {
+    if (child + 1 < size) child += before(heap_[child + 1], heap_[child]);
+    if (!before(heap_[child], moved)) break;
+    heap_[at] = heap_[child];
+    at = child;
+  }
+  heap_[at] = moved;
+}
+
+const Record* Merger::next() {
+  if (first_is_taken_) advance();
+  first_is_taken_ = false;
+  if (heap_.empty() || allowance_ <= 0) return nullptr;
+  const uint64_t rank = heap_[0].rank;
+  first_is_taken_ = (heap_.size() < 2 || heap_[1].rank != rank) && (heap_.size() < 3 || heap_[2].rank != rank);
+  const Record* const record = first_is_taken_ ? &heap_[0].reader->record() : merge_first_key();
+  if (record != nullptr) allowance_ -= static_cast<int64_t>(sizeof rank + record->key.size() + record->value.size());
+  return record;
+}
+
+const Record* Merger::merge_first_key() {
+  key_ = heap_[0].reader->record().key;
+  value_.clear();
+  merged_ = {.rank = heap_[0].rank, .key = key_};
+  size_t parts = 0;
+  for (; !heap_.empty() && heap_[0].rank == merged_.rank && heap_[0].reader->record().key == key_; advance()) {
+    const Record& part = heap_[0].reader->record();
+    if (part.kind != Record::Kind::kAppend) {
+      value_.clear();
+      parts = 0;
+      merged_.kind = part.kind;
+      merged_.due = Record::kNeverDue;
+    } else if (merged_.kind == Record::Kind::kErase) {
+      merged_.kind = Record::Kind::kPut;
+    }
+    value_.append(part.value);
+    merged_.due = std::min(merged_.due, part.due);
+    ++parts;
+  }
+  if (parts > 1 && combine_ && status_.ok()) status_ = combine_(key_, &value_);
+  merged_.value = value_;
+  if (status_.ok()) return &merged_;
+  heap_.clear();
+  return nullptr;
+}
+
+void Merger::save_position(std::span<const std::unique_ptr<SortedRun>> oldest_first) const {
+  RS_CHECK(oldest_first.size() == readers_.size(), "these are the runs that it reads");
+  for (size_t i = 0; i < readers_.size(); ++i) oldest_first[i]->skip_to(readers_[i].block_offset());
+}
+
+Status RunSet::add(uint64_t records, const std::function<void(SortedRun&)>& write) {
+  if (records == 0) return Ok();
+  auto run = std::make_unique<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0);
+  write(*run);
+  RS_RETURN_IF_ERROR(run->finish());
+  if (run->records() > 0) runs_.push_back(std::move(run));
+  const size_t first = first_to_merge();
+  const Status status = first < runs_.size() ? merge_from(first) : Ok();
+  if (!status.ok()) runs_.clear();  // Their filters are gone, and the task stops with this error.
+  count_indexes();
+  return status;
+}
+
+// A run is merged with all newer ones once they are several times its size. The rule is in bytes, so the space on disk
+// stays proportional to the live state even if keys are erased as fast as they are added.
+size_t RunSet::first_to_merge() const {
+  const uint64_t fan_in = use_ == Use::kLookups ? kLookupFanIn : kScanFanIn;
+  size_t first = runs_.size() > 2 * fan_in + 8 ? runs_.size() - fan_in : runs_.size();
+  uint64_t newer = 0;
+  for (size_t i = runs_.size(); i-- > 0;) {
+    if (newer > 0 && newer >= (fan_in - 1) * runs_[i]->disk_bytes()) first = std::min(first, i);
+    newer += runs_[i]->disk_bytes();
+  }
+  return first;
+}
+
+Status RunSet::merge_from(size_t first) {
+  const auto inputs = std::span(runs_).subspan(first);
+  RS_CHECK(inputs.size() > 1, "a merge has several inputs");
+  uint64_t records = 0;
+  for (const auto& input : inputs) {
+    records += input->records();
+    input->drop_index();
+  }
+  auto merged = std::make_unique<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0);
+  Merger merger(inputs, combine_);
+  while (const Record* record = merger.next())
+    if (first > 0 || record->kind != Record::Kind::kErase) merged->add(*record);
+  RS_RETURN_IF_ERROR(merger.status());
+  RS_RETURN_IF_ERROR(merged->finish());
+  runs_.resize(first);
+  if (merged->records() > 0) runs_.push_back(std::move(merged));
+  return Ok();
+}
+
+void RunSet::clear() {
+  runs_.clear();
+  count_indexes();
+}
+
+void RunSet::remove_consumed() {
+  std::erase_if(runs_, [](const auto& run) { return run->disk_bytes() == 0; });
+}
+
+bool RunSet::may_contain(uint64_t rank) const {
+  RS_CHECK(use_ == Use::kLookups, "the runs have filters");
+  return std::ranges::any_of(runs_, [rank](const auto& run) { return run->may_contain(rank); });
+}
+
+void RunSet::prefetch(uint64_t rank) const {
+  for (const auto& run : runs_) run->prefetch(rank);
+}
+
+StatusOr<bool> RunSet::find(uint64_t rank, std::string_view key, std::string* value, int64_t* due) {
+  RS_CHECK(use_ == Use::kLookups, "the runs have filters");
+  value->clear();
+  *due = Record::kNeverDue;
+  bool exists = false;
+  for (size_t i = runs_.size(); i-- > 0;) {
+    if (!runs_[i]->may_contain(rank)) continue;
+    reader_.open_at(*runs_[i], rank);
+    const Record& record = reader_.record();
+    bool found = false;
+    while (!found && reader_.next() && record.rank <= rank) found = record.rank == rank && record.key == key;
+    RS_RETURN_IF_ERROR(reader_.status());
+    if (!found) continue;
+    if (record.kind == Record::Kind::kErase) break;
+    exists = true;
+    value->insert(0, record.value);
+    *due = std::min(*due, record.due);
+    if (record.kind == Record::Kind::kPut) break;
+  }
+  return exists;
+}
+
+void RunSet::halve_indexes() {
+  for (const auto& run : runs_) run->halve_index();
+  count_indexes();
+}
+
+void RunSet::count_indexes() {
+  index_bytes_ = 0;
+  for (const auto& run : runs_) index_bytes_ += run->index_bytes();
+}
+
+uint64_t RunSet::records() const {
+  uint64_t records = 0;
+  for (const auto& run : runs_) records += run->records();
+  return records;
+}
+}  // namespace rs::spill

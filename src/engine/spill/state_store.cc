@@ -1,0 +1,334 @@
+// Every key that has a due time has a timer at or before that time: in a heap if its node set the time, and otherwise
+// in runs of timers. Timers are never removed when a key changes. One that no longer matches its key is skipped.
+#include "engine/spill/state_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/variants.h"
+#include "engine/spill/node_table.h"
+#include "engine/spill/run_set.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kTimeSignBit = uint64_t{1} << 63;  // Flipping it keeps the order of times as unsigned ranks.
+constexpr size_t kScanStepBytes = 2u << 20;
+constexpr size_t kNodesAhead = 8;  // Nodes are prefetched so many places ahead.
+}  // namespace
+
+class StateStore::Body final : private Scratch::Holder {
+ public:
+  explicit Body(Scratch* scratch)
+      : Holder(scratch),
+        runs_(scratch, spill::RunSet::Use::kLookups),
+        timer_runs_(scratch, spill::RunSet::Use::kScans) {}
+
+  void prefetch(std::span<const Key> keys) const;
+  std::optional<Entry> get(const Key& key);
+  void append(const Key& key, std::string_view bytes, int64_t due);
+  void put(const Key& key, std::string_view value, int64_t due);
+  void erase(const Key& key);
+  void clear();
+  std::optional<Entry> take_due(int64_t time);
+  StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
+  Status make_room();
+  size_t keys() const { return table_.size() + runs_.records(); }
+  size_t bytes() const { return table_.bytes() + timers_.capacity() * sizeof(Timer) + runs_.index_bytes(); }
+
+ private:
+  using Slot = spill::NodeTable::Slot;
+  using Kind = spill::Record::Kind;
+  struct Timer {
+    int64_t time = kNeverDue;
+    uint64_t hash = 0;
+    bool operator>(const Timer& other) const { return time != other.time ? time > other.time : hash > other.hash; }
+  };
+  struct Scan {
+    std::vector<Slot> slots;  // If the store has not spilled.
+    size_t next = 0;
+    std::optional<spill::Merger> records;  // Otherwise.
+  };
+
+  static Entry entry_of(const Slot& slot) {
+    return {{slot.node->key(), slot.hash}, slot.node->value(), slot.node->due};
+  }
+  Slot* find_whole(const Key& key);
+  Slot* read_key(const Key& key, Slot* partial);
+  void set_due(const Slot& slot, int64_t due);
+  Slot* take_timer();
+  Slot* take_spilled_timer();
+  void read_spilled_timer();
+  Status spill() override;
+  Status write_table();
+  Status write_timers(std::vector<Slot> slots);
+  void report_bytes() { hold(bytes() + table_.reserve_bytes()); }
+
+  spill::NodeTable table_;
+  std::vector<Timer> timers_;  // A heap with the earliest one in front.
+  spill::RunSet runs_;
+  // The rank of a record is its time, and its key is the big-endian hash followed by the store's key.
+  spill::RunSet timer_runs_;
+  std::optional<spill::Merger> timer_reader_;
+  Timer spilled_timer_;  // The earliest one of timer_runs_, and its key.
+  std::string spilled_timer_key_;
+  std::optional<Scan> scan_;
+  std::string value_;
+  Status status_;
+};
+
+void StateStore::Body::prefetch(std::span<const Key> keys) const {
+  for (const Key& key : keys) table_.prefetch_slot(key.hash);
+  for (const Key& key : keys) table_.prefetch_node(key.hash);
+  if (runs_.empty()) return;
+  for (const Key& key : keys) runs_.prefetch(key.hash);
+}
+
+// Returns the slot of the key with its whole value, or null if the key has none.
+StateStore::Body::Slot* StateStore::Body::find_whole(const Key& key) {
+  RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  Slot* const slot = table_.find(key.hash, key.bytes);
+  if (slot != nullptr && slot->node->kind != Kind::kAppend) return slot->node->kind == Kind::kPut ? slot : nullptr;
+  return slot == nullptr && runs_.empty() ? nullptr : read_key(key, slot);
+}
+
+StateStore::Body::Slot* StateStore::Body::read_key(const Key& key, Slot* partial) {
+  int64_t due = kNeverDue;
+  const StatusOr<bool> exists = runs_.find(key.hash, key.bytes, &value_, &due);
+  if (!exists.ok()) status_.Update(exists.status());
+  if (partial != nullptr) partial->node->kind = Kind::kPut;
+  if (!exists.value_or(false)) return partial;
+  if (partial != nullptr) {
+    table_.assign(partial, value_.append(partial->node->value()));
+    partial->node->due = std::min(partial->node->due, due);
+    return partial;
+  }
+  Slot* const slot = table_.insert(key.hash, key.bytes, value_);
+  slot->node->due = due;
+  slot->node->is_dirty = false;
+  return slot;
+}
+
+std::optional<StateStore::Entry> StateStore::Body::get(const Key& key) {
+  const Slot* const slot = find_whole(key);
+  return slot == nullptr ? std::nullopt : std::optional(entry_of(*slot));
+}
+
+void StateStore::Body::set_due(const Slot& slot, int64_t due) {
+  spill::Node& node = *slot.node;
+  node.is_dirty = true;
+  node.due = due;
+  if (due >= node.queued) return;
+  node.queued = due;
+  timers_.push_back({due, slot.hash});
+  std::push_heap(timers_.begin(), timers_.end(), std::greater<>());
+}
+
+void StateStore::Body::append(const Key& key, std::string_view bytes, int64_t due) {
+  RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  Slot* slot = table_.find(key.hash, key.bytes);
+  if (slot == nullptr) {
+    slot = table_.insert(key.hash, key.bytes, bytes);
+    if (!runs_.empty()) slot->node->kind = Kind::kAppend;
+  } else {
+    table_.append(slot, bytes);
+    if (slot->node->kind == Kind::kErase) slot->node->kind = Kind::kPut;
+  }
+  set_due(*slot, std::min(slot->node->due, due));
+}
+
+void StateStore::Body::put(const Key& key, std::string_view value, int64_t due) {
+  RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  Slot* slot = table_.find(key.hash, key.bytes);
+  if (slot == nullptr)
+    slot = table_.insert(key.hash, key.bytes, value);
+  else
+    table_.assign(slot, value);
+  slot->node->kind = Kind::kPut;
+  set_due(*slot, due);
+}
+
+void StateStore::Body::erase(const Key& key) {
+  RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  Slot* slot = table_.find(key.hash, key.bytes);
+  if (!runs_.may_contain(key.hash)) {
+    if (slot != nullptr) table_.remove(slot);
+    return;
+  }
+  if (slot == nullptr) slot = table_.insert(key.hash, key.bytes, "");
+  table_.assign(slot, "");
+  slot->node->kind = Kind::kErase;
+  set_due(*slot, kNeverDue);
+}
+
+void StateStore::Body::clear() {
+  scan_.reset();
+  timer_reader_.reset();
+  spilled_timer_ = {};
+  timer_runs_.clear();
+  runs_.clear();
+  timers_ = std::vector<Timer>();
+  table_.clear();
+  report_bytes();
+}
+
+std::optional<StateStore::Entry> StateStore::Body::take_due(int64_t time) {
+  RS_CHECK(!scan_, "the store is not used between the steps of a scan");
+  time = std::min(time, kNeverDue - 1);
+  for (;;) {
+    const bool is_in_memory = !timers_.empty() && spilled_timer_ > timers_.front();
+    if ((is_in_memory ? timers_.front() : spilled_timer_).time > time) return std::nullopt;
+    const Slot* const slot = is_in_memory ? take_timer() : take_spilled_timer();
+    if (slot == nullptr) continue;
+    const Entry entry = entry_of(*slot);
+    set_due(*slot, kNeverDue);
+    return entry;
+  }
+}
+
+// These two remove the earliest timer, and return the slot of its key if that is due at the timer's time.
+StateStore::Body::Slot* StateStore::Body::take_timer() {
+  std::pop_heap(timers_.begin(), timers_.end(), std::greater<>());
+  const Timer timer = timers_.back();
+  timers_.pop_back();
+  if (!timers_.empty()) table_.prefetch_slot(timers_.front().hash);
+  Slot* slot = table_.find_if(timer.hash, [&](const spill::Node& node) { return node.queued == timer.time; });
+  if (slot == nullptr) return nullptr;
+  slot->node->queued = kNeverDue;
+  if (slot->node->due > timer.time) {
+    set_due(*slot, slot->node->due);
+    return nullptr;
+  }
+  return slot->node->kind == Kind::kAppend ? read_key({slot->node->key(), slot->hash}, slot) : slot;
+}
+
+StateStore::Body::Slot* StateStore::Body::take_spilled_timer() {
+  const int64_t time = spilled_timer_.time;
+  const size_t nodes = table_.size();
+  Slot* const slot = find_whole({spilled_timer_key_, spilled_timer_.hash});
+  read_spilled_timer();
+  if (slot == nullptr || slot->node->due == time) return slot;
+  // A long series of outdated timers must not fill the table with copies.
+  if (table_.size() > nodes) table_.remove(slot);
+  return nullptr;
+}
+
+void StateStore::Body::read_spilled_timer() {
+  const spill::Record* const record = timer_reader_->next();
+  status_.Update(timer_reader_->status());
+  spilled_timer_ = {};
+  if (record == nullptr) return;
+  RS_CHECK(record->key.size() >= sizeof(uint64_t), "the key of a timer begins with a hash");
+  spilled_timer_ = {static_cast<int64_t>(record->rank ^ kTimeSignBit),
+                    __builtin_bswap64(ByteReader(record->key).fixed<uint64_t>())};
+  spilled_timer_key_ = record->key.substr(sizeof(uint64_t));
+}
+
+Status StateStore::Body::make_room() {
+  RS_RETURN_IF_ERROR(status_);
+  if (scratch() == nullptr) return Ok();
+  report_bytes();
+  return scratch()->make_room();
+}
+
+Status StateStore::Body::spill() {
+  if (scan_) return Ok();
+  if (runs_.index_bytes() > table_.bytes()) runs_.halve_indexes();
+  return write_table();
+}
+
+Status StateStore::Body::write_table() {
+  RS_RETURN_IF_ERROR(status_);
+  timers_ = std::vector<Timer>();
+  std::vector<Slot> slots = table_.sorted();
+  Status timers_written;
+  status_.Update(runs_.add(slots.size(), [&](spill::SortedRun& run) {
+    size_t timed = 0;
+    for (size_t i = 0; i < slots.size(); ++i) {
+      if (i + kNodesAhead < slots.size()) __builtin_prefetch(slots[i + kNodesAhead].node);
+      const spill::Node& node = *slots[i].node;
+      if (!node.is_dirty) continue;
+      run.add({slots[i].hash, node.key(), node.value(), node.kind, node.due});
+      if (node.due != kNeverDue) slots[timed++] = slots[i];
+    }
+    slots.resize(timed);
+    timers_written = write_timers(std::move(slots));
+    table_.clear();  // A merge may follow, which needs memory.
+  }));
+  status_.Update(timers_written);
+  report_bytes();
+  return status_;
+}
+
+Status StateStore::Body::write_timers(std::vector<Slot> slots) {
+  if (slots.empty()) return Ok();
+  std::string key;
+  const auto add = [&key](const Timer& timer, std::string_view name, spill::SortedRun& run) {
+    key.clear();
+    put_fixed(&key, __builtin_bswap64(timer.hash));
+    run.add({.rank = static_cast<uint64_t>(timer.time) ^ kTimeSignBit, .key = key.append(name)});
+  };
+  if (timer_reader_) timer_reader_->save_position(timer_runs_.runs());
+  timer_reader_.reset();
+  timer_runs_.remove_consumed();
+  Timer waiting = std::exchange(spilled_timer_, {});  // The reader has already passed it.
+
+  std::vector<std::pair<int64_t, size_t>> order(slots.size());  // The slots are in the order of their hashes.
+  for (size_t i = 0; i < slots.size(); ++i) order[i] = {slots[i].node->due, i};
+  std::sort(order.begin(), order.end());
+  RS_RETURN_IF_ERROR(timer_runs_.add(order.size(), [&](spill::SortedRun& run) {
+    for (size_t i = 0; i < order.size(); ++i) {
+      if (i + kNodesAhead < order.size()) __builtin_prefetch(slots[order[i + kNodesAhead].second].node);
+      const Slot& slot = slots[order[i].second];
+      const Timer timer{order[i].first, slot.hash};
+      if (timer > waiting) add(std::exchange(waiting, {}), spilled_timer_key_, run);
+      add(timer, slot.node->key(), run);
+    }
+    if (waiting.time != kNeverDue) add(waiting, spilled_timer_key_, run);
+  }));
+  timer_reader_.emplace(timer_runs_.runs());
+  read_spilled_timer();
+  return Ok();
+}
+
+StatusOr<bool> StateStore::Body::scan_step(const std::function<void(const Entry&)>& visit) {
+  RS_RETURN_IF_ERROR(status_);
+  if (!scan_ && (runs_.empty() || broken(Variant::kSnapshotOmitsSpilled))) {
+    scan_.emplace(Scan()).slots = table_.sorted();
+  } else if (!scan_) {
+    RS_RETURN_IF_ERROR(write_table());
+    scan_.emplace(Scan()).records.emplace(runs_.runs());
+  }
+  auto& [slots, next, records] = *scan_;
+  for (size_t bytes = 0; next < slots.size() && bytes < kScanStepBytes; ++next) {
+    if (next + kNodesAhead < slots.size()) __builtin_prefetch(slots[next + kNodesAhead].node);
+    const spill::Node& node = *slots[next].node;
+    if (node.kind != Kind::kErase) visit(entry_of(slots[next]));
+    bytes += sizeof(Slot) + node.key_bytes + node.value_bytes;
+  }
+  if (records) {
+    records->pause_after(std::min<uint64_t>(kScanStepBytes, scratch()->state_bytes() / 16 + 1));
+    while (const spill::Record* record = records->next())
+      if (record->kind != Kind::kErase) visit({{record->key, record->rank}, record->value, record->due});
+    RS_RETURN_IF_ERROR(records->status());
+  }
+  if (records ? !records->done() : next < slots.size()) return false;
+  scan_.reset();
+  return true;
+}
+
+StateStore::StateStore(Scratch* scratch) : body_(std::make_unique<Body>(scratch)) {}
+StateStore::~StateStore() = default;
+void StateStore::prefetch(std::span<const Key> keys) const { body_->prefetch(keys); }
+std::optional<StateStore::Entry> StateStore::get(const Key& key) { return body_->get(key); }
+void StateStore::append(const Key& key, std::string_view bytes, int64_t due) { body_->append(key, bytes, due); }
+void StateStore::put(const Key& key, std::string_view value, int64_t due) { body_->put(key, value, due); }
+void StateStore::erase(const Key& key) { body_->erase(key); }
+void StateStore::clear() { body_->clear(); }
+std::optional<StateStore::Entry> StateStore::take_due(int64_t time) { return body_->take_due(time); }
+StatusOr<bool> StateStore::scan_step(const std::function<void(const Entry&)>& visit) { return body_->scan_step(visit); }
+Status StateStore::make_room() { return body_->make_room(); }
+size_t StateStore::keys() const { return body_->keys(); }
+size_t StateStore::bytes() const { return body_->bytes(); }
+}  // namespace rs
