@@ -41,6 +41,7 @@ class PartWriter {
     key_ = key;
     out_ = out;
   }
+  void set_prefix(std::string_view prefix) { prefix_ = prefix; }  // Each later body begins with these bytes.
   void set_accumulator(size_t index) { index_ = index; }
   // Starts a part, which is everything that one call of Accumulator::merge() reads. The caller appends it to the
   // result.
@@ -51,13 +52,15 @@ class PartWriter {
   }
   void end() {
     put_string(out_, key_);
-    put_string(out_, body_);
+    put_varint(out_, prefix_.size() + body_.size());
+    if (!prefix_.empty()) out_->append(prefix_);
+    out_->append(body_);
     body_.clear();
   }
   static constexpr size_t kEntryBytes = size_t{32} << 10;  // No part is added to a body of this size.
 
  private:
-  std::string_view key_;
+  std::string_view key_, prefix_;
   std::string body_;
   std::string* out_ = nullptr;
   size_t index_ = 0;

@@ -5,9 +5,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "operators/join/dedup_within.h"
 #include "operators/parse_words.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
+#include "operators/window/plan_groups.h"
 #include "re2/re2.h"
 #include "rows/expr/caret.h"
 
@@ -106,10 +108,8 @@ StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) 
     spec.aggregations.emplace_back();
     columns.push_back({.name = verb, .type = rows::Type::kInteger});
   }
-  RS_CHECK(!columns.empty(), "distinct without a key compares lines");
-  spec.program = rows->take_program(used_slots(spec));
-  rows->read_results(std::move(columns), spec.keys.size());
-  return stats_verb(std::move(spec));
+  if (columns.empty()) return finish_dedup({}, rows);  // `distinct` without a key compares whole rows.
+  return finish_stats(std::move(spec), std::move(columns), rows);
 }
 
 StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows) {
@@ -137,13 +137,11 @@ StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows) {
     spec.ranks.push_back({slot});
   }
   spec.keys = stats::slots_of(rows->take_keys());
-  spec.tie_breaker = rows->line();
-  spec.row = rows->pack();
-  spec.program = rows->take_program(used_slots(spec));
-  return top_verb(std::move(spec));
+  return finish_top(std::move(spec), rows);
 }
 
 StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows) {
+  if (has_within_clause(call.arguments)) return plan_dedup_within(call, rows);
   constexpr const char* kExamples = "dedup, dedup id, dedup user, day keep=last";
   std::string text(call.arguments), keep = "first";
   const std::optional<size_t> keep_at = cut_option("keep\\s*=\\s*(\\w*)", &text, &keep);
@@ -158,10 +156,7 @@ StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows) {
     RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
     spec.keys.push_back(column.slot);
   }
-  if (spec.keys.empty()) spec.keys.push_back(rows->line());
-  spec.row = rows->pack();
-  spec.program = rows->take_program(used_slots(spec));
-  return dedup_verb(std::move(spec));
+  return finish_dedup(std::move(spec), rows);
 }
 
 OperatorDescriptor describe_stats() {
@@ -182,7 +177,8 @@ OperatorDescriptor describe_stats() {
                    {"stats a=AGG, ...",
                     "one row of aggregates for each key, such as\nstats n=count(), p95=quantile(ms, 0.95)"},
                    {"dedup [a, b]",
-                    "the first row for each value of these columns, or each\nrow once; with keep=last, the last one"}},
+                    "the first row for each value of these columns, or each\nrow once; with keep=last, the last one. "
+                    "With `within 1h\nof TIME`, a key is remembered only for that long"}},
           .decoders = {stats_decoder(), top_decoder(), dedup_decoder()}};
 }
 }  // namespace rs

@@ -1,3 +1,5 @@
+#include "operators/stats/group_combiner.h"
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -9,8 +11,6 @@
 #include "base/variants.h"
 #include "engine/entries.h"
 #include "operators/stats/group_key.h"
-#include "operators/stats/groups.h"
-#include "rows/program/runner.h"
 
 namespace rs::stats {
 namespace {
@@ -19,11 +19,12 @@ constexpr size_t kLongestKeyAndPart = kLongestMadeLineBytes - 2 * PartWriter::kE
 
 class GroupCombiner final : public Combiner, private rows::RowReceiver {
  public:
-  GroupCombiner(Grouping grouping, Accumulators accumulators)
+  GroupCombiner(Grouping grouping, Accumulators accumulators, std::unique_ptr<GroupDivider> divider)
       : grouping_(std::move(grouping)),
         runner_(grouping_.program),
         keys_(grouping_.keys, grouping_.null_is_empty),
-        accumulators_(std::move(accumulators)) {}
+        accumulators_(std::move(accumulators)),
+        divider_(std::move(divider)) {}
 
   void begin(Epoch epoch, const Origin& origin) override {
     next_ = {.epoch = epoch.value, .split = origin.split, .task = origin.task.value, .piece = origin.piece};
@@ -46,26 +47,31 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
     if (std::exchange(has_flushed_, true) && broken(Variant::kStatsFlushUnordered)) std::ranges::reverse(sorted);
     PartWriter writer;
     visit_groups<Slot>(sorted, accumulators_, [&](const Slot& slot) {
-      accumulators_.write(slot.key.bytes(), slot.value, writer, payload_of(slot.key.hash()));
+      if (divider_)
+        divider_->write(slot.key.bytes(), slot.value, accumulators_, payload_of(slot.key.hash()));
+      else
+        accumulators_.write(slot.key.bytes(), slot.value, writer, payload_of(slot.key.hash()));
     });
     if (missing_ > 0) put_missing_numbers(std::exchange(missing_, 0), payload_of(hash64(kMissingNumbersKey)));
     table_.clear();
     accumulators_.clear();
+    if (divider_) divider_->clear();
   }
 
-  size_t bytes() const override { return table_.bytes() + accumulators_.bytes(); }
+  size_t bytes() const override { return table_.bytes() + accumulators_.bytes() + (divider_ ? divider_->bytes() : 0); }
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
  private:
   using Slot = aggregate::Table<GroupId>::Slot;
 
   Status refuse(std::string_view line, const Status& why) override { return to_->refuse(line, why); }
+  PartitionClock* clock() override { return to_->clock(); }
 
   Status take(const rows::RowBatch& batch) override {
     const rows::Selected selected = grouping_.required ? without_missing(batch, *grouping_.required) : batch.rows;
     if (selected.empty()) return Ok();
     find_groups(batch, selected);
-    accumulators_.grow(table_.size());
+    accumulators_.grow(divider_ ? divider_->divide(batch, selected, groups_) : table_.size());
     accumulators_.add({batch.slots, selected, groups_, batch.arena, next_});
     next_.row += selected.size();
     if (keys_.longest_key() + accumulators_.longest_part() <= kLongestKeyAndPart) return Ok();
@@ -113,6 +119,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   KeyBuilder keys_;
   aggregate::Table<GroupId> table_;
   Accumulators accumulators_;
+  const std::unique_ptr<GroupDivider> divider_;  // If it is null, each key is one group.
   uint64_t missing_ = 0;
   Position next_;
   bool has_flushed_ = false;
@@ -126,6 +133,11 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
 }  // namespace
 
 std::unique_ptr<Combiner> make_group_combiner(const Grouping& grouping, Accumulators accumulators) {
-  return std::make_unique<GroupCombiner>(grouping, std::move(accumulators));
+  return make_group_combiner(grouping, std::move(accumulators), nullptr);
+}
+
+std::unique_ptr<Combiner> make_group_combiner(const Grouping& grouping, Accumulators accumulators,
+                                              std::unique_ptr<GroupDivider> divider) {
+  return std::make_unique<GroupCombiner>(grouping, std::move(accumulators), std::move(divider));
 }
 }  // namespace rs::stats

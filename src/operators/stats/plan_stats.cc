@@ -12,6 +12,7 @@
 #include "operators/parse_words.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
+#include "operators/window/plan_groups.h"
 #include "rows/expr/caret.h"
 #include "rows/value/convert.h"
 
@@ -105,11 +106,10 @@ class StatsPlanner {
                               "use one such as count(), sum(x) or max(x); rainstorm help expressions lists them");
     }
     share_numbers();
-    spec_.program = rows_.take_program(used_slots(spec_));
-    read_aggregates();
+    RS_ASSIGN_OR_RETURN(verb, read_aggregates());
     for (const rows::ListItem& item : items) RS_RETURN_IF_ERROR(add_result(item));
     rows_.select(std::move(results_));
-    return stats_verb(std::move(spec_));
+    return std::move(verb);
   }
 
  private:
@@ -205,16 +205,18 @@ class StatsPlanner {
     }
   }
 
-  void read_aggregates() {
+  StatusOr<VerbPtr> read_aggregates() {
     std::vector<RowColumn> columns = results_;
     for (const Aggregation& aggregation : spec_.aggregations) {
       columns.emplace_back();
       if (gives_count(aggregation.kind)) columns.back().type = rows::Type::kInteger;
     }
-    rows_.read_results(std::move(columns), results_.size());
-    const auto first_aggregate = rows_.columns().begin() + std::ssize(results_);
+    const std::ptrdiff_t count = std::ssize(spec_.aggregations);
+    RS_ASSIGN_OR_RETURN(verb, finish_stats(std::move(spec_), std::move(columns), &rows_));
+    const auto first_aggregate = rows_.columns().end() - count;
     results_.assign(rows_.columns().begin(), first_aggregate);
     aggregates_.assign(first_aggregate, rows_.columns().end());
+    return std::move(verb);
   }
 
   // Outside an aggregate, a name is that of a key or of an earlier result.

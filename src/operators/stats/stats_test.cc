@@ -87,7 +87,7 @@ class RowTask final : private Emitter {
 
   // Continues from a snapshot.
   void restart() {
-    std::unique_ptr<StatefulOperator> next = task_.fold->make_stateful(live_, &chain_);
+    std::unique_ptr<StatefulOperator> next = task_.fold->make_stateful({.emit_changes = live_, .chain = &chain_});
     const auto restore = [&](KeyGroup, std::string_view payload) {
       RS_CHECK(next->state()->fold(payload).ok(), "a snapshot can be read");
     };

@@ -8,35 +8,64 @@
 #include "operators/stats/aggregates.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"
-#include "operators/stats/specs.h"
+#include "operators/stats/results.h"
 #include "rows/value/convert.h"
 
 namespace rs {
 namespace stats {
 namespace {
-// The columns of the result. Their accumulators are numbered in this order.
-struct ResultColumns {
-  std::vector<const KeyType*> keys;
-  std::vector<const Aggregate*> aggregates;
-};
+// The accumulators are numbered in the order of the columns of the result.
+class StatsResults final : public GroupResults {
+ public:
+  StatsResults(const StatsSpec& spec, Accumulators* to) {
+    for (const rows::Slot slot : spec.keys) keys_.push_back(to->append(std::make_unique<KeyType>(slot)));
+    for (const Aggregation& aggregation : spec.aggregations)
+      aggregates_.push_back(to->append(make_aggregate(aggregation)));
+  }
 
-ResultColumns append_columns(const StatsSpec& spec, Accumulators* to) {
-  ResultColumns columns;
-  for (const rows::Slot slot : spec.keys) columns.keys.push_back(to->append(std::make_unique<KeyType>(slot)));
-  for (const Aggregation& aggregation : spec.aggregations)
-    columns.aggregates.push_back(to->append(make_aggregate(aggregation)));
-  return columns;
-}
+  Status print(std::string_view key, GroupId group, std::vector<std::string_view>* rows) override {
+    rows->clear();
+    line_.clear();
+    arena_.clear();
+    std::string_view rest = key;
+    for (const KeyType* column : keys_) {
+      rows::put_typed(column->take_column(group, &rest, &arena_), &line_);
+      line_ += '\t';
+    }
+    for (const Aggregate* column : aggregates_) {
+      const std::optional<rows::Value> value = column->result(group, &arena_);
+      if (!value) return mixed_units(key);
+      rows::put_typed(*value, &line_);
+      line_ += '\t';
+    }
+    RS_CHECK(!line_.empty(), "a result has a column");
+    rows->emplace_back(line_.data(), line_.size() - 1);
+    return Ok();
+  }
+
+ private:
+  Status mixed_units(std::string_view key) const {
+    const std::string place = keys_.empty() ? "" : absl::StrCat(" for the key \"", shown_line(key), "\"");
+    return make_error(ErrorId::kValueType,
+                      "an aggregate has received both durations and numbers without a unit" + place,
+                      {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}});
+  }
+
+  std::vector<const KeyType*> keys_;
+  std::vector<const Aggregate*> aggregates_;
+  std::string line_;
+  rows::Arena arena_;
+};
 
 class StatsState final : public GroupState {
  public:
-  explicit StatsState(const StatsSpec& spec) : spec_(spec), columns_(append_columns(spec, &accumulators_)) {
+  explicit StatsState(const StatsSpec& spec) : spec_(spec), results_(spec, &accumulators_) {
     reports_only_new_keys_ = spec.aggregations.empty();
   }
 
  private:
   void print(std::string_view key, GroupId group, aggregate::LineWriter& out) override {
-    print_row(columns_, key, group, out);
+    print_row(results_, key, group, out);
   }
 
   void print_for_no_input(bool emit_changes, aggregate::LineWriter& out) override {
@@ -44,41 +73,19 @@ class StatsState final : public GroupState {
     RS_CHECK(!spec_.aggregations.empty(), "a result has a column");
     if (spec_.simple_verb && (emit_changes || spec_.aggregations[0].kind != Aggregation::Kind::kCountRows)) return;
     Accumulators empty;
-    const ResultColumns columns = append_columns(spec_, &empty);
+    StatsResults results(spec_, &empty);
     empty.grow(1);
-    print_row(columns, "", 0, out);
+    print_row(results, "", 0, out);
   }
 
-  void print_row(const ResultColumns& columns, std::string_view key, GroupId group, aggregate::LineWriter& out) {
-    line_.clear();
-    arena_.clear();
-    std::string_view rest = key;
-    for (const KeyType* column : columns.keys) {
-      rows::put_typed(column->take_column(group, &rest, &arena_), &line_);
-      line_ += '\t';
-    }
-    for (const Aggregate* column : columns.aggregates) {
-      const std::optional<rows::Value> value = column->result(group, &arena_);
-      if (!value) return report_mixed_units(key);
-      rows::put_typed(*value, &line_);
-      line_ += '\t';
-    }
-    RS_CHECK(!line_.empty(), "a result has a column");
-    line_.pop_back();
-    out.add(line_);
-  }
-
-  void report_mixed_units(std::string_view key) {
-    const std::string place = spec_.keys.empty() ? "" : absl::StrCat(" for the key \"", shown_line(key), "\"");
-    print_status_.Update(
-        make_error(ErrorId::kValueType, "an aggregate has received both durations and numbers without a unit" + place,
-                   {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}}));
+  void print_row(StatsResults& results, std::string_view key, GroupId group, aggregate::LineWriter& out) {
+    print_status_.Update(results.print(key, group, &rows_));
+    for (const std::string_view row : rows_) out.add(row);
   }
 
   const StatsSpec& spec_;
-  const ResultColumns columns_;
-  std::string line_;
-  rows::Arena arena_;
+  StatsResults results_;
+  std::vector<std::string_view> rows_;
 };
 
 class StatsVerb final : public VerbOf<StatsSpec> {
@@ -100,19 +107,27 @@ class StatsVerb final : public VerbOf<StatsSpec> {
 
   std::unique_ptr<Combiner> make_combiner() const override {
     const StatsSpec& spec = options();
-    Grouping grouping{.program = spec.program, .keys = spec.keys, .null_is_empty = spec.simple_verb};
-    if (spec.simple_verb && !spec.aggregations.empty() && spec.aggregations[0].kind != Aggregation::Kind::kCountRows)
-      grouping.required = spec.aggregations[0].argument;
+    const Grouping grouping{spec.program, spec.keys, spec.simple_verb, required_slot(spec)};
     Accumulators accumulators;
-    append_columns(spec, &accumulators);
+    make_results(spec, &accumulators);
     return make_group_combiner(grouping, std::move(accumulators));
   }
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<StatsState>(options()); }
-  std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const override {
-    return make_group_operator(std::make_unique<StatsState>(options()), emit_changes, chain);
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    return make_group_operator(std::make_unique<StatsState>(options()), context);
   }
 };
 }  // namespace
+
+std::unique_ptr<GroupResults> make_results(const StatsSpec& spec, Accumulators* to) {
+  return std::make_unique<StatsResults>(spec, to);
+}
+
+std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
+  if (!spec.simple_verb || spec.aggregations.empty() || spec.aggregations[0].kind == Aggregation::Kind::kCountRows)
+    return std::nullopt;
+  return spec.aggregations[0].argument;
+}
 }  // namespace stats
 
 std::vector<rows::Slot> used_slots(const StatsSpec& spec) {

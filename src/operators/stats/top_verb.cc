@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/stats/groups.h"
-#include "operators/stats/specs.h"
+#include "operators/stats/results.h"
 #include "rows/value/convert.h"
 
 namespace rs {
@@ -108,6 +108,19 @@ class TopRows final : public PerGroup<Leaders, Accumulator> {
   std::string rank_;
 };
 
+class TopResults final : public GroupResults {
+ public:
+  TopResults(const TopSpec& spec, Accumulators* to) : rows_(to->append(std::make_unique<TopRows>(spec))) {}
+  Status print(std::string_view, GroupId group, std::vector<std::string_view>* rows) override {
+    rows->clear();
+    for (const RankedView& row : rows_->sorted(group)) rows->push_back(row.line);
+    return Ok();
+  }
+
+ private:
+  const TopRows* const rows_;
+};
+
 class TopState final : public GroupState {
  public:
   explicit TopState(const TopSpec& spec) : rows_(accumulators_.append(std::make_unique<TopRows>(spec))) {}
@@ -139,12 +152,16 @@ class TopVerb final : public VerbOf<TopSpec> {
     return make_group_combiner({.program = options().program, .keys = options().keys}, std::move(accumulators));
   }
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<TopState>(options()); }
-  std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const override {
-    RS_CHECK(!emit_changes, "the first rows are known only at the end");
-    return make_group_operator(std::make_unique<TopState>(options()), false, chain);
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    RS_CHECK(!context.emit_changes, "the first rows are known only at the end");
+    return make_group_operator(std::make_unique<TopState>(options()), context);
   }
 };
 }  // namespace
+
+std::unique_ptr<GroupResults> make_results(const TopSpec& spec, Accumulators* to) {
+  return std::make_unique<TopResults>(spec, to);
+}
 }  // namespace stats
 
 std::vector<rows::Slot> used_slots(const TopSpec& spec) {

@@ -1,0 +1,230 @@
+// The words of `window` and `expire`. Both only leave a request in the RowBuilder for the next aggregate.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "operators/descriptor.h"
+#include "operators/parse_words.h"
+#include "operators/table/event_time.h"
+#include "operators/window/timed_spec.h"
+#include "rows/expr/caret.h"
+#include "rows/value/times.h"
+
+namespace rs {
+namespace {
+constexpr const char* kWindowUsage =
+    "write: window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on TIME]";
+
+struct WindowLength {
+  int64_t count = 0;
+  bool months = false;  // Otherwise it counts microseconds.
+};
+
+// Adds calendar units and better suggestions to parse_span(). `next` is the word that follows.
+StatusOr<WindowLength> parse_window_length(const StageWord& word, const StageWord& next) {
+  const std::string_view digits = word.text.substr(0, word.text.find_first_not_of("0123456789"));
+  const std::string_view unit = word.text.substr(digits.size());
+  const auto months_in = [](std::string_view name) {
+    if (name == "mo" || name == "month" || name == "months") return 1;
+    return name == "y" || name == "year" || name == "years" ? 12 : 0;
+  };
+  if (!digits.empty() && unit.empty()) {
+    const std::string joined = absl::StrCat(std::string(digits), std::string(next.text));
+    const bool unit_follows = months_in(next.text) > 0 || rows::parse_duration(joined).has_value();
+    const std::string number(digits.find_first_not_of('0') == digits.npos ? "5" : digits);
+    return rows::expression_error(word.begin, "this duration has no unit",
+                                  unit_follows ? "write it as one word: " + joined
+                                               : absl::StrCat("write ", number, "s, ", number, "m or ", number, "h"));
+  }
+  if (digits.empty() || months_in(unit) == 0) {
+    RS_ASSIGN_OR_RETURN(micros, parse_span(word));
+    return WindowLength{micros};
+  }
+  uint32_t count = 0;
+  if (!parse_column(std::string(digits), &count) || int64_t{count} * months_in(unit) > 120)
+    return rows::expression_error(word.begin, "expected 1 to 120 months", "write 1mo, 3mo or 1y");
+  return WindowLength{int64_t{count} * months_in(unit), true};
+}
+
+// A window shorter than a day keeps its exact length if no change of the offset moves its borders.
+void simplify_zone(rows::FixedWindows* windows) {
+  rows::Zone& zone = windows->zone;
+  const auto moves_borders = [&](const rows::ZoneChange& change) {
+    return (change.offset_seconds - zone.first_offset_seconds) * rows::kSecondMicros % windows->step != 0;
+  };
+  if (!windows->months && windows->size < rows::kDayMicros && std::ranges::none_of(zone.changes, moves_borders))
+    zone.changes.clear();
+}
+
+class WindowParser {
+ public:
+  WindowParser(std::string_view arguments, RowBuilder* rows) : typed_(arguments), text_(arguments), rows_(*rows) {}
+
+  StatusOr<PendingWindow> parse() {
+    RS_ASSIGN_OR_RETURN(options, cut_time_options(&text_));
+    window_.options = options;
+    word_ = next_stage_word(text_, 0);
+    RS_RETURN_IF_ERROR(size());
+    while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
+    if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
+    simplify_zone(&window_.fixed);
+    RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
+    return std::move(window_);
+  }
+
+ private:
+  StageWord take_word() { return std::exchange(word_, next_stage_word(text_, word_.end())); }
+
+  StatusOr<WindowLength> length() {
+    const StageWord word = take_word();
+    return parse_window_length(word, word_);
+  }
+
+  Status size() {
+    const bool is_session = word_.text == "session";
+    if (is_session) take_word();
+    const StageWord word = word_;
+    if (word.text.empty() || word.text == "on" || word.text == "every" || word.text.starts_with("zone="))
+      return rows::expression_error(
+          word.begin, is_session ? "expected the gap that ends a session" : "expected the size of the window",
+          is_session ? "write: window session 30m on TIME" : "write: window 1m on TIME, or window 1h every 5m on TIME");
+    if (absl::ascii_isalpha(static_cast<unsigned char>(word.text[0])) && !rows::parse_duration(word.text))
+      return rows::expression_error(word.begin, "expected a duration such as 1m", kWindowUsage);
+    RS_ASSIGN_OR_RETURN(size, length());
+    if (is_session && size.months)
+      return rows::expression_error(word.begin, "a gap must have a fixed length", "write it in days, such as 30d");
+    if (is_session)
+      window_.gap_micros = size.count;
+    else
+      window_.fixed = {.size = size.count, .step = size.count, .months = size.months};
+    size_text_ = word.text;
+    return Ok();
+  }
+
+  Status clause() {
+    const StageWord word = take_word();
+    const std::string_view name = word.text.starts_with("zone=") ? "zone=" : word.text;
+    if (name == "by")
+      return rows::expression_error(word.begin, "the key is a stage of its own", "write: window 1m | by KEY | count");
+    if (name != "every" && name != "on" && name != "zone=")
+      return rows::expression_error(word.begin, "expected every, on, delay=, idle= or zone=",
+                                    window_.time && name.find('=') == name.npos
+                                        ? "if TIME is an expression, put it in parentheses"
+                                        : kWindowUsage);
+    if (std::ranges::count(clauses_, name) > 0)
+      return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
+    clauses_.push_back(name);
+    if (name == "on") return time();
+    if (window_.is_session())
+      return rows::expression_error(word.begin, "sessions have neither a step nor a time zone",
+                                    "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
+    return name == "every" ? step() : zone({word.text.substr(name.size()), word.begin + name.size()});
+  }
+
+  Status step() {
+    const StageWord word = word_;
+    RS_ASSIGN_OR_RETURN(step, length());
+    rows::FixedWindows& fixed = window_.fixed;
+    if (step.months != fixed.months)
+      return rows::expression_error(word.begin, "the size and the step must both be in months, or neither",
+                                    "write: window 3mo every 1mo, or window 30d every 1d");
+    if (step.count > fixed.size)
+      return rows::expression_error(word.begin, "the step is longer than the window, so some rows would be in none",
+                                    "the size comes first: window " + std::string(word.text) + " every " + size_text_);
+    if ((fixed.size - 1) / step.count >= rows::kMaxWindowsPerRow)
+      return rows::expression_error(word.begin,
+                                    absl::StrCat("each row would be in ", (fixed.size - 1) / step.count + 1,
+                                                 " windows; the limit is ", rows::kMaxWindowsPerRow),
+                                    "use a longer step or a shorter window");
+    fixed.step = step.count;
+    return Ok();
+  }
+
+  Status time() {
+    RS_ASSIGN_OR_RETURN(column, compile_time(take_word(), &rows_));
+    window_.time = column.slot;
+    window_.time_text = column.name;
+    return Ok();
+  }
+
+  Status zone(StageWord name) {
+    if (name.text.size() >= 2 && (name.text[0] == '"' || name.text[0] == '\'') && name.text.back() == name.text[0])
+      name.text = name.text.substr(1, name.text.size() - 2);
+    StatusOr<rows::Zone> zone = rows::load_zone(name.text);
+    if (const std::optional<rows::PlacedError> error = rows::placed_error(zone.status()))
+      return rows::expression_error(name.begin, error->message, error->next);
+    RS_CHECK(zone.ok(), "each error of a zone has an offset");
+    window_.fixed.zone = std::move(*zone);
+    return Ok();
+  }
+
+  Status check_no_time_options() const {
+    const auto blanked = static_cast<size_t>(std::ranges::mismatch(typed_, text_).in1 - typed_.begin());
+    if (blanked == typed_.size()) return Ok();
+    return rows::expression_error(
+        blanked, "without `on`, rows have the time of their arrival and are never late",
+        absl::StrCat("name the column with their time: window ", window_.is_session() ? "session " : "", size_text_,
+                     " on TIME ", std::string(next_stage_word(typed_, blanked).text)));
+  }
+
+  const std::string_view typed_;
+  std::string text_;  // Without delay= and idle=.
+  RowBuilder& rows_;
+  StageWord word_;  // The next one.
+  std::vector<std::string_view> clauses_;
+  std::string size_text_;
+  PendingWindow window_;
+};
+
+Status check_none_pending(const std::string& verb, const RowBuilder& rows) {
+  if (!rows.window() && !rows.expiry_micros()) return Ok();
+  return wrong_use(verb,
+                   std::string("no aggregate has followed the earlier `") + (rows.window() ? "window`" : "expire`"),
+                   "window 1m on time | count | window 1h on window_start | sum count");
+}
+
+StatusOr<VerbPtr> plan_window(const VerbCall& call, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(window, WindowParser(call.arguments, rows).parse());
+  RS_RETURN_IF_ERROR(check_none_pending("window", *rows));
+  rows->set_window(std::move(window));
+  return VerbPtr();
+}
+
+StatusOr<VerbPtr> plan_expire(const VerbCall& call, RowBuilder* rows) {
+  const StageWord word = next_stage_word(call.arguments, 0), next = next_stage_word(call.arguments, word.end());
+  RS_ASSIGN_OR_RETURN(span, parse_window_length(word, next));
+  if (span.months)
+    return rows::expression_error(word.begin, "this duration must have a fixed length",
+                                  "write it in days, such as 30d");
+  if (!next.text.empty())
+    return rows::expression_error(next.begin, "expected the end of the stage",
+                                  "write: expire 1h. It follows the time of arrival; for event time, use a window");
+  RS_RETURN_IF_ERROR(check_none_pending("expire", *rows));
+  rows->set_expiry(span.count);
+  return VerbPtr();
+}
+}  // namespace
+
+OperatorDescriptor describe_window() {
+  return {.verbs = {{.name = "window",
+                     .example = {"window", "1m"},
+                     .traits = {},
+                     .columns = ColumnRule::kKeeps,
+                     .plan_rows = plan_window,
+                     .reads_text = true},
+                    {.name = "expire",
+                     .example = {"expire", "1h"},
+                     .traits = {},
+                     .columns = ColumnRule::kKeeps,
+                     .plan_rows = plan_expire,
+                     .reads_text = true}},
+          .help = {{"window SIZE ...",
+                    "the next aggregate has a result for each window, as in\nwindow 5m every 1m on time, or window "
+                    "session 30m on\ntime; see `rainstorm help time`"},
+                   {"expire DURATION", "the next aggregate forgets a key that has had no row for\nthis long"}},
+          .decoders = {timed_decoder()}};
+}
+}  // namespace rs

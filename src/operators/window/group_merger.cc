@@ -1,0 +1,128 @@
+#include "operators/window/group_merger.h"
+
+#include <array>
+#include <bit>
+#include <cstring>
+
+#include "base/check.h"
+#include "operators/aggregate/faults.h"
+#include "operators/stats/groups.h"
+
+namespace rs::window {
+namespace {
+using stats::GroupId;
+
+// The time, partition and sequence number of a row, and then its stats::Position.
+using RowOrder = std::array<uint64_t, 8>;
+
+struct OrderedRow {
+  std::optional<RowOrder> order;
+  std::string line;
+};
+
+// The first or last row of each group.
+class OuterRows final : public stats::PerGroup<OrderedRow, stats::Accumulator> {
+ public:
+  OuterRows(const DedupSpec& dedup, const std::vector<rows::Slot>& order) : dedup_(dedup), order_(order) {
+    RS_CHECK(order.size() <= 3, "five numbers remain for the position");
+  }
+
+  void add(const stats::GroupedRows& in) override {
+    RowOrder order = {0, 0, 0, in.first.epoch, in.first.split, in.first.task, in.first.piece, in.first.row};
+    for (size_t i = 0; i < in.rows.size(); ++i, ++order.back()) {
+      for (size_t n = 0; n < order_.size(); ++n)
+        order[n] = static_cast<uint64_t>(in.slots[order_[n]][in.rows[i]].integer) + (n == 0 ? kSignBit : 0);
+      offer(states_[in.groups[i]], order, in.slots[dedup_.row][in.rows[i]].text());
+    }
+  }
+  void write(GroupId group, stats::PartWriter& out) const override {
+    const auto& [order, line] = states_[group];
+    if (!order) return;
+    std::string* const part = out.part();
+    for (const uint64_t number : *order) put_varint(part, number);
+    put_string(part, line);
+  }
+  bool merge(GroupId group, ByteReader& in) override {
+    RowOrder order;
+    for (uint64_t& number : order) number = in.varint();
+    const std::string_view line = in.string();
+    if (in.ok()) offer(states_[group], order, line);
+    return in.ok();
+  }
+  const OrderedRow& row(GroupId group) const { return states_[group]; }
+
+ private:
+  static constexpr uint64_t kSignBit = uint64_t{1} << 63;  // Adding it keeps the order of times before 1970.
+
+  void offer(OrderedRow& kept, const RowOrder& order, std::string_view line) {
+    if (kept.order && (dedup_.keep_last ? order <= *kept.order : order >= *kept.order)) return;
+    count_text(kept.line.size(), line.size());
+    kept.order = order;
+    kept.line = line;
+  }
+
+  const DedupSpec& dedup_;
+  const std::vector<rows::Slot>& order_;
+};
+
+class DedupResults final : public stats::GroupResults {
+ public:
+  explicit DedupResults(const OuterRows* rows) : rows_(rows) {}
+  Status print(std::string_view, GroupId group, std::vector<std::string_view>* rows) override {
+    const OrderedRow& row = rows_->row(group);
+    rows->assign(row.order ? 1 : 0, row.line);
+    return Ok();
+  }
+  std::string_view input_order(GroupId group) const override {
+    big_endian_ = rows_->row(group).order.value_or(RowOrder());
+    for (uint64_t& number : big_endian_) number = __builtin_bswap64(number);
+    return {reinterpret_cast<const char*>(big_endian_.data()), sizeof big_endian_};
+  }
+
+ private:
+  const OuterRows* const rows_;
+  mutable RowOrder big_endian_ = {};
+};
+}  // namespace
+
+std::unique_ptr<stats::GroupResults> make_timed_results(const TimedSpec& spec, stats::Accumulators* to) {
+  if (const auto* aggregate = std::get_if<StatsSpec>(&spec.inner)) return stats::make_results(*aggregate, to);
+  if (const auto* top = std::get_if<TopSpec>(&spec.inner)) return stats::make_results(*top, to);
+  return std::make_unique<DedupResults>(
+      to->append(std::make_unique<OuterRows>(std::get<DedupSpec>(spec.inner), spec.order)));
+}
+
+void GroupMerger::begin() {
+  constexpr GroupId kBatchGroups = 128;
+  constexpr size_t kBatchBytes = size_t{64} << 10;
+  if (++group_ < groups_ && merged_bytes_ < kBatchBytes) return;
+  accumulators_.clear();
+  accumulators_.grow(kBatchGroups);
+  groups_ = kBatchGroups;
+  group_ = 0;
+  merged_bytes_ = 0;
+}
+
+Status GroupMerger::merge(std::string_view parts) {
+  RS_CHECK(group_ < groups_, "a group has begun");
+  merged_bytes_ += parts.size();
+  return accumulators_.merge(group_, parts) ? Ok() : aggregate::malformed_payload();
+}
+
+std::span<const std::string_view> GroupMerger::parts() {
+  entries_.clear();
+  views_.clear();
+  accumulators_.write("", group_, writer_, &entries_);
+  for (std::string_view rest = entries_; !rest.empty();) {
+    const std::optional<stats::GroupEntry> entry = stats::take_entry(&rest);
+    RS_CHECK(entry.has_value(), "the accumulators have just written it");
+    views_.push_back(entry->body);
+  }
+  return views_;
+}
+
+StatusOr<std::span<const std::string_view>> GroupMerger::rows(std::string_view key) {
+  RS_RETURN_IF_ERROR(results_->print(key, group_, &views_));
+  return std::span<const std::string_view>(views_);
+}
+}  // namespace rs::window

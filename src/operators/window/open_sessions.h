@@ -1,0 +1,40 @@
+// The sessions that may still grow. The parts of a key are only collected until its earliest possible end has come.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "engine/spill/state_store.h"
+#include "operators/window/group_merger.h"
+#include "operators/window/time_queue.h"
+
+namespace rs::window {
+class OpenSessions {
+ public:
+  OpenSessions(const TimedSpec& spec, Scratch* scratch)
+      : gap_micros_(spec.timing.span_micros), store_(scratch), merger_(spec) {}
+
+  Status add(std::span<const TimedEntry> parts);
+  // Moves some of the sessions that end at or before the watermark to the queue. Returns true if none is left. Their
+  // intervals there begin with their ends, and are as long as they are.
+  StatusOr<bool> close_step(int64_t watermark, TimeQueue* closed);
+
+  StatusOr<bool> scan_step(const std::function<void(const TimedEntry&)>& visit);
+  size_t keys() const { return store_.keys(); }
+  size_t bytes() const { return store_.bytes(); }
+
+ private:
+  // Leaves the open sessions of the key in value_, and returns the end of the first one, or StateStore::kNeverDue.
+  StatusOr<int64_t> close_key(const StateStore::Entry& key, int64_t watermark, TimeQueue* closed);
+  Status keep_open(std::span<const TimedEntry> parts, Interval session);
+  StatusOr<bool> close_all_step(TimeQueue* closed);
+
+  const int64_t gap_micros_;
+  StateStore store_;
+  GroupMerger merger_;
+  std::vector<TimedEntry> parts_;
+  std::string value_;
+};
+}  // namespace rs::window

@@ -1,0 +1,153 @@
+#include "operators/window/plan_groups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "operators/table/event_time.h"
+#include "operators/window/timed_spec.h"
+
+namespace rs {
+namespace {
+std::vector<RowColumn> bound_columns() {
+  return {{.name = "window_start", .type = rows::Type::kTime}, {.name = "window_end", .type = rows::Type::kTime}};
+}
+
+bool is_bound_name(const RowColumn& column) { return column.name == "window_start" || column.name == "window_end"; }
+
+// Returns the spec for a pending window, or for a pending expiry, without its inner verb.
+std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
+  const std::optional<PendingWindow> window = rows->take_window();
+  if (!window) {
+    const std::optional<int64_t> expiry = can_expire ? rows->take_expiry() : std::nullopt;
+    if (!expiry) return std::nullopt;
+    use_epoch_time(rows);
+    return TimedSpec{.inner = {}, .timing = {.kind = Timing::Kind::kExpiry, .span_micros = *expiry}};
+  }
+  TimedSpec spec{.inner = {}, .timing = {.windows = window->fixed}};
+  if (window->is_session()) spec.timing = {.kind = Timing::Kind::kSessions, .span_micros = window->gap_micros};
+  if (!window->time) {
+    use_epoch_time(rows);
+    return spec;
+  }
+  rows::EventTime step{.from = *window->time, .name = window->time_text};
+  if (!window->is_session()) step.windows = window->fixed;
+  step = use_event_time(std::move(step), window->options, rows);
+  RS_CHECK(step.partition && step.sequence, "the step numbers the rows");
+  spec.time = step.slot;
+  spec.order = {step.slot, step.partition.value_or(0), step.sequence.value_or(0)};
+  return spec;
+}
+
+TimedSpec within_inherited(rows::Slot bound) {
+  return {.inner = {}, .timing = {.kind = Timing::Kind::kInherited}, .time = bound};
+}
+
+void take_inner_program(TimedSpec* spec, RowBuilder* rows) {
+  if (!std::holds_alternative<DedupSpec>(spec->inner)) spec->order.clear();
+  rows::Program program = rows->take_program(used_slots(*spec));
+  std::visit([&](auto& inner) { inner.program = std::move(program); }, spec->inner);
+}
+
+// The end is marked first, so that later stages prefer it. Around a skipped hour, two windows can start together.
+void mark_bounds(const TimedSpec& spec, rows::Slot start, rows::Slot end, RowBuilder* rows) {
+  if (spec.time) rows->set_lag(end, 0);
+  if (spec.timing.kind != Timing::Kind::kFixed) return;
+  rows->set_window_bound(end);
+  rows->set_window_bound(start);
+  if (spec.time) rows->set_lag(start, spec.timing.windows.longest_micros());
+}
+
+// The bounds follow the packed row, where the builder expects the keys of a packed row.
+template <class Inner>
+VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
+  RS_CHECK(rows->keys().empty(), "the verb has taken the keys");
+  const bool adds_bounds = spec.timing.adds_bounds();
+  if (adds_bounds) rows->forget_time_marks();
+  inner.row = rows->pack();
+  spec.row_is_record = adds_bounds && inner.row == rows->line();
+  spec.inner = std::move(inner);
+  if (adds_bounds) rows->set_keys(bound_columns());
+  take_inner_program(&spec, rows);
+  if (!adds_bounds) return timed_verb(std::move(spec));
+
+  std::vector<RowColumn> columns = rows->take_keys();
+  mark_bounds(spec, columns[0].slot, columns[1].slot, rows);
+  if (rows->is_open()) {
+    for (const RowColumn& bound : columns) rows->set(bound);
+  } else {
+    std::ranges::remove_copy_if(rows->columns(), std::back_inserter(columns), is_bound_name);
+    rows->select(std::move(columns));
+  }
+  return timed_verb(std::move(spec));
+}
+
+// The keys of the result keep what is known about their times.
+void read_inherited_results(TimedSpec* spec, std::vector<RowColumn> columns, RowBuilder* rows) {
+  const std::vector<rows::Slot> keys = spec->keys();
+  const RowBuilder before = *rows;
+  take_inner_program(spec, rows);
+  rows->read_results(std::move(columns), keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const rows::Slot slot = rows->columns()[i].slot;
+    if (before.is_window_bound(keys[i])) rows->set_window_bound(slot);
+    if (const std::optional<int64_t> lag = before.lag_of(keys[i])) rows->set_lag(slot, *lag);
+  }
+}
+}  // namespace
+
+StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows) {
+  const size_t keys = spec.keys.size();
+  RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
+  const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
+  std::optional<TimedSpec> timed = take_timing(true, rows);
+  if (!timed && bound == spec.keys.end()) {
+    spec.program = rows->take_program(used_slots(spec));
+    rows->read_results(std::move(columns), keys);
+    return stats_verb(std::move(spec));
+  }
+  if (!timed) {
+    TimedSpec inherited = within_inherited(*bound);
+    inherited.inner = std::move(spec);
+    read_inherited_results(&inherited, std::move(columns), rows);
+    return timed_verb(std::move(inherited));
+  }
+
+  const std::vector<RowColumn> bounds = timed->timing.adds_bounds() ? bound_columns() : std::vector<RowColumn>();
+  if (!bounds.empty() && std::ranges::any_of(columns, is_bound_name))
+    return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
+                      {{"next", "give the key another name, as in: by minute = window_start"}});
+  columns.insert(columns.begin(), bounds.begin(), bounds.end());
+  timed->inner = std::move(spec);
+  take_inner_program(&*timed, rows);
+  rows->read_results(std::move(columns), bounds.size() + keys);
+  if (!bounds.empty()) mark_bounds(*timed, rows->columns()[0].slot, rows->columns()[1].slot, rows);
+  return timed_verb(std::move(*timed));
+}
+
+VerbPtr finish_top(TopSpec spec, RowBuilder* rows) {
+  spec.tie_breaker = rows->line();
+  const std::optional<rows::Slot> bound = rows->inherited_window();
+  std::optional<TimedSpec> timed = take_timing(false, rows);
+  if (!timed && bound) {
+    timed = within_inherited(*bound);
+    if (rows->facts.aggregated && rows->facts.keys == 2)
+      rows->notes.emplace_back(
+          "`top` ranks the rows within each window, and each window has only one; to rank the windows, use `sort`");
+  }
+  if (timed) return finish_whole_rows(std::move(*timed), std::move(spec), rows);
+  spec.row = rows->pack();
+  spec.program = rows->take_program(used_slots(spec));
+  return top_verb(std::move(spec));
+}
+
+VerbPtr finish_dedup(DedupSpec spec, RowBuilder* rows) {
+  if (spec.keys.empty()) spec.keys.push_back(rows->line());
+  if (std::optional<TimedSpec> timed = take_timing(true, rows))
+    return finish_whole_rows(std::move(*timed), std::move(spec), rows);
+  spec.row = rows->pack();
+  spec.program = rows->take_program(used_slots(spec));
+  return dedup_verb(std::move(spec));
+}
+}  // namespace rs

@@ -1,0 +1,15 @@
+// The last step in planning stats, top or dedup. It applies a pending `window` or `expire`, or the window that the rows
+// have inherited, takes the program, and makes the builder describe the result.
+#pragma once
+#include <vector>
+
+#include "operators/stats/specs.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+// `columns` are the keys and then the aggregates. Windows put window_start and window_end before them.
+StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows);
+// These two also pack the row.
+VerbPtr finish_top(TopSpec spec, RowBuilder* rows);
+VerbPtr finish_dedup(DedupSpec spec, RowBuilder* rows);
+}  // namespace rs

@@ -1,0 +1,57 @@
+// An aggregate, `top` or `dedup` whose groups are divided or ended by time.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "operators/stats/specs.h"
+#include "rows/time/windows.h"
+
+namespace rs {
+// It decides what the state means, so an update must not change it.
+struct Timing {
+  // The numbers are stored in plans.
+  enum class Kind : uint8_t {
+    kFixed,
+    kSessions,
+    kInherited,  // The rows are results of fixed windows, and each of those is processed by itself.
+    kExpiry,
+  };
+  Kind kind = Kind::kFixed;
+  rows::FixedWindows windows = {};  // Of kFixed.
+  int64_t span_micros = 0;          // The gap of kSessions, or how long kExpiry keeps a key without rows.
+  bool operator==(const Timing&) const = default;
+
+  bool adds_bounds() const { return kind == Kind::kFixed || kind == Kind::kSessions; }
+};
+
+// If Timing::adds_bounds(), each line of the inner verb gets the start and the end of its window as typed values. They
+// precede the columns of `stats`, and follow the row of `top` and `dedup`.
+struct TimedSpec {
+  static constexpr StoredForm kForm = {.name = "timed"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  std::variant<StatsSpec, TopSpec, DedupSpec> inner;
+  Timing timing = {};
+  // The event time, or for kInherited a bound of the window. Without it, a row has the time of its epoch (E16).
+  std::optional<rows::Slot> time = {};
+  std::vector<rows::Slot> order = {};  // Of `dedup` in event time: the row's time, partition and sequence number.
+  bool row_is_record = false;          // The row is not a typed line, so it becomes the first value of one.
+
+  const rows::Program& program() const;
+  const std::vector<rows::Slot>& keys() const;
+};
+
+std::vector<rows::Slot> used_slots(const TimedSpec& spec);
+VerbPtr timed_verb(TimedSpec spec);
+VerbDecoder timed_decoder();
+
+template <class Fields>
+void fields_of(Timing& timing, Fields& f) {
+  f(choice(timing.kind, Timing::Kind::kExpiry), timing.windows, timing.span_micros);
+}
+template <class Fields>
+void fields_of(TimedSpec& spec, Fields& f) {
+  f(spec.inner, spec.timing, spec.time, spec.order, spec.row_is_record);
+}
+}  // namespace rs

@@ -1,0 +1,82 @@
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "operators/window/timed_combiner.h"
+#include "operators/window/timed_spec.h"
+#include "operators/window/timed_state.h"
+
+namespace rs {
+namespace {
+bool is_valid_inner(const StatsSpec& spec) {
+  const auto has_valid_fraction = [](const Aggregation& each) { return each.fraction <= Aggregation::kWhole; };
+  return (!spec.keys.empty() || !spec.aggregations.empty()) &&
+         std::ranges::all_of(spec.aggregations, has_valid_fraction);
+}
+bool is_valid_inner(const TopSpec& spec) { return spec.limit > 0; }
+bool is_valid_inner(const DedupSpec& spec) { return !spec.keys.empty(); }
+
+bool has_valid_timing(const TimedSpec& spec) {
+  const Timing& timing = spec.timing;
+  if (!timing.windows.is_valid() || timing.span_micros > rows::kMaxWindowMicros) return false;
+  if (timing.kind == Timing::Kind::kFixed) return true;
+  if (timing.kind == Timing::Kind::kInherited) return spec.time.has_value();
+  return timing.span_micros > 0 &&
+         (timing.kind == Timing::Kind::kSessions || (!spec.time && !std::holds_alternative<TopSpec>(spec.inner)));
+}
+
+class TimedVerb final : public VerbOf<TimedSpec> {
+ public:
+  using VerbOf::VerbOf;
+  OperatorTraits traits() const override {
+    const auto* dedup = std::get_if<DedupSpec>(&options().inner);
+    OperatorTraits traits = TimedSpec::kTraits;
+    traits.passes_rows = !expires() || (dedup != nullptr && !dedup->keep_last);
+    traits.one_task_by_default = !expires() || dedup != nullptr;
+    if (options().keys().empty())
+      traits.one_task = std::holds_alternative<TopSpec>(options().inner) ? "top" : "a total";
+    return traits;
+  }
+
+  Status check() const override {
+    const TimedSpec& spec = options();
+    if (!has_valid_timing(spec) || spec.order.size() > 3 ||
+        !std::visit([](const auto& inner) { return is_valid_inner(inner); }, spec.inner))
+      return make_error(ErrorId::kStateDamaged, "the plan of `window` or `expire` is invalid");
+    return rows::check_program(spec.program(), used_slots(spec));
+  }
+
+  std::unique_ptr<Combiner> make_combiner() const override { return window::make_timed_combiner(options()); }
+  std::unique_ptr<AggregateState> make_state() const override {
+    return expires() ? window::make_expiring_state(options(), nullptr) : window::make_window_state(options(), nullptr);
+  }
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    RS_CHECK(context.chain != nullptr, "the results go somewhere");
+    return expires() ? window::make_expiring_operator(options(), context)
+                     : window::make_window_operator(options(), context);
+  }
+
+ private:
+  bool expires() const { return options().timing.kind == Timing::Kind::kExpiry; }
+};
+}  // namespace
+
+const rows::Program& TimedSpec::program() const {
+  return std::visit([](const auto& spec) -> const rows::Program& { return spec.program; }, inner);
+}
+
+const std::vector<rows::Slot>& TimedSpec::keys() const {
+  return std::visit([](const auto& spec) -> const std::vector<rows::Slot>& { return spec.keys; }, inner);
+}
+
+std::vector<rows::Slot> used_slots(const TimedSpec& spec) {
+  std::vector<rows::Slot> slots = std::visit([](const auto& inner) { return used_slots(inner); }, spec.inner);
+  if (spec.time) slots.push_back(*spec.time);
+  slots.insert(slots.end(), spec.order.begin(), spec.order.end());
+  return slots;
+}
+
+VerbPtr timed_verb(TimedSpec spec) { return make_verb<TimedVerb>(std::move(spec)); }
+VerbDecoder timed_decoder() { return decoder_of<TimedVerb>(); }
+}  // namespace rs

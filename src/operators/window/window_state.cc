@@ -1,0 +1,223 @@
+// Emits windows when the watermark passes their ends (T4).
+//
+// The state of fixed windows is a queue of entries, each of which contributes to a range of windows. To emit a window,
+// its entries are merged by key, and those that reach further are queued again for the next window. Sessions pass
+// through the same queue when they close, which orders them by their ends.
+#include <algorithm>
+#include <bit>
+#include <limits>
+#include <utility>
+
+#include "base/check.h"
+#include "base/variants.h"
+#include "operators/stats/groups.h"
+#include "operators/window/open_sessions.h"
+#include "operators/window/time_queue.h"
+#include "operators/window/timed_state.h"
+#include "rows/value/convert.h"
+#include "rows/value/times.h"
+
+namespace rs::window {
+namespace {
+constexpr size_t kEmitStepBytes = size_t{2} << 20;
+
+// The first and last windows of the calendar are cut to the years that a time can have.
+void put_bound(int64_t micros, std::string* out) {
+  constexpr int64_t kFirst = -719'528 * rows::kDayMicros, kLast = 2'932'897 * rows::kDayMicros - 1;
+  static_assert(rows::is_valid_time(kFirst) && rows::is_valid_time(kLast));
+  rows::put_typed(rows::Value::of_time(std::clamp(micros, kFirst, kLast)), out);
+}
+
+class WindowState final : public TimedState {
+ public:
+  WindowState(const TimedSpec& spec, Scratch* scratch)
+      : spec_(spec),
+        kind_(spec.timing.kind),
+        assigner_(spec.timing.windows),
+        queue_(spec, scratch),
+        sessions_(kind_ == Timing::Kind::kSessions ? std::make_unique<OpenSessions>(spec, scratch) : nullptr),
+        merger_(spec) {
+    RS_CHECK(kind_ != Timing::Kind::kExpiry, "it has windows");
+  }
+
+  Status fold(std::string_view payload) override {
+    entries_.clear();
+    RS_RETURN_IF_ERROR(read_payload(payload, &entries_));
+    if (sessions_) return sessions_->add(entries_);
+    for (const TimedEntry& entry : entries_) {
+      queue_.push(entry);
+      if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
+    }
+    return queue_.make_room();
+  }
+
+  Status restore_progress(const TimeProgress& progress) override {
+    const int64_t limit = limit_of(progress);
+    for (bool are_closed = false; !are_closed;) {
+      RS_ASSIGN_OR_RETURN(closed, close_sessions_step(progress));
+      are_closed = closed;
+      while (const TimedEntry* entry = queue_.front(limit)) {
+        if (kind_ == Timing::Kind::kFixed && entry->interval.last >= limit)
+          queue_.push({entry->key, {limit, entry->interval.last}, entry->parts});
+        queue_.pop();
+        if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
+      }
+    }
+    return queue_.make_room();
+  }
+
+  // Emits some of the windows that are due, and returns true if no more are.
+  StatusOr<bool> emit_step(const TimeProgress& progress, const Lines& sink) {
+    RS_ASSIGN_OR_RETURN(are_closed, close_sessions_step(progress));
+    if (!are_closed) return false;
+    const int64_t limit = limit_of(progress);
+    if (queue_.front(limit) != nullptr) {
+      aggregate::LineWriter out(sink);
+      for (emitted_bytes_ = 0; emitted_bytes_ < kEmitStepBytes && queue_.front(limit) != nullptr;) {
+        RS_RETURN_IF_ERROR(emit_group(limit, out));
+        if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
+      }
+    }
+    const bool done = queue_.front(limit) == nullptr;
+    RS_RETURN_IF_ERROR(queue_.make_room());
+    return done;
+  }
+
+  Interval interval_at(int64_t time) {
+    if (kind_ != Timing::Kind::kFixed) return {time, time};
+    const rows::Pane& pane = assigner_.pane_of(time);
+    return {pane.first_window, pane.last_window};
+  }
+
+  size_t keys() const override { return queue_.entries() + (sessions_ ? sessions_->keys() : 0); }
+  size_t bytes() const override { return queue_.bytes() + (sessions_ ? sessions_->bytes() : 0); }
+
+ private:
+  StatusOr<bool> scan_step(const Visit& visit) const override {
+    RS_CHECK(kind_ == Timing::Kind::kFixed || queue_.entries() == 0, "what was queued has left with its epoch");
+    return sessions_ ? sessions_->scan_step(visit) : queue_.scan_step(&scan_, visit);
+  }
+
+  int64_t watermark_of(const TimeProgress& progress) const {
+    return spec_.time || progress.lowest() == kEndOfTime ? progress.lowest() : progress.epoch_micros;
+  }
+
+  // The entries whose intervals begin before this are due.
+  int64_t limit_of(const TimeProgress& progress) const {
+    if (kind_ != Timing::Kind::kFixed) return std::numeric_limits<int64_t>::max();
+    return assigner_.first_open_window(watermark_of(progress));
+  }
+
+  StatusOr<bool> close_sessions_step(const TimeProgress& progress) {
+    return sessions_ ? sessions_->close_step(watermark_of(progress), &queue_) : true;
+  }
+
+  Status emit_group(int64_t limit, aggregate::LineWriter& out) {
+    const TimedEntry* entry = queue_.front(limit);
+    RS_CHECK(entry != nullptr, "a window is due");
+    const Interval interval = entry->interval;
+    key_.assign(entry->key);
+    merger_.begin();
+    for (; entry != nullptr && entry->interval.first == interval.first && entry->key == key_;
+         entry = queue_.front(limit)) {
+      RS_RETURN_IF_ERROR(merger_.merge(entry->parts));
+      if (kind_ == Timing::Kind::kFixed && entry->interval.last > interval.first) carry(*entry);
+      queue_.pop();
+    }
+    RS_ASSIGN_OR_RETURN(rows, merger_.rows(key_));
+    for (const std::string_view row : rows) {
+      const std::string_view line = spec_.timing.adds_bounds() ? with_bounds(row, interval) : row;
+      emitted_bytes_ += line.size() + 1;
+      out.add(line);
+    }
+    return Ok();
+  }
+
+  // Queues an entry for the rest of its windows. A long range is cut at the highest power of two within it, as in a
+  // segment tree. The pieces of different panes then have equal ranges and are combined, so a window merges a number of
+  // entries that is only logarithmic in the number of its panes.
+  void carry(const TimedEntry& entry) {
+    constexpr int64_t kLongestUncut = 6;
+    const int64_t first = entry.interval.first + 1, last = entry.interval.last;
+    if (last - first < kLongestUncut) return queue_.push({entry.key, {first, last}, entry.parts});
+    const uint64_t low_bits = std::bit_floor(static_cast<uint64_t>(first ^ last)) - 1;
+    const auto cut = static_cast<int64_t>(static_cast<uint64_t>(last) & ~low_bits);
+    RS_CHECK(first < cut && cut <= last, "both pieces have a window");
+    queue_.push({entry.key, {first, cut - 1}, entry.parts});
+    queue_.push({entry.key, {cut, last}, entry.parts});
+  }
+
+  std::string_view with_bounds(std::string_view row, Interval interval) {
+    if (sessions_ || bounds_of_ != interval.first) {
+      bounds_of_ = interval.first;
+      bounds_.clear();
+      put_bound(sessions_ ? 2 * interval.first - interval.last : assigner_.window_start(interval.first), &bounds_);
+      bounds_ += '\t';
+      put_bound(sessions_ ? interval.first : assigner_.window_end(interval.first), &bounds_);
+    }
+    line_.clear();
+    if (std::holds_alternative<StatsSpec>(spec_.inner)) return line_.append(bounds_).append(1, '\t').append(row);
+    if (spec_.row_is_record)
+      rows::put_typed(rows::Value::of_text(row), &line_);
+    else
+      line_ += row;
+    return line_.append(1, '\t').append(bounds_);
+  }
+
+  const TimedSpec& spec_;
+  const Timing::Kind kind_;
+  rows::WindowAssigner assigner_;
+  TimeQueue queue_;
+  mutable TimeQueue::Scan scan_;
+  const std::unique_ptr<OpenSessions> sessions_;
+  GroupMerger merger_;
+
+  std::vector<TimedEntry> entries_;
+  std::string key_, line_, bounds_;
+  std::optional<int64_t> bounds_of_;  // The window whose bounds are in bounds_.
+  size_t emitted_bytes_ = 0;
+};
+
+class WindowOperator final : public stats::EpochOperator {
+ public:
+  WindowOperator(const TimedSpec& spec, const StatefulContext& context)
+      : EpochOperator(context.chain), spec_(spec), state_(spec, context.scratch) {}
+
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    const bool folds_last = broken(Variant::kCloseBeforeFold) && !closed.final;
+    if (!std::exchange(is_emitting_, true) && !folds_last) RS_RETURN_IF_ERROR(fold(closed));
+    Status emitted;
+    RS_ASSIGN_OR_RETURN(done, closed.partial ? true : state_.emit_step(closed.progress, emitter(&emitted)));
+    RS_RETURN_IF_ERROR(emitted);
+    if (done && folds_last) RS_RETURN_IF_ERROR(fold(closed));
+    is_emitting_ = !done;
+    if (!done) *wake = {io::Wake::Kind::kAgain};
+    return done;
+  }
+
+  const std::vector<Chunk>& changes() const override { return closing_; }
+  AggregateState* state() override { return &state_; }
+  bool finals_follow_from_state() const override { return false; }
+
+ private:
+  Status fold(const ClosedEpoch& closed) {
+    if (!spec_.time) RS_RETURN_IF_ERROR(stamp_chunks(state_.interval_at(closed.progress.epoch_micros), &closing_));
+    for (const Chunk& chunk : closing_) RS_RETURN_IF_ERROR(state_.fold(*chunk.payload));
+    if (spec_.timing.kind == Timing::Kind::kInherited) closing_.clear();  // Nothing outlasts the epoch.
+    return Ok();
+  }
+
+  const TimedSpec& spec_;
+  WindowState state_;
+  bool is_emitting_ = false;  // run() has folded the closing epoch.
+};
+}  // namespace
+
+std::unique_ptr<AggregateState> make_window_state(const TimedSpec& spec, Scratch* scratch) {
+  return std::make_unique<WindowState>(spec, scratch);
+}
+
+std::unique_ptr<StatefulOperator> make_window_operator(const TimedSpec& spec, const StatefulContext& context) {
+  return std::make_unique<WindowOperator>(spec, context);
+}
+}  // namespace rs::window
