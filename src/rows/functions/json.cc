@@ -1,6 +1,8 @@
 // Functions of arrays and objects. They also accept a text that holds one.
 #include <algorithm>
 
+#include "format/json/scanner.h"
+#include "format/json/text.h"
 #include "format/text/json_field.h"
 #include "rows/formats/format.h"
 #include "rows/functions/groups.h"
@@ -151,6 +153,47 @@ class CastToJson {
   JsonReader reader_{JsonPath{{"any"}}};
 };
 
+// Merges the records of a join. The arguments are two objects, a prefix, and any number of keys. A member of the second
+// object whose name the first has too is left out if it is one of the keys, and otherwise gets the prefix.
+class JoinObjects {
+ public:
+  Value operator()(Operands& in) {
+    std::string& out = in.empty_buffer().append("{");
+    names_.clear();
+    for (size_t side = 0; side < 2; ++side) {
+      const std::string_view object = in[side].is_null() ? "{}" : in.text(side);
+      if (!scanner_.scan_children(object, &children_) || scanner_.whole().kind != JsonSpan::Kind::kObject) continue;
+      RS_CHECK(children_.size() % 2 == 0, "each key has a value");
+      for (size_t i = 0; i < children_.size(); i += 2) {
+        const std::string_view quoted = children_[i].in(object), name = name_of(quoted, in.arena());
+        if (side == 0) names_.push_back(name);
+        const bool repeats = side == 1 && std::ranges::binary_search(names_, name);
+        if (repeats && is_key(name, in)) continue;
+        out.append(out.size() > 1 ? ",\"" : "\"").append(repeats ? in.text(2) : "").append(quoted.substr(1));
+        out.append(":").append(children_[i + 1].in(object));
+      }
+      if (side == 0) std::ranges::sort(names_);
+    }
+    out += '}';
+    return in.buffered(Type::kJson);
+  }
+
+ private:
+  static std::string_view name_of(std::string_view quoted, Arena* arena) {
+    const std::string_view name = quoted.substr(1, quoted.size() - 2);
+    return name.find('\\') == name.npos ? name : arena->commit(unescape_json(name, arena->reserve(name.size())));
+  }
+  static bool is_key(std::string_view name, const Operands& in) {
+    for (size_t i = 3; i < in.size(); ++i)
+      if (in.text(i) == name) return true;
+    return false;
+  }
+
+  JsonScanner scanner_{std::vector<JsonPath>()};
+  std::vector<JsonSpan> children_;
+  std::vector<std::string_view> names_;  // Of the first object.
+};
+
 constexpr Function kJsonFunctions[] = {
     {"length", 1, 1, "length(x)", "the characters of a text, or elements of an array", Type::kInteger,
      with_state<LengthOf, Need::kAny>},
@@ -182,6 +225,7 @@ constexpr Function kJsonFunctions[] = {
      with_state<ExtractMember<false>, Need::kAny, Need::kSetting>},
     {"json_extract_string", 2, 2, "json_extract_string(json, path)", "the same, as text", Type::kText,
      with_state<ExtractMember<true>, Need::kAny, Need::kSetting>},
+    {"join_objects", 3, kAnyCount, {}, {}, {}, with_state<JoinObjects, Need::kNullable, Need::kNullable, Need::kText>},
     {"cast_json", 1, 1, {}, {}, {}, with_state<CastToJson<true>, Need::kAny>},
     {"try_cast_json", 1, 1, {}, {}, {}, with_state<CastToJson<false>, Need::kAny>},
 };

@@ -1,0 +1,13 @@
+// `dedup COLUMNS within D [of TIME]` (docs/design/0048-joins.md).
+#pragma once
+#include <string_view>
+
+#include "base/status.h"
+#include "operators/descriptor.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+// True if the arguments of a dedup stage have the word `within` before a duration.
+bool has_within_clause(std::string_view arguments);
+StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows);
+}  // namespace rs

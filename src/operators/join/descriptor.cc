@@ -1,0 +1,28 @@
+#include "operators/descriptor.h"
+
+#include "operators/join/specs.h"
+#include "operators/parse_words.h"
+
+namespace rs {
+namespace {
+// The planner calls plan_join() instead, once it has found the second input.
+StatusOr<VerbPtr> refuse_join_without_input(const VerbCall&, RowBuilder*) {
+  return wrong_use("join", "expected a second input", "join json:views.jsonl on ad within 10m of time");
+}
+}  // namespace
+
+OperatorDescriptor describe_join() {
+  return {
+      .verbs = {{.name = "join",
+                 .example = {"join", "json:views.jsonl", "on", "ad"},
+                 .traits = JoinSpec::kTraits,
+                 .columns = ColumnRule::kNames,
+                 .plan_rows = refuse_join_without_input,
+                 .reads_text = true}},
+      .help =
+          {{"join SOURCE on a=b",
+            "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "
+            "and\n`within 10m of TIME` for rows that are close in time"}},
+      .decoders = {decoder_of<JoinVerb>(), join_input_decoder(), dedup_within_decoder()}};
+}
+}  // namespace rs

@@ -1,0 +1,33 @@
+// The verb `join`, as the planner sees it (docs/design/0048-joins.md).
+#pragma once
+#include <cstddef>
+#include <string>
+
+#include "base/status.h"
+#include "operators/descriptor.h"
+#include "operators/table/row_builder.h"
+
+namespace rs {
+// Where the second input stands in the arguments of a join stage. The parentheses around a pipeline belong to it.
+struct SecondInputSpan {
+  size_t begin = 0, end = 0;
+};
+
+// Plans a join of the rows of *left with those of *right. Afterwards *left describes the joined rows, and
+// `time_use` and parsed_input() of each builder describe its input. Errors have offsets into call.arguments.
+//
+// The verb stores only the columns that later stages use, so it is complete only after the next
+// left->take_program(). Until then only traits() may be called.
+StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right);
+
+struct JoinFacts {
+  bool is_left = false;         // Left rows without a match are emitted with nulls.
+  bool keeps_all_rows = false;  // It has neither `within` nor a window.
+  // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
+  std::string stored_form = {};
+};
+// Both require a complete verb of plan_join().
+JoinFacts join_facts(const Verb& join);
+// The verb whose combiner sends the rows of one input, for OutputSpec::combine. `side` is 0 for left and 1 for right.
+VerbPtr join_input_verb(const Verb& join, size_t side);
+}  // namespace rs

@@ -1,0 +1,251 @@
+// A symmetric hash join. Each epoch takes the rows of one input and then those of the other. A row is paired with the
+// stored rows of the other input, and is stored itself only if rows that could match it may still come.
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/stateful_operator.h"
+#include "operators/aggregate/faults.h"
+#include "operators/join/bucket_index.h"
+#include "operators/join/join_state.h"
+#include "operators/join/specs.h"
+#include "operators/table/event_time.h"
+
+namespace rs {
+namespace joins {
+namespace {
+class JoinOperator final : public StatefulOperator {
+ public:
+  JoinOperator(const JoinSpec& spec, const StatefulContext& context)
+      : spec_(spec), right_from_(context.right_from), state_(spec, context.scratch), out_(context.chain) {}
+
+  void chunk(size_t in, Chunk chunk) override {
+    RS_CHECK(chunk.kind == PayloadKind::kEntries, "a join gets entries");
+    open_[in < right_from_ ? kLeftSide : kRightSide].push_back(std::move(chunk));
+  }
+  void discard() override { open_ = {}; }
+  void seal() override {
+    RS_CHECK(phase_ == Phase::kDone, "one epoch at a time");
+    closing_ = std::exchange(open_, {});
+    for (std::vector<Chunk>& chunks : closing_) sort_by_split(&chunks);
+    out_.clear_changes();
+    phase_ = Phase::kSealed;
+  }
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    if (phase_ == Phase::kSealed) begin(closed);
+    return out_.end_step(advance(), closed.epoch, wake);
+  }
+  const std::vector<Chunk>& changes() const override { return out_.changes(); }
+  AggregateState* state() override { return &state_; }
+  bool finals_follow_from_state() const override { return false; }
+
+ private:
+  static constexpr size_t kBatchRows = 32;  // Their buckets are prefetched together.
+  enum class Phase { kSealed, kFirstSide, kSecondSide, kExpiry, kDone };
+
+  // A row of the closing epoch. Its key is empty if one of its values is null.
+  struct Row {
+    std::string_view key, record;
+    JoinRecord read;
+    size_t entry_bytes = 0;
+    std::array<StateStore::Key, 2> buckets;  // Where its matches are.
+    size_t count = 0, own = 0;               // Of these buckets, and the index of the one to which it belongs.
+    std::array<std::string, 2> bucket_buffers;
+    std::string record_buffer;
+  };
+
+  // The rows of the first side must be stored for those of the second, so it is the one that has to be kept anyway.
+  void begin(const ClosedEpoch& closed) {
+    watermarks_ = state_.watermarks_of(closed.progress);
+    epoch_micros_ = closed.progress.epoch_micros;
+    const auto cost_of = [&](size_t side) {
+      size_t bytes = 0;
+      for (const Chunk& chunk : closing_[side]) bytes += chunk.bytes();
+      return watermarks_[1 - side] == kEndOfTime ? bytes : 0;
+    };
+    enter(Phase::kFirstSide, cost_of(kLeftSide) < cost_of(kRightSide) ? kLeftSide : kRightSide);
+  }
+
+  void enter(Phase phase, size_t side) {
+    phase_ = phase;
+    side_ = side;
+    next_chunk_ = 0;
+    index_.clear();
+  }
+
+  StatusOr<bool> advance() {
+    while (phase_ == Phase::kFirstSide || phase_ == Phase::kSecondSide) {
+      if (out_.is_step_full()) return false;
+      if (!rest_.empty()) {
+        RS_RETURN_IF_ERROR(take_batch());
+      } else if (next_chunk_ < closing_[side_].size()) {
+        rest_ = *closing_[side_][next_chunk_++].payload;
+      } else {
+        closing_[side_].clear();
+        enter(phase_ == Phase::kFirstSide ? Phase::kSecondSide : Phase::kExpiry, 1 - side_);
+      }
+    }
+    RS_CHECK(phase_ == Phase::kExpiry, "the epoch has been sealed");
+    RS_ASSIGN_OR_RETURN(done, state_.expire(watermarks_, &out_));
+    if (done) phase_ = Phase::kDone;
+    return done;
+  }
+
+  Status take_batch() {
+    std::array<StateStore::Key, 2 * kBatchRows> buckets;
+    size_t rows = 0, count = 0;
+    for (std::string_view rest = rest_; rows < kBatchRows && !rest.empty(); ++rows) {
+      Row& row = rows_[rows];
+      if (!read_row(rest, &row)) return aggregate::malformed_payload();
+      rest.remove_prefix(row.entry_bytes);
+      for (size_t i = 0; i < row.count; ++i) buckets[count++] = row.buckets[i];
+    }
+    state_.store(1 - side_).prefetch({buckets.data(), count});
+    if (watermarks_[1 - side_] != kEndOfTime) state_.store(side_).prefetch({buckets.data(), count});
+    for (size_t i = 0; i < rows && !out_.is_step_full(); ++i) {
+      if (spec_.windows)
+        add_to_windows(rows_[i]);
+      else
+        join_row(rows_[i]);
+      rest_.remove_prefix(rows_[i].entry_bytes);
+    }
+    return state_.make_room();
+  }
+
+  bool read_row(std::string_view payload, Row* row) {
+    const char* const end = payload.data() + payload.size();
+    uint64_t key_bytes = 0;
+    const char* const key = aggregate::get_varint(payload.data(), end, &key_bytes);
+    if (key == nullptr || key_bytes > static_cast<size_t>(end - key)) return false;
+    row->key = {key, key_bytes};
+    row->record = {key + key_bytes, checked_record_bytes({key + key_bytes, end}, spec_.is_timed())};
+    if (row->record.empty()) return false;
+    row->entry_bytes = static_cast<size_t>(row->record.end() - payload.begin());
+    std::string_view records = row->record;
+    row->read = take_record(&records, spec_.is_timed());
+    if (spec_.follows_epoch_time) {
+      row->read.time = epoch_micros_;
+      row->record = timed_record(epoch_micros_, row->read.values, &row->record_buffer);
+    }
+    choose_buckets(row);
+    return true;
+  }
+
+  static std::string_view timed_record(int64_t time, std::string_view values, std::string* buffer) {
+    buffer->clear();
+    put_varint(buffer, sizeof time + values.size());
+    put_fixed(buffer, time);
+    return buffer->append(values);
+  }
+
+  void choose_buckets(Row* row) const {
+    row->count = spec_.windows || row->key.empty() ? 0 : 1;
+    if (row->count == 0) return;
+    if (!spec_.within_micros) {
+      row->buckets[0] = row->key;
+      return;
+    }
+    const int64_t first = state_.span_of(row->read.time - *spec_.within_micros);
+    row->count = static_cast<size_t>(state_.span_of(row->read.time + *spec_.within_micros) - first) + 1;
+    row->own = static_cast<size_t>(state_.span_of(row->read.time) - first);
+    RS_CHECK(row->count <= row->buckets.size(), "the matches of a row lie in two buckets");
+    for (size_t i = 0; i < row->count; ++i)
+      row->buckets[i] = state_.bucket(row->key, first + static_cast<int64_t>(i), &row->bucket_buffers[i]);
+  }
+
+  void add_to_windows(const Row& row) {
+    const rows::Pane pane = state_.windows().pane_of(row.read.time);
+    for (int64_t window = pane.first_window; window <= pane.last_window; ++window)
+      keep(side_, state_.bucket(row.key, window, &buffer_), row.record, true);
+  }
+
+  void join_row(const Row& row) {
+    const int64_t watermark = watermarks_[1 - side_];
+    const bool outlasts_epoch =
+        spec_.within_micros ? row.read.time + *spec_.within_micros >= watermark : watermark != kEndOfTime;
+    const bool is_kept = row.count > 0 && (outlasts_epoch || !closing_[1 - side_].empty());
+    std::optional<int64_t> match_time;
+    for (size_t i = 0; i < row.count; ++i) {
+      const std::optional<int64_t> found = emit_matches(row, row.buckets[i]);
+      if (found) match_time = found;
+      if (found && spec_.is_left && side_ == kRightSide) mark(row.buckets[i], row.read.time);
+    }
+    if (is_kept) keep(side_, row.buckets[row.own], row.record, outlasts_epoch);
+    if (!spec_.is_left || side_ != kLeftSide) return;
+    if (is_kept && match_time) mark(row.buckets[row.own], *match_time);
+    if (!is_kept && !match_time) state_.emit_unmatched(row.read.values, &out_);
+  }
+
+  // Returns the time of a match, if there is one.
+  std::optional<int64_t> emit_matches(const Row& row, const StateStore::Key& bucket) {
+    StateStore& others = state_.store(1 - side_);
+    std::optional<int64_t> time;
+    const auto emit = [&](const JoinRecord& other) {
+      const bool is_left = side_ == kLeftSide;
+      state_.emit_pair(is_left ? row.read.values : other.values, is_left ? other.values : row.read.values, &out_);
+      time = other.time;
+    };
+    if (const std::optional<int64_t> within = spec_.within_micros) {
+      for (const JoinRecord& other : index_.find(&others, bucket, row.read.time - *within, row.read.time + *within))
+        emit(other);
+    } else if (const std::optional<StateStore::Entry> entry = others.get(bucket)) {
+      for (std::string_view rest = entry->value; !rest.empty();) emit(take_record(&rest, false));
+    }
+    return time;
+  }
+
+  void mark(const StateStore::Key& bucket, int64_t time) {
+    const bool outlasts_epoch = watermarks_[kRightSide] != kEndOfTime;
+    if (spec_.within_micros) return keep(kMarks, bucket, timed_record(time, "", &buffer_), outlasts_epoch);
+    if (!state_.store(kMarks).get(bucket)) keep(kMarks, bucket, {"\0", 1}, outlasts_epoch);
+  }
+
+  // What the same epoch deletes again need not be logged.
+  void keep(size_t part, const StateStore::Key& bucket, std::string_view record, bool outlasts_epoch) {
+    state_.add(part, bucket, record);
+    if (outlasts_epoch) state_.put_entry(part, bucket.bytes, record, out_.entry());
+  }
+
+  const JoinSpec& spec_;
+  const size_t right_from_;
+  JoinState state_;
+  EpochOutput out_;
+  std::array<std::vector<Chunk>, 2> open_;
+
+  // The closing epoch.
+  std::array<std::vector<Chunk>, 2> closing_;  // A side is cleared when all its rows have been taken.
+  JoinState::Watermarks watermarks_ = {};
+  int64_t epoch_micros_ = 0;
+  Phase phase_ = Phase::kDone;
+  size_t side_ = kLeftSide, next_chunk_ = 0;
+  std::string_view rest_;  // Of the chunk before next_chunk_.
+  BucketIndex index_;      // Of the other side.
+  std::array<Row, kBatchRows> rows_;
+  std::string buffer_;
+};
+}  // namespace
+}  // namespace joins
+
+void JoinVerb::write_options(StructWriter& out) const { out(JoinSpec(spec)); }
+
+Status JoinVerb::check() const {
+  const int64_t within = spec.within_micros.value_or(0);
+  const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
+  if (has_valid_windows && within >= 0 && within <= kMaxSpanMicros && spec.right_values > 0 &&
+      spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
+    return Ok();
+  return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
+}
+
+std::unique_ptr<AggregateState> JoinVerb::make_state() const {
+  return std::make_unique<joins::JoinState>(spec, nullptr);
+}
+
+std::unique_ptr<StatefulOperator> JoinVerb::make_stateful(const StatefulContext& context) const {
+  RS_CHECK(context.right_from != SIZE_MAX, "the task has a right input");
+  return std::make_unique<joins::JoinOperator>(spec, context);
+}
+}  // namespace rs

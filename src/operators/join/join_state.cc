@@ -1,0 +1,254 @@
+#include "operators/join/join_state.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/bytes.h"
+#include "base/variants.h"
+#include "engine/group_payloads.h"
+#include "operators/aggregate/faults.h"
+#include "rows/value/convert.h"
+#include "rows/value/times.h"
+
+namespace rs::joins {
+namespace {
+constexpr size_t kNumberBytes = sizeof(int64_t);
+
+int64_t number_of_bucket(std::string_view bucket) {
+  RS_CHECK(bucket.size() >= kNumberBytes, "the bucket ends with its number");
+  return ByteReader(bucket.substr(bucket.size() - kNumberBytes)).fixed<int64_t>();
+}
+
+bool are_whole_records(std::string_view records, bool is_timed) {
+  for (size_t size = 0; !records.empty(); records.remove_prefix(size)) {
+    size = checked_record_bytes(records, is_timed);
+    if (size == 0) return false;
+  }
+  return true;
+}
+}  // namespace
+
+size_t checked_record_bytes(std::string_view records, bool is_timed) {
+  const char* const end = records.data() + records.size();
+  uint64_t size = 0;
+  const char* const at = aggregate::get_varint(records.data(), end, &size);
+  if (at == nullptr || size > static_cast<size_t>(end - at)) return 0;
+  if (is_timed && (size < kNumberBytes || !rows::is_valid_time(ByteReader({at, size}).fixed<int64_t>()))) return 0;
+  return static_cast<size_t>(at - records.data()) + size;
+}
+
+JoinState::JoinState(const JoinSpec& spec, Scratch* scratch)
+    : spec_(spec),
+      is_timed_(spec.is_timed()),
+      span_micros_(2 * spec.within_micros.value_or(0) + 1),
+      right_nulls_(spec.right_values - 1, '\t'),
+      stores_{StateStore(scratch), StateStore(scratch), StateStore(scratch)} {
+  if (spec.windows) windows_.emplace(*spec.windows);
+}
+
+size_t JoinState::bytes() const {
+  return stores_[kLeftSide].bytes() + stores_[kRightSide].bytes() + stores_[kMarks].bytes();
+}
+
+JoinState::Watermarks JoinState::watermarks_of(const TimeProgress& progress) const {
+  Watermarks watermarks = {progress.left, progress.right};
+  for (int64_t& watermark : watermarks)
+    if (spec_.follows_epoch_time && watermark != kEndOfTime) watermark = progress.epoch_micros;
+  return watermarks;
+}
+
+int64_t JoinState::span_of(int64_t time) const { return time / span_micros_ - (time % span_micros_ < 0 ? 1 : 0); }
+
+StateStore::Key JoinState::bucket(std::string_view key, int64_t number, std::string* buffer) const {
+  if (!is_timed_) return key;
+  buffer->assign(key);
+  put_fixed(buffer, number);
+  return std::string_view(*buffer);
+}
+
+std::string_view JoinState::key_of(std::string_view bucket) const {
+  return bucket.substr(0, bucket.size() - (is_timed_ ? kNumberBytes : 0));
+}
+
+// The left rows of a left join expire one by one, because that is visible. Other buckets expire with their last time.
+int64_t JoinState::due_of(size_t part, std::string_view bucket, std::string_view records) const {
+  if (!is_timed_) return StateStore::kNeverDue;
+  if (windows_) return windows_->window_end(number_of_bucket(bucket));
+  int64_t time = (number_of_bucket(bucket) + 1) * span_micros_ - 1;
+  while (part == kLeftSide && spec_.is_left && !records.empty())
+    time = std::min(time, take_record(&records, true).time);
+  return time + *spec_.within_micros + 1;
+}
+
+void JoinState::add(size_t part, const StateStore::Key& bucket, std::string_view records) {
+  stores_[part].append(bucket, records, due_of(part, bucket.bytes, records));
+}
+
+Status JoinState::make_room() {
+  for (StateStore& store : stores_) RS_RETURN_IF_ERROR(store.make_room());
+  return Ok();
+}
+
+void JoinState::put_entry(size_t part, std::string_view bucket, std::string_view records, std::string* payload) const {
+  const std::string_view key = key_of(bucket), number = bucket.substr(key.size());
+  put_string(payload, key);
+  put_varint(payload, 1 + number.size() + records.size());
+  payload->append(1, static_cast<char>(part)).append(number).append(records);
+}
+
+Status JoinState::fold(std::string_view payload) {
+  std::string buffer;
+  for (ByteReader entries(payload); !entries.done();) {
+    const std::string_view key = entries.string();
+    ByteReader body(entries.string());
+    const size_t part = body.fixed<uint8_t>();
+    const int64_t number = is_timed_ ? body.fixed<int64_t>() : 0;
+    const std::string_view records = body.raw(body.remaining());
+    const int64_t most = kEndOfTime / 2 / span_micros_;
+    if (!entries.ok() || !body.ok() || part > kMarks || number < -most || number > most || records.empty() ||
+        !are_whole_records(records, is_timed_))
+      return aggregate::malformed_payload();
+    add(part, bucket(key, number, &buffer), records);
+    RS_RETURN_IF_ERROR(stores_[part].make_room());
+  }
+  return Ok();
+}
+
+StatusOr<bool> JoinState::visit_step(const Groups& sink) const {
+  GroupPayloads groups(sink);
+  const auto put_bucket = [&](const StateStore::Entry& bucket) {
+    if (snapshot_part_ == kMarks && broken(Variant::kJoinForgetsMatches)) return;
+    std::string* const payload = groups.of(key_of(bucket.key.bytes));
+    const auto record_bytes = [&](std::string_view rest) { return checked_record_bytes(rest, is_timed_); };
+    for (std::string_view rest = bucket.value; !rest.empty();) {
+      const size_t size = aggregate::first_entries(rest, kChunkBytes, record_bytes).bytes;
+      put_entry(snapshot_part_, bucket.key.bytes, rest.substr(0, size), payload);
+      rest.remove_prefix(size);
+    }
+  };
+  RS_ASSIGN_OR_RETURN(done, stores_[snapshot_part_].scan_step(put_bucket));
+  if (done) snapshot_part_ = (snapshot_part_ + 1) % stores_.size();
+  return done && snapshot_part_ == 0;
+}
+
+void JoinState::snapshot(const Groups& sink) const {
+  StatusOr<bool> done = false;
+  while (done.ok() && !*done) done = visit_step(sink);
+  RS_CHECK(done.ok(), "only a state in memory is visited in one step");
+}
+
+Status JoinState::restore_progress(const TimeProgress& progress) {
+  RS_ASSIGN_OR_RETURN(done, expire(watermarks_of(progress), nullptr));
+  RS_CHECK(done, "only output fills a step");
+  return Ok();
+}
+
+StatusOr<bool> JoinState::expire(const Watermarks& watermarks, EpochOutput* out) {
+  if (!is_timed_) return expire_at_end(watermarks, out);
+  const int64_t lowest = std::min(watermarks[kLeftSide], watermarks[kRightSide]);
+  const Watermarks limits = windows_ ? Watermarks{lowest, lowest} : watermarks;
+  if (windows_ ? out != nullptr : spec_.is_left) {
+    RS_ASSIGN_OR_RETURN(done, windows_ ? close_windows(lowest, out) : expire_left_rows(limits[kRightSide], out));
+    if (!done) return false;
+  }
+  RS_RETURN_IF_ERROR(erase_due(kLeftSide, limits[kRightSide]));
+  RS_RETURN_IF_ERROR(erase_due(kMarks, limits[kRightSide]));
+  RS_RETURN_IF_ERROR(erase_due(kRightSide, limits[kLeftSide]));
+  return true;
+}
+
+Status JoinState::erase_due(size_t part, int64_t watermark) {
+  StateStore& store = stores_[part];
+  if (watermark == kEndOfTime) store.clear();
+  while (const std::optional<StateStore::Entry> bucket = store.take_due(watermark)) {
+    store.erase(bucket->key);
+    RS_RETURN_IF_ERROR(store.make_room());
+  }
+  return store.make_room();
+}
+
+StatusOr<bool> JoinState::expire_at_end(const Watermarks& watermarks, EpochOutput* out) {
+  if (watermarks[kRightSide] == kEndOfTime) {
+    const auto emit_if_unmatched = [&](const StateStore::Entry& bucket) {
+      if (stores_[kMarks].get(bucket.key)) return;
+      for (std::string_view rest = bucket.value; !rest.empty();) emit_unmatched(take_record(&rest, false).values, out);
+    };
+    if (spec_.is_left && out != nullptr) {
+      RS_ASSIGN_OR_RETURN(done, stores_[kLeftSide].scan_step(emit_if_unmatched));
+      if (!done) return false;
+      RS_RETURN_IF_ERROR(stores_[kMarks].make_room());
+    }
+    stores_[kLeftSide].clear();
+    stores_[kMarks].clear();
+  }
+  if (watermarks[kLeftSide] == kEndOfTime) stores_[kRightSide].clear();
+  return true;
+}
+
+StatusOr<bool> JoinState::expire_left_rows(int64_t watermark, EpochOutput* out) {
+  while (out == nullptr || !out->is_step_full()) {
+    const std::optional<StateStore::Entry> bucket = stores_[kLeftSide].take_due(watermark);
+    if (bucket) expire_left_bucket(*bucket, watermark, out);
+    RS_RETURN_IF_ERROR(make_room());
+    if (!bucket) return true;
+  }
+  return false;
+}
+
+void JoinState::expire_left_bucket(const StateStore::Entry& bucket, int64_t watermark, EpochOutput* out) {
+  const int64_t within = *spec_.within_micros;
+  std::vector<int64_t> marks;
+  if (const std::optional<StateStore::Entry> found = stores_[kMarks].get(bucket.key))
+    for (std::string_view rest = found->value; !rest.empty();) marks.push_back(take_record(&rest, true).time);
+  std::ranges::sort(marks);
+  std::string kept;
+  for (std::string_view rest = bucket.value; !rest.empty();) {
+    const char* const begin = rest.data();
+    const JoinRecord row = take_record(&rest, true);
+    if (row.time + within >= watermark) {
+      kept.append(begin, rest.data());
+      continue;
+    }
+    const auto mark = std::ranges::lower_bound(marks, row.time - within);
+    if (out != nullptr && (mark == marks.end() || *mark > row.time + within)) emit_unmatched(row.values, out);
+  }
+  if (kept.empty())
+    stores_[kLeftSide].erase(bucket.key);
+  else
+    stores_[kLeftSide].put(bucket.key, kept, due_of(kLeftSide, bucket.key.bytes, kept));
+}
+
+StatusOr<bool> JoinState::close_windows(int64_t watermark, EpochOutput* out) {
+  while (!out->is_step_full()) {
+    if (unpaired_.empty()) {
+      const std::optional<StateStore::Entry> left = stores_[kLeftSide].take_due(watermark);
+      if (left) open_window_bucket(*left);
+      RS_RETURN_IF_ERROR(make_room());
+      if (!left) return true;
+      continue;
+    }
+    const JoinRecord left = take_record(&unpaired_, true);
+    if (right_records_.empty()) emit_unmatched(left.values, out);
+    for (std::string_view rest = right_records_; !rest.empty();)
+      emit_pair(left.values, take_record(&rest, true).values, out);
+  }
+  return false;
+}
+
+void JoinState::open_window_bucket(const StateStore::Entry& left) {
+  RS_CHECK(unpaired_.empty(), "the previous bucket has been emitted");
+  const std::optional<StateStore::Entry> right = stores_[kRightSide].get(left.key);
+  if (right || spec_.is_left) {
+    const int64_t window = number_of_bucket(left.key.bytes);
+    bounds_.clear();
+    for (const int64_t bound : {windows_->window_start(window), windows_->window_end(window)}) {
+      rows::put_typed(rows::Value::of_time(bound), &bounds_);
+      bounds_ += '\t';
+    }
+    left_records_ = left.value;
+    right_records_ = right ? right->value : "";
+    unpaired_ = left_records_;
+  }
+  stores_[kLeftSide].erase(left.key);
+}
+}  // namespace rs::joins

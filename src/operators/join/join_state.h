@@ -1,0 +1,112 @@
+// The rows that a join keeps, and what it emits when they expire (docs/design/0048-joins.md).
+//
+// Rows are grouped into buckets. Without a bound in time, a bucket is a key. With `within`, it is a key and a span of
+// time so wide that the matches of a row lie in two buckets. After a window, it is a key and the number of a window.
+// A bucket holds records: a length, the row's time if the join has a bound, and the row's typed values.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/check.h"
+#include "engine/aggregate.h"
+#include "engine/entries.h"
+#include "engine/spill/state_store.h"
+#include "operators/join/epoch_output.h"
+#include "operators/join/specs.h"
+
+namespace rs::joins {
+// Beside the rows of each side, a left join keeps marks. A mark is the time of a right row, stored under a bucket of
+// the left side in which that row has found a match.
+constexpr size_t kMarks = 2;
+
+struct JoinRecord {
+  int64_t time = 0;
+  std::string_view values = {};
+};
+
+// Removes the first record from *records, which are known to be well formed.
+inline JoinRecord take_record(std::string_view* records, bool is_timed) {
+  uint64_t size = 0;
+  const char* const at = aggregate::get_varint(records->data(), records->data() + records->size(), &size);
+  RS_CHECK(at != nullptr, "a record begins with its length");
+  JoinRecord record{.values = {at, size}};
+  records->remove_prefix(static_cast<size_t>(at - records->data()) + size);
+  if (!is_timed) return record;
+  std::memcpy(&record.time, at, sizeof record.time);
+  record.values.remove_prefix(sizeof record.time);
+  return record;
+}
+// The size of the first record, or 0 if it is malformed.
+size_t checked_record_bytes(std::string_view records, bool is_timed);
+
+class JoinState final : public AggregateState {
+ public:
+  using Watermarks = std::array<int64_t, 2>;  // By side.
+
+  JoinState(const JoinSpec& spec, Scratch* scratch);  // The spec must outlive the state.
+
+  Status fold(std::string_view payload) override;
+  Status restore_progress(const TimeProgress& progress) override;
+  void finals(const Lines&) override {}
+  void track_changes(bool) override {}
+  void take_changed(const Lines&) override {}
+  void snapshot(const Groups& sink) const override;
+  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  size_t keys() const override { return stores_[kLeftSide].keys() + stores_[kRightSide].keys(); }
+  size_t bytes() const override;
+  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
+
+  Watermarks watermarks_of(const TimeProgress& progress) const;
+  int64_t span_of(int64_t time) const;  // The number of the bucket, with `within`.
+  rows::WindowAssigner& windows() { return *windows_; }
+  // The name of a bucket in the stores. It refers to `key` or to *buffer.
+  StateStore::Key bucket(std::string_view key, int64_t number, std::string* buffer) const;
+
+  // `part` is a side or kMarks. Values that a store has returned are valid until make_room().
+  StateStore& store(size_t part) { return stores_[part]; }
+  void add(size_t part, const StateStore::Key& bucket, std::string_view records);
+  void put_entry(size_t part, std::string_view bucket, std::string_view records, std::string* payload) const;
+  Status make_room();
+
+  // Deletes what no later row can match, and emits closed windows and unmatched left rows unless `out` is null. Returns
+  // false if the step is full, and must then be called again before anything else.
+  StatusOr<bool> expire(const Watermarks& watermarks, EpochOutput* out);
+
+  void emit_pair(std::string_view left, std::string_view right, EpochOutput* out) const {
+    TextBuffer& line = out->line();
+    if (!bounds_.empty()) line.append(bounds_);
+    line.append(left).push_back('\t');
+    line.append(right);
+    out->end_line();
+  }
+  void emit_unmatched(std::string_view left, EpochOutput* out) const { emit_pair(left, right_nulls_, out); }
+
+ private:
+  std::string_view key_of(std::string_view bucket) const;
+  int64_t due_of(size_t part, std::string_view bucket, std::string_view records) const;
+  StatusOr<bool> visit_step(const Groups& sink) const;
+  Status erase_due(size_t part, int64_t watermark);
+  StatusOr<bool> expire_at_end(const Watermarks& watermarks, EpochOutput* out);
+  StatusOr<bool> expire_left_rows(int64_t watermark, EpochOutput* out);
+  void expire_left_bucket(const StateStore::Entry& bucket, int64_t watermark, EpochOutput* out);
+  StatusOr<bool> close_windows(int64_t watermark, EpochOutput* out);
+  void open_window_bucket(const StateStore::Entry& left);
+
+  const JoinSpec& spec_;
+  const bool is_timed_;
+  const int64_t span_micros_;
+  const std::string right_nulls_;
+  std::optional<rows::WindowAssigner> windows_;
+  mutable std::array<StateStore, 3> stores_;  // A snapshot moves their cursors.
+  mutable size_t snapshot_part_ = 0;
+
+  // The bucket of a window that is being emitted.
+  std::string bounds_, left_records_, right_records_;
+  std::string_view unpaired_;  // The end of left_records_.
+};
+}  // namespace rs::joins

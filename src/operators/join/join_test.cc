@@ -1,0 +1,237 @@
+// Compares joins and `dedup ... within` with nested loops, under random epochs, restarts and snapshots.
+#include "operators/join/join.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <random>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "engine/chunk_router.h"
+#include "engine/row_queue.h"
+#include "engine/stateful_operator.h"
+#include "operators/join/join_words.h"
+#include "operators/join/specs.h"
+#include "rows/expr/caret.h"
+
+namespace rs::joins {
+namespace {
+struct TestRow {
+  std::string key;  // Empty for null.
+  int64_t time = 0;
+  std::string name;
+};
+using TestLines = std::multiset<std::string>;
+
+// A task that keeps its log in memory, and can restart from it.
+class TestTask final : private Emitter {
+ public:
+  explicit TestTask(VerbPtr verb) : verb_(std::move(verb)), chain_(TaskSpec(), this) { restart(); }
+
+  void run_epoch(const std::array<std::string, 2>& payloads, const TimeProgress& progress) {
+    for (const size_t side : {kLeftSide, kRightSide})
+      if (!payloads[side].empty()) work_->chunk(side, make_chunk({}, {}, PayloadKind::kEntries, payloads[side], 0));
+    work_->seal();
+    io::Wake wake;
+    do {
+      ++steps;
+    } while (!work_->run({.progress = progress}, &wake).value());
+    log_.push_back({"", progress});
+    for (const Chunk& change : work_->changes()) log_.back().first += *change.payload;
+  }
+  void snapshot() {
+    log_ = {{"", log_.back().second}};
+    const auto keep = [&](KeyGroup, std::string_view payload) { log_[0].first += payload; };
+    while (!work_->state()->snapshot_step(keep).value()) continue;
+  }
+  void restart() {
+    work_ = verb_->make_stateful({.chain = &chain_, .right_from = 1});
+    for (const auto& [payload, progress] : log_) {
+      ASSERT_TRUE(work_->state()->fold(payload).ok());
+      ASSERT_TRUE(work_->state()->restore_progress(progress).ok());
+    }
+  }
+  size_t keys() { return work_->state()->keys(); }
+  size_t logged_bytes() const { return log_.back().first.size(); }
+
+  std::vector<std::string> lines;
+  size_t steps = 0;
+
+ private:
+  Status emit(const Batch& batch) override {
+    for (const absl::string_view line : absl::StrSplit(std::string(batch.text), '\n', absl::SkipEmpty()))
+      lines.emplace_back(line);
+    return Ok();
+  }
+
+  const VerbPtr verb_;
+  Chain chain_;
+  std::unique_ptr<StatefulOperator> work_;
+  std::vector<std::pair<std::string, TimeProgress>> log_;
+};
+
+void put_join_row(const JoinSpec& spec, const TestRow& row, std::string* payload) {
+  std::string body;
+  if (spec.is_timed()) put_fixed(&body, row.time);
+  put_string(payload, row.key);
+  put_string(payload, body + row.name);
+}
+
+// No row is more than kDisorder older than an earlier one.
+constexpr int64_t kDisorder = 6;
+std::vector<TestRow> random_test_rows(std::mt19937& dice, const char* prefix, bool has_nulls) {
+  std::vector<TestRow> rows(dice() % 400);
+  const uint32_t keys = 1 + dice() % 12, pace = 1 + dice() % 30;
+  int64_t time = -40;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    time += dice() % pace == 0 ? dice() % 8 : 0;
+    rows[i] = {absl::StrCat("k", dice() % keys), time + static_cast<int64_t>(dice() % kDisorder),
+               absl::StrCat(prefix, i)};
+    if (has_nulls && dice() % 20 == 0) rows[i].key.clear();
+  }
+  return rows;
+}
+
+// Takes some more rows, and returns the watermark after them.
+template <class Put>
+int64_t send_some(std::mt19937& dice, std::span<const TestRow>* rows, Put put) {
+  const size_t count = std::min<size_t>(rows->size(), dice() % 3 == 0 ? 0 : dice() % 150);
+  for (const TestRow& row : rows->first(count)) put(row);
+  *rows = rows->subspan(count);
+  return rows->empty() ? kEndOfTime : std::ranges::min(*rows, {}, &TestRow::time).time;
+}
+
+void disturb(std::mt19937& dice, TestTask* task) {
+  if (dice() % 3 == 0) task->snapshot();
+  if (dice() % 3 == 0) task->restart();
+}
+
+TestLines joined_by_loops(const JoinSpec& spec, const std::array<std::vector<TestRow>, 2>& rows) {
+  TestLines lines;
+  const auto pair_up = [&](const TestRow& left, int64_t from, int64_t to, const std::string& prefix) {
+    const size_t before = lines.size();
+    for (const TestRow& right : rows[kRightSide])
+      if (right.key == left.key && right.time >= from && right.time <= to)
+        lines.insert(prefix + left.name + "\t" + right.name);
+    if (spec.is_left && lines.size() == before) lines.insert(prefix + left.name + "\t");
+  };
+  for (const TestRow& left : rows[kLeftSide]) {
+    const int64_t within = spec.within_micros.value_or(1'000'000);
+    if (!spec.windows) pair_up(left, left.time - within, left.time + within, "");
+    for (int64_t start = -100; spec.windows && start <= left.time; start += spec.windows->step)
+      if (const int64_t end = start + spec.windows->size; left.time < end)
+        pair_up(left, start, end - 1, absl::StrCat("t:", start, "\tt:", end, "\t"));
+  }
+  return lines;
+}
+
+TEST(Join, GivesTheAnswerOfNestedLoopsThroughRestarts) {
+  for (uint32_t seed = 0; seed < 240; ++seed) {
+    std::mt19937 dice(seed);
+    JoinSpec spec{.is_left = seed % 2 == 1};
+    if (seed % 3 == 1) spec.within_micros = dice() % 12;
+    if (seed % 3 == 2) spec.windows = rows::FixedWindows{.size = 10, .step = dice() % 2 == 0 ? 10 : 5};
+    const std::array rows = {random_test_rows(dice, "l", spec.is_left), random_test_rows(dice, "r", false)};
+    std::array<std::span<const TestRow>, 2> rest = {rows[kLeftSide], rows[kRightSide]};
+    TestTask task(make_verb<JoinVerb>(spec));
+    for (TimeProgress progress; progress.lowest() != kEndOfTime; disturb(dice, &task)) {
+      std::array<std::string, 2> payloads;
+      progress.left = send_some(dice, &rest[0], [&](const TestRow& row) { put_join_row(spec, row, &payloads[0]); });
+      progress.right = send_some(dice, &rest[1], [&](const TestRow& row) { put_join_row(spec, row, &payloads[1]); });
+      task.run_epoch(payloads, progress);
+    }
+    ASSERT_EQ(TestLines(task.lines.begin(), task.lines.end()), joined_by_loops(spec, rows)) << "seed " << seed;
+    ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
+  }
+}
+
+TEST(Join, EmitsAnUnmatchedRowAsSoonAsTheWatermarkHasPassedItsReach) {
+  const JoinSpec spec{.is_left = true, .within_micros = 10};
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::string left;
+  put_join_row(spec, {"k", 100, "a"}, &left);
+  put_join_row(spec, {"k", 101, "b"}, &left);
+  task.run_epoch({left, ""}, {.left = 500, .right = 110});
+  EXPECT_TRUE(task.lines.empty());
+  task.run_epoch({}, {.left = 500, .right = 111});
+  EXPECT_EQ(task.lines, std::vector<std::string>{"a\t"});
+}
+
+TEST(Join, NeitherStoresNorLogsRowsAfterTheOtherInputHasEnded) {
+  const JoinSpec spec;
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::string left, right;
+  for (int i = 0; i < 800; ++i) put_join_row(spec, {"k", 0, std::string(10, 'r')}, &right);
+  for (int i = 0; i < 300; ++i) put_join_row(spec, {i % 10 == 0 ? "other" : "k", 0, std::string(10, 'l')}, &left);
+  task.run_epoch({"", right}, {});
+  task.run_epoch({left, ""}, {});
+  EXPECT_EQ(task.lines.size(), 800u * 270);
+  EXPECT_EQ(task.keys(), 1u);
+  EXPECT_EQ(task.logged_bytes(), 0u);
+  EXPECT_GT(task.steps, 3u) << "a large result is emitted in steps";
+}
+
+// Comparing each pair would take 10^10 steps.
+TEST(Join, AFrequentKeyWithoutMatchesIsNotQuadratic) {
+  const JoinSpec spec{.within_micros = 1000};
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::array<std::string, 2> payloads;
+  for (int i = 0; i < 100'000; ++i) {
+    put_join_row(spec, {"k", 0, "l"}, &payloads[kLeftSide]);
+    put_join_row(spec, {"k", 1001, "r"}, &payloads[kRightSide]);
+  }
+  task.run_epoch(payloads, {.left = 0, .right = 0});
+  EXPECT_TRUE(task.lines.empty());
+}
+
+TEST(DedupWithin, DecidesInTheOrderOfTimeThroughRestarts) {
+  for (uint32_t seed = 0; seed < 100; ++seed) {
+    std::mt19937 dice(seed);
+    constexpr int64_t kScale = 20'000;  // The rows fill many buckets of the queue.
+    const int64_t within = dice() % 12 * kScale;
+    std::vector<TestRow> rows = random_test_rows(dice, "r", false);
+    for (TestRow& row : rows) row.time *= kScale;
+    TestTask task(dedup_within_verb({.keys = {0}, .within_micros = within, .place = TimeOrderSlots()}));
+    std::span<const TestRow> rest = rows;
+    for (TimeProgress progress; progress.lowest() != kEndOfTime; disturb(dice, &task)) {
+      std::string payload;
+      progress.left = send_some(dice, &rest, [&](const TestRow& row) {
+        put_timed_row({row.time, 0, static_cast<uint64_t>(&row - rows.data()), row.name, row.key}, &payload);
+      });
+      task.run_epoch({payload, ""}, progress);
+    }
+    std::ranges::stable_sort(rows, {}, &TestRow::time);
+    std::map<std::string, int64_t> last_kept;
+    std::vector<std::string> wanted;
+    for (const TestRow& row : rows) {
+      if (last_kept.contains(row.key) && row.time - last_kept[row.key] <= within) continue;
+      last_kept[row.key] = row.time;
+      wanted.push_back(row.name);
+    }
+    ASSERT_EQ(task.lines, wanted) << "seed " << seed;
+    ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
+  }
+}
+
+TEST(JoinWords, AnySequenceOfWordsIsParsedOrGetsACaretInsideTheStage) {
+  const std::vector<std::string> words = {"on", "as", "v",     "a=b", "a", ",", "=",        "within",
+                                          "5m", "of", "(x,y)", "`",   "(", ")", "delay=1s", "left"};
+  std::mt19937 dice(1);
+  int parsed = 0;
+  for (int round = 0; round < 20'000; ++round) {
+    std::string text = round % 2 == 0 ? "json:b on" : "json:b";
+    for (size_t count = dice() % 7; count > 0; --count) absl::StrAppend(&text, " ", words[dice() % words.size()]);
+    const StatusOr<JoinWords> result = parse_join_words(&text, {0, 6});
+    parsed += result.ok();
+    ASSERT_TRUE(result.ok() ? !result->keys.empty() : rows::placed_error(result.status()).value().offset <= text.size())
+        << text;
+  }
+  EXPECT_GT(parsed, 100);
+}
+}  // namespace
+}  // namespace rs::joins

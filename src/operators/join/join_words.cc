@@ -1,0 +1,113 @@
+#include "operators/join/join_words.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "base/check.h"
+#include "operators/table/row_join.h"
+#include "rows/expr/caret.h"
+
+namespace rs::joins {
+namespace {
+using rows::expression_error;
+constexpr const char* kJoinUsage = "write: join [left] SOURCE [as NAME] on a[=b][, c[=d]] [within 10m of TIME[=TIME]]";
+
+// Splits a stage into names, and the signs and commas between them.
+class JoinTokens {
+ public:
+  JoinTokens(std::string_view text, size_t from) : text_(text) { read(from); }
+  const StageWord& peek() const { return next_; }
+  bool done() const { return next_.text.empty(); }
+  StageWord take() {
+    const StageWord word = next_;
+    read(word.end());
+    return word;
+  }
+  bool take(const char* keyword) {
+    if (!absl::EqualsIgnoreCase(std::string(next_.text), keyword)) return false;
+    take();
+    return true;
+  }
+
+ private:
+  void read(size_t from) {
+    next_ = next_stage_word(text_, from);
+    if (next_.text.empty()) next_.begin = text_.size();
+    int depth = 0;
+    char quote = 0;
+    for (size_t i = 0; i < next_.text.size(); ++i) {
+      const char c = next_.text[i];
+      if (quote != 0) {
+        if (c == quote) quote = 0;
+      } else if (c == '`' || c == '"' || c == '\'') {
+        quote = c;
+      } else if (c == '(' || c == ')') {
+        depth += c == '(' ? 1 : -1;
+      } else if (depth == 0 && (c == ',' || c == '=')) {
+        next_.text = next_.text.substr(0, std::max<size_t>(i, 1));
+      }
+    }
+  }
+
+  const std::string_view text_;
+  StageWord next_;
+};
+
+StatusOr<WordPair> take_pair(JoinTokens* tokens, const char* expected) {
+  WordPair pair;
+  for (StageWord& word : pair) {
+    word = tokens->take();
+    if (word.text.empty() || word.text == "," || word.text == "=")
+      return expression_error(word.begin, std::string("expected ") + expected, kJoinUsage);
+    if (&word == &pair[0] && !tokens->take("=")) return WordPair{word, word};
+  }
+  return pair;
+}
+
+StatusOr<std::string> take_input_name(JoinTokens* tokens) {
+  const StageWord word = tokens->take();
+  const auto is_letter = [](char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_'; };
+  if (word.text.empty() || word.text == "on" || absl::ascii_isdigit(static_cast<unsigned char>(word.text[0])) ||
+      !std::ranges::all_of(word.text, is_letter))
+    return expression_error(word.begin, "expected a name of letters, digits and underscores", kJoinUsage);
+  if (word.text == kLeftInputName)
+    return expression_error(word.begin, "`left` is the name of the first input", "choose another name");
+  return std::string(word.text);
+}
+}  // namespace
+
+StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) {
+  RS_CHECK(second.begin <= second.end && second.end <= text->size(), "the second input is part of the stage");
+  text->replace(second.begin, second.end - second.begin, second.end - second.begin, ' ');
+  RS_ASSIGN_OR_RETURN(options, cut_time_options(text));
+  JoinWords words{.options = options};
+  JoinTokens tokens(*text, 0);
+  words.is_left = tokens.peek().begin < second.begin && tokens.take("left");
+  if (!words.is_left && tokens.peek().begin < second.begin) tokens.take("inner");
+  if (!tokens.done() && tokens.peek().begin < second.begin)
+    return expression_error(tokens.peek().begin, "only inner and left joins are supported", kJoinUsage);
+  if (tokens.take("as")) {
+    RS_ASSIGN_OR_RETURN(name, take_input_name(&tokens));
+    words.name = std::move(name);
+  }
+  if (!tokens.take("on")) return expression_error(tokens.peek().begin, "expected `on` and the key", kJoinUsage);
+  do {
+    RS_ASSIGN_OR_RETURN(key, take_pair(&tokens, "the name of a column"));
+    words.keys.push_back(key);
+  } while (tokens.take(",") || tokens.take("and"));
+  words.within_at = tokens.peek().begin;
+  if (tokens.take("within")) {
+    RS_ASSIGN_OR_RETURN(micros, parse_span(tokens.take(), true));
+    words.within_micros = micros;
+  }
+  if (tokens.take("of")) {
+    RS_ASSIGN_OR_RETURN(time, take_pair(&tokens, "the column that holds the time"));
+    words.time = time;
+  }
+  if (!tokens.done())
+    return expression_error(tokens.peek().begin, "expected a comma, `within` or the end of the stage",
+                            std::string(kJoinUsage) + "; other conditions go into a later `where`");
+  return words;
+}
+}  // namespace rs::joins

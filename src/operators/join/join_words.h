@@ -1,0 +1,29 @@
+// The words of a join stage, apart from its second input. Offsets are those of the stage's arguments.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "operators/join/join.h"
+#include "operators/table/event_time.h"
+
+namespace rs::joins {
+// A or A=B: a column or an expression for each input. Without a sign, both are the same word.
+using WordPair = std::array<StageWord, 2>;
+
+struct JoinWords {
+  bool is_left = false;
+  std::optional<std::string> name = {};
+  std::vector<WordPair> keys = {};
+  std::optional<int64_t> within_micros = {};
+  size_t within_at = 0;
+  std::optional<WordPair> time = {};
+  TimeOptions options = {};
+};
+
+// Blanks out the options and the second input in *text, to which the result refers.
+StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second);
+}  // namespace rs::joins

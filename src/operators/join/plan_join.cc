@@ -1,0 +1,200 @@
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "operators/join/join.h"
+#include "operators/join/join_words.h"
+#include "operators/join/specs.h"
+#include "operators/table/row_join.h"
+#include "rows/expr/caret.h"
+
+namespace rs {
+namespace joins {
+namespace {
+class JoinPlanner {
+ public:
+  JoinPlanner(JoinWords words, RowBuilder* left, RowBuilder* right)
+      : words_(std::move(words)),
+        rows_{left, right},
+        window_(left->take_window()),
+        names_{kLeftInputName, words_.name.value_or(default_name(*left))} {}
+
+  StatusOr<VerbPtr> plan() {
+    RS_RETURN_IF_ERROR(choose_bounds());
+    for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
+    for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
+    inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
+
+    const auto verb = std::make_shared<JoinVerb>(spec_);
+    RowJoin join{.inputs = {input_of(kLeftSide), input_of(kRightSide)},
+                 .right_name = names_[kRightSide],
+                 .is_named = words_.name.has_value(),
+                 .shared_keys = shared_keys_,
+                 .windowed = window_.has_value(),
+                 .complete = [verb, inputs = inputs_, keys = key_names_](std::array<JoinInputProgram, 2> programs) {
+                   complete(inputs, keys, std::move(programs), verb.get());
+                 }};
+    RowBuilder& joined = *rows_[kLeftSide];
+    rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
+    joined.read_join(std::move(join));
+    mark_times(&joined);
+    return verb;
+  }
+
+ private:
+  static std::string default_name(const RowBuilder& left) {
+    return left.joins() == 0 ? "right" : absl::StrCat("right", left.joins() + 1);
+  }
+
+  static void complete(std::array<JoinInputSpec, 2> inputs, const std::string& keys,
+                       std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
+    verb->spec.right_values = static_cast<uint32_t>(std::max<size_t>(programs[kRightSide].carried.size(), 1));
+    verb->spec.stored_form = absl::StrCat("keys", keys, "; left ", absl::StrJoin(programs[kLeftSide].labels, ", "),
+                                          "; right ", absl::StrJoin(programs[kRightSide].labels, ", "));
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      inputs[side].program = std::move(programs[side].program);
+      inputs[side].carried = std::move(programs[side].carried);
+      verb->inputs[side] = make_join_input_verb(std::move(inputs[side]));
+    }
+  }
+
+  Status choose_bounds() {
+    const auto error = [&](const char* message, const char* next) {
+      return rows::expression_error(words_.within_at, message, next);
+    };
+    if (window_ && window_->is_session())
+      return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
+    if (window_ && words_.within_micros) return error("a join takes either a window or `within`", "remove one of them");
+    if (words_.time && !words_.within_micros && !(window_ && window_->time))
+      return error("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
+    if (window_ && words_.time && (*words_.time)[0].begin != (*words_.time)[1].begin)
+      return error("the window already names the time of the left input", "name only that of the right: of TIME");
+    spec_.is_left = words_.is_left;
+    spec_.within_micros = words_.within_micros;
+    if (window_) spec_.windows = window_->fixed;
+    spec_.follows_epoch_time = window_ ? !window_->time : words_.within_micros && !words_.time;
+    const bool has_options = words_.options.delay_micros || words_.options.idle_micros;
+    if (has_options && (!spec_.is_timed() || spec_.follows_epoch_time))
+      return error("delay= and idle= need event time", "add: within 10m of TIME");
+    return Ok();
+  }
+
+  static StatusOr<RowColumn> compile_word(const StageWord& word, RowBuilder* rows) {
+    if (word.text.find_first_of("(`'\"") == word.text.npos) return rows->find(std::string(word.text));
+    const std::string text = std::string(word.begin, ' ').append(word.text);  // Offsets stay those of the stage.
+    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
+    return rows->compile_item({.value = std::move(tree)}, text);
+  }
+
+  // A column may have the name of its input before it, as in SQL. Errors about the right input say so.
+  StatusOr<RowColumn> compile(size_t side, StageWord word) {
+    RowBuilder& rows = *rows_[side];
+    const std::string qualifier = names_[side] + ".";
+    if (word.text.starts_with(qualifier) && !rows.has_column(word.text))
+      word = {word.text.substr(qualifier.size()), word.begin + qualifier.size()};
+    const StatusOr<RowColumn> column = compile_word(word, &rows);
+    if (column.ok() && word.text.find('(') == word.text.npos) used_[side].push_back(column->name);
+    if (column.ok()) return column;
+    const Status error = rows::with_offset(column.status(), word.begin);
+    const std::optional<rows::PlacedError> placed = rows::placed_error(error);
+    if (side == kLeftSide || !placed) return error;
+    return rows::with_offset(make_error(placed->id, placed->message + " in the second input", {{"next", placed->next}}),
+                             placed->offset);
+  }
+
+  Status add_key(const WordPair& key) {
+    std::array<std::string, 2> names;
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      RS_ASSIGN_OR_RETURN(column, compile(side, key[side]));
+      inputs_[side].keys.push_back(column.slot);
+      names[side] = column.name;
+    }
+    if (names[kLeftSide] == names[kRightSide]) shared_keys_.push_back(names[kLeftSide]);
+    absl::StrAppend(&key_names_, " ", names[kLeftSide], "=", names[kRightSide]);
+    return Ok();
+  }
+
+  StatusOr<RowColumn> time_of(size_t side) {
+    const size_t used = used_[side].size();
+    const bool is_of_window = window_ && (side == kLeftSide || !words_.time);
+    StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{window_->time_text} : (*words_.time)[side]);
+    if (column.ok() && used_[side].size() > used) time_names_.push_back(names_[side] + "." + column->name);
+    if (column.ok() || !is_of_window) return column;
+    return rows::expression_error(words_.within_at, "the second input has no `" + window_->time_text + "`",
+                                  "name its time at the end of the stage: of COLUMN");
+  }
+
+  Status add_time(size_t side) {
+    inputs_[side].is_timed = spec_.is_timed();
+    if (spec_.follows_epoch_time) use_epoch_time(rows_[side]);
+    if (spec_.follows_epoch_time || !spec_.is_timed()) return Ok();
+    // A stage between the window and the join may have dropped or replaced the column.
+    StatusOr<RowColumn> column =
+        window_ && side == kLeftSide ? RowColumn{.name = window_->time_text, .slot = *window_->time} : time_of(side);
+    if (!column.ok()) return column.status();
+    TimeOptions options = words_.options;
+    if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
+    if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
+    const rows::EventTime step{.from = column->slot, .name = column->name, .windows = spec_.windows};
+    inputs_[side].time = use_event_time(step, options, rows_[side]).slot;
+    return Ok();
+  }
+
+  RowJoin::Input input_of(size_t side) const {
+    RowJoin::Input input{.rows = *rows_[side], .results = inputs_[side].keys, .used = used_[side]};
+    if (inputs_[side].time) input.results.push_back(*inputs_[side].time);
+    return input;
+  }
+
+  // T7: a row is emitted no later than the watermark passes its time by the join's reach.
+  void mark_times(RowBuilder* joined) const {
+    const bool has_lags = spec_.is_timed() && !spec_.follows_epoch_time;
+    const int64_t reach = window_ ? window_->fixed.longest_micros() : spec_.within_micros.value_or(0);
+    if (window_) {
+      RS_CHECK(joined->columns().size() >= 2, "the bounds of the window come first");
+      const rows::Slot start = joined->columns()[0].slot, end = joined->columns()[1].slot;
+      joined->set_window_bound(start);
+      joined->set_window_bound(end);
+      if (has_lags) joined->set_lag(start, reach);
+      if (has_lags) joined->set_lag(end, 0);
+    }
+    for (const std::string& name : time_names_)
+      if (const StatusOr<RowColumn> time = joined->find(name); time.ok()) joined->set_lag(time->slot, reach);
+  }
+
+  const JoinWords words_;
+  const std::array<RowBuilder*, 2> rows_;
+  const std::optional<PendingWindow> window_;
+  const std::array<std::string, 2> names_;
+  JoinSpec spec_;
+  std::array<JoinInputSpec, 2> inputs_;
+  std::array<std::vector<std::string>, 2> used_;
+  std::vector<std::string> shared_keys_;
+  std::vector<std::string> time_names_;  // Of the times that are columns, each after the name of its input.
+  std::string key_names_;
+};
+
+const JoinVerb& planned_join(const Verb& verb) {
+  const auto* join = dynamic_cast<const JoinVerb*>(&verb);
+  RS_CHECK(join != nullptr && join->inputs[kLeftSide] != nullptr, "the verb is a complete join");
+  return *join;
+}
+}  // namespace
+}  // namespace joins
+
+StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right) {
+  std::string text(call.arguments);
+  RS_ASSIGN_OR_RETURN(words, joins::parse_join_words(&text, second));
+  return joins::JoinPlanner(std::move(words), left, right).plan();
+}
+
+JoinFacts join_facts(const Verb& join) {
+  const JoinSpec& spec = joins::planned_join(join).spec;
+  return {.is_left = spec.is_left, .keeps_all_rows = !spec.is_timed(), .stored_form = spec.stored_form};
+}
+
+VerbPtr join_input_verb(const Verb& join, size_t side) { return joins::planned_join(join).inputs.at(side); }
+}  // namespace rs

@@ -1,0 +1,58 @@
+#include "operators/join/row_sender.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "engine/chunk.h"
+#include "engine/entries.h"
+
+namespace rs::joins {
+namespace {
+// An entry is never cut, so it must fit into a frame between tasks.
+constexpr size_t kLongestEntryBytes = kLongestMadeLineBytes - kKeyRoom;
+}  // namespace
+
+Status RowSender::add(const Batch& in, Emitter& to) {
+  to_ = &to;
+  input_ = in.text;
+  for (const Run& run : in.runs) RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
+  return runner_.flush(*this);
+}
+
+Status RowSender::take(const rows::RowBatch& batch) {
+  encode(batch, input_);
+  if (longest_entry_ <= kLongestEntryBytes) return Ok();
+  return make_error(ErrorId::kLineTooLong,
+                    absl::StrCat("a row and its key have more than ", kLongestEntryBytes, " bytes together"),
+                    {{"next", "shorten them first, as in: set text = left(text, 1000)"}});
+}
+
+void RowSender::send(std::string_view key, std::string_view body) {
+  const size_t begin = entries_.size();
+  put_string(&entries_, key);
+  put_string(&entries_, body);
+  longest_entry_ = std::max(longest_entry_, entries_.size() - begin);
+  routes_.push_back({static_cast<uint32_t>(entries_.size() - begin), key_group(hash64(key))});
+}
+
+void RowSender::flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) {
+  RS_CHECK(owner.size() == kKeyGroups, "each key group has an owner");
+  std::vector<size_t> sizes(payloads->size());
+  for (const Route& route : routes_) sizes.at(owner[route.group.value]) += route.bytes;
+  for (size_t i = 0; i < sizes.size(); ++i) (*payloads)[i].reserve((*payloads)[i].size() + sizes[i]);
+  const char* at = entries_.data();
+  for (const Route& route : routes_) {
+    (*payloads)[owner[route.group.value]].append(at, route.bytes);
+    at += route.bytes;
+  }
+  RS_CHECK(at == entries_.data() + entries_.size(), "each entry has a route");
+  entries_.clear();
+  routes_.clear();
+}
+
+size_t RowSender::entry_bytes(std::string_view payload) const { return aggregate::sized_entry_bytes(payload); }
+}  // namespace rs::joins

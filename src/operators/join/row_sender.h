@@ -1,0 +1,43 @@
+// A combiner that combines nothing: it runs a program and sends one entry for each row.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/aggregate.h"
+#include "rows/program/runner.h"
+
+namespace rs::joins {
+class RowSender : public Combiner, private rows::RowReceiver {
+ public:
+  explicit RowSender(const rows::Program& program) : runner_(program) {}  // The program must outlive the sender.
+
+  Status add(const Batch& in, Emitter& to) final;
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) final;
+  size_t bytes() const final { return entries_.size() + routes_.size() * sizeof(Route); }
+  size_t entry_bytes(std::string_view payload) const final;
+
+ protected:
+  // Calls send() for the rows of the batch.
+  virtual void encode(const rows::RowBatch& batch, std::string_view input) = 0;
+  void send(std::string_view key, std::string_view body);
+
+ private:
+  struct Route {
+    uint32_t bytes = 0;
+    KeyGroup group;
+  };
+
+  Status take(const rows::RowBatch& batch) final;
+  Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
+  PartitionClock* clock() final { return to_->clock(); }
+
+  rows::Runner runner_;
+  std::string entries_;  // In the order of the input.
+  std::vector<Route> routes_;
+  size_t longest_entry_ = 0;
+  Emitter* to_ = nullptr;  // These two are valid during add().
+  std::string_view input_;
+};
+}  // namespace rs::joins

@@ -1,0 +1,100 @@
+// The stored options of `join` and of `dedup ... within`.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operators/descriptor.h"
+#include "operators/verb.h"
+#include "rows/program/program.h"
+#include "rows/time/windows.h"
+
+namespace rs {
+constexpr size_t kLeftSide = 0, kRightSide = 1;
+
+// What the tasks of a join need to know.
+struct JoinSpec {
+  static constexpr StoredForm kForm = {.name = "join"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops, .passes_rows = true};
+  bool is_left = false;
+  std::optional<int64_t> within_micros = {};  // At most one of these two is set.
+  std::optional<rows::FixedWindows> windows = {};
+  bool follows_epoch_time = false;  // The time of a row is that of its epoch.
+  uint32_t right_values = 1;        // In the stored rows of the right input.
+  std::string stored_form = {};     // See JoinFacts.
+
+  bool is_timed() const { return within_micros || windows; }
+};
+
+// What the senders of one input of a join do.
+struct JoinInputSpec {
+  static constexpr StoredForm kForm = {.name = "join-input"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  std::vector<rows::Slot> carried = {};
+  bool is_timed = false;                // Each row begins with a time,
+  std::optional<rows::Slot> time = {};  // which is zero without this slot.
+  bool keeps_null_keys = false;         // It is the left input of a left join.
+};
+
+// The slots that put a row in the order of time.
+struct TimeOrderSlots {
+  rows::Slot time = 0, partition = 0, sequence = 0;
+};
+
+struct DedupWithinSpec {
+  static constexpr StoredForm kForm = {.name = "dedup-within"};
+  static constexpr OperatorTraits kTraits = {
+      .stateful = true, .keys = KeyEffect::kDrops, .one_task_by_default = true, .passes_rows = true};
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  rows::Slot row = 0;  // The line to emit, as kText.
+  int64_t within_micros = 0;
+  std::optional<TimeOrderSlots> place = {};  // Without it, the time of a row is that of its epoch.
+};
+
+// The options of a join are filled in after the later stages have been planned, so this verb can be changed until the
+// plan is complete. The inputs are not part of its stored form; each is stored as a verb of its own.
+class JoinVerb final : public Verb {
+ public:
+  using Stored = JoinSpec;
+  explicit JoinVerb(JoinSpec options) : spec(std::move(options)) {}
+  OperatorTraits traits() const override { return JoinSpec::kTraits; }
+  StoredForm form() const override { return JoinSpec::kForm; }
+  void write_options(StructWriter& out) const override;
+  Status check() const override;
+  std::unique_ptr<AggregateState> make_state() const override;
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override;
+
+  JoinSpec spec;
+  std::array<VerbPtr, 2> inputs;
+};
+
+std::vector<rows::Slot> used_slots(const DedupWithinSpec& spec);
+
+VerbPtr make_join_input_verb(JoinInputSpec spec);
+VerbPtr dedup_within_verb(DedupWithinSpec spec);
+VerbDecoder join_input_decoder();
+VerbDecoder dedup_within_decoder();
+
+template <class Fields>
+void fields_of(JoinSpec& spec, Fields& f) {
+  f(spec.is_left, spec.within_micros, spec.windows, spec.follows_epoch_time, spec.right_values, spec.stored_form);
+}
+template <class Fields>
+void fields_of(JoinInputSpec& spec, Fields& f) {
+  f(spec.program, spec.keys, spec.carried, spec.is_timed, spec.time, spec.keeps_null_keys);
+}
+template <class Fields>
+void fields_of(TimeOrderSlots& place, Fields& f) {
+  f(place.time, place.partition, place.sequence);
+}
+template <class Fields>
+void fields_of(DedupWithinSpec& spec, Fields& f) {
+  f(spec.program, spec.keys, spec.row, spec.within_micros, spec.place);
+}
+}  // namespace rs
