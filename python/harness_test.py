@@ -157,3 +157,24 @@ def test_keys(by, line, key):
 def test_mistakes_are_refused_at_once(mistake):
     with pytest.raises((TypeError, ValueError)):
         mistake()
+
+
+def test_in_event_time_timers_fire_between_the_lines_and_may_set_further_ones():
+    @operator
+    def ticks(batch, ctx):
+        for (key, line), time in zip(batch, batch.times):
+            assert len(set(batch.keys)) == len(batch) and time == ctx.event_time(key) == ctx.watermark
+            ctx.set_timer(key, after=float(line.split()[1]))
+            yield line
+
+    @ticks.on_timer
+    def tick(key, ctx):
+        ctx.set_timer(key, after=0 if key == "stuck" else 10)
+        yield f"{key} at {ctx.event_time(key):.0f}"
+
+    job = Harness(ticks, by=1, time=100, event_time=True)
+    assert job.send("a 0", "b 7", "a 5") == ["a 0", "b 7", "a at 100", "a 5"]
+    assert job.advance(15) == ["a at 105", "b at 107", "a at 115"]
+    with pytest.raises(OperatorError, match="must be later"):
+        job.send("stuck 0")
+    assert job.finish() == ["b at 117", "a at 125"]

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Set
+from heapq import heappop, heappush
 from typing import Any, Callable, Final, Generic, NoReturn, Optional, TypeVar, Union, overload
 
 State = TypeVar("State")
@@ -53,10 +54,13 @@ class Batch:
 
     `lines` and `keys` are the same data as two lists. Lines have no line end. Bytes that are not valid UTF-8 appear as
     surrogate escapes (PEP 383), and turn back into the same bytes in the output.
-    """
-    __slots__ = ("keys", "lines", "_tracked")
 
-    def __init__(self, lines: Iterable[str], keys: list[str] | None = None) -> None:
+    In a stage with `--event-time`, `times` holds the time of each line in seconds since 1970. Otherwise it is empty.
+    """
+    __slots__ = ("keys", "lines", "times", "_tracked")
+
+    def __init__(self, lines: Iterable[str], keys: list[str] | None = None, times: Iterable[float] = ()) -> None:
+        self.times: Final = list(times)
         self._tracked = TrackedList(lines)
         self.lines: Final[list[str]] = self._tracked
         self.keys: Final[list[str]] = self._tracked.copy() if keys is None else keys
@@ -76,10 +80,12 @@ class RowBatch:
     """Consecutive rows of input, as a sequence of (key, row) pairs. `rows` and `keys` are the same data as two lists.
 
     A row is a dict that belongs to the operator, which may change and emit it. In a stage without keys, each key is "".
+    `times` is as in `Batch`.
     """
-    __slots__ = ("keys", "rows", "_tracked")
+    __slots__ = ("keys", "rows", "times", "_tracked")
 
-    def __init__(self, rows: Iterable[Row], keys: list[str] | None = None) -> None:
+    def __init__(self, rows: Iterable[Row], keys: list[str] | None = None, times: Iterable[float] = ()) -> None:
+        self.times: Final = list(times)
         self._tracked = TrackedList(rows)
         self.rows: Final[list[Row]] = self._tracked
         self.keys: Final[list[str]] = [""] * len(self.rows) if keys is None else keys
@@ -94,26 +100,78 @@ class RowBatch:
         return zip([*self.keys, ""], self.rows)  # See Batch.
 
 
+class EventClock:
+    """The timers that fire during one step of a stage with `--event-time`. Times are milliseconds since 1970."""
+
+    def __init__(self, watermark_ms: int) -> None:
+        self.watermark_ms = watermark_ms
+        self.now_ms: dict[str, int] = {}  # For each key of the current call, the time of its line or timer.
+        self.is_firing = False
+        self._due_ms: dict[str, int] = {}
+        self._heap: list[tuple[int, str]] = []  # It may also hold timers that have been replaced.
+
+    def schedule(self, key: str, time_ms: int) -> None:
+        self._due_ms[key] = time_ms
+        heappush(self._heap, (time_ms, key))
+
+    def change(self, key: str, time_ms: int | None) -> None:
+        if self.is_firing and time_ms is not None and time_ms <= max(self.now_ms.values()):
+            raise OperatorError("a timer that is set in on_timer must be later than the one that has fired")
+        self._due_ms.pop(key, None)
+        if time_ms is not None and time_ms <= self.watermark_ms:
+            self.schedule(key, time_ms)
+
+    def next_ms(self) -> int | None:
+        while self._heap and self._due_ms.get(self._heap[0][1]) != self._heap[0][0]:
+            heappop(self._heap)
+        return self._heap[0][0] if self._heap else None
+
+    def take_next(self) -> str:
+        """Requires that next_ms() has just returned a time."""
+        time_ms, key = heappop(self._heap)
+        del self._due_ms[key]
+        self.now_ms = {key: time_ms}
+        return key
+
+
 class Context(Generic[State]):
     """An operator's state, timers and clock. The type parameter is the type of each key's state.
 
     `state` is a dict that holds the state of the keys that the call has received; in `on_end` it holds all keys of the task.
     Values can be anything that pickle can store, and may be changed in place. Changes commit together with the output.
 
-    `epoch_time` is the time of the current epoch, in seconds since 1970. Timers and the expiry use this clock.
+    `epoch_time` is the time of the current epoch, in seconds since 1970. The expiry uses this clock, and so do timers unless
+    the stage has `--event-time`.
     """
-    __slots__ = ("state", "epoch_time", "_keys", "_timers")
+    __slots__ = ("state", "epoch_time", "_keys", "_timers", "_clock")
 
-    def __init__(self, epoch_time: float, keys: Set[str], timers: dict[str, int | None] | None) -> None:
+    def __init__(self, epoch_time: float, keys: Set[str], timers: dict[str, int | None] | None,
+                 clock: EventClock | None = None) -> None:
         self.state: Final[dict[str, State]] = {}
         self.epoch_time: Final = epoch_time
         self._keys = keys
         self._timers = timers
+        self._clock = clock
+
+    @property
+    def watermark(self) -> float:
+        """With `--event-time`: no line of a later step is older than this. It depends on where epochs end."""
+        return self._event_clock().watermark_ms / 1000
+
+    def event_time(self, key: str) -> float:
+        """With `--event-time`: the time of this key's line in the current batch, or of the timer that has fired."""
+        now_ms = self._event_clock().now_ms
+        if key not in now_ms:
+            raise foreign_key("timer", key, self._keys)
+        return now_ms[key] / 1000
 
     def set_timer(self, key: str, *, after: float | None = None, at: float | None = None) -> None:
-        """Schedules `on_timer` for this key, `after` a number of seconds or `at` a time. This replaces the key's timer."""
+        """Schedules `on_timer` for this key, `after` a number of seconds or `at` a time. This replaces the key's timer.
+
+        With `--event-time`, `after` counts from `event_time(key)`.
+        """
         if after is not None and at is None:
-            at = self.epoch_time + after
+            at = (self.epoch_time if self._clock is None else self.event_time(key)) + after
         elif after is not None or at is None:
             raise TypeError("set_timer() takes exactly one of `after` and `at`")
         self._change_timer(key, max(0, round(at * 1000)))
@@ -131,7 +189,14 @@ class Context(Generic[State]):
             raise OperatorError("this operator has no function for timers; define one with @NAME.on_timer")
         if key not in self._keys:
             raise foreign_key("timer", key, self._keys)
+        if self._clock is not None:
+            self._clock.change(key, time_ms)
         self._timers[key] = time_ms
+
+    def _event_clock(self) -> EventClock:
+        if self._clock is None:
+            raise OperatorError("this stage does not follow event time; write it as: operator --event-time COLUMN PROGRAM")
+        return self._clock
 
 
 def foreign_key(what: str, key: object, received: Set[str]) -> OperatorError:

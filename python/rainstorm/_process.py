@@ -67,7 +67,9 @@ class Session:
             if name == b"hello":
                 self.keyed = settings(body).get("keyed") == "1"
                 expire = [f"expire={self.operator.expire_ms}"] if self.operator.expire_ms else []
-                self.send_lines(b"ready", ["version=1", *expire, *(["rows=1"] if self.operator.rows else [])])
+                rows = ["rows=1"] if self.operator.rows else []
+                event_time = ["event_time=1"] if settings(body).get("event_time") == "1" else []
+                self.send_lines(b"ready", ["version=1", *expire, *rows, *event_time])
                 self.sink.flush()
             elif name == b"state":
                 pairs = decode_lines(body)
@@ -76,7 +78,7 @@ class Session:
                 for key in decode_lines(body):
                     self.stored.pop(key, None)
             elif name == b"step":
-                self.step(int(settings(body)["time"]), frames)
+                self.step(settings(body), frames)
 
     def frames(self) -> Iterator[tuple[bytes, bytes]]:
         while True:
@@ -89,18 +91,26 @@ class Session:
                 return
             yield name, body
 
-    def step(self, time_ms: int, frames: Iterator[tuple[bytes, bytes]]) -> None:
+    def step(self, given: dict[str, str], frames: Iterator[tuple[bytes, bytes]]) -> None:
         """After an exception it skips the rest of the step and stays alive, so that a bad line costs no restart."""
-        step = Step(self.operator, self.stored, time_ms, lambda block: self.send(b"out", block))
+        watermark_ms = int(given["watermark"]) if "watermark" in given else None
+        step = Step(self.operator, self.stored, int(given["time"]), lambda block: self.send(b"out", block), watermark_ms)
         keys, failed = None, False
+        times_us: list[int] = []
         for name, body in frames:
             try:
                 if failed:
                     pass
+                elif name == b"times":
+                    times_us = [int(line) for line in body.split()]
+                elif name == b"lines" and step.clock is not None:
+                    lines = decode_lines(body)
+                    step.process_in_time(lines, lines if keys is None else keys, times_us)
                 elif name == b"lines":
                     step.process(Batch(decode_lines(body), keys), self.keyed)
                 elif name == b"timers":
-                    step.fire(decode_lines(body)[0::2])
+                    pairs = decode_lines(body)
+                    step.take_timers(list(zip(pairs[0::2], map(int, pairs[1::2]))))
                 elif name == b"end":
                     step.end()
                 elif name == b"flush":

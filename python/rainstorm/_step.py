@@ -9,7 +9,7 @@ from functools import cache
 from itertools import islice
 from typing import Any, Callable
 
-from ._api import Batch, BatchError, Context, Operator, OperatorError, Output, RowBatch, RowOutput, foreign_key
+from ._api import Batch, BatchError, Context, EventClock, Operator, OperatorError, Output, RowBatch, RowOutput, foreign_key
 
 FRAME_LINES = 4096  # Output is passed on in pieces of this many lines, so a generator can be of any length.
 PICKLED = "p:"
@@ -73,13 +73,15 @@ class Step:
     end it encodes them all again, which is how it notices values that were changed in place.
     """
 
-    def __init__(self, operator: Operator[Any], stored: Mapping[str, str], time_ms: int, emit: Callable[[bytes], object]) -> None:
+    def __init__(self, operator: Operator[Any], stored: Mapping[str, str], time_ms: int, emit: Callable[[bytes], object],
+                 watermark_ms: int | None = None) -> None:
         self.operator = operator
         self.stored = stored
         self.emit = emit
         self.keys: set[str] = set()               # The keys that this step may change.
         self.timers: dict[str, int | None] = {}   # Changed timers; None cancels one.
-        self.context: Context[Any] = Context(time_ms / 1000, self.keys, self.timers if operator.timer_function else None)
+        self.clock = None if watermark_ms is None else EventClock(watermark_ms)
+        self.context: Context[Any] = Context(time_ms / 1000, self.keys, self.timers if operator.timer_function else None, self.clock)
         self.record: str | None = None            # After an exception: the line or key that caused it, if that is known.
         self.ended = False
 
@@ -90,7 +92,7 @@ class Step:
         try:
             if self.operator.rows:
                 from ._rows import decode_rows  # Operators on lines start faster without it.
-                given = RowBatch(decode_rows(batch.lines, self.operator.decimals), batch.keys if keyed else None)
+                given = RowBatch(decode_rows(batch.lines, self.operator.decimals), batch.keys if keyed else None, batch.times)
             self.send(self.operator.batch_function(given, self.context))
         except BatchError as error:
             self.record = None if error.index is None else batch.lines[error.index]
@@ -110,7 +112,40 @@ class Step:
             self.send(function(key, self.context))
         self.record = None
 
+    def take_timers(self, timers: list[tuple[str, int]]) -> None:
+        """Fires the timers that are due. In event time each waits for its place among the lines."""
+        if self.clock is None:
+            self.fire([key for key, _ in timers])
+            return
+        for key, time_ms in timers:
+            self.clock.schedule(key, time_ms)
+
+    def process_in_time(self, lines: list[str], keys: list[str], times_us: list[int]) -> None:
+        """A batch ends before a timer and before a second line of any key, so each key sees its lines and timers in order."""
+        clock, begin = self.clock, 0
+        assert clock is not None
+        while begin < len(lines):
+            self.fire_until(times_us[begin] // 1000)
+            timer_ms, end = clock.next_ms(), begin
+            clock.now_ms = now_ms = {}
+            while end < len(lines) and keys[end] not in now_ms and (timer_ms is None or times_us[end] < timer_ms * 1000):
+                now_ms[keys[end]] = times_us[end] // 1000
+                end += 1
+            self.process(Batch(lines[begin:end], keys[begin:end], [us / 1e6 for us in times_us[begin:end]]), keyed=True)
+            begin = end
+
+    def fire_until(self, until_ms: float) -> None:
+        clock = self.clock
+        while clock is not None and (time_ms := clock.next_ms()) is not None and time_ms <= until_ms:
+            key = clock.take_next()
+            if key in self.timers:
+                self.timers[key] = None
+            clock.is_firing = True
+            self.fire([key])
+            clock.is_firing = False
+
     def end(self) -> None:
+        self.fire_until(float("inf"))
         self.check_keys()
         self.ended = True
         if self.operator.end_function is None:
@@ -122,9 +157,11 @@ class Step:
         self.send(self.operator.end_function(self.context))
 
     def changes(self) -> tuple[dict[str, str], list[str]]:
-        """Returns the encoded values that have changed, and the keys whose state was deleted."""
+        """Ends the step. Returns the encoded values that have changed, and the keys whose state was deleted."""
         if self.ended:
             return {}, []
+        if self.clock is not None:
+            self.fire_until(self.clock.watermark_ms)
         self.check_keys()
         state, stored, changed = self.context.state, self.stored, {}
         for key, value in state.items():

@@ -27,12 +27,19 @@ class Harness(Generic[State]):
 
     For a row operator, input and output are dicts, and `by` lists columns such as "user.name,path" or is a function of the row.
 
+    With `event_time=True` the clock is event time, as in a stage with `--event-time`: it is both the time of the lines that
+    are sent and the watermark.
+
     Each call is an epoch, and state is serialized between epochs as it is in a job. An exception from the operator
     propagates, and discards the changes of its epoch.
     """
 
-    def __init__(self, operator: Operator[State], by: int | str | Callable[[Any], str] | None = None, time: float = 0) -> None:
+    def __init__(self, operator: Operator[State], by: int | str | Callable[[Any], str] | None = None, time: float = 0, *,
+                 event_time: bool = False) -> None:
+        if event_time and by is None:
+            raise ValueError("an operator that follows event time needs `by`")
         self._operator = operator
+        self._event_time = event_time
         self._key_of: Callable[[str], str] | None = None
         if by is not None:
             self._key_of = row_key_function(by) if operator.rows else by if callable(by) else key_function(str(by))
@@ -95,10 +102,12 @@ class Harness(Generic[State]):
         due = sorted((at, key) for key, at in self._timers.items() if is_last or at <= self._time_ms)
         batch = Batch(lines, None if self._key_of is None else [self._key_of(line) for line in lines])
         blocks: list[bytes] = []
-        step = Step(self._operator, self._stored, self._time_ms, blocks.append)
+        step = Step(self._operator, self._stored, self._time_ms, blocks.append, self._time_ms if self._event_time else None)
         try:
-            step.fire([key for _, key in due])
-            if lines:
+            step.take_timers([(key, at) for at, key in due])
+            if self._event_time:
+                step.process_in_time(lines, batch.keys, [self._time_ms * 1000] * len(lines))
+            elif lines:
                 step.process(batch, keyed=self._key_of is not None)
             if is_last:
                 step.end()

@@ -15,7 +15,8 @@ constexpr int64_t kGraceNs = 5 * kSecond;        // To exit after closing its ou
 
 OperatorProcess::OperatorProcess(std::unique_ptr<io::Child> child, Hello hello, BatchBounds bounds)
     : child_(std::move(child)), hello_(hello), bounds_(bounds) {
-  send("hello", absl::StrCat("version=1\nkeyed=", hello.keyed ? 1 : 0, "\n", hello.rows ? "rows=1\n" : ""));
+  send("hello", absl::StrCat("version=1\nkeyed=", hello.keyed ? 1 : 0, "\n", hello.rows ? "rows=1\n" : "",
+                             hello.event_time ? "event_time=1\n" : ""));
 }
 
 void OperatorProcess::queue(std::shared_ptr<const std::string> bytes) {
@@ -33,14 +34,16 @@ void OperatorProcess::send(std::string_view name, std::shared_ptr<const std::str
   queue(std::move(body));
 }
 
-void OperatorProcess::begin_step(int64_t time_ms, int64_t now_ns) {
+void OperatorProcess::begin_step(int64_t time_ms, int64_t now_ns, std::optional<int64_t> watermark_ms) {
   RS_CHECK(phase_ == Phase::kIdle, "one step at a time, in a process that is ready");
   phase_ = Phase::kInStep;
   step_ended_ = false;
   step_began_ns_ = now_ns;
   result_ = {};
   failure_.reset();
-  send("step", absl::StrCat("time=", time_ms, "\n"));
+  std::string settings = absl::StrCat("time=", time_ms, "\n");
+  if (watermark_ms) absl::StrAppend(&settings, "watermark=", *watermark_ms, "\n");
+  send("step", std::move(settings));
 }
 
 void OperatorProcess::end_step() {
@@ -143,6 +146,8 @@ Status OperatorProcess::receive_ready(const Frame& frame) {
   const std::optional<std::string_view> expire = find_setting(frame.body, "expire");
   if (expire && (!absl::SimpleAtoi(std::string(*expire), &expire_ms_) || expire_ms_ <= 0))
     return absl::InvalidArgumentError("`expire` must be a positive number of milliseconds, not " + excerpt(*expire));
+  if (hello_.event_time && find_setting(frame.body, "event_time") != "1")
+    return absl::InvalidArgumentError("the stage has --event-time, but its `ready` does not say event_time=1");
   takes_rows_ = find_setting(frame.body, "rows") == "1";
   answered_hello_ = true;
   return Ok();

@@ -18,9 +18,11 @@
 namespace rs::framed {
 // In ProgramSpec::env, this marks an operator whose lines are JSON objects in both directions.
 constexpr char kRowsVariable[] = "RAINSTORM_ROWS=1";
+// This one marks an operator that follows event time, and whose lines begin with their time (timed_input.h).
+constexpr char kEventTimeVariable[] = "RAINSTORM_EVENT_TIME=1";
 
 struct Hello {
-  bool keyed = false, rows = false;
+  bool keyed = false, rows = false, event_time = false;
 };
 
 struct StepResult {
@@ -57,7 +59,7 @@ class OperatorProcess {
 
   void send(std::string_view name, std::string body);
   void send(std::string_view name, std::shared_ptr<const std::string> body);
-  void begin_step(int64_t time_ms, int64_t now_ns);
+  void begin_step(int64_t time_ms, int64_t now_ns, std::optional<int64_t> watermark_ms = {});
   void end_step();
   bool takes_input() const;  // A step is open, and its queue is running low.
 

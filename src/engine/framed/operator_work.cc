@@ -14,6 +14,7 @@
 #include "base/variants.h"
 #include "engine/framed/records.h"
 #include "engine/framed/session.h"
+#include "engine/framed/timed_input.h"
 #include "engine/place.h"
 #include "engine/program_error.h"
 #include "engine/whole_input_work.h"
@@ -34,17 +35,32 @@ std::string end_of(const std::string& text, size_t bytes) {
   return std::string(absl::StripTrailingAsciiWhitespace(absl::string_view(text).substr(begin)));
 }
 
+std::unique_ptr<AggregateState> make_operator_state(const ProgramSpec& program, Scratch* scratch) {
+  if (follows_event_time(program)) return std::make_unique<TimedState>(scratch);
+  return std::make_unique<KeyedState>();
+}
+
+// The times of the first and the last line of some records.
+std::pair<int64_t, int64_t> times_ms_of(std::string_view records) {
+  RS_CHECK(records.size() > 1, "there is a record");
+  const size_t last = records.rfind('\n', records.size() - 2) + 1;
+  return {floor_to_ms(parse_timed_line(parse_record(records).line).time),
+          floor_to_ms(parse_timed_line(parse_record(records.substr(last)).line).time)};
+}
+
 class OperatorWork : public StatefulOperator {
  public:
-  OperatorWork(const TaskSpec& spec, bool keyed, Chain* chain, io::Children* children, io::Clock* clock,
-               const ProgramPolicy& policy)
+  OperatorWork(const TaskSpec& spec, std::unique_ptr<AggregateState> state, Chain* chain, io::Children* children,
+               io::Clock* clock, const ProgramPolicy& policy)
       : program_(*spec.program),
         task_(spec.name),
         policy_(policy),
         chain_(chain),
         clock_(clock),
-        state_(keyed ? std::make_unique<KeyedState>() : nullptr),
-        session_(program_, policy.limits, policy.output_bytes, state_.get(), children),
+        whole_state_(std::move(state)),
+        timed_(dynamic_cast<TimedState*>(whole_state_.get())),
+        state_(timed_ != nullptr ? timed_->keyed() : dynamic_cast<KeyedState*>(whole_state_.get())),
+        session_(program_, policy.limits, policy.output_bytes, state_, children),
         outage_(policy.outage) {}
 
   void chunk(size_t, Chunk chunk) override {
@@ -62,6 +78,7 @@ class OperatorWork : public StatefulOperator {
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     const int64_t now_ns = clock_->now_ns();
     if (part_ == Part::kSealed) RS_RETURN_IF_ERROR(open_epoch(closed, now_ns));
+    if (part_ == Part::kSlice) RS_RETURN_IF_ERROR(take_slice());
     if (part_ == Part::kExit) {
       if (session_.close(now_ns, wake)) part_ = Part::kDone;
     } else if (part_ != Part::kDone) {
@@ -87,7 +104,7 @@ class OperatorWork : public StatefulOperator {
 
   void recall(std::string_view change) override { history_ = ProgramHistory::decode(change); }
   const std::vector<Chunk>& changes() const override { return changes_; }
-  AggregateState* state() override { return state_.get(); }
+  AggregateState* state() override { return whole_state_.get(); }
   uint64_t held_bytes() const override { return session_.held_bytes(); }
   ProgramCounts counts() const override { return {.retries = retries_}; }
 
@@ -95,6 +112,7 @@ class OperatorWork : public StatefulOperator {
   // What the closing epoch needs next.
   enum class Part {
     kSealed,
+    kSlice,   // In event time: the next lines that the watermark has passed take the place of the epoch's lines.
     kWhole,   // A step with the due timers and all lines.
     kTimers,  // That has failed for good. The timers get a step of their own before the search.
     kSearch,  // Steps with the pieces and probes of bisection_.
@@ -124,9 +142,47 @@ class OperatorWork : public StatefulOperator {
     RS_RETURN_IF_ERROR(start_once());
     RS_RETURN_IF_ERROR(session_.poll(now_ns));
     session_.expire(time_ms());
+    if (timed_ != nullptr) return queue_lines();
     if (state_) due_ = state_->timers_until(time_ms());
     enter(closing_.empty() && due_.empty() ? after_lines() : Part::kWhole);
     return Ok();
+  }
+
+  Status queue_lines() {
+    for (const Chunk& chunk : std::exchange(closing_, {})) {
+      std::string waiting;
+      RS_RETURN_IF_ERROR(timed_->add(chunk, closed_.progress.lowest(), &waiting));
+      if (!waiting.empty())
+        changes_.push_back(make_chunk(closed_.epoch, {}, PayloadKind::kEntries, std::move(waiting), 0));
+    }
+    enter(Part::kSlice);
+    return Ok();
+  }
+
+  // At the end of the input time stops at the last line, since a timer that sets the next one would never end.
+  Status take_slice() {
+    const int64_t watermark = closed_.progress.lowest();
+    RS_ASSIGN_OR_RETURN(slice, timed_->take_slice(closed_.epoch, watermark));
+    closing_ = std::move(slice.chunks);
+    has_more_slices_ = !slice.is_last;
+    if (!closing_.empty()) watermark_ms_ = floor_to_ms(slice.last_micros);
+    if (slice.is_last && watermark != kNoWatermark && watermark != kEndOfTime) watermark_ms_ = floor_to_ms(watermark);
+    due_ = state_->timers_until(watermark_ms_);
+    enter(closing_.empty() && due_.empty() ? after_lines() : Part::kWhole);
+    return Ok();
+  }
+
+  // The timers before a piece get a step of their own, so that no line is blamed for the failure of one.
+  void choose_timers_of_piece() {
+    RS_CHECK(bisection_.has_value(), "a search is under way");
+    const std::string_view piece = bisection_->input();
+    due_.clear();
+    if (piece.empty() || bisection_->is_probe()) return;
+    const auto [first_ms, last_ms] = times_ms_of(piece);
+    const bool has_earlier_timers = !state_->timers_until(first_ms).empty();
+    watermark_ms_ = has_earlier_timers ? first_ms : last_ms;
+    due_ = state_->timers_until(watermark_ms_);
+    if (has_earlier_timers) enter(Part::kTimers);
   }
 
   void close_epoch() {
@@ -142,7 +198,7 @@ class OperatorWork : public StatefulOperator {
   }
 
   int64_t time_ms() const { return std::max<int64_t>(closed_.time_ns / kMillisecond, 0); }
-  Part after_lines() const { return closed_.final ? Part::kEnd : Part::kDone; }
+  Part after_lines() const { return has_more_slices_ ? Part::kSlice : closed_.final ? Part::kEnd : Part::kDone; }
   void enter(Part part) {
     part_ = part;
     tries_ = 0;
@@ -164,7 +220,9 @@ class OperatorWork : public StatefulOperator {
   }
 
   Step next_step() {
+    if (timed_ != nullptr && part_ == Part::kSearch) choose_timers_of_piece();
     Step step{.time_ms = time_ms(), .timers = due_, .is_end = part_ == Part::kEnd};
+    if (timed_ != nullptr) step.watermark_ms = watermark_ms_;
     if (part_ == Part::kWhole) step.input = closing_;
     if (part_ == Part::kEnd && state_) step.timers = state_->timers_until(INT64_MAX);
     if (part_ == Part::kSearch) add_piece(&step);
@@ -206,6 +264,8 @@ class OperatorWork : public StatefulOperator {
     if (part_ == Part::kSearch) {
       bisection_->succeeded();
       end_search_if_done();
+    } else if (part_ == Part::kTimers && bisection_) {
+      enter(Part::kSearch);
     } else if (part_ == Part::kTimers) {
       begin_search();
     } else {
@@ -244,7 +304,7 @@ class OperatorWork : public StatefulOperator {
       ++retries_;
       return await_recovery(error_of(failure, ""), now_ns);
     }
-    if (due_.empty()) {
+    if (due_.empty() || timed_ != nullptr) {
       begin_search();
     } else {
       enter(Part::kTimers);
@@ -293,6 +353,7 @@ class OperatorWork : public StatefulOperator {
       chunk_offsets_.push_back(batch.size());
       batch += search_text(chunk);
     }
+    has_more_slices_ = timed_ != nullptr;  // The timers after the last line still have to fire.
     bisection_.emplace(std::move(batch), &history_, [this] { return later_text(); });
     enter(Part::kSearch);
   }
@@ -300,6 +361,7 @@ class OperatorWork : public StatefulOperator {
   void end_search_if_done() {
     if (!bisection_->done()) return;
     bisection_.reset();
+    due_.clear();
     enter(after_lines());
   }
 
@@ -322,7 +384,8 @@ class OperatorWork : public StatefulOperator {
 
   void quarantine(std::string_view piece, const Failure& failure) {
     const size_t offset = bisection_->offset_of(piece);
-    const std::string_view line = state_ ? parse_record(piece).line : piece;
+    std::string_view line = state_ ? parse_record(piece).line : piece;
+    if (timed_ != nullptr) line = parse_timed_line(line).line;
     const QuarantineRow row{.place = place_of(offset),
                             .code = error_row(ErrorId::kProgramFailed).number,
                             .stage = policy_.stage,
@@ -363,7 +426,9 @@ class OperatorWork : public StatefulOperator {
   const ProgramPolicy policy_;
   Chain* const chain_;
   io::Clock* const clock_;
-  const std::unique_ptr<KeyedState> state_;  // Null without keys.
+  const std::unique_ptr<AggregateState> whole_state_;  // Null without keys.
+  TimedState* const timed_;                            // The same object, if the operator follows event time.
+  KeyedState* const state_;                            // The part of it that holds values and timers.
   Session session_;
   Outage outage_;
   ProgramHistory history_;
@@ -371,11 +436,13 @@ class OperatorWork : public StatefulOperator {
   bool started_ = false;
   bool explained_ = false;  // The user has seen the cause of the current outage.
   uint64_t retries_ = 0;
+  int64_t watermark_ms_ = -1;  // In event time: that of the latest step. No timer is earlier than zero.
   int64_t again_ns_ = 0, poll_until_ns_ = 0, note_at_ns_ = 0;
 
   // The closing epoch.
   ClosedEpoch closed_;
   Part part_ = Part::kDone;
+  bool has_more_slices_ = false;
   int tries_ = 0;  // The failed steps of this part.
   std::vector<Chunk> closing_, changes_;
   std::vector<Timer> due_;  // Until they have fired.
@@ -398,13 +465,16 @@ bool has_keyed_operator(const Graph& graph, TaskId task) {
 std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task) {
   if (const OperatorSpecPtr& fold = graph.tasks[task.value].fold) return fold->make_state();
   if (has_whole_input(graph.tasks[task.value])) return make_collected_lines();
-  return has_keyed_operator(graph, task) ? std::make_unique<framed::KeyedState>() : nullptr;
+  if (!has_keyed_operator(graph, task)) return nullptr;
+  return framed::make_operator_state(*graph.tasks[task.value].program, nullptr);
 }
 
 std::unique_ptr<StatefulOperator> make_operator_work(const TaskSpec& spec, bool keyed, Chain* chain,
                                                      io::Children* children, io::Clock* clock,
-                                                     const ProgramPolicy& policy) {
+                                                     const ProgramPolicy& policy, Scratch* scratch) {
   RS_CHECK(spec.program && spec.program->framed && !spec.program->argv.empty(), "the task runs an operator");
-  return std::make_unique<framed::OperatorWork>(spec, keyed, chain, children, clock, policy);
+  RS_CHECK(keyed || !framed::follows_event_time(*spec.program), "only keys have timers");
+  std::unique_ptr<AggregateState> state = keyed ? framed::make_operator_state(*spec.program, scratch) : nullptr;
+  return std::make_unique<framed::OperatorWork>(spec, std::move(state), chain, children, clock, policy);
 }
 }  // namespace rs

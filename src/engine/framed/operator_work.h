@@ -16,5 +16,5 @@ std::unique_ptr<AggregateState> make_task_state(const Graph& graph, TaskId task)
 // The arguments that are pointers or references must outlive the result.
 std::unique_ptr<StatefulOperator> make_operator_work(const TaskSpec& spec, bool keyed, Chain* chain,
                                                      io::Children* children, io::Clock* clock,
-                                                     const ProgramPolicy& policy = {});
+                                                     const ProgramPolicy& policy = {}, Scratch* scratch = nullptr);
 }  // namespace rs

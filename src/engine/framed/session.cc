@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "engine/framed/records.h"
+#include "engine/framed/timed_input.h"
 #include "engine/program_error.h"
 
 namespace rs::framed {
@@ -53,6 +54,8 @@ class ListSender {
 };
 }  // namespace
 
+bool follows_event_time(const ProgramSpec& program) { return std::ranges::count(program.env, kEventTimeVariable) > 0; }
+
 Session::Session(const ProgramSpec& program, const ProgramLimits& limits, uint64_t output_bytes, KeyedState* state,
                  io::Children* children)
     : program_(program), limits_(limits), output_bytes_(output_bytes), state_(state), children_(children) {}
@@ -66,7 +69,8 @@ Status Session::start() {
   command.stderr_tail_bytes = kStderrTailBytes;
   StatusOr<std::unique_ptr<io::Child>> child = children_->start(command);
   if (!child.ok()) return program_not_started(program_, child.status());
-  const Hello hello{.keyed = state_ != nullptr, .rows = sends_rows(program_)};
+  const Hello hello{
+      .keyed = state_ != nullptr, .rows = sends_rows(program_), .event_time = follows_event_time(program_)};
   process_.emplace(*std::move(child), hello, BatchBounds{limits_.timeout_ms, output_bytes_});
   stale_.clear();
   if (state_ == nullptr) return Ok();
@@ -136,7 +140,7 @@ void Session::open_step(int64_t now_ns) {
   }
   values.flush();
   forgotten.flush();
-  process_->begin_step(step_->time_ms, now_ns);
+  process_->begin_step(step_->time_ms, now_ns, step_->watermark_ms);
   for (const Timer& timer : step_->timers) {
     timers.add(timer.key, std::to_string(timer.time_ms));
     keys_.insert(timer.key);
@@ -158,13 +162,16 @@ void Session::send_input() {
       process_->send("lines", chunk.payload);
       continue;
     }
-    std::string keys, lines;
+    std::string keys, lines, times;
     lines.reserve(chunk.bytes());
     for_each_tuple(chunk, [&](std::string_view key, std::string_view line) {
       keys_.insert(key);
       keys.append(key).push_back('\n');
-      lines.append(line);
+      const TimedRow row = step_->watermark_ms ? parse_timed_line(line) : TimedRow{.line = line};
+      if (step_->watermark_ms) absl::StrAppend(&times, row.time, "\n");
+      lines.append(row.line);
     });
+    if (!times.empty()) process_->send("times", std::move(times));
     if (keys != lines) process_->send("keys", std::move(keys));
     process_->send("lines", std::move(lines));
   }

@@ -25,7 +25,11 @@ struct Step {
   bool is_probe = false;  // Its changes are rolled back.
   // For a probe: the value that the key of its only line has during the step. Empty: the key has none.
   std::optional<std::optional<std::string>> probe_value = {};
+  // Set if the operator follows event time. The step fires all timers up to it, among the lines.
+  std::optional<int64_t> watermark_ms = {};
 };
+
+bool follows_event_time(const ProgramSpec& program);
 
 struct StepOutcome {
   std::optional<Failure> failure = {};
