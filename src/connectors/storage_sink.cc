@@ -11,13 +11,15 @@ namespace {
 constexpr uint64_t kMergedBytes = 4u << 20;  // Waiting epochs are merged up to this size.
 
 // Copies the bytes [from, from + length) of the concatenated pieces.
-std::string slice(const Sink::Bytes& pieces, uint64_t from, uint64_t length) {
+StatusOr<std::string> slice(const std::vector<StoredPtr>& pieces, uint64_t from, uint64_t length) {
   std::string text;
   text.reserve(length + 256);  // The transport appends a few fields.
   for (const auto& piece : pieces) {
     const uint64_t skipped = std::min<uint64_t>(from, piece->size());
     from -= skipped;
-    text.append(*piece, skipped, length - text.size());
+    if (skipped == piece->size()) continue;
+    RS_ASSIGN_OR_RETURN(bytes, piece->read());
+    text.append(*bytes, skipped, length - text.size());
     if (text.size() == length) break;
   }
   RS_CHECK(text.size() == length, "a part lies within its append");
@@ -57,18 +59,26 @@ void StorageSink::set_watermark(int64_t watermark) {
 
 void StorageSink::write(Bytes bytes) {
   RS_CHECK(last_token_ == nullptr, "nothing is written before the last token is known");
-  for (auto& piece : bytes) {
-    if (piece->empty()) continue;
-    open_.add_span(log_, piece->size());
-    open_.pieces.push_back(std::move(piece));
-  }
+  for (auto& piece : bytes)
+    if (!piece->empty()) add(std::make_shared<BytesInMemory>(std::move(piece)));
+}
+
+Status StorageSink::write_stored(const StoredPtr& bytes) {
+  RS_CHECK(last_token_ == nullptr && bytes->size() > 0, "a chunk is written after the last token is known");
+  add(bytes);
+  return Ok();
+}
+
+void StorageSink::add(StoredPtr piece) {
+  open_.add_span(log_, piece->size());
+  open_.pieces.push_back(std::move(piece));
 }
 
 void StorageSink::append(std::string token, Bytes bytes) {
   write(std::move(bytes));
   if (open_.bytes > 0 && !prefix_.empty()) {
     open_.add_span(log_, prefix_.size());
-    open_.pieces.insert(open_.pieces.begin(), std::make_shared<const std::string>(std::exchange(prefix_, "")));
+    open_.pieces.insert(open_.pieces.begin(), stored_in_memory(std::exchange(prefix_, "")));
   }
   open_.token = std::move(token);
   open_.epochs = 1;
@@ -152,7 +162,12 @@ void StorageSink::send_part() {
   const uint64_t left = batch.bytes - sent_;
   storage::Append part{.target = writer_.target, .writer = writer_.writer, .sequence = sequence_ + 1, .part = part_++};
   part.last = left + batch.token.size() + cost_of(batch.spans) <= storage::kMaxTextBytes;
-  part.text = slice(batch.pieces, sent_, std::min<uint64_t>(left, storage::kMaxTextBytes));
+  StatusOr<std::string> text = slice(batch.pieces, sent_, std::min<uint64_t>(left, storage::kMaxTextBytes));
+  if (!text.ok()) {
+    fail(text.status());
+    return woken_();
+  }
+  part.text = *std::move(text);
   sent_ += part.text.size();
   if (part.last) {
     part.token = batch.token;

@@ -18,6 +18,7 @@ class StorageSink final : public Sink {
   void set_log(std::string_view log) override { log_ = log; }
   void set_watermark(int64_t watermark) override;
   void write(Bytes bytes) override;
+  Status write_stored(const StoredPtr& bytes) override;
   void drop() override { open_ = {}; }
   void append(std::string token, Bytes bytes) override;
   uint64_t committed() override;
@@ -25,7 +26,7 @@ class StorageSink final : public Sink {
 
  private:
   struct Batch {
-    Bytes pieces;
+    std::vector<StoredPtr> pieces;  // Those of a long epoch are on disk.
     std::vector<storage::Span> spans;
     uint64_t bytes = 0;
     std::string token;
@@ -33,6 +34,7 @@ class StorageSink final : public Sink {
     uint64_t epochs = 0;  // The calls of append() that it holds.
     void add_span(std::string_view log, uint64_t length);
   };
+  void add(StoredPtr piece);
   void step();
   void fail(const Status& why);
   void take_state(StatusOr<storage::WriterState> state);

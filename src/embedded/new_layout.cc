@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/added_quarantine.h"
+#include "engine/durable_task.h"
 #include "engine/former_state.h"
 #include "engine/framed/operator_work.h"
 #include "engine/task_log.h"
@@ -14,6 +15,7 @@ namespace rs {
 namespace {
 constexpr uint32_t kLayoutBits = 12, kTaskBits = 32 - kLayoutBits;  // of a log's number in the journal
 constexpr uint32_t kAddedQuarantineLog = (1U << kTaskBits) - 1;
+constexpr uint64_t kPendingBytes = 4u << 20;
 
 uint32_t layout_of(TaskId in_journal) { return in_journal.value >> kTaskBits; }
 
@@ -44,38 +46,64 @@ class LayoutWriter {
   Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now) {
     FormerStage former{.last = last_, .tasks = static_cast<uint32_t>(now.size())};
     for (const TaskId task : before) former.logs.push_back(old_logs_.in_journal(task));
-    for (; former.number < now.size(); ++former.number) {
-      const std::unique_ptr<AggregateState> state = make_task_state(move_.now, now[former.number]);
-      if (state) {
-        FormerState former_state(former, &journal_, reader(), [] {});
-        Status folded;
-        do folded = former_state.fold_into(state.get());
-        while (absl::IsUnavailable(folded));  // the journal's logs are read: there is more of them
-        RS_RETURN_IF_ERROR(folded);
-      }
-      RS_RETURN_IF_ERROR(write(now[former.number], [&](SectionWriter* writer) {
-        writer->snapshot_begin();
-        if (state) put_groups(state.get(), writer);
-        writer->snapshot({.epoch = last_, .incarnation = move_.writer, .inbox = {.last = last_}});
-      }));
-    }
+    for (; former.number < now.size(); ++former.number) RS_RETURN_IF_ERROR(task(former, now[former.number]));
     return Ok();
   }
 
   Status sink(TaskId before, TaskId now) {
     if (move_.now.tasks[now.value].sink->mode == SinkMode::kToken) {  // Its last token is of this epoch or older.
       const SyncedRecord synced{.tuples = move_.tuples_out, .inbox = {.last = last_}};
-      return write(now, [&](SectionWriter* writer) { writer->synced(synced); });
+      return write_synced(now, synced);
     }
     StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(before), reader(), &journal_);
     if (!history.ok()) return history.status();
     if (!history->synced || history->synced->inbox.last != last_)
       return make_error(ErrorId::kStateDamaged, "the output's log and the stages' logs end at different epochs");
     history->synced->inbox = {.last = last_};
-    return write(now, [&](SectionWriter* writer) { writer->synced(*history->synced); });
+    return write_synced(now, *history->synced);
   }
 
  private:
+  Status task(const FormerStage& former, TaskId id) {
+    const TaskSpec& spec = move_.now.tasks[id.value];
+    Chain unused(std::span<const OperatorSpecPtr>(), nullptr);
+    const auto work = spec.fold ? make_fold_work(spec, &unused, move_.scratch) : nullptr;
+    const auto program_state = work ? nullptr : make_task_state(move_.now, id);
+    AggregateState* const state = work ? work->state() : program_state.get();
+    StageTime time(move_.now, spec);
+    if (state != nullptr || time.has_clock()) {
+      FormerState former_state(former, &journal_, reader(), [] {});
+      Status folded;
+      do folded = former_state.fold_into(state);
+      while (absl::IsUnavailable(folded));  // the journal's logs are read: there is more of them
+      RS_RETURN_IF_ERROR(folded);
+      RS_RETURN_IF_ERROR(time.inherit(former_state.times()));
+    }
+    return write(id, [&](SectionWriter* writer) {
+      writer->snapshot_begin();
+      if (state != nullptr) RS_RETURN_IF_ERROR(write_groups(state, writer));
+      writer->snapshot(
+          {.epoch = last_, .incarnation = move_.writer, .inbox = {.last = last_}, .time = time.for_snapshot()});
+      return Ok();
+    });
+  }
+
+  // This thread does the journal's work itself whenever it gets ahead, so that the records do not pile up.
+  Status write_groups(AggregateState* state, SectionWriter* writer) {
+    for (uint64_t bytes = 0;;) {
+      RS_ASSIGN_OR_RETURN(done, put_groups(state, writer, &bytes));
+      while (writer->is_congested(kPendingBytes) && journal_.status().ok()) journal_.step();
+      if (done || !journal_.status().ok()) return journal_.status();
+    }
+  }
+
+  Status write_synced(TaskId task, const SyncedRecord& record) {
+    return write(task, [&](SectionWriter* writer) {
+      writer->synced(record);
+      return Ok();
+    });
+  }
+
   // Each task reads the logs that hold its keys, and who opens a log is newer than who did before.
   Incarnation reader() { return Incarnation(move_.writer.value + ++readers_); }
 
@@ -86,7 +114,7 @@ class LayoutWriter {
     if (!log.ok()) return log.status();
     RS_CHECK(nothing.records.empty(), "a layout has a number that no other had");
     SectionWriter writer(log->get());
-    put(&writer);
+    RS_RETURN_IF_ERROR(put(&writer));
     writer.end();
     return Ok();
   }

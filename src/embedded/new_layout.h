@@ -37,7 +37,8 @@ struct LayoutMove {
   const std::vector<std::optional<uint32_t>>& origins;  // JobChange::groups
   uint32_t layout;                                      // the present one
   Incarnation writer;
-  uint64_t tuples_out = 0;  // That the job has written so far.
+  uint64_t tuples_out = 0;     // That the job has written so far.
+  Scratch* scratch = nullptr;  // For the state of one task at a time. Null: it stays in memory.
 };
 // Writes the logs of the next layout, and returns its number. All of the job must have settled (TaskCounters::settled).
 // Nothing of the present layout changes: the caller records the new one once the journal is durable.

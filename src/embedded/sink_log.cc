@@ -9,9 +9,28 @@
 
 namespace rs {
 namespace {
+constexpr size_t kLoadedRecordBytes = 16u << 10;  // A longer record stays on disk, since a journal may be very large.
+
+class RecordInSegment final : public StoredBytes {
+ public:
+  RecordInSegment(io::Directory* directory, std::string path, uint64_t offset, size_t size)
+      : StoredBytes(size), directory_(*directory), path_(std::move(path)), offset_(offset) {}
+  StatusOr<std::shared_ptr<const std::string>> read() const override {
+    RS_ASSIGN_OR_RETURN(file, directory_.open(path_, io::OpenMode::kRead));
+    std::string bytes(size(), '\0');
+    RS_RETURN_IF_ERROR(journal::fill(file.get(), offset_, bytes).status());
+    return std::make_shared<const std::string>(std::move(bytes));
+  }
+
+ private:
+  io::Directory& directory_;
+  const std::string path_;
+  const uint64_t offset_;
+};
+
 struct Records {
-  std::map<uint64_t, std::string> by_position;  // what was carried stands twice
-  uint64_t before = 0;                          // smaller positions are trimmed
+  std::map<uint64_t, LogRecord> by_position;  // what was carried stands twice
+  uint64_t before = 0;                        // smaller positions are trimmed
 };
 
 void add_segment(const std::string& folder, uint64_t number, io::Directory* directory,
@@ -23,7 +42,15 @@ void add_segment(const std::string& folder, uint64_t number, io::Directory* dire
     if (!group.ok() || !group->has_value()) return;
     journal::EntryReader entries((*group)->payload);
     for (journal::Entry entry; entries.next(&entry);) {
-      if (entry.kind == journal::Entry::Kind::kRecord) (*tasks)[entry.task].by_position[entry.position] = entry.bytes;
+      if (entry.kind == journal::Entry::Kind::kRecord) {
+        LogRecord& record = (*tasks)[entry.task].by_position[entry.position] = {.position = entry.position};
+        const auto in_group = static_cast<uint64_t>(entry.bytes.data() - (*group)->payload.data());
+        if (entry.bytes.size() <= kLoadedRecordBytes)
+          record.bytes = entry.bytes;
+        else
+          record.stored = std::make_shared<RecordInSegment>(
+              directory, segment->path(), offset + journal::kGroupHeaderBytes + in_group, entry.bytes.size());
+      }
       if (entry.kind == journal::Entry::Kind::kTask) {
         uint64_t& before = (*tasks)[entry.row.task].before;
         before = std::max(before, entry.row.before);
@@ -44,8 +71,8 @@ std::optional<TaskHistory> sink_history(const std::string& folder, io::Directory
   if (tasks.empty()) return std::nullopt;
   LogContents sink;  // planned last
   auto& [by_position, before] = tasks.rbegin()->second;
-  for (auto& [position, bytes] : by_position) {
-    if (position >= before) sink.records.push_back({position, std::move(bytes)});
+  for (auto& [position, record] : by_position) {
+    if (position >= before) sink.records.push_back(std::move(record));
   }
   StatusOr<TaskHistory> history = read_history(std::move(sink));
   if (!history.ok()) return std::nullopt;

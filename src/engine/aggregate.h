@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/watermark.h"
 #include "engine/batch.h"
 
 namespace rs {
@@ -45,10 +46,23 @@ class AggregateState {
   virtual void track_changes(bool on) = 0;                    // for take_changed; off at first
   // Of the keys folded since the last call, each once.
   virtual void take_changed(const Lines& sink) = 0;
-  virtual void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const = 0;
+  using Groups = std::function<void(KeyGroup, std::string_view payload)>;
+  virtual void snapshot(const Groups& sink) const = 0;
   virtual size_t keys() const = 0;
   virtual uint64_t missing_numbers() const { return 0; }  // Lines that were left out because they had none.
   virtual size_t bytes() const = 0;
+
+  // The same three visits in steps, for a state that may be large or on disk. Tasks and operators use only these. Each
+  // call passes on a few MiB at most, and returns true if that was the end. Until then the caller repeats the same call
+  // and does not change the state. The defaults do everything in one step.
+  virtual StatusOr<bool> finals_step(const Lines& sink);
+  virtual StatusOr<bool> take_changed_step(const Lines& sink);
+  virtual StatusOr<bool> snapshot_step(const Groups& sink);  // A key group may come in several payloads.
+
+  // Recovery and rescaling call this after the entries of a snapshot and after those of each logged epoch. It drops,
+  // without output, whatever had been emitted or had expired by then (T4). The progress never decreases from call to
+  // call. In a rescale, keys from the snapshot of another task may be ahead of it until the last call.
+  virtual Status restore_progress(const TimeProgress& /*progress*/) { return Ok(); }
 
   // The size of the first entry of `payload`, or 0 if it is malformed. Every entry begins with its key (entries.h).
   virtual size_t entry_bytes(std::string_view payload) const;

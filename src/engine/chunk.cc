@@ -22,6 +22,15 @@ Chunk make_chunk(Epoch epoch, Origin origin, PayloadKind kind, std::string paylo
   return chunk;
 }
 
+StatusOr<Chunk> loaded(Chunk chunk) {
+  if (chunk.payload) return chunk;
+  RS_CHECK(chunk.stored != nullptr, "a chunk is in memory or on disk");
+  RS_ASSIGN_OR_RETURN(payload, chunk.stored->read());
+  chunk.payload = payload;
+  chunk.stored = nullptr;
+  return chunk;
+}
+
 Chunk without_keys(Chunk chunk) {
   if (chunk.kind != PayloadKind::kKeyed) return chunk;
   std::string lines;

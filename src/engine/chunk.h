@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "engine/stored_bytes.h"
 #include "format/line_limit.h"
 
 namespace rs {
@@ -44,8 +45,12 @@ struct Chunk {
   uint64_t digest = 0;
   std::shared_ptr<const std::string> payload;  // shared by sender and receivers until the last acknowledgement
   std::optional<InputPlace> place = {};        // Only in jobs with a quarantine, and only up to the first DURABLE task.
-  size_t bytes() const { return payload->size(); }
+  StoredPtr stored = {};  // Set instead of `payload` while a task holds the chunk on disk (spool.h).
+  size_t bytes() const { return payload ? payload->size() : stored->size(); }
 };
+
+// The same chunk with its payload in memory.
+StatusOr<Chunk> loaded(Chunk chunk);
 
 // The digest of an epoch on a channel is the sum of its chunks' digests: a multiset hash over origins and contents, so
 // the order of arrival cannot matter (E3, docs/design/0005-digest-by-chunk.md).

@@ -1,5 +1,8 @@
 #include "engine/durable_task.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -12,112 +15,35 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kSnapshotBytes = 8u << 20;  // of log since the last snapshot, at the least: a restart reads it
-constexpr uint64_t kSnapshotEpochs = 2048;     // Or so many records, however small: each costs the store memory.
-
-// Of the variant that logs state and `last` apart: the state counts though its commit did not come.
-Status fold_states_alone(TaskHistory* history, Epoch folded, AggregateState* state) {
-  auto& epochs = history->epochs;
-  for (size_t i = 0; i < epochs.size(); ++i) {
-    const bool known = i + 1 < epochs.size() && epochs[i + 1].record.epoch <= folded;
-    if (epochs[i].record.epoch.value != 0 || known || !state) continue;
-    for (const std::string& change : epochs[i].states) RS_RETURN_IF_ERROR(state->fold(change));
-  }
-  std::erase_if(epochs, [](const LoggedEpoch& logged) { return logged.record.epoch.value == 0; });
-  return Ok();
-}
+constexpr uint64_t kSnapshotBytes = 8u << 20;       // of log since the last snapshot, at the least: a restart reads it
+constexpr uint64_t kSnapshotEpochs = 2048;          // Or so many records, however small: each costs the store memory.
+constexpr uint64_t kLeastCombinerBytes = 1u << 20;  // An empty combiner may hold nearly as much.
+constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushes of a combiner are this far apart.
 }  // namespace
+
+std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch) {
+  RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
+  return spec.fold->make_stateful(
+      {spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch});
+}
 
 DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                          std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
       router_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &router_),
-      work_(make_work()) {}
+      work_(make_work()),
+      time_(graph, spec()) {
+  if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
+}
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
-  if (spec().fold) return spec().fold->make_stateful(spec().emit_changes, &chain_);
+  if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch);
   if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
   const ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);
   if (!is_operator()) return make_program_work(spec(), &chain_, world_.children, world_.clock, policy);
-  return make_operator_work(spec(), has_keyed_operator(graph_, id_), &chain_, world_.children, world_.clock, policy);
-}
-
-Status DurableTask::recover(LogContents&& contents) {
-  const bool skips_former = broken(Variant::kHalfASnapshotCounts) && !contents.records.empty();
-  StatusOr<TaskHistory> history = read_history(std::move(contents));
-  if (!history.ok()) return history.status();
-  InboxState state;
-  const bool is_empty = !history->snapshot && history->epochs.empty();
-  if (is_empty && world_.former.last.value > 0) {
-    if (!skips_former) RS_RETURN_IF_ERROR(take_over());
-    if (!broken(Variant::kPositionsFromZero)) state.last = world_.former.last;
-  }
-  if (auto& snapshot = history->snapshot) {
-    state = snapshot->record.inbox;
-    snapshot_position_ = snapshot->position;
-    snapshot_epoch_ = snapshot->record.epoch;
-    for (std::string& group : snapshot->groups) {
-      snapshot_bytes_ += group.size();
-      unfolded_.push_back(std::move(group));
-    }
-  }
-  if (broken(Variant::kPositionsOutsideCommit)) {
-    RS_RETURN_IF_ERROR(fold_states_alone(&*history, state.last, work_->state()));
-  }
-  Epoch base = history->epochs.empty() ? state.last : Epoch(history->epochs.front().record.epoch.value - 1);
-  outbox_.start(base, Epoch(0));
-  for (LoggedEpoch& logged : history->epochs) {
-    const EpochRecord& record = logged.record;
-    positions_.emplace_back(record.epoch, logged.position);
-    const bool folded = record.epoch <= state.last;  // the snapshot holds its changes
-    for (std::string& change : logged.states) {
-      if (!work_->state()) work_->recall(change);
-      if (!folded && work_->state()) unfolded_.push_back(std::move(change));
-    }
-    RS_RETURN_IF_ERROR(restore_outputs(&logged));
-    if (folded) continue;
-    if (record.epoch != state.last.next() || record.finals.size() != inbox_.size()) {
-      return make_error(ErrorId::kStateDamaged, "an epoch is missing from the log of task " + spec().name);
-    }
-    state.add(record.epoch, record.finals, record.digests, graph_.window_epochs);
-  }
-  RS_RETURN_IF_ERROR(restore_state(1));
-  Epoch last = state.last;
-  inbox_.start(std::move(state), last, senders_);
-  bool snapshot_holds_end = inbox_.all_final() && outbox_.final_epoch().value == 0;
-  if (snapshot_holds_end) outbox_.ended(last);
-  return Ok();
-}
-
-// The log begins with a snapshot of what the layout before had for this task. The task says to nobody that it has the
-// epoch before that is durable: until then the next life has to do the same again, and needs the old logs.
-Status DurableTask::take_over() {
-  if (!snapshotting_) {
-    if (AggregateState* state = work_->state()) {
-      if (!former_) former_.emplace(world_.former, world_.logs, self_, woken_);
-      RS_RETURN_IF_ERROR(former_->fold_into(state));
-      former_.reset();
-    }
-    write_snapshot({.last = world_.former.last});
-  }
-  if (log_->durable_end() < snapshotting_->position)
-    return absl::UnavailableError("its first snapshot is being written");
-  snapshot_position_ = snapshot_first_;
-  snapshot_epoch_ = snapshotting_->epoch;
-  snapshotting_.reset();
-  return Ok();
-}
-
-// What the log holds of the outputs does not wait for the state: a large one is folded piece by piece, and receivers
-// are answered between (docs/design/0024-outputs-first.md).
-Status DurableTask::restore_state(size_t pieces) {
-  for (; pieces > 0 && !unfolded_.empty(); --pieces, unfolded_.pop_front())
-    RS_RETURN_IF_ERROR(work_->state()->fold(unfolded_.front()));
-  if (!unfolded_.empty() || !work_->state()) return Ok();
-  if (spec().emit_changes) work_->state()->track_changes(true);
-  count_state();
-  return Ok();
+  return make_operator_work(spec(), has_keyed_operator(graph_, id_), &chain_, world_.children, world_.clock, policy,
+                            world_.scratch);
 }
 
 void DurableTask::count_state() {
@@ -126,115 +52,198 @@ void DurableTask::count_state() {
   counters_.state_bytes.set(work_->state()->bytes());
 }
 
-// Final values are a function of the state alone, so the log does not hold them (docs/design/0009-final-values.md).
-Status DurableTask::restore_outputs(LoggedEpoch* logged) {
-  const EpochRecord& record = logged->record;
-  if (record.outputs_from_state) {
-    RS_RETURN_IF_ERROR(restore_state(SIZE_MAX));
-    router_.begin(record.epoch, Origin{id_});
-    io::Wake wake;
-    StatusOr<bool> done = work_->run({.epoch = record.epoch, .final = true}, &wake);
-    if (!done.ok()) return done.status();
-    router_.flush_lines();
-    router_.flush_combined();
-    logged->outputs = std::exchange(outputs_, {});
-  }
-  for (auto& [out, chunk] : logged->outputs) {
-    if (!broken(Variant::kLogWithoutOutputs)) outbox_.put(out, std::move(chunk));
-  }
-  outbox_.close(record.epoch, record.final, record.time_ns);
-  outbox_.release(record.epoch);
-  return Ok();
-}
-
 void DurableTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
-  uint64_t bytes = chunk.bytes();
-  work_->chunk(in, std::move(chunk));
+  const uint64_t bytes = chunk.bytes();
+  if (spec().fold)
+    open_.emplace_back(in, spool_.keep(std::move(chunk)));
+  else
+    work_->chunk(in, std::move(chunk));
   inbox_.handled(in, bytes);
 }
 
 void DurableTask::inbox_discard() {
   counters_.discards.add(1);
-  if (!broken(Variant::kFoldHalfEpoch)) work_->discard();
+  if (broken(Variant::kFoldHalfEpoch)) return;
+  open_.clear();
+  if (!spec().fold) work_->discard();
 }
 
 void DurableTask::made(size_t out, Chunk chunk) {
+  RS_CHECK(closing_.has_value(), "an operator emits only while an epoch is closing");
   counters_.tuples_out.add(chunk.tuples);
-  outputs_.emplace_back(out, std::move(chunk));
+  closing_->outputs.emplace_back(out, spool_.keep(std::move(chunk)));
 }
 
 StatusOr<io::Wake> DurableTask::work() {
-  if (!unfolded_.empty() && !broken(Variant::kStateNotAwaited)) {
-    RS_RETURN_IF_ERROR(restore_state(1));
+  if (!replay_.done() && !broken(Variant::kStateNotAwaited)) {
+    RS_RETURN_IF_ERROR(restore_state(0));
     return io::Wake{io::Wake::Kind::kAgain};
   }
   io::Wake wake;
   if (settle()) wake.kind = io::Wake::Kind::kAgain;
-  if (!closing_ && (!commit_ || is_operator()) && inbox_.complete() && outbox_.may_open(inbox_.open())) {
-    work_->seal();  // before close() hands over chunks of the next epoch
-    closing_ = inbox_.close();
-    router_.begin(closing_->epoch, Origin{id_});
-  }
-  if (closing_ && !has_run_) RS_RETURN_IF_ERROR(run_epoch(&wake));
-  if (has_run_ && !commit_) {
-    commit();
-    if (settle() || is_operator()) wake.kind = io::Wake::Kind::kAgain;
-  }
+  if (unwritten_) continue_snapshot();
+  const bool may_close = !closing_ && !unwritten_ && (!commit_ || is_operator());
+  if (may_close && inbox_.complete() && outbox_.may_open(inbox_.open())) close_epoch();
+  if (closing_) RS_RETURN_IF_ERROR(advance_epoch(&wake));
+  if (unwritten_ && !is_congested(unwritten_->writer)) wake.kind = io::Wake::Kind::kAgain;
   if (!closing_ && wake.kind == io::Wake::Kind::kIdle && !inbox_.all_final())
     RS_RETURN_IF_ERROR(work_->between_epochs(&wake));
   return wake;
 }
 
-Status DurableTask::run_epoch(io::Wake* wake) {
-  const StatusOr<bool> done = work_->run(*closing_, wake);
-  counters_.retries.set(work_->counts().retries);
-  counters_.unread.set(work_->counts().unread);
-  if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
-  if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing_->epoch.value));
-  has_run_ = *done;
-  program_works_ = !*done;
-  if (!*done) return Ok();
-  router_.flush_lines();
-  router_.flush_combined();
+void DurableTask::close_epoch() {
+  Chunks input = std::exchange(open_, {});  // Before close() hands over chunks of the next epoch.
+  if (!spec().fold) work_->seal();
+  closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
+  closing_->epoch.progress = time_.after(closing_->epoch.progress);
+  uint64_t bytes = 0;
+  for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();
+  if (bytes > spool_.limit_bytes())
+    std::ranges::stable_sort(closing_->input, {}, [](const auto& entry) { return entry.second.origin.split; });
+  router_.begin(closing_->epoch.epoch, Origin{id_});
+  router_.set_clock(time_.clock());
+}
+
+// Takes the closing epoch as far as one step allows. When the log is congested, the log wakes the task.
+Status DurableTask::advance_epoch(io::Wake* wake) {
+  using Phase = Closing::Phase;
+  Closing& closing = *closing_;
+  if (closing.phase == Phase::kFeed) {
+    RS_RETURN_IF_ERROR(feed());
+    closing.phase = Phase::kRun;
+  }
+  if (closing.phase == Phase::kRun) {
+    RS_ASSIGN_OR_RETURN(has_run, run(wake));
+    if (!has_run) return Ok();
+    closing.phase = Phase::kLogChanges;
+  }
+  if (commit_) return Ok();
+  if (closing.phase == Phase::kLogChanges) {
+    if (!log_changes()) return Ok();
+    closing.logged = 0;
+    closing.phase = closing.part.partial ? Phase::kFeed : Phase::kLogOutputs;
+  }
+  if (closing.phase == Phase::kFeed) {
+    wake->kind = io::Wake::Kind::kAgain;
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(is_logged, log_outputs());
+  if (!is_logged) return Ok();
+  commit();
+  if (settle() || is_operator()) wake->kind = io::Wake::Kind::kAgain;
   return Ok();
 }
 
-// E4: one logical append.
-void DurableTask::commit() {
-  RS_CHECK(closing_ && !commit_, "one commit at a time, of an epoch that is closed");
-  SectionWriter writer(log_.get());
-  writer.begin();
-  for (const Chunk& change : work_->changes()) {
-    if (!(broken(Variant::kOperatorStateNotLogged) && is_operator())) writer.state(*change.payload);
+// Gives a built-in operator the epoch, or as much of it as fits in memory.
+Status DurableTask::feed() {
+  Closing& closing = *closing_;
+  closing.part = closing.epoch;
+  if (!spec().fold) return Ok();
+  for (uint64_t bytes = 0; !closing.input.empty(); closing.input.pop_front()) {
+    auto& [in, chunk] = closing.input.front();
+    if (bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
+    bytes += chunk.bytes();
+    RS_ASSIGN_OR_RETURN(whole, loaded(std::move(chunk)));
+    work_->chunk(in, std::move(whole));
   }
-  if (broken(Variant::kPositionsOutsideCommit)) {  // the state first, `last` in a second append
+  work_->seal();
+  if (closing.input.empty()) return Ok();
+  closing.part.partial = true;
+  closing.part.final = false;
+  closing.part.progress.left = time_.progress().left;
+  closing.part.progress.right = time_.progress().right;
+  return Ok();
+}
+
+// A combiner may be flushed anywhere: its receivers are DURABLE tasks, which take an epoch whole or not at all, and
+// never compare it with what a DURABLE sender has sent before.
+StatusOr<bool> DurableTask::run(io::Wake* wake) {
+  Closing& closing = *closing_;
+  const StatusOr<bool> done = work_->run(closing.part, wake);
+  counters_.retries.set(work_->counts().retries);
+  counters_.unread.set(work_->counts().unread);
+  if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
+  if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing.epoch.epoch.value));
+  program_works_ = !*done && !spec().fold;
+  const bool ends_epoch = *done && !closing.part.partial;
+  // A program may still fail, and its output be discarded.
+  if (ends_epoch || (spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes))) {
+    router_.flush_lines();
+    router_.flush_combined();
+    router_.begin(closing.epoch.epoch, Origin{id_, 0, ++closing.flushes * kFlushPieces});
+  }
+  return *done;
+}
+
+// Returns false while the log is congested.
+bool DurableTask::log_changes() {
+  Closing& closing = *closing_;
+  if (!closing.writer) closing.writer.emplace(log_.get()).begin();
+  SectionWriter& writer = *closing.writer;
+  const std::vector<Chunk>& changes = work_->changes();
+  const bool logs = log_->keeps_records() && !(broken(Variant::kOperatorStateNotLogged) && is_operator());
+  for (; logs && closing.logged < changes.size(); ++closing.logged) {
+    if (is_congested(writer)) return false;
+    writer.state(*changes[closing.logged].payload);
+  }
+  if (broken(Variant::kPositionsOutsideCommit) && !closing.part.partial) {  // `last` comes in a second append.
     writer.commit(EpochRecord{});
     writer.end();
     writer.begin();
   }
-  EpochRecord record{.epoch = closing_->epoch, .final = closing_->final, .time_ns = closing_->time_ns};
-  // An operator need not be deterministic, so only an aggregate can make its final values again.
-  record.outputs_from_state = record.final && spec().fold && !spec().emit_changes && work_->finals_follow_from_state();
-  for (const auto& [out, chunk] : outputs_) {
-    if (broken(Variant::kOperatorFinalsNotLogged) && record.final && is_operator()) break;
-    if (!record.outputs_from_state && !(broken(Variant::kQuarantineNotLogged) && router_.is_quarantine(out)))
-      writer.output(out, chunk);
+  return true;
+}
+
+// An operator need not be deterministic, so only an aggregate can make its final values again. A clock would have moved
+// on by then.
+bool DurableTask::outputs_follow_from_state() const {
+  return closing_->epoch.final && spec().fold && !spec().emit_changes && work_->finals_follow_from_state() &&
+         !time_.has_clock();
+}
+
+// Returns false while the log is congested.
+StatusOr<bool> DurableTask::log_outputs() {
+  Closing& closing = *closing_;
+  RS_CHECK(closing.writer.has_value(), "the changes come first");
+  if (!log_->keeps_records() || outputs_follow_from_state()) return true;
+  if (broken(Variant::kOperatorFinalsNotLogged) && closing.epoch.final && is_operator()) return true;
+  for (; closing.logged < closing.outputs.size(); ++closing.logged) {
+    if (is_congested(*closing.writer)) return false;
+    const auto& [out, chunk] = closing.outputs[closing.logged];
+    if (broken(Variant::kQuarantineNotLogged) && router_.is_quarantine(out)) continue;
+    RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
+    closing.writer->output(out, whole);
   }
-  record.finals = inbox_.state().finals;
-  record.digests = closing_->digests;
+  return true;
+}
+
+// E4: ends the one logical append.
+void DurableTask::commit() {
+  RS_CHECK(closing_ && closing_->writer && !commit_, "one commit at a time, of an epoch that is closed");
+  const ClosedEpoch& closed = closing_->epoch;
+  SectionWriter& writer = *closing_->writer;
+  router_.set_clock(nullptr);
+  EpochRecord record{.epoch = closed.epoch,
+                     .final = closed.final,
+                     .time_ns = closed.time_ns,
+                     .finals = inbox_.state().finals,
+                     .digests = closed.digests,
+                     .outputs_from_state = outputs_follow_from_state(),
+                     .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final))};
   RS_CHECK(record.digests.size() == record.finals.size(), "a digest for each channel (E7)");
   failpoint("durable.before-commit");
   writer.commit(record);
   if (!work_->state()) remember_digests(&writer);
-  commit_ = Commit{closing_->epoch, writer.end()};
-  positions_.emplace_back(closing_->epoch, writer.first_position());
-  for (auto& [out, chunk] : outputs_) outbox_.put(out, std::move(chunk));
-  outputs_.clear();
-  outbox_.close(closing_->epoch, closing_->final, closing_->time_ns);
+  commit_ = Commit{closed.epoch, writer.end()};
+  logged_bytes_ += writer.written_bytes();
+  positions_.emplace_back(closed.epoch, writer.first_position());
+  for (auto& [out, chunk] : closing_->outputs) outbox_.put(out, std::move(chunk));
+  outbox_.close(closed.epoch, closed.final, closed.time_ns,
+                record.time ? std::move(record.time->watermarks) : std::vector<int64_t>());
   closing_.reset();
-  has_run_ = false;
   if (work_->state()) count_state();
+  if (time_.has_clock()) counters_.time.set(time_.report());
   if (is_operator()) snapshot();  // Its next epoch may change the state before this commit is durable.
   failpoint("durable.commit-appended");
 }
@@ -243,7 +252,8 @@ void DurableTask::commit() {
 // aggregate's snapshot holds it too.
 void DurableTask::remember_digests(SectionWriter* writer) {
   writer->snapshot_begin();
-  writer->snapshot({.epoch = inbox_.state().last, .incarnation = self_, .inbox = inbox_.state()});
+  writer->snapshot(
+      {.epoch = inbox_.state().last, .incarnation = self_, .inbox = inbox_.state(), .time = time_.for_snapshot()});
 }
 
 bool DurableTask::settle() {
@@ -271,23 +281,39 @@ bool DurableTask::settle() {
   return moved;
 }
 
-// E9: when the log has grown by as much as the state and by kSnapshotBytes or kSnapshotEpochs, or holds up the journal.
+// E9: a snapshot is due when the log has grown by as much as the last one and by kSnapshotBytes or kSnapshotEpochs, or
+// when the log holds up the journal. Windows and joins log every row but keep few of them for long, so they let the log
+// grow twice as far.
 void DurableTask::snapshot() {
   RS_CHECK(!closing_, "a snapshot holds whole epochs");
-  if (snapshotting_ || !work_->state() || inbox_.all_final()) return;
+  if (unwritten_ || snapshotting_ || !work_->state() || inbox_.all_final()) return;
   const bool many_records = inbox_.state().last.value - snapshot_epoch_.value >= kSnapshotEpochs;
-  const uint64_t enough = std::max(many_records ? 0 : kSnapshotBytes, snapshot_bytes_);
-  if (log_->live_bytes() < enough + snapshot_bytes_ && !log_->wants_snapshot()) return;
-  write_snapshot(inbox_.state());
+  const uint64_t enough =
+      many_records ? snapshot_bytes_ : std::max(kSnapshotBytes, snapshot_bytes_) * (graph_.has_watermarks ? 2 : 1);
+  const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_;
+  if (log_->keeps_records() && (has_grown || log_->wants_snapshot())) begin_snapshot(inbox_.state());
 }
 
-void DurableTask::write_snapshot(const InboxState& inbox) {
-  SectionWriter writer(log_.get());
-  writer.snapshot_begin();
-  snapshot_bytes_ = work_->state() ? put_groups(work_->state(), &writer) : 0;
-  writer.snapshot({.epoch = inbox.last, .incarnation = self_, .inbox = inbox});
+void DurableTask::begin_snapshot(const InboxState& inbox) {
+  unwritten_.emplace(Snapshotting{SectionWriter(log_.get()), inbox}).writer.snapshot_begin();
+  continue_snapshot();
+}
+
+// No epoch closes until the last section has been appended.
+void DurableTask::continue_snapshot() {
+  RS_CHECK(unwritten_ && !snapshotting_, "one snapshot is written at a time");
+  SectionWriter& writer = unwritten_->writer;
+  if (is_congested(writer)) return;
+  const StatusOr<bool> done = work_->state() ? put_groups(work_->state(), &writer, &unwritten_->bytes) : true;
+  if (!done.ok()) return fail(done.status());
+  if (!*done) return;
+  const InboxState& inbox = unwritten_->inbox;
+  writer.snapshot({.epoch = inbox.last, .incarnation = self_, .inbox = inbox, .time = time_.for_snapshot()});
   snapshotting_ = Commit{inbox.last, writer.end()};
   snapshot_first_ = writer.first_position();
+  snapshot_bytes_ = unwritten_->bytes;
+  logged_bytes_ = 0;
+  unwritten_.reset();
 }
 
 // Without state (a program) an acknowledged epoch is not needed; the last durable record stays, it says `last`: one

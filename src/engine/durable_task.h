@@ -1,15 +1,21 @@
-// A DURABLE task (E4): an aggregate, a batch program or an operator. One append commits an epoch with its state
-// changes, outputs, input digests and final flags. The outputs are released when that append is durable.
+// A DURABLE task (E4): an aggregate, a batch program or an operator. One logical append commits an epoch with its state
+// changes, outputs, input digests, final flags and watermarks. The outputs are released when that append is durable.
+// Large epochs, commits and snapshots are handled in steps. Recovery is in durable_recovery.cc.
 #pragma once
 #include <deque>
 #include <optional>
 
 #include "engine/chunk_router.h"
+#include "engine/stage_time.h"
+#include "engine/state_replay.h"
 #include "engine/stateful_operator.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
 
 namespace rs {
+// The operator of a task that has a `fold`.
+std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch);
+
 class DurableTask : public Task, ChunkSink {
  public:
   DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
@@ -18,6 +24,31 @@ class DurableTask : public Task, ChunkSink {
   struct Commit {  // on its way to the disk
     Epoch epoch;
     uint64_t position = 0;
+  };
+  using Chunks = std::deque<std::pair<size_t, Chunk>>;  // Each with the index of its channel.
+  // An epoch from the end of its input until its commit has been appended.
+  struct Closing {
+    enum class Phase { kFeed, kRun, kLogChanges, kLogOutputs };
+    ClosedEpoch epoch;
+    Phase phase = Phase::kFeed;
+    Chunks input = {};      // What a built-in operator has not been given yet.
+    ClosedEpoch part = {};  // What the operator is told about the part that it has.
+    Chunks outputs = {};
+    std::optional<SectionWriter> writer = {};
+    size_t logged = 0;     // The number of changes or outputs that this phase has written.
+    uint32_t flushes = 0;  // Of the combiner.
+  };
+  struct Snapshotting {  // While its sections are being written.
+    SectionWriter writer;
+    InboxState inbox;
+    uint64_t bytes = 0;
+  };
+  struct Recovery {
+    std::optional<HistoryReader> reader;
+    std::optional<TaskHistory> history;
+    std::optional<FormerState> former;
+    std::optional<InboxState> inbox;  // Set once the history has been applied.
+    bool skips_former = false;
   };
 
   Status recover(LogContents&& contents) override;
@@ -31,31 +62,46 @@ class DurableTask : public Task, ChunkSink {
   std::unique_ptr<StatefulOperator> make_work();
   // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.
   bool is_operator() const { return spec().program && spec().program->framed; }
-  Status run_epoch(io::Wake* wake);
+
+  Status recover_later();
   Status take_over();
-  Status restore_outputs(LoggedEpoch* logged);
-  Status restore_state(size_t pieces);
-  void count_state();
-  bool settle();  // commits that have become durable
+  StatusOr<InboxState> restore_history(TaskHistory* history);
+  void restore_outputs(const EpochRecord& record, Chunks outputs);
+  Status restore_state(size_t bytes);
+  Status recompute_finals();
+
+  void close_epoch();
+  Status advance_epoch(io::Wake* wake);
+  Status feed();
+  StatusOr<bool> run(io::Wake* wake);
+  bool log_changes();
+  StatusOr<bool> log_outputs();
+  bool outputs_follow_from_state() const;
   void commit();
   void remember_digests(SectionWriter* writer);
+  void count_state();
+  bool settle();  // commits that have become durable
   void snapshot();
-  void write_snapshot(const InboxState& inbox);
+  void begin_snapshot(const InboxState& inbox);
+  void continue_snapshot();
+  bool is_congested(const SectionWriter& writer) const { return writer.is_congested(spool_.limit_bytes()); }
   void trim();
 
   ChunkRouter router_;
   Chain chain_;
   std::unique_ptr<StatefulOperator> work_;
-  std::deque<std::string> unfolded_;  // what the log holds of the state, and the state not yet
-  std::optional<ClosedEpoch> closing_;
-  bool has_run_ = false;                           // The closing epoch only waits for its commit.
-  std::vector<std::pair<size_t, Chunk>> outputs_;  // of the closing epoch
+  StageTime time_;
+  Recovery recovery_;
+  StateReplay replay_;  // What the log holds of the state, and the state not yet.
+  Chunks open_;         // The open epoch of a built-in operator.
+  std::optional<Closing> closing_;
   std::optional<Commit> commit_;
   std::deque<std::pair<Epoch, uint64_t>> positions_;  // epoch, first record
   uint64_t snapshot_position_ = 0;                    // of the last one that is durable
   Epoch snapshot_epoch_;
+  std::optional<Snapshotting> unwritten_;
   std::optional<Commit> snapshotting_;
   uint64_t snapshot_first_ = 0, snapshot_bytes_ = 0;
-  std::optional<FormerState> former_;  // while it is read
+  uint64_t logged_bytes_ = 0;  // Since the last snapshot.
 };
 }  // namespace rs

@@ -1,7 +1,7 @@
 #include "engine/former_state.h"
 
 #include <algorithm>
-#include <iterator>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -19,50 +19,55 @@ constexpr size_t kStepBytes = size_t{256} << 10;  // folded in one call: a few m
 Status damaged(const std::string& what) { return make_error(ErrorId::kStateDamaged, what); }
 }  // namespace
 
-uint64_t put_groups(AggregateState* state, SectionWriter* writer) {
-  uint64_t bytes = 0;
-  state->snapshot([&](KeyGroup group, std::string_view payload) {
-    bytes += payload.size();
+StatusOr<bool> put_groups(AggregateState* state, SectionWriter* writer, uint64_t* bytes) {
+  return state->snapshot_step([&](KeyGroup group, std::string_view payload) {
+    *bytes += payload.size();
     while (!payload.empty()) {  // a large group is cut between entries
-      const size_t size = state->first_entries(payload, kGroupBytes);
+      const size_t size = payload.size() <= kGroupBytes ? payload.size() : state->first_entries(payload, kGroupBytes);
       writer->group(group, payload.substr(0, size));
       payload.remove_prefix(size);
     }
   });
-  return bytes;
 }
 
 FormerState::FormerState(const FormerStage& stage, LogStore* logs, Incarnation reader,
-                         const std::function<void()>& woken)
+                         const std::function<void()>& woken, Spool* spool)
     : stage_(stage), woken_(woken) {
   RS_CHECK(stage.last.value > 0 && stage.number < stage.tasks, "a place in a stage that has something to take over");
-  if (stage.logs.empty()) return;  // An update has added the stage.
-  std::set<uint32_t> holders;
-  for (uint16_t group = 0; group < kKeyGroups; ++group)
-    if (owner_of(KeyGroup(group), stage.tasks) == stage.number)
-      holders.insert(owner_of(KeyGroup(group), stage.logs.size()));
-  for (const uint32_t holder : holders) {
+  if (stage.logs.empty()) return;    // An update has added the stage.
+  std::map<uint32_t, bool> holders;  // For each one, whether this task owns the first of its key groups.
+  std::set<uint32_t> seen;
+  for (uint16_t group = 0; group < kKeyGroups; ++group) {
+    const uint32_t holder = owner_of(KeyGroup(group), stage.logs.size());
+    const bool is_first = seen.insert(holder).second;
+    if (owner_of(KeyGroup(group), stage.tasks) == stage.number) holders.emplace(holder, is_first);
+  }
+  for (const auto& [holder, takes_counts] : holders) {
     Source& source = sources_.emplace_back();
+    source.takes_counts = takes_counts;
+    source.contents.spool = spool;
     source.log = logs->open(stage.logs[holder], reader, &source.contents, woken);
   }
 }
 
-// Takes the whole state with which a log ends, which is that of the stage's last epoch.
-Status FormerState::read(LogContents contents) {
-  StatusOr<TaskHistory> history = read_history(std::move(contents));
-  if (!history.ok()) return history.status();
-  Epoch known;
-  if (history->snapshot) {
-    known = history->snapshot->record.epoch;
-    std::move(history->snapshot->groups.begin(), history->snapshot->groups.end(), std::back_inserter(payloads_));
-  }
-  for (LoggedEpoch& logged : history->epochs) {
-    if (logged.record.epoch <= known) continue;
-    if (logged.record.epoch != known.next()) break;
+// A log must end with the last epoch of the layout before.
+Status FormerState::read_step() {
+  Source& source = sources_[histories_.size()];
+  if (!reader_) reader_.emplace(std::move(source.contents));
+  RS_ASSIGN_OR_RETURN(is_read, reader_->step());
+  if (!is_read) return Ok();
+  TaskHistory& history = histories_.emplace_back(reader_->take());
+  reader_.reset();
+  Epoch known = history.snapshot ? history.snapshot->record.epoch : Epoch(0);
+  std::erase_if(history.epochs, [&](const LoggedEpoch& logged) { return logged.record.epoch <= known; });
+  for (LoggedEpoch& logged : history.epochs) {
+    if (logged.record.epoch != known.next()) return damaged("an epoch is missing from a log of the previous layout");
     known = logged.record.epoch;
-    std::move(logged.states.begin(), logged.states.end(), std::back_inserter(payloads_));
+    logged.outputs.clear();
   }
-  return known == stage_.last ? Ok() : damaged("a log of the previous layout does not end where this layout starts");
+  if (known != stage_.last) return damaged("a log of the previous layout does not end where this layout starts");
+  if (const TimeRecord* time = last_time(history)) times_.push_back({*time, source.takes_counts});
+  return Ok();
 }
 
 StatusOr<std::string> FormerState::own_entries(const AggregateState& state, std::string_view payload) const {
@@ -83,20 +88,17 @@ Status FormerState::fold_into(AggregateState* state) {
     RS_RETURN_IF_ERROR(source.log.status());
     RS_RETURN_IF_ERROR((*source.log)->status());
   }
-  if (payloads_.empty() && !sources_.empty()) {
-    RS_RETURN_IF_ERROR(read(std::move(sources_.front().contents)));
-    sources_.pop_front();
+  if (!replay_ && histories_.size() < sources_.size()) RS_RETURN_IF_ERROR(read_step());
+  if (!replay_ && histories_.size() == sources_.size()) {
+    if (state == nullptr) return Ok();
+    replay_.emplace().add(histories_);
+    histories_.clear();
   }
-  for (size_t bytes = 0; !payloads_.empty() && bytes < kStepBytes; payloads_.pop_front()) {
-    bytes += payloads_.front().size();
-    if (stage_.tasks > 1) {
-      StatusOr<std::string> own = own_entries(*state, payloads_.front());
-      if (!own.ok()) return own.status();
-      payloads_.front() = *std::move(own);
-    }
-    RS_RETURN_IF_ERROR(state->fold(payloads_.front()));
+  if (replay_) {
+    const StateReplay::Filter own = [&](std::string_view payload) { return own_entries(*state, payload); };
+    RS_RETURN_IF_ERROR(replay_->step(kStepBytes, state, stage_.tasks > 1 ? own : nullptr));
+    if (replay_->done()) return Ok();
   }
-  if (payloads_.empty() && sources_.empty()) return Ok();
   woken_();
   return absl::UnavailableError("the state of the previous layout is being read");
 }

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/variants.h"
 
 namespace rs {
@@ -17,6 +19,14 @@ bool is_content(const Message& message) {
 bool is_lenient() {
   return broken(Variant::kMixedIncarnations) || broken(Variant::kAskInBand) || broken(Variant::kDiscardStaysLocal) ||
          broken(Variant::kOlderNotRefused);
+}
+
+// E7, T4: what a replay must repeat. It is the digest of the chunks alone if END carries no watermark.
+uint64_t compared_digest(uint64_t digest, int64_t watermark) {
+  if (watermark == kNoWatermark) return digest;
+  std::string bytes;
+  put_fixed<int64_t>(&bytes, watermark);
+  return digest + hash64(bytes);
 }
 }  // namespace
 
@@ -130,6 +140,7 @@ void Inbox::discard() {
     Channel& channel = channels_[in];
     channel.got = 0;
     channel.digest = 0;
+    channel.watermark = kNoWatermark;
     channel.done = is_silent(in);
     channel.final_now = false;
     dial(in);
@@ -221,6 +232,7 @@ void Inbox::end(size_t in, const End& end) {
   channel.done = true;
   channel.final_now = end.final;
   channel.time_ns = end.time_ns;
+  channel.watermark = end.watermark;
   if (broken(Variant::kAckBeforeProcessing)) {
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{end.epoch});
   }
@@ -233,7 +245,8 @@ void Inbox::compare(size_t in, const End& end) {
   auto first = known.find(end.epoch);
   RS_CHECK(end.epoch < open(), "only an epoch that was asked for is new");
   // A fresh TRANSPARENT task has no memory of what an earlier life passed on.
-  bool differs = options_.compares && first != known.end() && first->second != end.digest;
+  bool differs =
+      options_.compares && first != known.end() && first->second != compared_digest(end.digest, end.watermark);
   bool lax = broken(Variant::kNoDigestCompare) || (!options_.remembers && broken(Variant::kTransparentDoesNotCompare));
   if (differs && !lax) {
     stopped_ = true;
@@ -261,6 +274,18 @@ bool Inbox::all_final() const {
   return true;
 }
 
+// T4: the lowest watermark of each input, in which a final channel holds nothing back.
+TimeProgress Inbox::progress_of(const std::vector<bool>& finals, int64_t time_ns) const {
+  TimeProgress progress{.left = kEndOfTime, .right = kEndOfTime, .epoch_micros = time_ns / 1000};
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    if (finals[in]) continue;
+    int64_t& side = in < options_.right_from ? progress.left : progress.right;
+    const bool takes_highest = broken(Variant::kHighestWatermark) && side != kEndOfTime;
+    side = takes_highest ? std::max(side, channels_[in].watermark) : std::min(side, channels_[in].watermark);
+  }
+  return progress;
+}
+
 ClosedEpoch Inbox::close() {
   RS_CHECK(complete(), "an epoch closes when all its channels have ended");
   ClosedEpoch closed{.epoch = open(), .final = true};
@@ -270,11 +295,13 @@ ClosedEpoch Inbox::close() {
     if (channel.final_now) finals[in] = true;
     closed.final = closed.final && finals[in];
     closed.time_ns = std::max(closed.time_ns, channel.time_ns);
-    closed.digests.push_back(channel.digest);
+    closed.digests.push_back(compared_digest(channel.digest, channel.watermark));
     channel.got = 0;
     channel.digest = 0;
     channel.final_now = false;
   }
+  closed.progress = progress_of(finals, closed.time_ns);
+  for (Channel& channel : channels_) channel.watermark = kNoWatermark;
   state_.add(closed.epoch, finals, closed.digests, options_.window);
   for (size_t in = 0; in < channels_.size(); ++in) channels_[in].done = is_silent(in);
   for (size_t in = 0; in < channels_.size(); ++in) {

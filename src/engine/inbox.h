@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "base/watermark.h"
 #include "engine/graph.h"
 #include "engine/message.h"
 
@@ -37,6 +38,10 @@ struct ClosedEpoch {
   bool final = false;  // all channels are final now
   int64_t time_ns = 0;
   std::vector<uint64_t> digests;  // of this epoch, for each channel
+  TimeProgress progress = {};     // After this epoch (T4). An input that has ended is at kEndOfTime, in every job.
+  // More chunks of this epoch follow. `final` is false and the watermarks are those of the epoch before. The operator
+  // folds this part, and emits only results that the remaining parts cannot change.
+  bool partial = false;
 };
 
 class Inbox {
@@ -47,6 +52,7 @@ class Inbox {
         true;              // a DURABLE task or sink. A TRANSPARENT one has no digests of what an earlier life passed on
     uint32_t window = 8;   // Graph::window_epochs
     bool compares = true;  // False if replays may lack input that retention has removed (S7).
+    size_t right_from = SIZE_MAX;  // The channels from this index on are the right input of a join.
   };
   Inbox(std::vector<ChannelSpec> channels, const Options& options, InboxOwner* owner);
   // Dials all senders. peers: their current incarnations, read after ours was minted (E11).
@@ -88,7 +94,8 @@ class Inbox {
     bool done = false;       // END of the open epoch came, or the channel is final
     bool final_now = false;  // the END said so
     int64_t time_ns = 0;
-    std::deque<Message> early;  // of later epochs
+    int64_t watermark = kNoWatermark;  // From the END of the open epoch.
+    std::deque<Message> early;         // of later epochs
   };
 
   void dial(size_t in);
@@ -103,6 +110,7 @@ class Inbox {
   Epoch empty_through(size_t in) const;
   bool is_silent(size_t in) const;
   void skip_empty_epochs();
+  TimeProgress progress_of(const std::vector<bool>& finals, int64_t time_ns) const;
   bool touched(const Channel& channel, size_t in) const;
 
   std::vector<Channel> channels_;

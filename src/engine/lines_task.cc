@@ -13,6 +13,7 @@ LinesTask::LinesTask(const Graph& graph, TaskId id, Incarnation self, const Task
       chain_(spec(), &router_),
       owed_(spec().in.size()) {
   RS_CHECK(outbox_.size() > 0, "what a TRANSPARENT task passes on is acknowledged by somebody (E5)");
+  if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
 }
 
 Status LinesTask::recover(LogContents&&) {
@@ -51,7 +52,7 @@ StatusOr<io::Wake> LinesTask::work() {
   while (inbox_.complete()) {
     arrived_ = 0;
     ClosedEpoch closed = inbox_.close();
-    outbox_.close(closed.epoch, closed.final, closed.time_ns);
+    outbox_.close(closed.epoch, closed.final, closed.time_ns, watermarks_after(closed.progress, closed.final));
   }
   bool told_of_end = inbox_.all_final() && outbox_.final_epoch().value == 0;  // E18, by Welcomes alone
   if (told_of_end && outbox_.ready() && inbox_.state().last <= outbox_.base()) outbox_.ended(inbox_.state().last);

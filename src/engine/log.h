@@ -14,6 +14,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "engine/stored_bytes.h"
 
 namespace rs {
 constexpr size_t kMaxRecordBytes = (2u << 20) + (64u << 10);
@@ -21,6 +22,7 @@ constexpr size_t kMaxRecordBytes = (2u << 20) + (64u << 10);
 struct LogRecord {
   uint64_t position = 0;  // 1, 2, 3, ...; never reused within a task
   std::string bytes;
+  StoredPtr stored = {};  // Set instead of `bytes` if the store has left the record on disk. Valid until it is trimmed.
 };
 
 class Log {
@@ -34,10 +36,14 @@ class Log {
                                            // be found all the same
   virtual uint64_t live_bytes() = 0;       // of this task's untrimmed records: when to take a snapshot
   virtual bool wants_snapshot() = 0;       // the store asks for one: old records hold a segment
+  virtual bool keeps_records() const { return true; }  // If false, large sections need not be written at all.
 };
+
+class Spool;
 
 struct LogContents {
   std::vector<LogRecord> records;  // all untrimmed ones, ascending, without a gap; all durable (E11)
+  Spool* spool = nullptr;          // Set by the caller of open(). A store behind a network keeps a large log there.
 };
 
 class LogStore {

@@ -28,7 +28,7 @@ std::unique_ptr<AggregateState> OperatorSpec::make_state() const {
   RS_CHECK(false, "only a stateful operator has a state");
 }
 
-std::unique_ptr<StatefulOperator> OperatorSpec::make_stateful(bool, Chain*) const {
+std::unique_ptr<StatefulOperator> OperatorSpec::make_stateful(const StatefulContext&) const {
   RS_CHECK(false, "a DURABLE task has a stateful operator");
 }
 

@@ -10,6 +10,7 @@
 
 namespace rs {
 class Chain;
+class Scratch;
 class StatefulOperator;
 
 enum class KeyEffect {
@@ -31,6 +32,14 @@ struct OperatorTraits {
   bool passes_rows = false;          // It is stateful, yet emits in every epoch, and no row replaces an earlier one.
 };
 
+// What a DURABLE task gives to its operator. The pointers outlive the operator.
+struct StatefulContext {
+  bool emit_changes = false;     // Emit after each epoch. Otherwise an aggregate emits only after the final one.
+  Chain* chain = nullptr;        // It receives the results.
+  size_t right_from = SIZE_MAX;  // The channels from this index on are the right input of a join.
+  Scratch* scratch = nullptr;    // The memory budget and temporary files. Null: everything stays in memory.
+};
+
 // Immutable, so all tasks and threads share one. Calling a factory of the wrong kind is a bug.
 class OperatorSpec {
  public:
@@ -45,8 +54,7 @@ class OperatorSpec {
   // A stateful operator. The combiner turns lines into entries in the sending tasks.
   virtual std::unique_ptr<Combiner> make_combiner() const;
   virtual std::unique_ptr<AggregateState> make_state() const;
-  // With `emit_changes` it emits into `chain` after each epoch, otherwise only after the final one.
-  virtual std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const;
+  virtual std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const;
 };
 using OperatorSpecPtr = std::shared_ptr<const OperatorSpec>;
 

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/spool.h"
 #include "engine/transport.h"
 
 namespace rs {
@@ -49,16 +50,18 @@ void Outbox::put(size_t out, Chunk chunk) {
   RS_CHECK(out < outs_.size(), "a chunk leaves by a channel of this task");
   Kept& kept = open(chunk.epoch);
   RS_CHECK(!kept.closed || !kept.present, "a closed epoch does not grow");
-  kept.chunks[out].push_back(std::move(chunk));
+  const bool is_spooled = options_.spool == nullptr || logs();  // A DURABLE task has done that as it made the chunk.
+  kept.chunks[out].push_back(is_spooled ? std::move(chunk) : options_.spool->keep(std::move(chunk)));
 }
 
-void Outbox::close(Epoch epoch, bool final, int64_t time_ns) {
+void Outbox::close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks) {
   Kept& kept = open(epoch);
   RS_CHECK(!kept.closed, "an epoch closes once");
   RS_CHECK(epoch == base_.next() || find(Epoch(epoch.value - 1))->closed, "epochs close in order");
   kept.closed = true;
   kept.final = final;
   kept.time_ns = time_ns;
+  kept.watermarks = std::move(watermarks);
   if (final) final_ = epoch;
   if (kept.present) restored(epoch);
   if (options_.kind == TaskKind::kTransparent || broken(Variant::kReleaseBeforeCommit)) {
@@ -246,20 +249,28 @@ bool Outbox::step(size_t o) {
   if (!kept->present || (logs() && !kept->released)) return false;
   const std::vector<Chunk>& chunks = kept->chunks[o];
   RS_CHECK(out.sent_chunks <= chunks.size(), "what has left was made");
-  if (out.sent_chunks < chunks.size()) {
-    const Chunk& chunk = chunks[out.sent_chunks];
-    if (out.credit < chunk.bytes() && out.credit < options_.credit_bytes) return false;
-    out.credit -= std::min<uint64_t>(out.credit, chunk.bytes());
-    owner_->outbox_send(o, out.receiver, out.connection, Data{static_cast<uint32_t>(out.sent_chunks++), chunk});
-    if (logs()) failpoint("durable.mid-release");
-    return true;
-  }
+  if (out.sent_chunks < chunks.size()) return send_chunk(o, chunks[out.sent_chunks]);
   if (!kept->closed || !kept->released) return false;
   // E5: END of a replayed epoch goes first to receivers that have it; the others wait until those have compared.
   bool waits = !broken(Variant::kCompareHoldsNothing) && !broken(Variant::kOnlyWhereAsked);
   if (!logs() && waits && !confirmed(out.cursor)) return false;
   send_end(o, *kept, false);
   count_whole(&out);
+  return true;
+}
+
+bool Outbox::send_chunk(size_t o, const Chunk& chunk) {
+  Out& out = outs_[o];
+  if (out.credit < chunk.bytes() && out.credit < options_.credit_bytes) return false;
+  StatusOr<Chunk> whole = loaded(chunk);
+  if (!whole.ok()) {
+    owner_->outbox_stop(whole.status());
+    return false;
+  }
+  out.credit -= std::min<uint64_t>(out.credit, chunk.bytes());
+  const auto number = static_cast<uint32_t>(out.sent_chunks++);
+  owner_->outbox_send(o, out.receiver, out.connection, Data{number, *std::move(whole)});
+  if (logs()) failpoint("durable.mid-release");
   return true;
 }
 
@@ -282,8 +293,11 @@ bool Outbox::replay(size_t o, Kept& kept) {
 
 void Outbox::send_end(size_t o, Kept& kept, bool replayed) {
   Out& out = outs_[o];
+  const size_t output = options_.output_of.empty() ? 0 : options_.output_of[o];
+  // The record of an epoch may be older than a quarantine that was added as a further output (E19).
+  const int64_t watermark = output < kept.watermarks.size() ? kept.watermarks[output] : kNoWatermark;
   owner_->outbox_send(o, out.receiver, out.connection,
-                      End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns});
+                      End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark});
   out.cursor = out.cursor.next();
   out.sent_chunks = 0;
   bool passed = std::all_of(outs_.begin(), outs_.end(), [&](const Out& other) { return other.cursor >= out.cursor; });

@@ -12,6 +12,7 @@
 
 namespace rs {
 class Incarnations;
+class Spool;
 
 class OutboxOwner {
  public:
@@ -27,6 +28,8 @@ struct OutboxOptions {
   Incarnation self;
   uint64_t credit_bytes = 4u << 20;
   uint32_t window_epochs = 8;
+  std::vector<size_t> output_of = {};  // For each channel, the index of its OutputSpec. Empty: all have index 0.
+  Spool* spool = nullptr;              // It bounds the memory of the chunks that are kept. It may be null.
 };
 
 class Outbox {
@@ -37,12 +40,13 @@ class Outbox {
   void start(Epoch base, Epoch recorded);
   void receive(size_t out, const Message& message);
 
-  void put(size_t out, Chunk chunk);                     // of an epoch > base that is not closed
-  void close(Epoch epoch, bool final, int64_t time_ns);  // no further chunk; not yet released
-  void release(Epoch epoch);                             // its record is durable (E4); TRANSPARENT: with close
-  void ended(Epoch final);                               // E18: closed in an earlier life, and all receivers have it
-  void discard_above(Epoch epoch);                       // E8: drops all later epochs and reconnects every channel
-  void pump();                                           // sends what may be sent
+  void put(size_t out, Chunk chunk);  // of an epoch > base that is not closed
+  // Ends an epoch without releasing it. `watermarks` has one for each OutputSpec, or none in a job without watermarks.
+  void close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks = {});
+  void release(Epoch epoch);        // its record is durable (E4); TRANSPARENT: with close
+  void ended(Epoch final);          // E18: closed in an earlier life, and all receivers have it
+  void discard_above(Epoch epoch);  // E8: drops all later epochs and reconnects every channel
+  void pump();                      // sends what may be sent
 
   bool ready() const { return ready_; }
   Epoch base() const { return base_; }
@@ -66,6 +70,7 @@ class Outbox {
     bool digested = true;  // false: recorded in an earlier life, digests not known yet
     bool closed = false, released = false, final = false;
     int64_t time_ns = 0;
+    std::vector<int64_t> watermarks;
   };
   struct Out {
     ChannelSpec spec;
@@ -88,6 +93,7 @@ class Outbox {
   void become_ready();
   bool step(size_t out);  // sends one message; false: nothing may go now
   bool replay(size_t out, Kept& kept);
+  bool send_chunk(size_t out, const Chunk& chunk);
   void send_end(size_t out, Kept& kept, bool replayed);
   void count_whole(Out* out) const;
   bool confirmed(Epoch epoch) const;

@@ -66,7 +66,7 @@ class ProgramWorkTest : public testing::Test {
   io::SimChildren children_{1, &clock_, &processes_, &trace_};
   std::unique_ptr<io::Children> view_ = children_.view(processes_.start());
   Collected out_;
-  Chain chain_{{}, &out_};
+  Chain chain_{TaskSpec(), &out_};
   TaskSpec spec_;
   std::unique_ptr<StatefulOperator> work_;
   uint64_t tries_ = 0;

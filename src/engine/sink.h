@@ -15,6 +15,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "engine/stored_bytes.h"
 
 namespace rs {
 class Sink {
@@ -23,7 +24,18 @@ class Sink {
   using Bytes = std::vector<std::shared_ptr<const std::string>>;  // as chunks share them
   // All return at once. An append is in the output behind all before it, and begins with what was written since then.
   virtual void set_log(std::string_view /*log*/) {}  // Names the input that the next bytes came from, if it is known.
+  // Called before each append of a job with watermarks. All later appends have only rows that are not behind it (T1).
+  virtual void set_watermark(int64_t /*watermark*/) {}
   virtual void write(Bytes bytes) = 0;
+  // Like write(), for bytes that may be on disk. A sink that holds an epoch until its end should leave them there.
+  virtual Status write_stored(const StoredPtr& bytes) {
+    RS_ASSIGN_OR_RETURN(piece, bytes->read());
+    write({piece});
+    return Ok();
+  }
+  virtual bool is_congested() { return false; }  // If true, the task writes no more until it is woken.
+  // If false, the output cannot return a token, so the task's log commits each epoch once its append is there.
+  virtual bool keeps_tokens() const { return true; }
   virtual void drop() = 0;  // what was written since the last append
   virtual void append(std::string token, Bytes bytes) = 0;
   virtual uint64_t committed() = 0;  // so many appends of this object are there, for good

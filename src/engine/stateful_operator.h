@@ -4,6 +4,9 @@
 // until that returns true. It then commits changes() and the emitted lines in one append. Chunks of the next epoch may
 // arrive at any time after seal(), so an operator keeps the open epoch apart from the closing one.
 //
+// An epoch that is too large for memory reaches a built-in operator in parts, in the order of sort_by_split(). Each
+// part takes the calls above, and its changes() are logged. All parts but the last have ClosedEpoch::partial set.
+//
 // Only run() may change the state. Whatever holds for the whole epoch, such as its time, reaches the operator in
 // ClosedEpoch and is recorded in the same commit. An operator therefore never reads a clock to close a window or to
 // expire a key. One object serves one task, on that task's thread.
@@ -32,7 +35,8 @@ class StatefulOperator {
   virtual void chunk(size_t in, Chunk chunk) = 0;
   virtual void discard() = 0;  // Drops the chunks of the open epoch; they will arrive again.
   virtual void seal() = 0;     // Makes the open epoch the closing one.
-  // Applies the closing epoch and emits its results. Returns false if it must be called again at *wake.
+  // Applies the closing epoch and emits its results. Returns false if it must be called again at *wake. A large
+  // result is emitted in steps of a few MiB, with Wake::kAgain.
   virtual StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) = 0;
   // Called instead while no epoch is closing and more input may come. It may ask for the next call with *wake.
   virtual Status between_epochs(io::Wake* /*wake*/) { return Ok(); }

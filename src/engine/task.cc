@@ -11,6 +11,7 @@
 #include "engine/lines_task.h"
 #include "engine/pacer.h"
 #include "engine/source_task.h"
+#include "engine/spill/scratch.h"
 #include "engine/token_sink_task.h"
 
 namespace rs {
@@ -29,20 +30,28 @@ std::vector<ChannelSpec> specs(const Graph& graph, const std::vector<ChannelId>&
   return result;
 }
 
-Inbox::Options inbox_options(const Graph& graph, TaskKind kind, Incarnation self) {
+Inbox::Options inbox_options(const Graph& graph, const TaskSpec& spec, Incarnation self) {
+  bool skips_input = false;
+  for (size_t input = 0; input < graph.inputs(); ++input) skips_input |= graph.source_of(input).skip_missing;
   return {.self = self,
-          .remembers = kind != TaskKind::kTransparent,
+          .remembers = spec.kind != TaskKind::kTransparent,
           .window = graph.window_epochs,
-          .compares = !graph.source.skip_missing || broken(Variant::kSkippedInputCompared)};
+          .compares = !skips_input || broken(Variant::kSkippedInputCompared),
+          .right_from = spec.right_from > 0 ? spec.right_from : SIZE_MAX};
 }
 
 // A DURABLE task before a batch program has a short window, so that the pacer notices when that program falls behind.
-OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world) {
+OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, Spool* spool) {
   const TaskKind kind = graph.tasks[id.value].kind;
   uint32_t window = graph.window_epochs;
   if (const uint32_t ahead = epochs_ahead(graph, id); ahead > 0 && kind == TaskKind::kDurable && !world.autoscales)
     window = std::min(window, ahead + 1);
-  return {.kind = kind, .self = self, .credit_bytes = graph.credit_bytes, .window_epochs = window};
+  OutboxOptions options{
+      .kind = kind, .self = self, .credit_bytes = graph.credit_bytes, .window_epochs = window, .spool = spool};
+  const std::vector<OutputSpec>& outputs = graph.tasks[id.value].outputs;
+  for (size_t i = 0; i < outputs.size(); ++i)
+    options.output_of.insert(options.output_of.end(), outputs[i].channels.size(), i);
+  return options;
 }
 }  // namespace
 
@@ -51,8 +60,10 @@ Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& wor
       id_(id),
       self_(self),
       world_(world),
-      inbox_(specs(graph, spec().in), inbox_options(graph, spec().kind, self), this),
-      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, self, world), world.incarnations, this),
+      spool_(world.scratch),
+      inbox_(specs(graph, spec().in), inbox_options(graph, spec(), self), this),
+      outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, self, world, &spool_), world.incarnations,
+              this),
       woken_(std::move(woken)),
       out_channels_(channels_out(spec())) {
   RS_CHECK(self.value > 0, "an incarnation was minted (E11)");
@@ -62,6 +73,7 @@ Status Task::start() {
   senders_ = current_senders();
   const bool logs = spec().kind != TaskKind::kTransparent;
   if (logs && !log_) {
+    found_.spool = &spool_;
     StatusOr<std::unique_ptr<Log>> log = world_.logs->open(id_, self_, &found_, woken_);
     if (!log.ok()) return log.status();
     log_ = *std::move(log);
@@ -100,11 +112,23 @@ io::Wake Task::step() {
   waited_ns_ = 0;
   const io::Wake wake = turn();
   counters_.blocked_ns.add(static_cast<uint64_t>(before_ns + waited_ns_));
+  if (world_.scratch != nullptr) counters_.spilled_bytes.set(world_.scratch->written_bytes());
   left_ns_ = world_.clock->now_ns();
   RS_CHECK(left_ns_ >= begin_ns, "this clock never goes back");
   counters_.busy_ns.add(static_cast<uint64_t>(program_ns + left_ns_ - begin_ns - waited_ns_));
   blocked_ = outbox_.congested();
   return wake;
+}
+
+std::vector<int64_t> Task::watermarks_after(const TimeProgress& progress, bool final) const {
+  std::vector<int64_t> watermarks;
+  if (!graph_.has_watermarks) return watermarks;
+  for (const OutputSpec& output : spec().outputs) {
+    const int64_t reach = broken(Variant::kWatermarkNotHeldBack) ? 0 : output.hold_back_micros;
+    const bool has_none = output.refused || (output.ends_with_job && !final);
+    watermarks.push_back(has_none ? kNoWatermark : held_back(progress.lowest(), reach));
+  }
+  return watermarks;
 }
 
 void Task::count_in(const Chunk& chunk) {
@@ -116,7 +140,8 @@ io::Wake Task::turn() {
   if (stopped_ || !failure_.ok()) return {io::Wake::Kind::kDone};
   if (!started_) {
     const Status status = start();
-    if (absl::IsUnavailable(status)) {  // its log or output opens over a network; what others say waits
+    if (absl::IsUnavailable(status) &&
+        failure_.ok()) {  // its log or output opens over a network; what others say waits
       stopped_ = queue_.says_stop();
       return {stopped_ ? io::Wake::Kind::kDone : io::Wake::Kind::kIdle};
     }
@@ -134,6 +159,7 @@ io::Wake Task::turn() {
   StatusOr<io::Wake> wake = io::Wake{};
   if (failure_.ok() && !stopped_) wake = work();
   if (!wake.ok()) fail(wake.status());
+  if (!spool_.status().ok()) fail(spool_.status());
   if (failure_.ok() && !stopped_) outbox_.pump();
   note_settled();
   if (stopped_) return {io::Wake::Kind::kDone};

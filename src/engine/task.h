@@ -13,6 +13,7 @@
 #include "engine/message_queue.h"
 #include "engine/metrics.h"
 #include "engine/outbox.h"
+#include "engine/spool.h"
 #include "engine/transport.h"
 #include "io/runner.h"
 
@@ -52,6 +53,8 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void send(TaskId to, Incarnation incarnation, ChannelId channel, ConnectionId connection, Body body);
   // Starts the inbox of a sink. An added quarantine without a record first asks where its channels start (E19).
   void start_sink(InboxState state, Epoch durable, bool has_record);
+  // T7: the watermark of each output that has no clock, for inputs that have reached `progress`.
+  std::vector<int64_t> watermarks_after(const TimeProgress& progress, bool final) const;
   void count_in(const Chunk& chunk);
   void fail(Status why);                             // the first one counts; reported at the end of the step
   std::vector<Incarnation> current_senders() const;  // from the meta store
@@ -61,6 +64,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   const TaskId id_;
   const Incarnation self_;
   TaskWorld world_;
+  Spool spool_;
   Inbox inbox_;
   Outbox outbox_;
   std::unique_ptr<Log> log_;

@@ -1,14 +1,20 @@
 #include "engine/task_log.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "format/text/field.h"
 
 namespace rs {
 namespace {
 constexpr size_t kRecordBytes = 1u << 20;
+constexpr uint64_t kMostPendingRecords = 64;
+constexpr size_t kReadStepBytes = 16u << 20;
 constexpr char kTokenFormat = 1;
 
 void put_inbox(const InboxState& state, std::string* out) {
@@ -41,6 +47,24 @@ InboxState get_inbox(ByteReader* in) {
   return state;
 }
 
+// It is the last field of its section, and absent in jobs without watermarks.
+void put_time(const std::optional<TimeRecord>& time, std::string* out) {
+  if (!time) return;
+  for (const int64_t micros : {time->progress.left, time->progress.right, time->progress.epoch_micros})
+    put_fixed<int64_t>(out, micros);
+  put_varint(out, time->watermarks.size());
+  for (const int64_t watermark : time->watermarks) put_fixed<int64_t>(out, watermark);
+  put_string(out, time->clocks);
+}
+
+std::optional<TimeRecord> get_time(ByteReader* in) {
+  if (!in->ok() || in->done()) return std::nullopt;
+  TimeRecord time{.progress = {in->fixed<int64_t>(), in->fixed<int64_t>(), in->fixed<int64_t>()}};
+  for (uint64_t left = in->varint(); left > 0 && in->ok(); --left) time.watermarks.push_back(in->fixed<int64_t>());
+  time.clocks = in->string();
+  return time;
+}
+
 std::string encode(const EpochRecord& record) {
   RS_CHECK(record.finals.size() == record.digests.size(), "each channel has its flag and its digest");
   std::string out;
@@ -57,6 +81,7 @@ std::string encode(const EpochRecord& record) {
   put_varint(&out, record.length);
   put_fixed<uint64_t>(&out, record.digest);
   put_varint(&out, record.tuples);
+  put_time(record.time, &out);
   return out;
 }
 
@@ -77,6 +102,7 @@ EpochRecord get_epoch(ByteReader* in) {
   record.length = in->varint();
   record.digest = in->fixed<uint64_t>();
   record.tuples = in->varint();
+  record.time = get_time(in);
   return record;
 }
 
@@ -113,6 +139,10 @@ SourceRecord get_source(ByteReader* in) {
   return record;
 }
 }  // namespace
+
+TimeProgress furthest(const TimeProgress& a, const TimeProgress& b) {
+  return {std::max(a.left, b.left), std::max(a.right, b.right), std::max(a.epoch_micros, b.epoch_micros)};
+}
 
 std::string encode_token(const TokenRecord& record) {
   std::string token(1, kTokenFormat);
@@ -152,11 +182,18 @@ void SectionWriter::put(Section kind, std::string_view body) {
 
 uint64_t SectionWriter::end() {
   if (!record_.empty()) {
+    written_bytes_ += record_.size();
     last_ = log_->append(std::move(record_));
     if (first_ == 0) first_ = last_;
     record_ = {};
   }
   return last_;
+}
+
+bool SectionWriter::is_congested(uint64_t buffer_bytes) const {
+  if (buffer_bytes == UINT64_MAX) return false;
+  const uint64_t records = std::clamp<uint64_t>(buffer_bytes / kRecordBytes, 1, kMostPendingRecords);
+  return last_ >= log_->durable_end() + records;
 }
 
 void SectionWriter::begin() {
@@ -175,7 +212,12 @@ void SectionWriter::commit(EpochRecord record) {
   record.sections = sections_;
   section(Section::kCommit, encode(record));
 }
-void SectionWriter::source(const SourceRecord& record) { section(Section::kSource, encode(record)); }
+void SectionWriter::source(const SourceRecord& record) {
+  if (record.clocks.empty()) return section(Section::kSource, encode(record));
+  std::string body;
+  put_string(&body, record.clocks);
+  section(Section::kTimedSource, body.append(encode(record)));
+}
 void SectionWriter::counted(const CountedRecord& record) {
   std::string body;
   put_varint(&body, record.epoch.value);
@@ -202,6 +244,7 @@ void SectionWriter::snapshot(SnapshotRecord record) {
   put_varint(&body, groups_);
   put_fixed<uint64_t>(&body, hash_);
   put_inbox(record.inbox, &body);
+  put_time(record.time, &body);
   section(Section::kSnapshot, body);
 }
 void SectionWriter::synced(const SyncedRecord& record) {
@@ -222,11 +265,38 @@ void SectionWriter::final(const FinalRecord& record) {
 void SectionWriter::finished() { section(Section::kFinished, {}); }
 
 namespace {
-// Reads a log section by section.
-class HistoryReader {
+// The record of a log that was read last. Its sections are usually needed one after the other.
+struct LastRecord {
+  StoredPtr stored;
+  std::shared_ptr<const std::string> bytes;
+};
+
+class RecordSlice final : public StoredBytes {
  public:
-  Status read(const LogRecord& record) {
-    ByteReader in(record.bytes);
+  RecordSlice(StoredPtr record, size_t offset, size_t size, std::shared_ptr<LastRecord> last)
+      : StoredBytes(size), record_(std::move(record)), offset_(offset), last_(std::move(last)) {}
+  StatusOr<std::shared_ptr<const std::string>> read() const override {
+    if (last_->stored != record_) {
+      RS_ASSIGN_OR_RETURN(bytes, record_->read());
+      *last_ = {record_, bytes};
+    }
+    RS_CHECK(offset_ + size() <= last_->bytes->size(), "a record does not change");
+    return std::make_shared<const std::string>(*last_->bytes, offset_, size());
+  }
+
+ private:
+  const StoredPtr record_;
+  const size_t offset_;
+  const std::shared_ptr<LastRecord> last_;
+};
+}  // namespace
+
+class HistoryReader::Sections {
+ public:
+  Status read(const LogRecord& record, std::string_view bytes) {
+    record_ = record.stored;
+    record_bytes_ = bytes;
+    ByteReader in(bytes);
     while (!in.done()) {
       auto kind = static_cast<Section>(in.fixed<uint8_t>());
       std::string_view body = in.string();
@@ -241,6 +311,13 @@ class HistoryReader {
   TaskHistory take_history() { return std::move(history_); }
 
  private:
+  // A body that was joined from parts lies in no record, and stays in memory.
+  StoredPtr keep(std::string_view payload) const {
+    if (!record_ || !lies_in(payload, record_bytes_)) return stored_in_memory(std::string(payload));
+    const auto offset = static_cast<size_t>(payload.data() - record_bytes_.data());
+    return std::make_shared<RecordSlice>(record_, offset, payload.size(), last_record_);
+  }
+
   // Parts without their rest are what a crash left.
   bool take_any(Section kind, std::string_view body, uint64_t position) {
     if (kind == Section::kPart) {
@@ -265,16 +342,20 @@ class HistoryReader {
         open_ = LoggedEpoch{.position = position}, sections_ = 0;
         return true;
       case Section::kState:
-        open_.states.emplace_back(body), ++sections_;
+        open_.states.push_back(keep(body)), ++sections_;
         return true;
       case Section::kBytes:
-        open_.bytes.append(body), ++sections_;
+        open_.bytes.push_back(keep(body)), ++sections_;
         return true;
       case Section::kOutput: {
         size_t out = in.varint();
         Chunk chunk;
         ++sections_;
         if (!decode_chunk(&in, &chunk) || !in.done()) return false;
+        if (record_) {  // The payload is the end of the body.
+          chunk.stored = keep(body.substr(body.size() - chunk.bytes()));
+          chunk.payload = nullptr;
+        }
         open_.outputs.emplace_back(out, std::move(chunk));
         return true;
       }
@@ -288,6 +369,12 @@ class HistoryReader {
       case Section::kSource:
         history_.sources.push_back({get_source(&in), position});
         return in.ok() && in.done();
+      case Section::kTimedSource: {
+        const std::string_view clocks = in.string();
+        history_.sources.push_back({get_source(&in), position});
+        history_.sources.back().record.clocks = clocks;
+        return in.ok() && in.done();
+      }
       default:
         return take_mark(kind, body, position);
     }
@@ -302,7 +389,7 @@ class HistoryReader {
       case Section::kGroup: {
         hash_ += hash64(body);
         in.varint();
-        snapshot_.groups.emplace_back(in.raw(in.remaining()));
+        snapshot_.groups.push_back(keep(in.raw(in.remaining())));
         return in.ok();
       }
       case Section::kSnapshot: {
@@ -312,6 +399,7 @@ class HistoryReader {
         record.groups = in.varint();
         record.hash = in.fixed<uint64_t>();
         record.inbox = get_inbox(&in);
+        record.time = get_time(&in);
         bool whole = in.ok() && in.done() && record.groups == snapshot_.groups.size() && record.hash == hash_;
         if (whole) history_.snapshot = std::move(snapshot_);
         snapshot_ = {};
@@ -348,6 +436,9 @@ class HistoryReader {
     }
   }
 
+  StoredPtr record_;  // The record that is being read, if it is on disk.
+  std::string_view record_bytes_;
+  const std::shared_ptr<LastRecord> last_record_ = std::make_shared<LastRecord>();
   std::vector<std::string> parts_;
   uint64_t parts_position_ = 0;  // of the record that holds the first one
   TaskHistory history_;
@@ -355,14 +446,46 @@ class HistoryReader {
   LoggedSnapshot snapshot_;
   uint64_t sections_ = 0, hash_ = 0;
 };
-}  // namespace
+
+const TimeRecord* last_time(const TaskHistory& history) {
+  const auto& snapshot = history.snapshot;
+  if (!history.epochs.empty() && (!snapshot || history.epochs.back().record.epoch > snapshot->record.epoch)) {
+    const std::optional<TimeRecord>& time = history.epochs.back().record.time;
+    return time ? &*time : nullptr;
+  }
+  return snapshot && snapshot->record.time ? &*snapshot->record.time : nullptr;
+}
+
+HistoryReader::HistoryReader(LogContents contents)
+    : contents_(std::move(contents)), sections_(std::make_unique<Sections>()) {}
+
+HistoryReader::~HistoryReader() = default;
+
+StatusOr<bool> HistoryReader::step() {
+  for (size_t bytes = 0; next_ < contents_.records.size() && bytes < kReadStepBytes; ++next_) {
+    const LogRecord record = std::move(contents_.records[next_]);  // This frees it once it has been read.
+    if (!record.stored) {
+      bytes += record.bytes.size();
+      RS_RETURN_IF_ERROR(sections_->read(record, record.bytes));
+      continue;
+    }
+    RS_ASSIGN_OR_RETURN(from_disk, record.stored->read());
+    bytes += from_disk->size();
+    RS_RETURN_IF_ERROR(sections_->read(record, *from_disk));
+  }
+  return next_ == contents_.records.size();
+}
+
+TaskHistory HistoryReader::take() {
+  RS_CHECK(next_ == contents_.records.size(), "the log has been read to its end");
+  return sections_->take_history();
+}
 
 StatusOr<TaskHistory> read_history(LogContents contents) {
-  HistoryReader reader;
-  for (LogRecord& record : contents.records) {
-    RS_RETURN_IF_ERROR(reader.read(record));
-    std::string().swap(record.bytes);  // or a large state would stand in memory twice
+  HistoryReader reader(std::move(contents));
+  for (;;) {
+    RS_ASSIGN_OR_RETURN(done, reader.step());
+    if (done) return reader.take();
   }
-  return reader.take_history();
 }
 }  // namespace rs

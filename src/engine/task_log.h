@@ -3,6 +3,7 @@
 // without the COMMIT (E4).
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,13 +26,23 @@ enum class Section : uint8_t {
   kGroup = 7,     // snapshot: key group, payload
   kSnapshot = 8,  // SnapshotRecord: the groups since the last kSnapshotBegin count
   kSnapshotBegin = 9,
-  kSynced = 10,    // SyncedRecord (E12a)
-  kFinal = 11,     // FinalRecord (E12a)
-  kFinished = 12,  // the output stands under its name
-  kCounted = 13,   // CountedRecord; stands alone
-  kPart = 14,      // of a body that is longer than a record: its number from 0, bytes
-  kRest = 15,      // behind the parts: the section's kind, the rest of its body
+  kSynced = 10,       // SyncedRecord (E12a)
+  kFinal = 11,        // FinalRecord (E12a)
+  kFinished = 12,     // the output stands under its name
+  kCounted = 13,      // CountedRecord; stands alone
+  kPart = 14,         // of a body that is longer than a record: its number from 0, bytes
+  kRest = 15,         // behind the parts: the section's kind, the rest of its body
+  kTimedSource = 16,  // The clocks of a SourceRecord, then the body of kSource.
 };
+
+// How far time had advanced in a DURABLE task after an epoch (T4, T7). Only jobs with watermarks record it.
+struct TimeRecord {
+  TimeProgress progress;
+  std::vector<int64_t> watermarks = {};  // What END carried, for each OutputSpec. Snapshots have none.
+  std::string clocks = {};               // Clocks::encode(), if an output has a clock.
+};
+// The later of the two in each member.
+TimeProgress furthest(const TimeProgress& a, const TimeProgress& b);
 
 struct EpochRecord {
   Epoch epoch;
@@ -43,6 +54,7 @@ struct EpochRecord {
   uint64_t sections = 0;                        // between BEGIN and COMMIT
   uint64_t offset = 0, length = 0, digest = 0;  // file sink: where the epoch's bytes stand
   uint64_t tuples = 0;                          // file sink: written so far, this epoch included
+  std::optional<TimeRecord> time = {};
 };
 
 struct SourceShare {  // what one source task has of an epoch
@@ -55,6 +67,7 @@ struct SourceRecord {
   int64_t time_ns = 0;
   std::vector<SourceShare> shares;  // the pacer's: for each source; else its own alone
   std::string position = {};        // In the pacer's record: SplitEnumerator::position().
+  std::string clocks = {};          // The clocks of its partitions after this epoch (T6). Empty if it has none.
 };
 
 struct CountedRecord {  // of this source task, in all its lives
@@ -67,6 +80,7 @@ struct SnapshotRecord {
   Incarnation incarnation;
   uint64_t groups = 0, hash = 0;
   InboxState inbox;
+  std::optional<TimeRecord> time = {};
 };
 struct SyncedRecord {
   uint64_t offset = 0;  // the output is durable up to here, which is the end of inbox.last
@@ -103,23 +117,26 @@ class SectionWriter {
   void synced(const SyncedRecord& record);
   void final(const FinalRecord& record);
   void finished();
-  uint64_t end();                                     // appends what is open; position of the last record
-  uint64_t first_position() const { return first_; }  // of the first record since construction; 0: none yet
+  uint64_t end();                                            // appends what is open; position of the last record
+  uint64_t first_position() const { return first_; }         // of the first record since construction; 0: none yet
+  uint64_t written_bytes() const { return written_bytes_; }  // In the records that it has appended.
+  // True if about `buffer_bytes` of its records are not durable yet. The caller then waits to be woken by the log.
+  bool is_congested(uint64_t buffer_bytes) const;
 
  private:
   void section(Section kind, std::string_view body);
   void put(Section kind, std::string_view body);
   Log* log_;
   std::string record_;
-  uint64_t sections_ = 0, groups_ = 0, hash_ = 0, last_ = 0, first_ = 0;
+  uint64_t sections_ = 0, groups_ = 0, hash_ = 0, last_ = 0, first_ = 0, written_bytes_ = 0;
 };
 
 struct LoggedEpoch {  // between BEGIN and COMMIT
   EpochRecord record;
   uint64_t position = 0;  // of the record that holds its BEGIN
-  std::vector<std::string> states;
-  std::vector<std::pair<size_t, Chunk>> outputs;
-  std::string bytes;
+  std::vector<StoredPtr> states;
+  std::vector<std::pair<size_t, Chunk>> outputs;  // Their payloads may be on disk.
+  std::vector<StoredPtr> bytes;
 };
 struct LoggedSource {
   SourceRecord record;
@@ -128,7 +145,7 @@ struct LoggedSource {
 struct LoggedSnapshot {
   SnapshotRecord record;
   uint64_t position = 0;  // of its first record
-  std::vector<std::string> groups;
+  std::vector<StoredPtr> groups;
 };
 
 // All that a log says, in order; of snapshots and sync marks the last.
@@ -141,5 +158,22 @@ struct TaskHistory {
   std::optional<FinalRecord> final;
   bool finished = false;
 };
-StatusOr<TaskHistory> read_history(LogContents contents);  // RS DATA_LOSS: what, at which position
+// The time after the last epoch of a DURABLE task. Null if it has recorded none.
+const TimeRecord* last_time(const TaskHistory& history);
+
+// Reads a log in steps. The payloads of records that the store has left on disk stay there.
+class HistoryReader {
+ public:
+  explicit HistoryReader(LogContents contents);
+  ~HistoryReader();
+  StatusOr<bool> step();  // Reads a few MiB, and returns true at the end. Error: kStateDamaged.
+  TaskHistory take();
+
+ private:
+  class Sections;
+  LogContents contents_;
+  size_t next_ = 0;
+  const std::unique_ptr<Sections> sections_;
+};
+StatusOr<TaskHistory> read_history(LogContents contents);  // All steps at once.
 }  // namespace rs

@@ -34,6 +34,12 @@ EpochRecord epoch(uint64_t number) {
           .tuples = 40};
 }
 
+std::vector<std::string> texts(const std::vector<StoredPtr>& sections) {
+  std::vector<std::string> found;
+  for (const StoredPtr& section : sections) found.push_back(*section->read().value());
+  return found;
+}
+
 TEST(TaskLog, AnEpochComesBackAsItWasWritten) {
   MemoryLog log;
   SectionWriter writer(&log);
@@ -46,8 +52,8 @@ TEST(TaskLog, AnEpochComesBackAsItWasWritten) {
   TaskHistory history = read_history(log.contents).value();
   ASSERT_EQ(history.epochs.size(), 1u);
   const LoggedEpoch& logged = history.epochs[0];
-  EXPECT_EQ(logged.states, std::vector<std::string>{"change"});
-  EXPECT_EQ(logged.bytes, "file");
+  EXPECT_EQ(texts(logged.states), std::vector<std::string>{"change"});
+  EXPECT_EQ(texts(logged.bytes), std::vector<std::string>{"file"});
   ASSERT_EQ(logged.outputs.size(), 1u);
   EXPECT_EQ(logged.outputs[0].first, 4u);
   EXPECT_EQ(*logged.outputs[0].second.payload, "out\n");
@@ -69,7 +75,7 @@ TEST(TaskLog, WithoutItsCommitAnEpochMeansNothing) {
   whole.end();
   TaskHistory history = read_history(log.contents).value();
   ASSERT_EQ(history.epochs.size(), 1u);
-  EXPECT_EQ(history.epochs[0].states, std::vector<std::string>{"kept"});
+  EXPECT_EQ(texts(history.epochs[0].states), std::vector<std::string>{"kept"});
   EXPECT_EQ(history.epochs[0].position, 2u);
 }
 
@@ -106,8 +112,8 @@ TEST(TaskLog, ABodyLongerThanARecordGoesInParts) {
   for (const LogRecord& record : log.contents.records) EXPECT_LE(record.bytes.size(), kMaxRecordBytes);
   const TaskHistory history = read_history(log.contents).value();
   ASSERT_EQ(history.epochs.size(), 1u);
-  EXPECT_TRUE(history.epochs[0].bytes == big);
-  EXPECT_EQ(history.epochs[0].states.at(0), "small");
+  EXPECT_TRUE(texts(history.epochs[0].bytes).at(0) == big);
+  EXPECT_EQ(texts(history.epochs[0].states).at(0), "small");
 }
 
 TEST(TaskLog, TheLastWholeSnapshotCounts) {
@@ -123,7 +129,7 @@ TEST(TaskLog, TheLastWholeSnapshotCounts) {
   torn.end();
   TaskHistory history = read_history(log.contents).value();
   ASSERT_TRUE(history.snapshot);
-  EXPECT_EQ(history.snapshot->groups, std::vector<std::string>{"old"});
+  EXPECT_EQ(texts(history.snapshot->groups), std::vector<std::string>{"old"});
   EXPECT_EQ(history.snapshot->record.incarnation, Incarnation(9));
 }
 

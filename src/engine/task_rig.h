@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/spill/scratch.h"
 #include "engine/task.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
@@ -22,12 +24,18 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
   // A new life, as the one before left disk and log: what was not durable is lost.
   void start(TaskId id) {
     task_.reset();
+    scratch_.reset();
     if (life_ > 0) world_.power_loss();
     process_ = world_.boot();
     records_.resize(durable_);
     sent_.clear();
     finished_ = false;
     failure_ = Ok();
+    if (buffer_bytes_ > 0) {
+      ASSERT_TRUE(process_.directory->make("/scratch").ok());
+      scratch_.emplace(
+          ScratchOptions{.directory = process_.directory.get(), .path = "/scratch", .buffer_bytes = buffer_bytes_});
+    }
     const TaskWorld world{.clock = &world_.clock,
                           .directory = process_.directory.get(),
                           .children = children_,
@@ -39,7 +47,8 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
                           .connectors = connectors_,
                           .former = former_,
                           .stream_in = &stream_,
-                          .stream_out = &stream_};
+                          .stream_out = &stream_,
+                          .scratch = scratch_ ? &*scratch_ : nullptr};
     task_ = make_task(graph_, id, Incarnation(++life_), world, [] {});
     run();
   }
@@ -68,12 +77,13 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
   void say(uint32_t channel, Body body) { post(channel, dialled(channel), std::move(body)); }
   void welcome(uint32_t channel) { say(channel, Welcome{Incarnation(1)}); }
   void epoch(uint32_t channel, uint64_t number, const std::vector<Chunk>& chunks, bool final = false,
-             bool replay = false) {
+             bool replay = false, int64_t watermark = kNoWatermark) {
     End end{.epoch = Epoch(number),
             .chunks = static_cast<uint32_t>(chunks.size()),
             .replay = replay,
             .final = final,
-            .time_ns = 1};
+            .time_ns = time_ns_,
+            .watermark = watermark};
     for (const Chunk& chunk : chunks) end.digest += chunk.digest;
     for (uint32_t i = 0; !replay && i < chunks.size(); ++i) say(channel, Data{i, chunks[i]});
     say(channel, end);
@@ -126,6 +136,9 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
   Connectors* connectors_ = nullptr;
   io::SimStream stream_{&world_.processes, world_.processes.start(), io::SimRandom(1, "stdout")};
   Graph graph_;
+  uint64_t buffer_bytes_ = 0;  // If it is not zero, the next life spools what exceeds it.
+  std::optional<Scratch> scratch_;
+  int64_t time_ns_ = 1;  // Of the next epochs.
   std::unique_ptr<Task> task_;
   bool finished_ = false, wants_snapshot_ = false;
   Status failure_;
@@ -154,7 +167,8 @@ class TaskRig : public testing::Test, Transport, Incarnations, LogStore, JobEven
       return std::make_unique<RigLog>(this);
     }
     for (const LogRecord& record : records_) {
-      if (record.position >= trimmed_) contents->records.push_back(record);
+      if (record.position < trimmed_) continue;
+      contents->records.push_back(scratch_ ? LogRecord{record.position, "", stored_in_memory(record.bytes)} : record);
     }
     return std::make_unique<RigLog>(this);
   }

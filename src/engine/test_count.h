@@ -90,8 +90,8 @@ inline OperatorSpecPtr test_count() {
     OperatorTraits traits() const override { return {.stateful = true, .keys = KeyEffect::kDrops}; }
     std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<TestCounts>(); }
     std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<TestCounts>(); }
-    std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const override {
-      return std::make_unique<TestCountOperator>(emit_changes, chain);
+    std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+      return std::make_unique<TestCountOperator>(context.emit_changes, context.chain);
     }
   };
   return std::make_shared<Spec>();

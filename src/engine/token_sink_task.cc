@@ -49,7 +49,7 @@ void TokenSinkTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   const uint64_t bytes = chunk.bytes();
   reached_[in] = chunk.origin.split;
-  overlay_.push_back(without_keys(std::move(chunk)));
+  overlay_.push_back(spool_.keep(without_keys(std::move(chunk))));
   inbox_.handled(in, bytes);
 }
 
@@ -65,9 +65,12 @@ void TokenSinkTask::inbox_discard() {
 StatusOr<io::Wake> TokenSinkTask::work() {
   RS_RETURN_IF_ERROR(sink_->status());
   acknowledge_committed();
-  while (inbox_.complete() && pending_.size() < kAppendsAtOnce) close_epoch();
+  RS_RETURN_IF_ERROR(write_ahead());
+  while (inbox_.complete() && overlay_.empty() && pending_.size() < kAppendsAtOnce) {
+    close_epoch();
+    RS_RETURN_IF_ERROR(write_ahead());
+  }
   log_empty_epochs();
-  write_ahead();
   const bool durable_at_once = logging_ && logging_->position <= log_->durable_end();  // A log that keeps nothing.
   return io::Wake{durable_at_once ? io::Wake::Kind::kAgain : io::Wake::Kind::kIdle};
 }
@@ -87,8 +90,10 @@ void TokenSinkTask::acknowledge_committed() {
   }
   const uint64_t committed = sink_->committed();
   while (!pending_.empty() && pending_.front().appends <= committed) {
-    commit(pending_.front().epoch);
-    log_->trim(durable + 1);
+    if (sink_->keeps_tokens()) {
+      commit(pending_.front().epoch);
+      log_->trim(durable + 1);
+    }
     pending_.pop_front();
   }
 }
@@ -104,33 +109,37 @@ void TokenSinkTask::log_empty_epochs() {
 }
 
 // The output has the order of the input: what no channel can bring anything before any more is written.
-void TokenSinkTask::write_ahead() {
-  if (!in_order_ || overlay_.empty()) return;
+Status TokenSinkTask::write_ahead() {
+  if (overlay_.empty() || (!in_order_ && !inbox_.complete()) || sink_->is_congested()) return Ok();
   RS_CHECK(reached_.size() == inbox_.size(), "a place for each channel");
   uint64_t upto = UINT64_MAX;
   for (size_t in = 0; in < inbox_.size(); ++in)
     if (!inbox_.ended(in)) upto = std::min(upto, reached_[in] ? *reached_[in] : 0);
   sort_by_split(&overlay_);
-  const auto later = std::ranges::find_if(overlay_, [&](const Chunk& chunk) { return chunk.origin.split > upto; });
-  std::for_each(overlay_.begin(), later, [this](const Chunk& chunk) { write(chunk); });
-  overlay_.erase(overlay_.begin(), later);
+  auto next = overlay_.begin();
+  for (; next != overlay_.end() && next->origin.split <= upto && !sink_->is_congested(); ++next)
+    RS_RETURN_IF_ERROR(write(*next));
+  overlay_.erase(overlay_.begin(), next);
+  return Ok();
 }
 
-void TokenSinkTask::write(const Chunk& chunk) {
+Status TokenSinkTask::write(const Chunk& chunk) {
   written_tuples_ += chunk.tuples;
   if (graph_.sink_keeps_logs) sink_->set_log(chunk.place ? std::string_view(chunk.place->input) : std::string_view());
+  if (chunk.stored) return sink_->write_stored(chunk.stored);
   if (chunk.bytes() > 0) sink_->write({chunk.payload});
+  return Ok();
 }
 
 void TokenSinkTask::close_epoch() {
-  std::vector<Chunk> chunks = std::exchange(overlay_, {});  // before close() hands over chunks of the next epoch
-  sort_by_split(&chunks);
+  RS_CHECK(overlay_.empty(), "the epoch has been written");
   std::fill(reached_.begin(), reached_.end(), std::nullopt);
-  for (const Chunk& chunk : chunks) write(chunk);
-  unlogged_ = written_tuples_ == 0;  // Otherwise this append also commits the empty epochs before it.
+  const bool is_empty = written_tuples_ == 0;
+  unlogged_ = is_empty || !sink_->keeps_tokens();  // Otherwise this append also commits the empty epochs before it.
   counters_.tuples_out.add(std::exchange(written_tuples_, 0));
-  inbox_.close();
-  if (unlogged_) return;
+  const ClosedEpoch closed = inbox_.close();
+  if (is_empty) return;
+  if (closed.progress.left != kNoWatermark && !closed.final) sink_->set_watermark(closed.progress.left);
   std::string token = encode_token({counters_.tuples_out.get(), inbox_.state()});
   if (broken(Variant::kAppendWithoutToken)) token.clear();
   sink_->append(std::move(token), {});

@@ -29,8 +29,8 @@ class TokenSinkTask : public Task {
   bool finished() const override { return inbox_.all_final() && pending_.empty() && !logging_ && !unlogged_; }
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
-  void write_ahead();
-  void write(const Chunk& chunk);
+  Status write_ahead();
+  Status write(const Chunk& chunk);
   void close_epoch();
   void commit(Epoch epoch);
   void acknowledge_committed();

@@ -42,6 +42,7 @@ class JobEvents {
   virtual void task_waits(TaskId, const std::string& /*cause*/) {}
 };
 
+class Scratch;
 class Task;
 struct TaskWorld;
 
@@ -76,6 +77,7 @@ struct TaskWorld {
   io::File* stream_out = nullptr;    // SinkMode::kStream
   bool on_cluster = false;           // A task that fails is started again, and only the task itself bounds its memory.
   RetryTime retry = {};
-  bool autoscales = false;  // The job's rates are measured every second, so its epochs must stay short.
+  bool autoscales = false;     // The job's rates are measured every second, so its epochs must stay short.
+  Scratch* scratch = nullptr;  // This task's memory budget and temporary files. Null: everything stays in memory.
 };
 }  // namespace rs

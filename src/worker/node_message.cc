@@ -83,6 +83,10 @@ template <class Fields>
 void fields_of(DropSink& m, Fields& f) {
   f(m.task);
 }
+template <class Fields>
+void fields_of(SinkTaken& m, Fields& f) {
+  f(m.task, m.pieces);
+}
 
 namespace {
 std::string write_report(const ProcessReport& report) {
@@ -179,7 +183,8 @@ const std::map<uint16_t, uint32_t>& node_message_bounds() {
                                 kWordsBytes,                    // StoreFailed
                                 kMaxStorageReplyBytes,          // StorageReply
                                 kSmallBytes,                    // StopTask
-                                kSmallBytes};                   // DropSink
+                                kSmallBytes,                    // DropSink
+                                kSmallBytes};                   // SinkTaken
     static_assert(std::size(longest) == std::variant_size_v<NodeMessage>);
     std::map<uint16_t, uint32_t> all;
     for (uint16_t kind = 0; kind < std::size(longest); ++kind) all[kFirstNodeMessage + kind] = longest[kind];

@@ -89,9 +89,14 @@ struct DropSink {  // from the process: the pieces since the last whole append b
   TaskId task;
 };
 
+struct SinkTaken {  // From the node: it has passed on this many pieces that were not the last of their append.
+  TaskId task;
+  uint64_t pieces = 0;
+};
+
 using NodeMessage =
     std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, StorageRequest, Peers, LogRecords,
-                 LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask, DropSink>;
+                 LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask, DropSink, SinkTaken>;
 
 StorageRequest storage_request(uint64_t call, storage::Request request);
 StorageReply storage_reply(uint64_t call, StatusOr<storage::Reply> reply);

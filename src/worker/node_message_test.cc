@@ -25,7 +25,8 @@ std::vector<NodeMessage> node_messages() {
           StoreFailed{TaskId(2), absl::StatusCode::kFailedPrecondition, "a newer writer has taken over"},
           StorageReply{9, "a reply", "some bytes of a file"},
           StopTask{},
-          DropSink{TaskId(2)}};
+          DropSink{TaskId(2)},
+          SinkTaken{TaskId(2), 9}};
 }
 
 TEST(NodeMessage, EachComesBackAsItWasWritten) {

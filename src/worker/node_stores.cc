@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/spool.h"
 
 namespace rs {
 // What a log and a sink have in common.
@@ -99,7 +100,11 @@ class NodeStores::NodeLog final : public Store, public Log {
     if (sizes_.empty()) end_ = found->first - std::min<uint64_t>(found->first, 1);
     for (std::string& record : found->records) {
       keep(record.size());
-      contents_->records.push_back({++end_, std::move(record)});
+      LogRecord& kept = contents_->records.emplace_back(LogRecord{.position = ++end_});
+      if (contents_->spool == nullptr)
+        kept.bytes = std::move(record);
+      else
+        kept.stored = contents_->spool->keep(std::make_shared<const std::string>(std::move(record)));
     }
     if (!found->last) return;
     if (!sizes_.empty() && end_ != found->end) return refuse();
@@ -128,7 +133,7 @@ class NodeStores::NodeSink final : public Store, public Sink {
     RS_CHECK(last_token_ == nullptr, "an output grows when it is open");
     for (const auto& part : bytes) {
       for (std::string_view rest = *part; !rest.empty();) {
-        if (piece_.size() == kMaxPieceBytes) said_ = true, say(AppendSink{task_, "", std::exchange(piece_, {}), false});
+        if (piece_.size() == kMaxPieceBytes) send_piece();
         if (piece_.empty()) piece_.reserve(std::min<size_t>(kMaxPieceBytes, rest.size()));
         const size_t size = std::min(rest.size(), kMaxPieceBytes - piece_.size());
         piece_ += rest.substr(0, size);
@@ -146,8 +151,9 @@ class NodeStores::NodeSink final : public Store, public Sink {
     said_ = false;
     say(AppendSink{task_, std::move(token), std::exchange(piece_, {}), true});
   }
+  bool is_congested() override { return sent_pieces_ >= taken_pieces_ + kMostPendingPieces; }
   uint64_t committed() override { return committed_; }
-  bool waits() const override { return committed_ < appends_; }
+  bool waits() const override { return committed_ < appends_ || taken_pieces_ < sent_pieces_; }
   Status status() override { return condition(); }
 
   void handle(NodeMessage* message) override {
@@ -155,12 +161,25 @@ class NodeStores::NodeSink final : public Store, public Sink {
       *std::exchange(last_token_, nullptr) = std::move(found->token);
       return opened();
     }
+    if (const auto* taken = std::get_if<SinkTaken>(message); taken != nullptr && taken->pieces <= sent_pieces_) {
+      taken_pieces_ = taken->pieces;
+      return;
+    }
     const auto* committed = std::get_if<SinkCommitted>(message);
     if (committed == nullptr || committed->appends > appends_) return refuse();
     committed_ = std::max(committed_, committed->appends);
   }
 
  private:
+  static constexpr uint64_t kMostPendingPieces = 8;
+
+  void send_piece() {
+    said_ = true;
+    ++sent_pieces_;
+    say(AppendSink{task_, "", std::exchange(piece_, {}), false});
+  }
+
+  uint64_t sent_pieces_ = 0, taken_pieces_ = 0;
   std::string* last_token_;  // until it is open
   std::string piece_;        // written, and not said to the node
   bool said_ = false;        // pieces, since the last whole append
@@ -189,7 +208,8 @@ void NodeStores::handle(NodeMessage message) {
     if (const auto store = stores_.find({*task, kind}); store != stores_.end()) store->second->take(std::move(content));
   };
   if (std::holds_alternative<StoreFailed>(message)) deliver(Kind::kSink, message);  // It ends both stores of the task.
-  const bool of_sink = std::holds_alternative<SinkOpened>(message) || std::holds_alternative<SinkCommitted>(message);
+  const bool of_sink = std::holds_alternative<SinkOpened>(message) || std::holds_alternative<SinkCommitted>(message) ||
+                       std::holds_alternative<SinkTaken>(message);
   deliver(of_sink ? Kind::kSink : Kind::kLog, std::move(message));
 }
 

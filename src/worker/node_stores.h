@@ -22,7 +22,7 @@ class NodeStores final : public LogStore, public SinkStore {
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
                              std::function<void()> woken) override;
 
-  void handle(NodeMessage message);  // LogRecords, LogDurable, SinkOpened, SinkCommitted, StoreFailed
+  void handle(NodeMessage message);  // LogRecords, LogDurable, SinkOpened, SinkCommitted, SinkTaken, StoreFailed
   bool open() const;                 // all that were opened are
   bool fenced() const;               // a newer incarnation has opened one of them
   bool waits() const;                // for something to be durable

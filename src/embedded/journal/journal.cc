@@ -48,6 +48,34 @@ class RecordReader {
 };
 }  // namespace
 
+class Journal::StoredRecord final : public StoredBytes {
+ public:
+  StoredRecord(Journal* journal, TaskId task, uint64_t position, size_t size)
+      : StoredBytes(size), journal_(*journal), task_(task), position_(position) {}
+
+  // The record may be carried to another segment while it is being read, but not while we hold the writer's turn.
+  StatusOr<std::shared_ptr<const std::string>> read() const override {
+    StatusOr<std::string> bytes = read_slot();
+    if (!bytes.ok()) {
+      const auto turn = journal_.queue_.writer_turn();
+      bytes = read_slot();
+    }
+    if (!bytes.ok()) return bytes.status();
+    return std::make_shared<const std::string>(*std::move(bytes));
+  }
+
+ private:
+  StatusOr<std::string> read_slot() const {
+    const std::optional<Slot> slot = journal_.queue_.slot_of(task_, position_);
+    if (!slot) return absl::FailedPreconditionError("a newer incarnation has trimmed the log that this task reads");
+    return RecordReader(journal_.deps_.directory, journal_.deps_.folder).read(*slot);
+  }
+
+  Journal& journal_;
+  const TaskId task_;
+  const uint64_t position_;
+};
+
 Journal::Journal(const JournalDeps& deps, const JournalOptions& options, uint64_t state)
     : deps_(deps),
       options_(options),
@@ -201,9 +229,14 @@ StatusOr<std::vector<LogRecord>> Journal::read(const TaskIndex& index) {
   RecordReader reader(deps_.directory, deps_.folder);
   std::vector<LogRecord> records;
   for (const Slot& slot : index.slots) {
+    const uint64_t position = index.row.before + records.size();
+    if (index.live_bytes > options_.load_bytes) {
+      records.push_back({position, "", std::make_shared<StoredRecord>(this, index.row.task, position, slot.bytes)});
+      continue;
+    }
     auto bytes = reader.read(slot);
     if (!bytes.ok()) return bytes.status();
-    records.push_back({index.row.before + records.size(), *std::move(bytes)});
+    records.push_back({position, *std::move(bytes)});
   }
   return records;
 }

@@ -3,7 +3,7 @@
 // believed of it.
 //
 // Threads: step() runs on the journal's own loop; logs belong to their tasks; open() and close() may be called from
-// any thread. The journal must outlive the logs that it gave out.
+// any thread. The journal must outlive the logs and the records that it gave out.
 #pragma once
 #include <functional>
 #include <memory>
@@ -32,6 +32,7 @@ struct JournalOptions {
       1u << 20;                // one fdatasync takes about as long for 1 MiB as for 4 KiB, and 30 times as long for 8
   uint64_t keep_segments = 4;  // older ones are freed: small rests are carried on, tasks asked for a snapshot
   uint64_t carry_bytes = 1u << 20;  // what counts as a small rest
+  uint64_t load_bytes = 2u << 20;   // open() leaves the records of a larger log on disk (LogRecord::stored).
 };
 
 struct JournalCounts {
@@ -57,6 +58,7 @@ class Journal final : public io::Loop, public LogStore {
   uint64_t start_number() const { return start_number_; }       // rises with each start: what incarnations are made of
 
  private:
+  class StoredRecord;
   Journal(const JournalDeps& deps, const JournalOptions& options, uint64_t state);
   Status begin(journal::Recovered recovered);
   StatusOr<bool> advance();  // whether there is more to do

@@ -15,6 +15,7 @@ class NullLog final : public Log {
   void trim(uint64_t before) override { RS_CHECK(before <= end_ + 1, "only what is durable is trimmed"); }
   uint64_t live_bytes() override { return 0; }
   bool wants_snapshot() override { return false; }
+  bool keeps_records() const override { return false; }
 
  private:
   uint64_t end_ = 0;

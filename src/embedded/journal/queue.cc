@@ -217,6 +217,14 @@ TaskIndex CommitQueue::view(TaskId task) const {
   return *members_.at(task).index;
 }
 
+std::optional<Slot> CommitQueue::slot_of(TaskId task, uint64_t position) const {
+  std::lock_guard lock(mutex_);
+  const TaskIndex& index = *members_.at(task).index;
+  RS_CHECK(position < index.row.end, "only a durable record is read");
+  if (position < index.row.before) return std::nullopt;
+  return index.slots[position - index.row.before];
+}
+
 std::vector<LiveRecord> CommitQueue::live_records(uint64_t segment) const {
   std::lock_guard lock(mutex_);
   return index_.live_records(segment);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -75,7 +76,8 @@ class CommitQueue {
   std::vector<std::string> table() const;
   std::vector<TaskId> tasks() const;  // that have records
 
-  TaskIndex view(TaskId task) const;  // a copy
+  TaskIndex view(TaskId task) const;                                  // a copy
+  std::optional<Slot> slot_of(TaskId task, uint64_t position) const;  // None if the record has been trimmed.
   std::vector<LiveRecord> live_records(uint64_t segment) const;
   bool carry_due(uint64_t oldest) const;
   void carried(const std::vector<LiveRecord>& records, uint64_t newest);

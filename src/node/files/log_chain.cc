@@ -13,6 +13,7 @@
 namespace rs::files {
 namespace {
 constexpr uint8_t kFormat = 1;
+constexpr uint64_t kPartBytes = 1u << 20;  // The records of a shorter file are handed over with the next ones.
 
 Status damaged(const std::string& name, const std::string& what) {
   return make_error(ErrorId::kDataLoss, absl::StrCat("the log ", name, " is damaged: ", what), {{"where", name}});
@@ -207,8 +208,14 @@ void LogChain::read(size_t segment) {
     bytes_ = content_.size();
     content_.clear();
     token_.reset();
-    read(segment + 1);
+    const bool hands_over = events_.partly_read && bytes_ >= kPartBytes && segment + 1 < segments_.size();
+    if (!hands_over || events_.partly_read(std::exchange(contents_, {}))) return read(segment + 1);
+    paused_ = segment + 1;
   });
+}
+
+void LogChain::read_on() {
+  if (const std::optional<size_t> segment = std::exchange(paused_, std::nullopt)) read(*segment);
 }
 
 Status LogChain::take_records(size_t segment, std::string_view content) {

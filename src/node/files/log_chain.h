@@ -26,6 +26,9 @@ struct LogEvents {                                        // what a log tells it
   std::function<void(LogContents, uint64_t end)> opened;  // all that is in it, up to this position, is durable
   std::function<void(uint64_t end)> durable;              // up to this position
   std::function<void(const Status&)> failed;              // once, and nothing comes behind it: as Log::status() has it
+  // If it is set, it gets the first records of a large log, and `opened` only the rest. When it returns false, reading
+  // pauses until read_on().
+  std::function<bool(LogContents)> partly_read = nullptr;
 };
 
 class LogChain {
@@ -35,6 +38,7 @@ class LogChain {
   void remove(std::function<void()> done);  // instead of begin(): fences, and deletes the log for good
   void append(std::string record);          // at the position behind the last one; also before it is open
   void trim(uint64_t before);
+  void read_on();  // Does nothing unless reading has paused.
 
  private:
   struct Segment {
@@ -73,6 +77,7 @@ class LogChain {
   uint64_t last_records_ = 0;  // in the last one, when it was opened
   LogContents contents_;       // while it is read
   bool read_ = false;
+  std::optional<size_t> paused_;  // The segment with which reading continues.
   std::string content_;
   std::optional<hydfs::LogIndex> token_;
   std::deque<std::string> queue_;  // not yet given to a file

@@ -82,8 +82,8 @@ void TaskLinks::receive(Job* job, io::ConnectionId connection, io::Frame frame, 
   // A process of a former layout may dial late. Its task ids would open the logs and outputs of other tasks.
   if (report != nullptr && report->report.job == job->job->id && report->report.incarnation >= job->oldest) {
     if (!line.stores) {
-      const TaskStores::Options options{*job->job, job->layout, report->report.incarnation, deps_.segment_bytes,
-                                        &deps_.storage};
+      const TaskStores::Options options{*job->job,           job->layout,    report->report.incarnation,
+                                        deps_.segment_bytes, &deps_.storage, [&line] { return !line.waiting.empty(); }};
       line.stores = std::make_unique<TaskStores>(
           deps_.files, options, [job, connection](NodeMessage said) { say(job, connection, std::move(said)); });
       if (!job->peers.record.empty()) say(job, connection, job->peers);
@@ -110,5 +110,6 @@ void TaskLinks::pump(Job* job, io::ConnectionId connection, Line* line) {
     if (!job->network->send(connection, line->waiting.front()).ok()) return;  // full: Writable comes; or Closed
     line->waiting.pop_front();
   }
+  if (line->stores) line->stores->decongested();
 }
 }  // namespace rs

@@ -17,14 +17,25 @@ constexpr unsigned kDropBits = 24;                   // so often may an incarnat
 StoreFailed failed(TaskId task, const Status& why) { return {task, why.code(), report_of(why).message}; }
 
 // A task process runs beside the programs of users. It may use only the streams and files whose ids it was given, and
-// learn only of those below the names that its source follows.
+// learn only of those below the names that its sources follow. It may create only the files of a partitioned output.
 bool may_ask(const SubmittedJob& job, const storage::Request& request) {
-  const std::vector<std::string>& names = job.graph.source.names;
-  if (const auto* watch = std::get_if<storage::WatchFiles>(&request)) return watch->names == names;
-  if (const auto* list = std::get_if<storage::ListFiles>(&request)) return std::ranges::count(names, list->name) > 0;
+  const auto* watch = std::get_if<storage::WatchFiles>(&request);
+  const auto* list = std::get_if<storage::ListFiles>(&request);
+  for (size_t input = 0; input < job.graph.inputs(); ++input) {
+    const std::vector<std::string>& names = job.graph.source_of(input).names;
+    if ((watch && watch->names == names) || (list && std::ranges::count(names, list->name) > 0)) return true;
+  }
+  if (const auto* create = std::get_if<storage::Create>(&request)) {
+    return create->target.kind == storage::Target::Kind::kFile &&
+           std::ranges::any_of(job.graph.tasks, [create](const TaskSpec& task) {
+             return task.sink && !task.sink->partitioning.empty() &&
+                    create->target.name.starts_with(task.sink->path + "/");
+           });
+  }
   const bool reads_or_appends =
       std::holds_alternative<storage::Read>(request) || std::holds_alternative<storage::WatchStream>(request) ||
-      std::holds_alternative<storage::OpenWriter>(request) || std::holds_alternative<storage::Append>(request);
+      std::holds_alternative<storage::OpenWriter>(request) || std::holds_alternative<storage::Append>(request) ||
+      std::holds_alternative<storage::ReadIndex>(request) || std::holds_alternative<storage::ReportShipper>(request);
   return reads_or_appends && storage::target_of(request)->id != Uuid();
 }
 
@@ -63,7 +74,8 @@ class TaskStores::TaskLog {
                 [this](uint64_t end) {
                   stores_.say_(LogDurable{task_, end});
                 },
-                [this](const Status& why) { stores_.say_(failed(task_, why)); }}) {
+                [this](const Status& why) { stores_.say_(failed(task_, why)); },
+                [this](LogContents found) { return hand_over_part(std::move(found)); }}) {
     chain_.begin();
   }
   bool takes_records() const { return open_ && !is_former_; }
@@ -72,12 +84,28 @@ class TaskStores::TaskLog {
     chain_.append(std::move(record));
   }
   void trim(uint64_t before) { chain_.trim(before); }
+  void read_on() { chain_.read_on(); }
 
  private:
   void hand_over(LogContents found, uint64_t end) {
     RS_CHECK(found.records.empty() || found.records.back().position == end, "a log is open behind its last record");
     open_ = true;
-    LogRecords batch{.task = task_, .first = found.records.empty() ? end + 1 : found.records.front().position};
+    LogRecords batch = say_all_but_last(std::move(found));
+    if (batch.records.empty()) batch.first = end + 1;
+    batch.last = true;
+    batch.end = end;
+    stores_.say_(std::move(batch));
+  }
+
+  // Returns false if the process must catch up before more is read.
+  bool hand_over_part(LogContents found) {
+    if (!found.records.empty()) stores_.say_(say_all_but_last(std::move(found)));
+    return !stores_.options_.is_congested || !stores_.options_.is_congested();
+  }
+
+  // Divides the records into messages, and returns the last one instead of sending it.
+  LogRecords say_all_but_last(LogContents found) {
+    LogRecords batch{.task = task_, .first = found.records.empty() ? 0 : found.records.front().position};
     size_t bytes = 0;
     for (LogRecord& record : found.records) {
       if (bytes > 0 && bytes + record.bytes.size() > kMostBatchBytes) {
@@ -87,9 +115,7 @@ class TaskStores::TaskLog {
       bytes += record.bytes.size();
       batch.records.push_back(std::move(record.bytes));
     }
-    batch.last = true;
-    batch.end = end;
-    stores_.say_(std::move(batch));
+    return batch;
   }
 
   const TaskStores& stores_;
@@ -113,12 +139,18 @@ class TaskStores::TaskSink {
   void append(AppendSink piece) {
     RS_CHECK(open_, "only who knows the last token knows what to append (E12)");
     if (!piece.bytes.empty()) writer_.add(std::make_shared<const std::string>(std::move(piece.bytes)));
-    if (!piece.last) return;
+    if (!piece.last) {
+      ++pieces_;
+      return report_taken();
+    }
     writer_.append({}, std::move(piece.token), [this](const StatusOr<hydfs::Written>& written) {
       if (written.ok()) stores_.say_(SinkCommitted{task_, ++committed_});
     });
   }
-  void drop() { writer_.drop(); }
+  void drop() {
+    writer_.drop();
+    report_taken();
+  }
 
  private:
   static hydfs::WriterOptions options(const TaskStores& stores, TaskId task) {
@@ -133,13 +165,20 @@ class TaskStores::TaskSink {
   }
   void moved() {
     if (!writer_.status().ok() && !std::exchange(failed_, true)) stores_.say_(failed(task_, writer_.status()));
+    report_taken();
+  }
+  // The writer has room only when none of its pieces waits.
+  void report_taken() {
+    if (reported_pieces_ == pieces_ || writer_.room() == 0) return;
+    reported_pieces_ = pieces_;
+    stores_.say_(SinkTaken{task_, pieces_});
   }
 
   const TaskStores& stores_;
   const TaskId task_;
   hydfs::Writer writer_;
   bool open_ = false, failed_ = false;
-  uint64_t committed_ = 0;
+  uint64_t committed_ = 0, pieces_ = 0, reported_pieces_ = 0;
 };
 
 TaskStores::TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say)
@@ -179,6 +218,10 @@ bool TaskStores::handle(NodeMessage message) {
   }
   auto* request = std::get_if<StorageRequest>(&message);
   return request != nullptr && forward(std::move(*request));
+}
+
+void TaskStores::decongested() {
+  for (const auto& [task, log] : logs_) log->read_on();
 }
 
 bool TaskStores::open_log(TaskId task) {

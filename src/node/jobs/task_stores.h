@@ -34,6 +34,7 @@ class TaskStores {
     Incarnation incarnation;  // writes as this one: older ones are fenced, and this one by newer ones
     uint64_t segment_bytes = files::LogChainOptions().segment_bytes;  // of the logs
     storage::Service* storage = nullptr;
+    std::function<bool()> is_congested = nullptr;  // True while messages to the process wait for room.
   };
   // `say`: to the process. What was asked of the file system is told to deps.news.
   TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say);
@@ -42,6 +43,7 @@ class TaskStores {
   // One of OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, DropSink, StorageRequest. False: it breaks the protocol,
   // as a task that is not there does, or a record before the log was opened.
   bool handle(NodeMessage message);
+  void decongested();  // No message to the process waits any more.
 
  private:
   class TaskLog;
