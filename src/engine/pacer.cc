@@ -49,6 +49,7 @@ Pacer::Plan& Pacer::opened(int64_t now_ns) {
   if (fresh) {
     it->second.shares.resize(retired_.size());
     bytes_ = made_ = splits_ = 0;
+    full_ = false;
     opened_ns_ = now_ns;
   }
   return it->second;
@@ -94,6 +95,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
   if (ended_) return false;
   if (input_done_) return true;
   if (!plans_.contains(open_)) return false;  // nothing in it: an idle job mints none
+  if (full_) return true;
   int64_t age = now_ns - opened_ns_;
   uint64_t sources = retired_.size();
   if (now_ns < stretched_until()) {

@@ -34,7 +34,9 @@ class Pacer {
   uint64_t room(size_t source, int64_t now_ns, bool live) const;
   Split add(size_t source, const Offer& offer, int64_t now_ns);  // Numbers the split, and adds it to the open epoch.
   void made(uint64_t bytes) { made_ += bytes; }                  // by the pacer's source, of the open epoch
-  void end_input() { input_done_ = true; }                       // nothing will come any more
+  uint64_t made_bytes() const { return made_; }
+  void close_soon() { full_ = true; }       // The open epoch has used up the memory that it may take.
+  void end_input() { input_done_ = true; }  // nothing will come any more
   void acknowledged(Epoch epoch);
   // Opens an empty epoch if none has been opened for SourcePolicy::tick_ns. Returns when to call again, or kNever.
   int64_t tick(int64_t now_ns);
@@ -62,6 +64,7 @@ class Pacer {
   bool first_ = true;  // of this start: closes early, so that output shows soon
   bool input_done_ = false;
   bool ended_ = false;  // the final epoch is closed
+  bool full_ = false;
   uint64_t bytes_ = 0;  // dealt in the open epoch
   uint64_t splits_ = 0;
   uint64_t made_ = 0;  // of it, by one source

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/place.h"
+#include "engine/spill/scratch.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -207,7 +208,23 @@ void SourceTask::settle() {
 void SourceTask::enter(Epoch epoch) {
   if (working_ == epoch) return;
   if (working_.value != 0) pipeline_.end_epoch();
+  if (pipeline_.held_bytes() > combiner_budget() / 2) pipeline_.discard();  // Empty combiners keep their tables.
   working_ = epoch;
+}
+
+// The combiners of all sources get a twentieth of the memory limit, and may reach twice that before their epoch ends.
+uint64_t SourceTask::combiner_budget() const {
+  constexpr uint64_t kShares = 20;
+  if (world_.scratch == nullptr || world_.scratch->process_bytes() == 0) return UINT64_MAX;
+  return world_.scratch->process_bytes() / kShares / (world_.on_cluster ? 1 : graph_.sources.size());
+}
+
+// A combiner is flushed only at fixed positions (E3), so memory is freed by ending the epoch, which is recorded. The
+// pacer takes its own share of the epoch as typical.
+bool SourceTask::exceeds_memory() const {
+  const uint64_t budget = combiner_budget();
+  return budget != UINT64_MAX &&
+         (pipeline_.held_bytes() > budget || pacer_->made_bytes() > world_.scratch->buffer_bytes() / 2);
 }
 
 Status SourceTask::work_split() {
@@ -233,6 +250,7 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clock, offer.lines, &counters_.tuples_in));
   counters_.bytes_in.add(split.end - split.begin);
   counters_.state_bytes.set(pipeline_.held_bytes());
+  if (pacer_ && epoch == pacer_->open() && exceeds_memory()) pacer_->close_soon();
   Draft& draft = drafts_[epoch];
   draft.tuples += counters_.tuples_in.get() - before;
   draft.bytes += split.end - split.begin;

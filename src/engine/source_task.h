@@ -86,6 +86,8 @@ class SourceTask : public Task, ChunkSink {
   void write_record(SourceRecord record, uint8_t done_inputs);
   void close_outbox(const SourceRecord& record);
   void enter(Epoch epoch);
+  uint64_t combiner_budget() const;
+  bool exceeds_memory() const;
   Status finish_epochs();
   void settle();
   Status make_again(Epoch epoch);

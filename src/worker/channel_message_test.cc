@@ -15,11 +15,14 @@ std::vector<Body> channel_bodies() {
           Welcome{Incarnation(4), Epoch(9)},
           Data{2, chunk},
           End{Epoch(7), 3, true, true, UINT64_MAX, -1},
+          End{Epoch(7), 3, true, true, UINT64_MAX, -1, kEndOfTime},
           Closed{},
           PacerHello{Incarnation(5), Epoch(6)},
           PacerDeal{Epoch(7), {12, 1, 1u << 20, 2u << 20}},
           PacerClose{Epoch(7), 1'767'225'600'000'000'000, 4, false},
+          PacerClose{Epoch(7), 1'767'225'600'000'000'000, 4, false, 0x82},
           PacerDone{12},
+          PacerDone{12, ReadProgress{1u << 29, -5, kNoWatermark}},
           PacerRecorded{Epoch(7)}};
 }
 

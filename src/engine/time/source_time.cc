@@ -72,6 +72,8 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
 Status SourceTime::restore(const SourceRecords& records, Epoch last) {
   clocks_ = Clocks(task_);
   drafts_.clear();
+  by_watermark_.assign(graph_.inputs(), {});
+  for (const PartitionInfo& file : files_) by_watermark_[file.input].emplace(kNoWatermark, file.id);
   ended_ = last;
   for (const auto& [epoch, logged] : records) {
     RS_ASSIGN_OR_RETURN(record, decode_source_clocks(logged.record.clocks));
@@ -144,12 +146,16 @@ std::optional<ReadProgress> SourceTime::end_split(const Split& split) {
   return progress;
 }
 
-// The last files are opened last, so the search ends at once while any is unopened.
+// Watermarks only grow, so the first entry that is up to date is the lowest.
 int64_t SourceTime::lowest_file(size_t input) {
-  int64_t lowest = kEndOfTime;
-  for (auto file = files_.rbegin(); file != files_.rend() && lowest != kNoWatermark; ++file)
-    if (file->input == input) lowest = std::min(lowest, clocks_.watermark_of(input, file->id));
-  return lowest;
+  for (std::set<std::pair<int64_t, uint64_t>>& files = by_watermark_[input]; !files.empty();) {
+    const auto [known, file] = *files.begin();
+    const int64_t watermark = clocks_.watermark_of(input, file);
+    if (watermark == known) return watermark;
+    files.erase(files.begin());
+    files.emplace(watermark, file);
+  }
+  return kEndOfTime;
 }
 
 void SourceTime::end_epochs(Epoch last) {

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/message.h"
@@ -33,8 +35,8 @@ class SourceTime {
   SourceTime(const Graph& graph, TaskId task, Source* source, io::Clock* clock);
   bool has_clocks() const { return clocks_.any_runs(); }
 
-  // Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Errors: kStateDamaged, and
-  // kJobChanged if the partitions would now be read by other tasks.
+  // Must be called first. Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Errors:
+  // kStateDamaged, and kJobChanged if the partitions would now be read by other tasks.
   Status restore(const SourceRecords& records, Epoch last);
   // The oldest record that restore() needs for `last`.
   Epoch oldest_needed(const SourceRecords& records, Epoch last) const;
@@ -66,6 +68,7 @@ class SourceTime {
   io::Clock& clock_;
   const bool sequential_, lists_partitions_;
   std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
+  std::vector<std::set<std::pair<int64_t, uint64_t>>> by_watermark_;  // For each input: the same files, lowest first.
   Clocks clocks_;
   PartitionClock numbering_;  // For the split at hand, if its input has no clocks.
   uint8_t done_inputs_ = 0;

@@ -29,6 +29,10 @@ class TestProgram {
   TestProgram& lookup(const std::string& key, const std::string& table) {
     return add(Lookup{{column(key)}, table, {define("first"), define("second")}});
   }
+  TestProgram& event_time(const std::string& name, std::optional<FixedWindows> windows = std::nullopt) {
+    const Slot from = column(name);
+    return add(EventTime{from, name, define("time"), std::move(windows), define("partition"), define("sequence")});
+  }
   Program& program() { return program_; }
 
  private:
@@ -62,8 +66,10 @@ struct CollectedRows : RowReceiver {
     reasons.emplace_back(why.message());
     return stops ? why : Ok();
   }
+  PartitionClock* clock() override { return partition_clock; }
 
   Slot slot;
+  PartitionClock* partition_clock = nullptr;
   bool stops = false;
   size_t largest_batch = 0;
   std::vector<std::string> values, refused, reasons;
@@ -238,6 +244,84 @@ TEST(RowProgram, ADamagedProgramIsRefusedOrRuns) {
   }
   EXPECT_GT(refused, 100u);
   EXPECT_GT(ran, 100u);
+}
+
+constexpr int64_t kMicrosPerSecond = 1'000'000;
+
+// Each record has a time `t` in seconds. The runner is flushed after every `batch` of them.
+CollectedRows run_timed(TestProgram& built, const Lines& times, PartitionClock* clock, size_t batch = SIZE_MAX) {
+  CollectedRows rows(built.column("t"));
+  rows.partition_clock = clock;
+  Runner runner(built.program());
+  Lines records;
+  for (const std::string& time : times) records.push_back("{\"t\":" + time + "}\n");
+  for (size_t i = 0; i < records.size(); ++i) {
+    EXPECT_TRUE(runner.add(records[i], rows).ok());
+    if (i % batch == batch - 1) {
+      EXPECT_TRUE(runner.flush(rows).ok());
+    }
+  }
+  EXPECT_TRUE(runner.flush(rows).ok());
+  return rows;
+}
+
+TEST(EventTime, TwoConsecutiveRecordsAdvanceTheClock) {
+  for (const size_t batch : {1, 2, 3, 100}) {
+    TestProgram built;
+    PartitionClock clock{.delay_micros = 2 * kMicrosPerSecond};
+    const CollectedRows rows =
+        run_timed(built.event_time("t"), {"10", "9000", "11", "20", "21", "18", "17"}, &clock, batch);
+    EXPECT_EQ(rows.values, (Lines{"10", "9000", "11", "20", "21", "18"}));
+    EXPECT_EQ(rows.refused, Lines{R"({"t":17})"});
+    EXPECT_EQ(clock.watermark(), 18 * kMicrosPerSecond);
+    EXPECT_EQ(clock.late_rows, 1u);
+    EXPECT_EQ(clock.rows, 7u);
+  }
+}
+
+TEST(EventTime, WithWindowsARowIsLateOnceItsEarliestWindowHasEnded) {
+  TestProgram built;
+  built.event_time("t", FixedWindows{.size = 30 * kMicrosPerSecond, .step = 10 * kMicrosPerSecond});
+  PartitionClock clock;
+  EXPECT_EQ(run_timed(built, {"29", "29", "20", "19"}, &clock).values, (Lines{"29", "29", "20"}));
+}
+
+TEST(EventTime, RowsDatedAheadAreKeptButDoNotAdvanceTheClock) {
+  TestProgram built;
+  PartitionClock clock{.latest = 100 * kMicrosPerSecond};
+  EXPECT_EQ(run_timed(built.event_time("t"), {"10", "101", "102", "11"}, &clock).values.size(), 4u);
+  EXPECT_EQ(clock.ahead_rows, 2u);
+  EXPECT_EQ(clock.watermark(), 10 * kMicrosPerSecond);
+}
+
+TEST(EventTime, TheRowsOfOneRecordCountOnce) {
+  for (const size_t copies : {2, 2000}) {  // So many rows need a trial and several batches.
+    std::string array = "[9000";
+    for (size_t i = 1; i < copies; ++i) array += ",9000";
+    TestProgram built;
+    PartitionClock clock;
+    const CollectedRows rows =
+        run_timed(built.unnest("t").event_time("t"), {"[10]", array + "]", "[11]", "[1,2,12]"}, &clock);
+    EXPECT_EQ(rows.values.size(), copies + 3);
+    EXPECT_EQ(rows.refused, Lines{R"({"t":[1,2,12]})"});
+    EXPECT_EQ(clock.late_rows, 2u);
+    EXPECT_EQ(clock.rows, copies + 5);
+    EXPECT_EQ(clock.watermark(), 11 * kMicrosPerSecond);
+  }
+}
+
+TEST(EventTime, LateRowsBeyondTheBoundAreOnlyCounted) {
+  TestProgram built;
+  PartitionClock clock{.kept_rows = kMostKeptLateRows - 1, .floor = 50 * kMicrosPerSecond};
+  EXPECT_EQ(run_timed(built.event_time("t"), {"1", "2", "3"}, &clock).refused.size(), 1u);
+  EXPECT_EQ(clock.late_rows, 3u);
+}
+
+TEST(EventTime, WithoutAClockItOnlyRefusesRowsThatHaveNoTime) {
+  TestProgram built;
+  const CollectedRows rows = run_timed(built.event_time("t"), {"20", "21", "null", "\"soon\"", "1"}, nullptr);
+  EXPECT_EQ(rows.values, (Lines{"20", "21", "1"}));
+  EXPECT_EQ(rows.refused.size(), 2u);
 }
 }  // namespace
 }  // namespace rs::rows
