@@ -39,6 +39,7 @@ CHANGED = {
     "taskmanager.memory.network.min": "128m",
     "taskmanager.memory.network.max": "128m",
     "pipeline.object-reuse": "true",  # It saves a copy of each row between chained operators.
+    "source.reader.element.queue.capacity": "64",  # With the default of 2, a reader's two threads keep waking each other.
     "restart-strategy.type": "none",
     "table.local-time-zone": "UTC",
     "rest.bind-address": "127.0.0.1",
@@ -66,8 +67,7 @@ def script(query: Query, events: Path, delay: str, output: Path | None) -> str:
                   f"WATERMARK FOR ts AS ts - INTERVAL {delay}) "
                   f"WITH ('connector' = 'filesystem', 'path' = '{events / table}', 'format' = 'json')"
                   for table, columns in COLUMNS.items()]
-    sink = (f"'connector' = 'filesystem', 'path' = '{output}', 'format' = '{'upsert-json' if query.key else 'json'}'"
-            if output else "'connector' = 'blackhole'")
+    sink = f"'connector' = 'filesystem', 'path' = '{output}', 'format' = 'buffered-json'" if output else "'connector' = 'blackhole'"
     partitions = "PARTITIONED BY (dt, hm)" if query.name == "q10" else ""
     return ";\n".join([*statements,
                        "CREATE VIEW graded_bids AS SELECT *, date_format(ts, 'yyyy-MM-dd') AS `day`, "
