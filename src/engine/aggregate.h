@@ -32,6 +32,8 @@ class Combiner {
   // each < payloads->size(). Then forgets everything.
   virtual void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) = 0;
   virtual size_t bytes() const = 0;  // memory held
+  // False if it only collects entries. Holding them then gains nothing, so a source flushes it after every split.
+  virtual bool combines() const { return true; }
   // The size of the first entry of a payload that flush() has written.
   virtual size_t entry_bytes(std::string_view payload) const;
 };

@@ -21,7 +21,7 @@ Status StageTime::restore(const TimeRecord& record) {
 Status StageTime::inherit(std::span<const FormerTime> former) {
   const TimeRecord* lowest = nullptr;
   int64_t lowest_watermark = kEndOfTime;
-  uint64_t late_rows = 0, ahead_rows = 0;
+  PartitionClock counts;
   for (const FormerTime& task : former) {
     progress_ = after(task.record.progress);
     if (!clocks_ || task.record.clocks.empty()) continue;
@@ -29,14 +29,15 @@ Status StageTime::inherit(std::span<const FormerTime> former) {
     RS_RETURN_IF_ERROR(clocks.apply(task.record.clocks));
     if (lowest == nullptr || clocks.watermark(0) < lowest_watermark) lowest = &task.record;
     lowest_watermark = std::min(lowest_watermark, clocks.watermark(0));
-    if (!task.takes_counts) continue;
-    late_rows += clocks.open(0, 0)->late_rows;
-    ahead_rows += clocks.open(0, 0)->ahead_rows;
+    if (task.takes_counts) counts.add_counts(*clocks.open(0, 0));
   }
   if (lowest == nullptr) return Ok();
   RS_RETURN_IF_ERROR(restore(*lowest));
-  clock()->late_rows = late_rows;
-  clock()->ahead_rows = ahead_rows;
+  PartitionClock& own = *clock();
+  own.late_rows = counts.late_rows;
+  own.kept_rows = counts.kept_rows;
+  own.ahead_rows = counts.ahead_rows;
+  own.rows = std::max(own.rows, own.late_rows + own.ahead_rows);  // A clock without rows is not stored.
   return Ok();
 }
 
