@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "cli/format.h"
@@ -19,26 +20,38 @@ std::string row(const std::string& text, const std::string& what) {
   return "│   " + text + std::string(gap, ' ') + what + "\n";
 }
 
-std::string stage_row(const PlannedStage& stage) {
-  return row(stage.text, stage.note.empty() ? stage.kind : stage.kind + "; " + stage.note);
+std::string stage_rows(const PlannedStage& stage) {
+  std::string text = row(stage.text, stage.note.empty() ? stage.kind : stage.kind + "; " + stage.note);
+  for (const std::string& sentence : stage.time) text += row("  " + sentence, "");
+  return text;
+}
+
+// The boxes of one input. The last one is left open, and the second input of a join is indented before its box.
+std::string pipeline_boxes(const Plan& plan, uint32_t input) {
+  const Plan::Joined source = input == 0 ? Plan::Joined{plan.source, plan.table} : plan.joined.at(input - 1);
+  std::string text = open_box(plan.source_tasks, input == 0 ? "" : ", shared with the first source");
+  text += row(source.source, "source");
+  for (const absl::string_view part : absl::StrSplit(source.table, "; ", absl::SkipEmpty()))
+    text += row("  " + std::string(part), "");
+  for (const PlannedStage& stage : plan.stages) {
+    if (stage.input != input) continue;
+    if (!stage.chained) text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
+    const std::string second = stage.joins == 0 ? "" : pipeline_boxes(plan, stage.joins) + "└─ shuffle by key\n";
+    for (const absl::string_view line : absl::StrSplit(second, '\n', absl::SkipEmpty()))
+      text += "    " + std::string(line) + "\n";
+    if (!stage.chained) text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
+    text += stage_rows(stage);
+  }
+  return text;
 }
 }  // namespace
 
 std::string plan_text(const Plan& plan) {
-  RS_CHECK(plan.source_tasks > 0, "somebody reads");
-  std::string text = open_box(plan.source_tasks, "") + row(plan.source, "source");
-  for (const absl::string_view part : absl::StrSplit(plan.table, "; ", absl::SkipEmpty()))
-    text += row("  " + std::string(part), "");
-  bool ordered = true;
-  for (const PlannedStage& stage : plan.stages) {
-    ordered &= !stage.shuffled;
-    if (!stage.chained) {
-      text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
-      text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
-    }
-    text += stage_row(stage);
-  }
+  RS_CHECK(plan.source_tasks > 0, "a task reads the source");
+  const bool ordered = std::ranges::none_of(plan.stages, &PlannedStage::shuffled);
+  std::string text = pipeline_boxes(plan, 0);
   text += (ordered ? "└─ in order\n" : "└─ unordered\n") + open_box(1, "") + row(plan.sink, "sink");
+  if (!plan.late_rows.empty()) text += row(plan.late_rows, "late rows");
   return text + "└─ " + plan.delivery + "\n";
 }
 
@@ -49,12 +62,20 @@ std::string plan_json(const Plan& plan) {
     object.text("text", stage.text).text("kind", stage.kind).number("tasks", stage.tasks);
     object.boolean("chained", stage.chained).boolean("shuffled", stage.shuffled).boolean("durable", stage.durable);
     object.text("note", stage.note);
+    if (!stage.time.empty()) object.text("time", absl::StrJoin(stage.time, "; "));
+    if (stage.input != 0) object.number("input", stage.input);
+    if (stage.joins != 0) object.number("joins", stage.joins);
     stages += (stages.empty() ? "" : ",") + object.str();
   }
   JsonObject object;
   object.text("source", plan.source).number("source_tasks", plan.source_tasks).array("stages", stages);
   object.text("sink", plan.sink).text("delivery", plan.delivery);
   if (!plan.table.empty()) object.text("table", plan.table);
+  std::string joined;
+  for (const Plan::Joined& input : plan.joined)
+    joined += (joined.empty() ? "" : ",") + JsonObject().text("source", input.source).text("table", input.table).str();
+  if (!joined.empty()) object.array("joined", joined);
+  if (!plan.late_rows.empty()) object.text("late_rows", plan.late_rows);
   return object.str() + "\n";
 }
 }  // namespace rs

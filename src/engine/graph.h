@@ -29,11 +29,26 @@ enum class Routing {
   kSpread,  // each chunk to one channel, by its place in the input: for lines that no key holds together
 };
 
+// How the times of rows become a watermark (T2, T5).
+struct ClockSpec {
+  int64_t delay_micros = 0;
+  int64_t idle_micros = 0;  // Zero: a partition is never idle.
+  bool operator==(const ClockSpec&) const = default;
+};
+
 struct OutputSpec {
   Routing routing = Routing::kOne;
   std::vector<ChannelId> channels;
   OperatorSpecPtr combine;  // kHash: pre-combined entries go, not lines
-  bool refused = false;     // what stages can't work on goes here, and nothing else
+  bool refused = false;     // It carries refused lines and late rows, of every input, and nothing else.
+  // If it is set, a program in the chain or in `combine` has a rows::EventTime step, and END carries the lowest
+  // watermark of the task's clocks: one for each partition in a source, and a single one in a DURABLE task (T7).
+  std::optional<ClockSpec> clock = {};
+  int64_t hold_back_micros = 0;  // Without a clock, END carries the task's lowest input watermark less this.
+  // In a DURABLE task: the watermark of its input says nothing about these rows, not even when it is kEndOfTime.
+  // Until the final epoch, END carries that of the clock, or kNoWatermark if there is none.
+  bool ends_with_job = false;
+  uint32_t input = 0;  // In a source: the input whose chain feeds it. 0 is the first, and i is joined[i - 1].
 };
 
 struct ProgramSpec {
@@ -65,6 +80,7 @@ struct SinkSpecPhysical {
   std::string header = {};          // Written once, before the result. On a cluster the submitter does that.
   std::string connector = "hydfs";  // kToken only.
   std::string config = {};          // What that connector found when the job first started.
+  std::string partitioning = {};    // Empty unless the output is partitioned (connectors/partitioned/partitioning.h).
 };
 
 struct TaskSpec {
@@ -78,6 +94,10 @@ struct TaskSpec {
   std::optional<SinkSpecPhysical> sink;  // kSink
   std::vector<ChannelId> in;
   std::vector<OutputSpec> outputs;
+  // In a source: one chain for each of Graph::joined. `chain` is that of the first input.
+  std::vector<std::vector<OperatorSpecPtr>> joined_chains = {};
+  // In the task of a join: the channels from in[right_from] on are its right input. Zero in every other task.
+  uint32_t right_from = 0;
 };
 // The sources, each stage and its sinks are groups of tasks that do the same: their ids follow each other, and their
 // names end in .0, .1, .2 and so on.
@@ -115,6 +135,14 @@ struct SourceBinding {
   bool resent = false;         // A pipe must give the same records at each start, so a pause never ends one.
 };
 
+// A further input of a job with joins. The members mean what those of Graph mean for the first input.
+struct JoinedInput {
+  SourceBinding source;
+  std::vector<InputFile> files = {};
+  LogFinder find_logs = {};
+};
+constexpr size_t kMaxJoinedInputs = 7;
+
 struct Graph {
   uint64_t job_id = 0;  // names temporary files; a state keeps it
   std::vector<TaskSpec> tasks;
@@ -135,5 +163,16 @@ struct Graph {
   // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
   bool former_text_rules = false;
   bool sink_keeps_logs = false;  // The sink stores which input each line came from, so chunks carry their place.
+  std::vector<JoinedInput> joined = {};  // The same source tasks read them, in the order in which the job names them.
+  // With joins: the place of each of the sources' stages among those of the job, from 0. The stages of the other tasks
+  // take the remaining places, in order.
+  std::vector<uint32_t> source_stages = {};
+  bool has_watermarks = false;  // END and the records of tasks carry watermarks. No earlier release sets it.
+  bool quarantines_only_late_rows = false;  // The `refused` outputs take late rows, and a refused line fails the job.
+  uint64_t memory_bytes = 0;  // On a cluster: the limit for each task process (`submit --memory`). Zero: the default.
+
+  size_t inputs() const { return 1 + joined.size(); }
+  const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
+  const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }
 };
 }  // namespace rs

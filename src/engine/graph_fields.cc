@@ -11,10 +11,15 @@ bool is_sound(const Graph& graph, uint32_t id) {
     if (!known(in) || graph.channels[in.value].to != TaskId(id)) return false;
   for (const OutputSpec& output : task.outputs) {
     if (output.channels.empty() || output.channels.size() > kKeyGroups) return false;
+    if (output.input > task.joined_chains.size() || output.hold_back_micros < 0) return false;
+    if (output.clock && (!graph.has_watermarks || output.clock->delay_micros < 0 || output.clock->idle_micros < 0))
+      return false;
     if (output.combine && output.routing != Routing::kHash) return false;
     for (const ChannelId out : output.channels)
       if (!known(out) || graph.channels[out.value].from != TaskId(id)) return false;
   }
+  if (task.joined_chains.size() != (task.kind == TaskKind::kSource ? graph.joined.size() : 0)) return false;
+  if (task.right_from != 0 && (!task.fold || task.right_from >= task.in.size())) return false;
   switch (task.kind) {
     case TaskKind::kSource:
       return task.in.empty();
@@ -31,6 +36,7 @@ bool is_sound(const Graph& graph, uint32_t id) {
 
 bool is_sound(const Graph& graph) {
   if (graph.sources.empty() || graph.window_epochs == 0 || graph.credit_bytes == 0) return false;
+  if (graph.joined.size() > kMaxJoinedInputs) return false;
   for (const TaskId source : graph.sources)
     if (source.value >= graph.tasks.size() || graph.tasks[source.value].kind != TaskKind::kSource) return false;
   for (const ChannelSpec& channel : graph.channels)

@@ -305,6 +305,9 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
   for (uint32_t id = 1; id <= task.value; ++id) {
     if (begins_group(graph.tasks[id])) policy.stage += static_cast<uint32_t>(graph.tasks[id - 1].stages.size());
   }
+  // The first stages of a later input run in the sources, but follow this stage in the job.
+  for (auto place = graph.source_stages.rbegin(); place != graph.source_stages.rend(); ++place)
+    if (*place + 1 >= policy.stage) --policy.stage;
   return policy;
 }
 

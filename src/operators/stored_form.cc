@@ -123,6 +123,8 @@ void fields_of(StatefulSlot& slot, StructReader& in) {
 Status check_operators(const Graph& graph) {
   for (const TaskSpec& task : graph.tasks) {
     for (const OperatorSpecPtr& step : task.chain) RS_RETURN_IF_ERROR(check_operator(*step, false));
+    for (const std::vector<OperatorSpecPtr>& chain : task.joined_chains)
+      for (const OperatorSpecPtr& step : chain) RS_RETURN_IF_ERROR(check_operator(*step, false));
     if (task.fold) RS_RETURN_IF_ERROR(check_operator(*task.fold, true));
     for (const OutputSpec& output : task.outputs)
       if (output.combine) RS_RETURN_IF_ERROR(check_operator(*output.combine, true));

@@ -5,7 +5,8 @@
 
 namespace rs {
 StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
-  if (!job.source.on_cluster()) job.source.scheme = "hydfs";  // Local input is uploaded.
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (!job.source_of(input).on_cluster()) job.source_of(input).scheme = "hydfs";  // Local input is uploaded.
   const ClusterOptions options{.classic = classic, .emit_changes = emit_changes, .output = "output"};
   return plan_cluster_job(job, {InputFile{.path = "input"}}, options);
 }

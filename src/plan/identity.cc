@@ -78,8 +78,10 @@ std::string_view kind_name(const StageIdentity& stage) {
   return stage.kind == StageSpec::Kind::kVerb ? "verb" : "program";
 }
 
+std::string stage_word(uint32_t input) { return input == 0 ? "stage" : "stage@" + std::to_string(input); }
+
 std::string line_of(const StageIdentity& stage) {
-  std::string line = "stage " + encode(stage.name) + " " + std::string(kind_name(stage)) + " " +
+  std::string line = stage_word(stage.input) + " " + encode(stage.name) + " " + std::string(kind_name(stage)) + " " +
                      std::to_string(stage.parallel) + "x key " + encode(stage.key) + " run";
   for (const std::string& word : stage.argv) line += " " + encode(word);
   return line;
@@ -113,8 +115,10 @@ bool read_stage(const std::vector<std::string>& fields, StageIdentity* stage) {
 // Sources, stages, one sink, in this order.
 bool read_line(const std::vector<std::string>& fields, JobIdentity* job) {
   if (fields.size() < 2 || !job->sink.empty()) return false;
-  if (fields[0] == "stage") {
+  for (uint32_t input = 0; input <= std::ranges::count(job->sources, "join"); ++input) {
+    if (fields[0] != stage_word(input)) continue;
     StageIdentity stage;
+    stage.input = input;
     if (!read_stage(fields, &stage)) return false;
     job->stages.push_back(std::move(stage));
     return true;
@@ -137,6 +141,17 @@ std::string settings_text(const Settings& settings) {
 
 std::string table_text(TableFormat format, const TableWords& options) {
   return (format == TableFormat::kCsv ? "as csv" : "as json") + settings_text(options);
+}
+
+void add_source(const SourceSpec& source, std::string_view working_directory, std::vector<std::string>* lines) {
+  const std::string scheme = source.scheme + ":";
+  const std::string glob = source.unbounded() ? "tail-glob:" : "glob:";
+  for (const PathPattern& path : source.paths)
+    lines->push_back((path.glob ? glob : scheme) +
+                     (source.on_cluster() ? path.text : io::absolute_path(path.text, working_directory)));
+  if (!source.settings.empty()) lines->push_back("with" + settings_text(source.settings));
+  if (source.paths.empty()) lines->push_back(scheme);
+  if (source.format != TableFormat::kNone) lines->push_back(table_text(source.format, source.options));
 }
 
 std::string program_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
@@ -195,17 +210,13 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
 
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) {
   JobIdentity identity;
-  const std::string scheme = job.source.scheme + ":";
-  const std::string glob = job.source.unbounded() ? "tail-glob:" : "glob:";
-  for (const PathPattern& path : job.source.paths)
-    identity.sources.push_back((path.glob ? glob : scheme) +
-                               (job.source.on_cluster() ? path.text : io::absolute_path(path.text, working_directory)));
-  if (!job.source.settings.empty()) identity.sources.push_back("with" + settings_text(job.source.settings));
-  if (job.source.paths.empty()) identity.sources.push_back(scheme);
-  if (job.source.format != TableFormat::kNone)
-    identity.sources.push_back(table_text(job.source.format, job.source.options));
+  add_source(job.source, working_directory, &identity.sources);
+  for (const SourceSpec& source : job.joined) {
+    identity.sources.emplace_back("join");
+    add_source(source, working_directory, &identity.sources);
+  }
 
-  std::string key = "line";
+  std::vector<std::string> keys(job.inputs(), "line");
   for (const StageSpec& stage : job.stages) {
     RS_CHECK(stage.parallel > 0 && !stage.argv.empty(), "a stage whose parallelism is fixed");
     StageIdentity id;
@@ -215,16 +226,17 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     id.framed = stage.framed;
     id.rows = stage.rows;
     id.parallel = stage.parallel;
-    id.key = key;
+    id.input = stage.input;
+    id.key = keys[stage.input];
     id.argv = stage.argv;
     if (!stage.reads.empty()) id.argv.push_back(stage.reads);
     identity.stages.push_back(std::move(id));
-    key = key_behind(stage, key);
+    keys[stage.input] = key_behind(stage, keys[stage.input]);
   }
   RS_CHECK(job.sink.is_stdout() == job.sink.path.empty(), "all sinks but stdout have a name");
   identity.sink = job.sink.scheme + ":" +
                   (job.sink.is_local_file() ? io::absolute_path(job.sink.path, working_directory) : job.sink.path) +
-                  settings_text(job.sink.settings);
+                  (job.sink.partitions.empty() ? "" : "/" + job.sink.partitions) + settings_text(job.sink.settings);
   if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
   if (job.sink.json) identity.sink = table_text(TableFormat::kJson, job.sink.options) + " " + identity.sink;
   return identity;

@@ -19,11 +19,12 @@ struct StageIdentity {
   std::vector<std::string> argv;
   bool framed = false;  // The program is an operator.
   bool rows = false;    // That operator takes rows instead of lines.
+  uint32_t input = 0;   // See StageSpec.
   bool operator==(const StageIdentity&) const = default;
 };
 
 struct JobIdentity {
-  std::vector<std::string> sources;  // "file:/data/*.gz", "stdin:"
+  std::vector<std::string> sources;  // "file:/data/*.gz", "stdin:". The word "join" precedes each further input.
   std::vector<StageIdentity> stages;
   std::string sink;
   bool operator==(const JobIdentity&) const = default;

@@ -9,6 +9,8 @@
 
 #include "base/status.h"
 #include "connectors/connector.h"
+#include "operators/join/join.h"
+#include "operators/table/time_use.h"
 #include "plan/table/table.h"
 
 namespace rs {
@@ -27,6 +29,13 @@ struct SinkSpec : SinkAddress {
 };
 
 struct LookupTable;
+
+// The values of `operator --event-time COLUMN --delay D --idle D`, as typed. Those that were not given are empty.
+struct OperatorTime {
+  std::string column = {}, delay = {}, idle = {};
+  StatusOr<TimeOptions> options() const;
+  std::vector<std::string> words() const;
+};
 
 struct StageSpec {
   enum class Kind { kVerb, kProgram };
@@ -50,11 +59,18 @@ struct StageSpec {
   bool builtin = false;    // The word `builtin` asked for the verb, even if a program has its name.
   std::string place = {};  // In a job file: "PATH:LINE:COLUMN: ", for the messages of the planner.
   size_t offset = 0;       // Of `text` in JobSpec::text.
+  OperatorTime time = {};
+  uint32_t input = 0;  // The input in whose pipeline it stands (JobSpec::source_of). For a join, the left one.
+  // Of a join: its right input, and the place of that in `arguments`. Its `argv` lacks that input.
+  uint32_t joins = 0;
+  SecondInputSpan second = {};
+  bool is_join() const { return joins != 0; }
 };
 
 struct JobSpec {
   SourceSpec source;
-  std::vector<StageSpec> stages;  // may be empty: the source is copied
+  // The stages of a join's second input stand right before that join. Without stages, the source is copied.
+  std::vector<StageSpec> stages;
   SinkSpec sink;
   // The job is planned exactly as the releases before rows planned it, and what they lack is refused. Set it with
   // use_former_tables().
@@ -62,6 +78,15 @@ struct JobSpec {
   bool reads_results = false;  // The source holds the results of an aggregate, so `top N` ranks by their last column.
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.
+  std::vector<SourceSpec> joined = {};  // The second inputs of its joins, in the order of the text.
+
+  size_t inputs() const { return 1 + joined.size(); }
+  const SourceSpec& source_of(size_t input) const { return input == 0 ? source : joined[input - 1]; }
+  SourceSpec& source_of(size_t input) { return input == 0 ? source : joined[input - 1]; }
+  // Each of these is true if it holds for any input.
+  bool unbounded() const;
+  bool reads_stdin() const;
+  bool reads_cluster() const;
 };
 
 constexpr uint32_t kMaxParallel = 1024;  // a task needs a key group of its own

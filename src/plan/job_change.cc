@@ -14,6 +14,7 @@
 #include "operators/rows/rows.h"
 #include "operators/stats/specs.h"
 #include "plan/rows/held_rows.h"
+#include "plan/time/time_change.h"
 
 namespace rs {
 namespace {
@@ -23,12 +24,17 @@ struct Stage {
   std::string key;        // What decides its key, if it has state.
   std::string_view form;  // The name of its verb's stored form, which decides the layout of its state.
   std::string rows;       // If its state holds whole rows: their form.
+  std::string time;       // The `window` or `expire` that it takes, in backquotes, or nothing.
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
 
   bool is_program() const { return head != nullptr && head->program; }
   bool sorts() const { return is_program() && head->program->whole_input; }
+  bool has_clock() const {
+    return head != nullptr &&
+           std::ranges::any_of(head->outputs, [](const OutputSpec& output) { return output.clock.has_value(); });
+  }
   bool is_aggregate() const { return (head != nullptr && head->fold) || sorts(); }
 };
 using Stages = std::vector<Stage>;
@@ -40,6 +46,18 @@ std::vector<uint32_t> group_starts(const Graph& graph) {
   for (uint32_t id = 0; id < graph.tasks.size(); ++id)
     if (id == 0 || begins_group(graph.tasks[id])) starts.push_back(id);
   return starts;
+}
+
+// The first stages of every input run in the source tasks, so the graph lists them first.
+Stages in_job_order(const Stages& stages, const std::vector<uint32_t>& source_stages) {
+  RS_CHECK(source_stages.size() <= stages.size(), "the sources have these stages");
+  Stages ordered;
+  size_t in_source = 0, other = source_stages.size();
+  for (uint32_t place = 0; place < stages.size(); ++place) {
+    const bool is_next = in_source < source_stages.size() && source_stages[in_source] == place;
+    ordered.push_back(stages.at(is_next ? in_source++ : other++));
+  }
+  return ordered;
 }
 
 Stages stages_of(const Graph& graph) {
@@ -59,12 +77,14 @@ Stages stages_of(const Graph& graph) {
       if (const auto* verb = dynamic_cast<const Verb*>(task.fold.get())) stage.form = verb->form().name;
     }
   }
-  return stages;
+  return graph.joined.empty() ? stages : in_job_order(stages, graph.source_stages);
 }
 
 bool holds_rows(const Stage& stage) {
   if (stage.sorts() || stage.form == TopSpec::kForm.name) return true;
-  return stage.form == DedupSpec::kForm.name && options_of<DedupSpec>(*stage.head->fold)->keep_last;
+  if (stage.form == DedupSpec::kForm.name) return options_of<DedupSpec>(*stage.head->fold)->keep_last;
+  const std::string& verb = stage.identity->argv[0];  // In a window, these hold their rows until it closes.
+  return !stage.form.empty() && stage.form != AggregateSpec::kForm.name && (verb == "top" || verb == "dedup");
 }
 
 // True for a `dedup` that names no columns.
@@ -77,9 +97,11 @@ bool keys_whole_rows(const StageIdentity& stage) {
 Stages stages_of(const ComparedJob& job) {
   Stages stages = stages_of(job.graph);
   RS_CHECK(stages.size() == job.identity.stages.size(), "the graph was planned from these stages");
-  std::string fields;
+  std::vector<std::string> fields_of_input(job.graph.inputs()), time_of_input(job.graph.inputs());
   for (size_t i = 0; i < stages.size(); ++i) {
     const StageIdentity& identity = job.identity.stages[i];
+    std::string &fields = fields_of_input.at(identity.input), &time = time_of_input.at(identity.input);
+    if (stages[i].stateful) stages[i].time = std::exchange(time, {});
     stages[i].identity = &identity;
     stages[i].key = identity.key == "line" ? "the whole line" + fields : "`" + identity.key + "`";
     const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && stages[i].form != AggregateSpec::kForm.name);
@@ -88,6 +110,8 @@ Stages stages_of(const ComparedJob& job) {
     if (stages[i].stateful) fields.clear();
     constexpr std::string_view kShapeFields[] = {"select", "set", "unnest", "lookup"};
     const bool is_verb = identity.kind == StageSpec::Kind::kVerb;
+    if (is_verb && (identity.argv[0] == "window" || identity.argv[0] == "expire"))
+      time = "`" + absl::StrJoin(without_time_options(identity.argv), " ") + "`";
     if (identity.argv[0] == "cut" || (is_verb && std::ranges::count(kShapeFields, identity.argv[0]) > 0))
       absl::StrAppend(&fields, " after `", absl::StrJoin(identity.argv, " "), "`");
   }
@@ -97,19 +121,22 @@ Stages stages_of(const ComparedJob& job) {
 bool is_operator(const Stage& stage) { return stage.is_program() && stage.head->program->framed; }
 
 bool same_command(const Stage& a, const Stage& b) {
-  return a.identity->kind == b.identity->kind && a.identity->argv == b.identity->argv &&
+  return a.identity->kind == b.identity->kind && a.identity->input == b.identity->input &&
+         without_time_options(a.identity->argv) == without_time_options(b.identity->argv) &&
          is_operator(a) == is_operator(b) && (!is_operator(a) || a.head->program->env == b.head->program->env);
 }
 
 // How well `after` continues `before`; 0 if it cannot. Keeping a state outweighs all stateless stages together.
 uint64_t likeness(const Stage& before, const Stage& after) {
   constexpr uint64_t kState = uint64_t{1} << 32;
+  if (before.identity->input != after.identity->input) return 0;
   const bool same = same_command(before, after);
   if (before.stateful || after.stateful) {
     if (before.stateful != after.stateful || before.key != after.key) return 0;
     if (same) return 3 * kState;
     return is_operator(before) && is_operator(after) ? 2 * kState : 0;
   }
+  if (before.has_clock() && after.has_clock()) return kState;
   if (same) return 3;
   return (before.is_program() && after.is_program()) || before.identity->argv[0] == after.identity->argv[0] ? 1 : 0;
 }
@@ -161,6 +188,10 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
     const Stage& old = before[*match];
     if (old.head->emit_changes != after[j].head->emit_changes)
       return update_refused(old.text + " cannot switch between final values and --emit changes");
+    if (old.time != after[j].time)
+      return update_refused(
+          absl::StrCat(old.text, " has state, so ", old.time.empty() ? after[j].time : old.time,
+                       old.time.empty() ? " cannot be added" : " cannot change, except for delay= and idle="));
     if (old.form != after[j].form)
       return update_refused(old.text + " has state, so it cannot switch between plain lines and rows");
     if (old.rows != after[j].rows)
@@ -175,10 +206,33 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
   return Ok();
 }
 
-// How the rows of a table are read, without the offsets of its files. Empty if the source is no table.
-std::string table_form(const Graph& graph) {
-  const std::vector<OperatorSpecPtr>& chain = graph.tasks[0].chain;
-  return chain.empty() ? "" : reading_form(*chain[0]);
+// A new clock would start without a watermark, and let rows through to windows that have closed.
+Status check_time_is_kept(const ComparedJob& before, const Stages& old_stages, const ComparedJob& after,
+                          const Stages& new_stages, const Matches& matches) {
+  for (size_t j = 0; j < new_stages.size(); ++j) {
+    const std::optional<size_t> match = matches[j];
+    if (!match || !new_stages[j].stateful) continue;
+    const Stage& old = old_stages[*match];
+    RS_RETURN_IF_ERROR(check_same_time({before.graph, *old.head}, {after.graph, *new_stages[j].head}, old.text));
+  }
+  for (size_t i = 0; i < old_stages.size(); ++i) {
+    const auto next = static_cast<size_t>(std::ranges::find(matches, std::optional(i)) - matches.begin());
+    if (old_stages[i].has_clock() && (next == matches.size() || !new_stages[next].has_clock()))
+      return update_refused(
+          old_stages[i].text +
+          " keeps the watermark, so it must stay the last stage with tasks before the one that uses it");
+  }
+  return check_source_clocks(before.graph, after.graph);
+}
+
+// How the rows of each table are read, without the offsets of its files. A source that is no table has an empty text.
+std::vector<std::string> table_form(const Graph& graph) {
+  const auto form_of = [](const std::vector<OperatorSpecPtr>& chain) {
+    return chain.empty() ? "" : reading_form(*chain[0]);
+  };
+  std::vector<std::string> forms = {form_of(graph.tasks[0].chain)};
+  std::ranges::transform(graph.tasks[0].joined_chains, std::back_inserter(forms), form_of);
+  return forms;
 }
 
 // The group of sinks that writes the quarantine, or the result.
@@ -189,6 +243,8 @@ std::optional<uint32_t> sink_group(const Graph& graph, bool quarantine) {
   return std::nullopt;
 }
 std::optional<uint32_t> quarantine_group(const Graph& graph) { return sink_group(graph, true); }
+
+bool quarantines_lines(const Graph& graph) { return quarantine_group(graph) && !graph.quarantines_only_late_rows; }
 
 const SinkSpecPhysical& sink_of(const Graph& graph) {
   const std::optional<SinkSpecPhysical>& sink = result_sink(graph).sink;
@@ -218,7 +274,7 @@ void list_stages(const Stages& before, const Stages& after, const Matches& match
       continue;
     }
     const Stage& old = before[*match];
-    if (!same_command(old, stage)) {
+    if (!same_command(old, stage) || old.identity->argv != stage.identity->argv) {
       lines->push_back(old.text == stage.text ? "reload " + stage.text
                                               : absl::StrCat("replace ", old.text, " with ", stage.text,
                                                              stage.stateful ? ", which keeps its state" : ""));
@@ -236,10 +292,11 @@ void list_limits(const Graph& before, const Graph& after, std::vector<std::strin
   const ProgramLimits &from = before.program_limits, &to = after.program_limits;
   list("--rate", before.policy.rate, after.policy.rate, "/s", "unlimited");
   list("--max-line", before.max_line_bytes, after.max_line_bytes, " bytes", "the default");
+  list("--memory", before.memory_bytes, after.memory_bytes, " bytes", "the default");
   list("--batch-timeout", from.timeout_ms, to.timeout_ms, " ms", "the default");
   list("--program-memory", from.memory_bytes, to.memory_bytes, " bytes", "the default");
   list("--program-processes", from.processes, to.processes, "", "the default");
-  if (!quarantine_group(before) && quarantine_group(after)) lines->emplace_back("quarantine bad lines");
+  if (!quarantines_lines(before) && quarantines_lines(after)) lines->emplace_back("quarantine bad lines");
   if (!before.source.skip_missing && after.source.skip_missing) lines->emplace_back("skip missing input");
 }
 }  // namespace
@@ -265,6 +322,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
   JobChange change{.stages = match_stages(old_stages, new_stages)};
   RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages));
+  RS_RETURN_IF_ERROR(check_time_is_kept(before, old_stages, after, new_stages, change.stages));
   RS_RETURN_IF_ERROR(check_same_form(before.graph, after.graph));
   list_stages(old_stages, new_stages, change.stages, &change.lines);
   list_limits(before.graph, after.graph, &change.lines);
@@ -277,7 +335,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
       change.groups[*group] = sink_group(before.graph, quarantine);
   for (size_t j = 0; j < new_stages.size(); ++j) {
     const std::optional<size_t> match = change.stages[j];
-    if (match && new_stages[j].stateful && !broken(Variant::kUpdateForgetsState))
+    if (match && (new_stages[j].stateful || new_stages[j].has_clock()) && !broken(Variant::kUpdateForgetsState))
       change.groups[new_stages[j].group] = old_stages[*match].group;
   }
   return change;

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "format/text/utf8_bytes.h"
 #include "plan/parse_job.h"
+#include "plan/partitioned_output.h"
 #include "plan/plan.h"
 
 namespace rs {
@@ -41,6 +42,51 @@ bool needs_exec(const StageSpec& stage) {
   const bool digits = name[0] >= '0' && name[0] <= '9';
   return stage.kind == StageSpec::Kind::kProgram && (is_verb(name) || name == "exec" || name == "operator" || digits ||
                                                      name.find_first_of(":=") != std::string::npos);
+}
+
+std::string options_text(const Settings& options) {
+  std::string text;
+  for (const auto& [name, value] : options) absl::StrAppend(&text, " ", name, "=", quote_word(value));
+  return text;
+}
+
+std::string source_words(const SourceSpec& source) {
+  std::string line;
+  const bool table = source.format != TableFormat::kNone;
+  const std::string scheme = table ? format_text(source.format) : source.scheme;
+  for (const PathPattern& path : source.paths)
+    absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":", table ? inner_scheme(source.scheme, path.text) : "",
+                    path.glob           ? quote_pattern(path.text)
+                    : path.text.empty() ? ""
+                                        : quote_word(path.text));
+  if (source.paths.empty()) line = scheme + (table ? ":-" : ":");
+  return line + options_text(source.options) + options_text(source.settings);
+}
+
+std::string pipeline_text(const JobSpec& job, size_t input);
+
+// The second input of a join is written anew, because its source and its stages may have changed since it was typed.
+StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
+  if (!stage.is_join()) return stage;
+  const std::string input = pipeline_text(job, stage.joins);
+  const bool has_stages = std::ranges::count(job.stages, stage.joins, &StageSpec::input) > 0;
+  stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin,
+                          has_stages ? "(" + input + ")" : input);
+  return stage;
+}
+
+std::string pipeline_text(const JobSpec& job, size_t input) {
+  std::string line = source_words(job.source_of(input));
+  for (const StageSpec& stage : job.stages) {
+    if (stage.input != input) continue;
+    absl::StrAppend(&line, " |");
+    if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
+    if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
+    if (stage.parallel > 0) absl::StrAppend(&line, "x");
+    if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
+    absl::StrAppend(&line, " ", stage_line(with_second_input(job, stage)));
+  }
+  return line;
 }
 
 // YAML: plain where it can't be anything but a text, else in double quotes.
@@ -85,9 +131,10 @@ std::string path_pattern(const PathPattern& path) {
 }
 
 Status check_utf8(const JobSpec& job) {
-  std::vector<std::string> words = {job.sink.path};
+  std::vector<std::string> words = {typed_path(job.sink)};
   for (const PathPattern& path : job.source.paths) words.push_back(path.text);
   for (const StageSpec& stage : job.stages) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
+  for (const SourceSpec& source : job.joined) words.push_back(source_words(source));
   for (const auto& [name, value] : job.source.options) words.push_back(value);
   for (const std::string& word : words)
     if (!is_utf8(word))
@@ -100,41 +147,17 @@ Status check_utf8(const JobSpec& job) {
 std::string table_place(const SinkSpec& sink) {
   RS_CHECK(sink.is_table(), "the sink has a format");
   return sink_format(sink) + ":" +
-         (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(sink.path));
+         (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(typed_path(sink)));
 }
 
 std::string one_line(const JobSpec& job) {
-  std::string line;
-  const bool table = job.source.format != TableFormat::kNone;
-  const std::string scheme = table ? format_text(job.source.format) : job.source.scheme;
-  for (const PathPattern& path : job.source.paths)
-    absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":",
-                    table ? inner_scheme(job.source.scheme, path.text) : "",
-                    path.glob           ? quote_pattern(path.text)
-                    : path.text.empty() ? ""
-                                        : quote_word(path.text));
-  if (job.source.paths.empty()) line = scheme + (table ? ":-" : ":");
-  const auto add_options = [&line](const Settings& options) {
-    for (const auto& [name, value] : options) absl::StrAppend(&line, " ", name, "=", quote_word(value));
-  };
-  add_options(job.source.options);
-  add_options(job.source.settings);
-  for (const StageSpec& stage : job.stages) {
-    absl::StrAppend(&line, " |");
-    if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
-    if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
-    if (stage.parallel > 0) absl::StrAppend(&line, "x");
-    if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
-    absl::StrAppend(&line, " ", stage_line(stage));
-  }
+  std::string line = pipeline_text(job, 0);
   if (job.sink.is_table()) {
     absl::StrAppend(&line, " > ", table_place(job.sink));
   } else if (!job.sink.is_stdout()) {
-    absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(job.sink.path));
+    absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(typed_path(job.sink)));
   }
-  add_options(job.sink.options);
-  add_options(job.sink.settings);
-  return line;
+  return line + options_text(job.sink.options) + options_text(job.sink.settings);
 }
 
 StatusOr<std::string> job_file_text(const JobSpec& job,
@@ -160,17 +183,20 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
-    absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ",
-                    yaml_list(stage.framed ? stage.argv : stage_words(stage)), "\n");
+    if (stage.input != 0) continue;
+    std::vector<std::string> words = stage.framed ? stage.time.words() : stage_words(with_second_input(job, stage));
+    if (stage.framed) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
+    absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(words), "\n");
     if (stage.framed) absl::StrAppend(&text, "    protocol: ", stage.rows ? "rows" : "frames", "\n");
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
   const SinkSpec& sink = job.sink;
   if (sink.is_table()) {
-    const std::string place = sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + sink.path;
+    const std::string place = sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + typed_path(sink);
     absl::StrAppend(&text, "sink:\n  ", sink_format(sink), ": ", yaml_word(place), "\n");
   } else {
-    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ", sink.is_stdout() ? "true" : yaml_word(sink.path), "\n");
+    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ", sink.is_stdout() ? "true" : yaml_word(typed_path(sink)),
+                    "\n");
   }
   add_options(job.sink.options);
   add_options(job.sink.settings);

@@ -5,16 +5,16 @@
 #include "operators/records/records.h"
 
 namespace rs {
-Status bind_multiline(const JobSpec& job, bool has_state, SourceBinding* source) {
-  const auto rule = job.source.settings.find("multiline");
-  if (rule == job.source.settings.end()) return Ok();
+Status bind_multiline(const SourceSpec& input, bool has_state, SourceBinding* source) {
+  const auto rule = input.settings.find("multiline");
+  if (rule == input.settings.end()) return Ok();
   RS_CHECK(!rule->second.empty(), "the parser has checked the rule");
-  if (job.source.format != TableFormat::kNone)
+  if (input.format != TableFormat::kNone)
     return make_error(ErrorId::kOptionClash,
                       "multiline= does not apply to csv: and json:, which find their own records",
                       {{"next", "omit multiline=, or read the input as text, with file: or tail:"}});
   source->multiline = rule->second;
-  source->resent = has_state && job.source.is_stdin();
+  source->resent = has_state && input.is_stdin();
   return Ok();
 }
 

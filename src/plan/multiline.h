@@ -7,7 +7,7 @@
 
 namespace rs {
 // Sets the source's rule for records, if the job has one. Fails with kOptionClash if the source is a table.
-Status bind_multiline(const JobSpec& job, bool has_state, SourceBinding* source);
+Status bind_multiline(const SourceSpec& input, bool has_state, SourceBinding* source);
 
 // The last step before the sink, which gives records their line feeds back. Null if the job needs none.
 VerbPtr record_writer(const JobSpec& job);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/suggest.h"
 #include "plan/parse_job.h"
+#include "plan/partitioned_output.h"
 
 namespace rs {
 namespace {
@@ -155,7 +156,7 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
   std::vector<Token> rest = {place_of_table(word, true)};
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
   RS_RETURN_IF_ERROR(sink(rest, into));
-  if (job_.sink.csv && job_.sink.path.ends_with('/'))
+  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/'))
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(option, true));
   return Ok();
@@ -260,11 +261,12 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
                 "write the path directly after the colon, without a space");
-  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(path)));
-  if (path.ends_with('/') && !connector->folders)
-    return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
   job_.sink.scheme = scheme;
   job_.sink.path = std::move(path);
+  RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
+  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
+  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders)
+    return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
   return at_word(word, check_no_feedback(job_.source, job_.sink));
 }
 }  // namespace rs

@@ -7,6 +7,7 @@
 #include "base/suggest.h"
 #include "operators/registry.h"
 #include "operators/table/parse_verb.h"
+#include "plan/inputs.h"
 #include "plan/parse_job.h"
 #include "plan/rows/spelling.h"
 #include "plan/table/columns.h"
@@ -40,6 +41,7 @@ StatusOr<JobSpec> JobParser::parse() {
   const TokenSpan all = *tokens;
   if (before > 0) RS_RETURN_IF_ERROR(elements(all.first(before)));
   if (into != tokens->end()) RS_RETURN_IF_ERROR(sink(all.subspan(before + 1), into->begin));
+  RS_RETURN_IF_ERROR(check_inputs(job_));
   job_.text = text_;
   return std::move(job_);
 }
@@ -113,9 +115,9 @@ Status JobParser::stage(TokenSpan element) {
 }
 
 Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
-  if (stage.framed && words.size() > 1 && words[0].text == "--rows") {
-    stage.rows = true;
-    words = words.subspan(1);
+  if (stage.framed) {
+    RS_ASSIGN_OR_RETURN(program, operator_options(words, &stage));
+    words = program;
   }
   if (!forced && words.size() > 1 && words[0].text == "builtin") {
     stage.builtin = true;
@@ -129,6 +131,7 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
   if (!path_.empty()) stage.place = report_of(fail(ErrorId::kBadStage, words.front(), "", "")).message;
   RS_RETURN_IF_ERROR(named(words, forced, &stage));
   RS_CHECK(!stage.argv.empty(), "a stage has a name");
+  if (stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "join") RS_RETURN_IF_ERROR(join(words, &stage));
   job_.stages.push_back(std::move(stage));
   return Ok();
 }

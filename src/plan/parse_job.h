@@ -38,6 +38,9 @@ class JobParser {
   Status parallel(const Token& word, StageSpec* stage) const;
   Status named(TokenSpan rest, bool forced, StageSpec* stage) const;
   Status verb(TokenSpan words, StageSpec* stage) const;
+  Status join(TokenSpan words, StageSpec* stage);  // Adds the second input and its stages to the job.
+  Status second_input(size_t begin, size_t end);   // Parses these bytes of the text as all of this parser's job.
+  StatusOr<TokenSpan> operator_options(TokenSpan words, StageSpec* stage) const;  // Returns the words after them.
   std::string arguments(TokenSpan words) const;
   Status unknown_scheme(const Token& word, std::string_view scheme, bool source) const;
   Status fail(ErrorId id, size_t offset, std::string_view message, std::string_view next) const {
@@ -48,7 +51,8 @@ class JobParser {
   }
 
   std::string_view text_, path_;
-  bool is_line_ = false;  // `text_` is a one-liner and not a job file.
+  bool is_line_ = false;      // `text_` is a one-liner and not a job file.
+  size_t inputs_before_ = 0;  // Those of the enclosing pipelines, if this one is the second input of a join.
   JobSpec job_;
 };
 }  // namespace rs

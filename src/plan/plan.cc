@@ -12,10 +12,14 @@
 #include "operators/registry.h"
 #include "operators/words/words.h"
 #include "plan/beyond_line.h"
+#include "plan/inputs.h"
 #include "plan/multiline.h"
 #include "plan/rows/effects.h"
+#include "plan/rows/spelling.h"
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
+#include "plan/task_graph.h"
+#include "plan/time/time_flow.h"
 #include "plan/words.h"
 
 namespace rs {
@@ -27,6 +31,7 @@ constexpr uint64_t kCreditShare = 8;
 constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a spawn, about 1 ms for a C program
 constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
 constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives an operator's timers an epoch.
+constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
 constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
 constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
 
@@ -61,29 +66,24 @@ class Planner {
     table_ = std::move(table);
     plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());
     plan_.result = table_.result;
-    SourceBinding source = source_binding();
-    RS_RETURN_IF_ERROR(bind_multiline(job_, options_.state, &source));
-    start_segment(std::move(source), source_count());
-    graph_.sink_keeps_logs = job_.sink.connector().keeps_logs && job_.source.connector().names_logs;
-    graph_.files = files_;
-    if (table_.read) append(table_.read);
-    if (table_.read && !cluster_ && !is_live(job_.source) && !files_.empty()) {
-      RS_CHECK(files_.size() == job_.source.table->files.size(), "each file of the table was looked at");
-      for (size_t i = 0; i < files_.size(); ++i) graph_.files[i].records = job_.source.table->files[i];
-    }
-    plan_.source_tasks = static_cast<uint32_t>(group_.size());
+    RS_RETURN_IF_ERROR(start_inputs());
     for (index_ = 0; index_ < job_.stages.size(); ++index_) {
-      plan_.stages.push_back({.text = job_.stages[index_].text});
+      const StageSpec& spec = job_.stages[index_];
+      input_ = spec.input;
+      plan_.stages.push_back({.text = spec.text, .input = spec.input, .joins = spec.joins});
       append_row_verbs();
       const size_t segments = plan_.segments.size();
-      RS_RETURN_IF_ERROR(stage(job_.stages[index_]));
+      RS_RETURN_IF_ERROR(stage(spec));
       if (table_.checks.contains(index_)) append(table_.checks.at(index_));
       if (plan_.segments.size() > segments) continue;  // a program between two of them
-      for (TaskId id : group_) task(id).stages.push_back(job_.stages[index_].text);
+      for (TaskId id : group()) task(id).stages.push_back(spec.text);
+      if (!graph_.joined.empty() && group() == graph_.sources)
+        graph_.source_stages.push_back(static_cast<uint32_t>(index_));
     }
+    input_ = 0;
     append_row_verbs();
     if (table_.write) append(table_.write);
-    if (const VerbPtr writer = record_writer(job_)) append(writer);
+    if (const VerbPtr writer = record_writer(job_); writer && table_.partitioning.empty()) append(writer);
     if (cluster_) {
       finish_on_cluster();
     } else {
@@ -95,25 +95,90 @@ class Planner {
   std::vector<std::vector<TaskId>> processes() const { return processes_; }
 
  private:
-  SourceBinding source_binding() const {
-    SourceBinding source{.connector = job_.source.scheme,
-                         .config = options_.source_config,
-                         .packed = options_.packed,
-                         .endless = job_.source.unbounded()};
-    if (job_.source.on_cluster() && files_.empty())
-      for (const PathPattern& path : job_.source.paths) source.names.push_back(path.text);
-    return source;
+  // The rows of one source, up to the join that takes them or up to the sink.
+  struct Pipeline {
+    PipelineEnd end;
+    TimeFlow time;
+    bool keyed = false;                   // Its batches bring keys of their own.
+    FieldSpec key = {};                   // Where the next aggregate finds its key.
+    bool sorted = false;                  // A program that gets the whole input has been planned.
+    const StageSpec* updating = nullptr;  // The last stage whose rows replace earlier ones.
+  };
+  Pipeline& pipeline() { return pipelines_[input_]; }
+  const Pipeline& pipeline() const { return pipelines_[input_]; }
+  const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
+
+  ResolvedInput resolved(size_t input) const {
+    if (input == 0) return {files_, options_.source_config, options_.packed};
+    return input <= options_.joined.size() ? options_.joined[input - 1] : ResolvedInput();
   }
 
-  // A stateless first stage with a written parallelism decides how many tasks read.
+  StatusOr<JoinedInput> bind_input(size_t input) const {
+    const SourceSpec& source = job_.source_of(input);
+    ResolvedInput found = resolved(input);
+    JoinedInput bound{.source = {.connector = source.scheme,
+                                 .config = std::move(found.config),
+                                 .packed = found.packed,
+                                 .endless = source.unbounded()},
+                      .files = std::move(found.files)};
+    if (source.on_cluster() && bound.files.empty())
+      for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
+    RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
+    if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
+    RS_CHECK(bound.files.size() == source.table->files.size(), "each file of the table was looked at");
+    for (size_t i = 0; i < bound.files.size(); ++i) bound.files[i].records = source.table->files[i];
+    return bound;
+  }
+
+  Status start_inputs() {
+    for (size_t input = 0; input < job_.inputs(); ++input) pipelines_.push_back({{}, TimeFlow(job_.source_of(input))});
+    RS_ASSIGN_OR_RETURN(first, bind_input(0));
+    plan_.source_tasks = source_count();
+    start_segment(std::move(first.source), plan_.source_tasks);
+    graph_.files = std::move(first.files);
+    graph_.sink_keeps_logs =
+        job_.sink.connector().keeps_logs && job_.source.connector().names_logs && table_.timed.empty();
+    if (table_.read) append(table_.read);
+    for (const TaskId id : graph_.sources) task(id).joined_chains.resize(job_.joined.size());
+    for (input_ = 1; input_ < job_.inputs(); ++input_) {
+      RS_ASSIGN_OR_RETURN(joined, bind_input(input_));
+      graph_.joined.push_back(std::move(joined));
+      pipeline().end = {graph_.sources, input_};
+      if (const VerbPtr& read = table_.joined_reads[input_ - 1]) append(read);
+    }
+    input_ = 0;
+    return Ok();
+  }
+
+  // True if the source tasks keep a clock for each partition of this input.
+  bool has_source_clock(size_t input) const {
+    for (size_t i = 0; i < job_.stages.size(); ++i) {
+      const StageSpec& stage = job_.stages[i];
+      if (stage.input != input && !(stage.is_join() && stage.joins == input)) continue;
+      if (table_.timed.contains(i))
+        return pipelines_[input].time.needs_clock(table_.timed.at(i).uses.at(stage.input == input ? 0 : 1));
+      if (!is_stateless(stage)) break;
+    }
+    return false;
+  }
+
+  // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
+  // of a file (T1), and the pacer reads all of a stream.
   uint32_t source_count() const {
     if (options_.sources > 0) return options_.sources;
-    const bool file_on_stdin = job_.source.is_stdin() && !files_.empty();
-    if (options_.packed || !(job_.source.connector().parallel || file_on_stdin)) return 1;
+    size_t most = 1;
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      const SourceSpec& source = job_.source_of(input);
+      const ResolvedInput found = resolved(input);
+      const bool file_on_stdin = source.is_stdin() && !found.files.empty(), pinned = has_source_clock(input);
+      if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
+      most = std::max<size_t>(most, pinned ? found.files.size() : kMaxParallel);
+    }
     if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
     const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
-                         job_.stages[0].parallel_most == 0;  // who reads stays
-    return written && is_stateless(job_.stages[0]) ? job_.stages[0].parallel : options_.cores;
+                         job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
+    const uint32_t wanted = written && is_stateless(job_.stages[0]) ? job_.stages[0].parallel : options_.cores;
+    return static_cast<uint32_t>(std::min<size_t>(wanted, most));
   }
 
   StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
@@ -137,12 +202,6 @@ class Planner {
   PlannedStage& planned() { return plan_.stages.back(); }
   TaskSpec& task(TaskId id) { return graph_.tasks[id.value]; }
 
-  TaskId add_task(TaskKind kind, const std::string& name) {
-    TaskId id(static_cast<uint32_t>(graph_.tasks.size()));
-    graph_.tasks.push_back({.name = name, .kind = kind});
-    return id;
-  }
-
   void start_segment(SourceBinding source, uint32_t sources) {
     graph_ = {};
     graph_.former_text_rules = options_.former_text_rules;
@@ -152,32 +211,42 @@ class Planner {
     graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
     graph_.source = std::move(source);
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
-    group_.clear();
-    for (uint32_t s = 0; s < sources; ++s) group_.push_back(add_task(TaskKind::kSource, absl::StrCat("source.", s)));
-    graph_.sources = group_;
-    parallel_ = sources;
-    keyed_ = aggregates_ = programs_ = operators_ = false;
-    key_ = {};
+    pipeline().end = add_group(TaskKind::kSource, sources, "source", &graph_);
+    graph_.sources = group();
+    pipeline().keyed = aggregates_ = programs_ = operators_ = has_clock_ = false;
+    pipeline().key = {};
   }
 
-  // A new group of tasks behind the present one; every task is connected with every one.
-  std::vector<TaskId> connect(TaskKind kind, uint32_t count, const OutputSpec& shape, const std::string& name) {
-    RS_CHECK(count > 0 && !group_.empty(), "somebody sends, and somebody receives");
-    std::vector<TaskId> next;
-    for (uint32_t t = 0; t < count; ++t) next.push_back(add_task(kind, absl::StrCat(name, ".", t)));
-    for (TaskId from : group_) {
-      OutputSpec output = shape;
-      for (TaskId to : next) {
-        ChannelId channel(static_cast<uint32_t>(graph_.channels.size()));
-        graph_.channels.push_back({from, to});
-        output.channels.push_back(channel);
-        task(to).in.push_back(channel);
-      }
-      task(from).outputs.push_back(std::move(output));
+  // Adds a group of tasks after the present one, and connects every task with every one.
+  void connect(TaskKind kind, uint32_t count, const OutputSpec& shape, const std::string& name) {
+    const PipelineEnd next = add_group(kind, count, name, &graph_);
+    link_groups(pipeline().end, next, shape, &graph_);
+    pipeline().end = next;
+  }
+
+  // Completes the output that feeds one input of the current stage. `side` is 1 for the right input of a join.
+  StatusOr<OutputSpec> feed(OutputSpec output, size_t side, bool prompt) {
+    const StageSpec& stage = job_.stages[index_];
+    Pipeline& from = pipelines_[side == 0 ? stage.input : stage.joins];
+    if (const auto timed = table_.timed.find(index_); timed != table_.timed.end()) {
+      if (from.updating != nullptr && !timed->second.takes_updates) return refuse_updates(*from.updating, stage);
+      const std::optional<TimeUse>& use = timed->second.uses.at(side);
+      const std::string note = from.time.enter_timed_stage(use, &output);
+      if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
+      graph_.has_watermarks = true;
+      has_clock_ |= output.clock.has_value();
+      const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
+      if (waits) graph_.policy.tick_ns = kWindowTickNs;
     }
-    group_ = next;
-    parallel_ = count;
-    return next;
+    from.time.pass_task(prompt);
+    return output;
+  }
+
+  Status refuse_updates(const StageSpec& updating, const StageSpec& stage) const {
+    const std::string message = absl::StrCat("`", updating.text, "` emits a row for each change, and `", stage.text,
+                                             "` would have to retract what it made of the earlier ones");
+    const std::string next = absl::StrCat("put a window before `", updating.text, "`, or ", final_result_advice());
+    return at_stage(job_, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
   }
 
   bool is_classic() const { return cluster_ && cluster_->classic; }
@@ -185,7 +254,7 @@ class Planner {
   // One task of a stage that may grow gets its lines as several would.
   Routing spread(const StageSpec& stage, uint32_t count) const {
     if (count == 1 && stage.parallel_most == 0) return Routing::kOne;
-    return is_classic() ? keyed_ ? Routing::kHash : Routing::kSpread : Routing::kRotate;
+    return is_classic() ? pipeline().keyed ? Routing::kHash : Routing::kSpread : Routing::kRotate;
   }
 
   Status stage(const StageSpec& stage) {
@@ -222,20 +291,38 @@ class Planner {
   }
 
   bool next_groups_by_key() const {
-    if (options_.no_chain || index_ + 1 >= job_.stages.size()) return false;
-    const VerbPtr next = built_in(job_.stages[index_ + 1]);
+    const size_t index = next_stage(job_, index_);
+    if (options_.no_chain || index == job_.stages.size()) return false;
+    const VerbPtr next = built_in(job_.stages[index]);
     return next && next->traits().stateful && next->key();
   }
 
   bool is_operator(size_t index) const { return index < job_.stages.size() && job_.stages[index].framed; }
 
+  Status cannot_rescale(const StageSpec& stage) const {
+    return at_stage(
+        job_, stage,
+        make_error(ErrorId::kBadParallel, "a stage on the way to a window or a join has no tasks of its own",
+                   {{"next", "give the range of tasks to the aggregate or the join instead"}}));
+  }
+
   Status stateless(const StageSpec& stage, const VerbPtr& verb) {
-    uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : parallel_;
+    const auto present = static_cast<uint32_t>(group().size());
+    uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : present;
     // The key that the classic command gives an operator is not one of its stages (add_classic_keys).
-    const bool keys_operator = is_classic() && verb->key() && stage.parallel == 0 && is_operator(index_ + 1);
-    bool alone = (options_.no_chain && !keys_operator) || wanted != parallel_ || stage.parallel_most > 0;
+    const bool keys_operator =
+        is_classic() && verb->key() && stage.parallel == 0 && is_operator(next_stage(job_, index_));
+    bool alone = (options_.no_chain && !keys_operator) || wanted != present || stage.parallel_most > 0;
+    if (table_.chained.contains(index_)) {
+      if (stage.parallel_most > 0 && !is_classic()) return cannot_rescale(stage);
+      if (wanted != present && !is_classic())
+        plan_.notes.push_back(absl::StrCat("`", stage.text, "` runs in the ", present,
+                                           present == 1 ? " task" : " tasks",
+                                           " before it, because a window or a join needs the rows in their order"));
+      alone = false;
+    }
     if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
-    planned().tasks = static_cast<uint32_t>(group_.size());
+    planned().tasks = static_cast<uint32_t>(group().size());
     planned().chained = !alone;
     if (table_.fused.contains(index_)) {
       planned().kind = "verb, on rows";
@@ -244,14 +331,14 @@ class Planner {
     }
     // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the
     // batches bring keys of an earlier one.
-    if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !keyed_) {
-      key_ = *key;
+    if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !pipeline().keyed) {
+      pipeline().key = *key;
       return Ok();
     }
     append(verb);
     const KeyEffect keys = verb->traits().keys;
-    if (keys == KeyEffect::kSets) keyed_ = true;
-    if (keys == KeyEffect::kDrops) keyed_ = false;
+    if (keys == KeyEffect::kSets) pipeline().keyed = true;
+    if (keys == KeyEffect::kDrops) pipeline().keyed = false;
     // The word stays the key though its line is changed.
     if (keys == KeyEffect::kSplits && !value_is_key()) append(by_verb({}));
     return Ok();
@@ -259,41 +346,63 @@ class Planner {
 
   // True if the lines need no separate keys: they reach the next aggregate unchanged, and no operator wants the keys.
   bool value_is_key() {
-    keyed_ = is_classic();  // there it is spread by key at once
-    if (keyed_) return false;
-    for (size_t i = index_ + 1; i < job_.stages.size(); ++i) {
-      keyed_ = is_operator(i);
-      if (keyed_) return false;
+    pipeline().keyed = is_classic();  // there it is spread by key at once
+    if (pipeline().keyed) return false;
+    for (size_t i = next_stage(job_, index_); i < job_.stages.size(); i = next_stage(job_, i)) {
+      pipeline().keyed = is_operator(i);
+      if (pipeline().keyed) return false;
       const VerbPtr verb = built_in(job_.stages[i]);
       if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
-      keyed_ = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
-      if (keyed_) return false;
+      pipeline().keyed = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
+      if (pipeline().keyed) return false;
     }
     return true;
   }
 
-  void append(const VerbPtr& verb) {
-    for (TaskId id : group_) task(id).chain.push_back(verb);
-  }
+  void append(const VerbPtr& verb) { append_operator(pipeline().end, verb, &graph_); }
 
   // Appends what ends or begins a program on rows between the previous stage and the current one.
   void append_row_verbs() {
     if (!table_.before.contains(index_)) return;
     for (const VerbPtr& verb : table_.before.at(index_)) {
       append(verb);
-      if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps) keyed_ = keys == KeyEffect::kSets;
+      if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps)
+        pipeline().keyed = keys == KeyEffect::kSets;
     }
+  }
+
+  uint32_t task_count(const StageSpec& stage) const { return stage.parallel != 0 ? stage.parallel : options_.cores; }
+
+  // True if the tasks of the current stage get a clock (T7).
+  bool gets_clock() const {
+    size_t from = index_, next = next_stage(job_, from);
+    for (; next < job_.stages.size() && is_stateless(job_.stages[next]); next = next_stage(job_, next)) from = next;
+    if (!table_.timed.contains(next)) return false;
+    const size_t side = job_.stages[from].input == job_.stages[next].input ? 0 : 1;
+    const std::optional<TimeUse>& use = table_.timed.at(next).uses.at(side);
+    const uint32_t right = job_.stages[index_].joins;
+    return pipeline().time.needs_clock(use) || (right != 0 && pipelines_[right].time.needs_clock(use));
+  }
+
+  // A task to which no key is hashed would have a clock without a watermark, and hold all windows open.
+  uint32_t keyed_task_count(const StageSpec& stage) {
+    if (!gets_clock()) return task_count(stage);
+    if (stage.parallel == 0 || stage.by_default) return 1;
+    if (std::max(stage.parallel, stage.parallel_most) > 1)
+      plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
+    return stage.parallel;
   }
 
   Status aggregate(const StageSpec& stage, VerbPtr spec) {
     const std::optional<FieldSpec> own_key = spec->key();
     if (own_key && own_key->kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
-      if (keyed_) append(by_verb(*own_key));
-      if (key_.kind == FieldSpec::Kind::kWords) append(words_verb());  // The combiner no longer splits the lines.
-      plan_.keys_of_words |= key_.kind == FieldSpec::Kind::kWords;
-      key_ = *own_key;
+      if (pipeline().keyed) append(by_verb(*own_key));
+      if (pipeline().key.kind == FieldSpec::Kind::kWords)
+        append(words_verb());  // The combiner no longer splits the lines.
+      plan_.keys_of_words |= pipeline().key.kind == FieldSpec::Kind::kWords;
+      pipeline().key = *own_key;
     }
-    if (own_key) spec = spec->with_key(key_);
+    if (own_key) spec = spec->with_key(pipeline().key);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
       const char* const live = name == "top" ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
@@ -301,53 +410,82 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
     }
     const OperatorTraits traits = spec->traits();
-    if (updating_ != nullptr && !is_classic())
-      plan_.notes.push_back(absl::StrCat("`", updating_->text, "` emits a row for each change, and `", stage.text,
-                                         "` takes each of them as a new row; for a result over the final values, ",
-                                         final_result_advice()));
-    if (emits_changes() && !traits.passes_rows && name != "distinct") updating_ = &stage;
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = spec}, 0, traits.passes_rows));
+    if (stage.is_join()) output.combine = join_input_verb(*spec, 0);
+    if (pipeline().updating != nullptr && !is_classic())
+      plan_.notes.push_back(absl::StrCat(
+          "`", pipeline().updating->text, "` emits a row for each change, and `", stage.text,
+          "` takes each of them as a new row; for a result over the final values, ", final_result_advice()));
+    if (emits_changes() && !traits.passes_rows && name != "distinct") pipeline().updating = &stage;
     const bool written = stage.parallel != 0 && !stage.by_default;
     const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
-    const uint32_t count = single ? 1 : stage.parallel != 0 ? stage.parallel : options_.cores;
-    connect(TaskKind::kDurable, count, {.routing = Routing::kHash, .combine = spec}, name);
-    for (TaskId id : group_) {
+    const uint32_t count = single ? 1 : keyed_task_count(stage);
+    connect(TaskKind::kDurable, count, output, name);
+    if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
+    for (TaskId id : group()) {
       task(id).fold = spec;
       task(id).emit_changes = emits_changes();
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
     (traits.passes_rows ? deduplicates_ : aggregates_) = true;
-    keyed_ = false;
-    key_ = {};
+    pipeline().keyed = false;
+    pipeline().key = {};
     return Ok();
   }
 
-  bool emits_changes() const { return options_.emit_changes || job_.source.unbounded(); }
+  Status connect_right_input(const StageSpec& stage, const Verb& join) {
+    Pipeline& right = pipelines_[stage.joins];
+    const JoinFacts facts = join_facts(join);
+    const bool right_ends = job_.unbounded() ? right.time.ends_before_job() : right.time.ends();
+    if (facts.is_left && facts.keeps_all_rows && !right_ends)
+      return at_stage(job_, stage,
+                      make_error(ErrorId::kNeedsRetractions,
+                                 "a left join would have to retract a row without a match when its match comes later",
+                                 {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = join_input_verb(join, 1)}, 1, true));
+    for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
+    link_groups(right.end, pipeline().end, output, &graph_);
+    if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
+    if (facts.keeps_all_rows && !pipeline().time.ends() && !right.time.ends())
+      plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
+    pipeline().time.join(right.time);
+    pipeline().sorted = false;
+    return Ok();
+  }
+
+  bool emits_changes() const { return options_.emit_changes || job_.unbounded(); }
 
   // How to turn the job's unbounded source into one that ends.
   const char* bounded_input_advice() const {
-    RS_CHECK(job_.source.unbounded(), "only an unbounded source needs this advice");
-    if (job_.source.scheme == "stream") return "read the stream's current contents with until=end";
-    return job_.source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
-                                    : "read the current contents with file: instead of tail:";
+    RS_CHECK(job_.unbounded(), "only an unbounded source needs this advice");
+    const SourceSpec& source =
+        job_.source.unbounded() ? job_.source : *std::ranges::find_if(job_.joined, &SourceSpec::unbounded);
+    if (source.scheme == "stream") return "read the stream's current contents with until=end";
+    return source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
+                               : "read the current contents with file: instead of tail:";
   }
 
   std::string needs_end(const std::string& name) const {
     return name + " produces its result only at the end of the input, " +
-           (job_.source.unbounded() ? "but this source never ends" : "so it cannot emit changes");
+           (job_.unbounded() ? "but this source never ends" : "so it cannot emit changes");
   }
 
-  const char* final_result_advice() const {
-    return job_.source.unbounded() ? bounded_input_advice() : "omit --emit changes";
+  const char* final_result_advice() const { return job_.unbounded() ? bounded_input_advice() : "omit --emit changes"; }
+
+  // The inputs of a join share their epochs, so no program before it can end one segment and begin another.
+  bool precedes_join() const {
+    return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::is_join);
   }
 
   // How to run a program that needs all of its input in one process.
   std::string whole_input_advice(const std::string& program) const {
+    if (precedes_join()) return "move it after the last join, or run it first and join its output";
     const std::string how =
         cluster_
             ? "pipe the result into the program: rainstorm submit '...' | " + program
             : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
-    if (!job_.source.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
+    if (!job_.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
     return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(), " and ", how);
   }
 
@@ -357,15 +495,17 @@ class Planner {
     spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (name == "grep" || name == "egrep" || name == "fgrep" || name == "zgrep" || name == "rg") spec.ok_exits = {0, 1};
-    if (!options_.state && stage.parallel == 0) {
+    const bool in_batches = options_.state || precedes_join();
+    if (!in_batches && stage.parallel == 0) {
       planned().kind = "program, one process";
       finish({.mode = SinkMode::kStream});
       plan_.programs.push_back(spec);
       start_segment({.connector = "stdin"}, 1);
       graph_.stream = "the output of " + argv[0];
+      pipeline().time.pass_program();
       return Ok();
     }
-    const bool sorts = options_.state && !job_.former_tables && (spec.spills || sorted_);
+    const bool sorts = in_batches && !job_.former_tables && (spec.spills || pipeline().sorted);
     const bool single = stage.parallel_most == 0 && (stage.parallel <= 1 || stage.by_default);
     if (sorts && single && !emits_changes()) return whole_input_program(std::move(spec), name);
     if (looks_beyond_a_line(argv)) {
@@ -381,18 +521,18 @@ class Planner {
     graph_.policy.live_min_ns = kProgramEpochNs;
     graph_.policy.live_max_ns = std::max(graph_.policy.live_max_ns, 2 * kProgramEpochNs);
     programs_ = true;
-    add_program_tasks(stage, spec, name);
-    return Ok();
+    return add_program_tasks(stage, spec, name);
   }
 
   // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
   Status whole_input_program(ProgramSpec spec, const std::string& name) {
-    spec.whole_input = sorted_ = aggregates_ = true;
+    spec.whole_input = pipeline().sorted = aggregates_ = true;
     connect(TaskKind::kDurable, 1, {}, name);
-    task(group_[0]).program = std::move(spec);
+    pipeline().time.pass_task(false);
+    task(group()[0]).program = std::move(spec);
     planned().kind = "program, one process at the end of the input";
     planned().durable = true;
-    keyed_ = false;
+    pipeline().keyed = false;
     return Ok();
   }
 
@@ -400,27 +540,31 @@ class Planner {
   Status framed_operator(const StageSpec& stage) {
     RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
     planned().kind = absl::StrCat(stage.rows ? "operator on rows, " : "operator, ",
-                                  keyed_ ? "with state for each key" : "without keys or state");
-    if (keyed_) graph_.policy.tick_ns = kTimerTickNs;
+                                  pipeline().keyed ? "with state for each key" : "without keys or state");
+    if (pipeline().keyed && graph_.policy.tick_ns == 0) graph_.policy.tick_ns = kTimerTickNs;
     operators_ = true;
     const std::string& path = stage.argv[0];
     ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
     if (stage.rows) spec.env.emplace_back(framed::kRowsVariable);
-    add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
-    return Ok();
+    if (!stage.time.column.empty()) spec.env.emplace_back(framed::kEventTimeVariable);
+    return add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
   }
 
-  void add_program_tasks(const StageSpec& stage, const ProgramSpec& spec, const std::string& name) {
-    uint32_t count = stage.parallel != 0 ? stage.parallel : options_.cores;
-    RS_CHECK(key_.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
-    connect(TaskKind::kDurable, count, {.routing = keyed_ ? Routing::kHash : spread(stage, count)}, name);
-    for (TaskId id : group_) task(id).program = spec;
+  Status add_program_tasks(const StageSpec& stage, const ProgramSpec& spec, const std::string& name) {
+    const uint32_t count = pipeline().keyed ? keyed_task_count(stage) : task_count(stage);
+    RS_CHECK(pipeline().key.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
+    const bool has_timers = spec.framed && pipeline().keyed;
+    RS_ASSIGN_OR_RETURN(output,
+                        feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, !has_timers));
+    connect(TaskKind::kDurable, count, output, name);
+    for (TaskId id : group()) task(id).program = spec;
     uint64_t bytes = std::max<uint64_t>(1, kProgramEpochBytes / graph_.sources.size());
     graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, bytes);
     planned().tasks = count;
-    planned().shuffled = keyed_;
+    planned().shuffled = pipeline().keyed;
     planned().durable = true;
-    keyed_ = false;
+    pipeline().keyed = false;
+    return Ok();
   }
 
   // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
@@ -430,32 +574,31 @@ class Planner {
     return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
   }
 
-  // All tasks send there what they refuse. Behind a program that is one process it is another part of the job, with a
-  // file of its own.
+  // All tasks send there what they refuse, and the rows that are late. After a program that is one process, the next
+  // part of the job has a file of its own.
   void add_quarantine() {
-    const TaskId aside = add_task(TaskKind::kSink, "quarantine.0");
+    const bool only_late = options_.quarantine.empty();
+    const std::string& base = only_late ? options_.late_rows : options_.quarantine;
+    if (base.empty() || (only_late && !has_clock_)) return;
     const size_t part = plan_.segments.size() + 1;
-    const SinkMode local = options_.state ? SinkMode::kAppend : SinkMode::kTemporary;
-    task(aside).sink = {.mode = cluster_ ? SinkMode::kToken : local,
-                        .path = part == 1 ? options_.quarantine : absl::StrCat(options_.quarantine, ".", part),
-                        .refused = true};
-    for (uint32_t from = 0; from < aside.value; ++from) {
-      const ChannelId channel(static_cast<uint32_t>(graph_.channels.size()));
-      graph_.channels.push_back({TaskId(from), aside});
-      task(aside).in.push_back(channel);
-      task(TaskId(from)).outputs.push_back({.channels = {channel}, .refused = true});
-    }
+    const SinkMode stateless = only_late ? SinkMode::kStream : SinkMode::kTemporary;
+    const SinkMode local = options_.state ? SinkMode::kAppend : stateless;
+    const std::string path = part == 1 ? base : absl::StrCat(base, ".", part);
+    add_quarantine_sink({.mode = cluster_ ? SinkMode::kToken : local, .path = path}, &graph_);
+    if (has_clock_) plan_.late_rows = path;
+    graph_.quarantines_only_late_rows = only_late;
     RS_CHECK(options_.max_line_bytes <= kLargestLineLimitBytes, "what passes can be read");
-    graph_.read_line_bytes = kLargestLineLimitBytes;
+    if (!only_late) graph_.read_line_bytes = kLargestLineLimitBytes;
   }
 
   void finish(const SinkSpecPhysical& sink) {
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
-    if (!aggregates_) graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
+    if (!aggregates_ || graph_.has_watermarks)
+      graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
     if (plan_.segments.empty()) pace_followed_cluster();
-    if (!options_.quarantine.empty()) add_quarantine();
+    add_quarantine();
     connect(TaskKind::kSink, 1, {}, "sink");
-    task(group_[0]).sink = sink;
+    task(group()[0]).sink = sink;
     const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
     graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
     fit_epochs_to_sink();
@@ -465,37 +608,16 @@ class Planner {
   // Tasks of the last stage that need not wait for each other, or write files of their own, have a sink each, in their
   // own process. Else one sink puts their lines in order.
   void finish_on_cluster() {
-    if (!options_.quarantine.empty()) add_quarantine();
-    const std::vector<TaskId> last = group_;
+    add_quarantine();
     const bool to_folder = cluster_->output.ends_with('/');
     const auto sink_of = [&](size_t number) {
       const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
       return token_sink(cluster_->output + part);
     };
-    const uint32_t before = static_cast<uint32_t>(graph_.tasks.size());
     const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
-    const bool paired = cluster_->classic || to_folder || (last.size() == 1 && !grows);
-    if (paired) {
-      for (uint32_t i = 0; i < last.size(); ++i) {
-        const TaskId to = add_task(TaskKind::kSink, absl::StrCat("sink.", i));
-        const ChannelId channel(static_cast<uint32_t>(graph_.channels.size()));
-        graph_.channels.push_back({last[i], to});
-        task(to).in.push_back(channel);
-        task(to).sink = sink_of(i);
-        task(last[i]).outputs.push_back({.channels = {channel}});
-      }
-    } else {
-      connect(TaskKind::kSink, 1, {}, "sink");
-      task(group_[0]).sink = sink_of(0);
-    }
-    for (uint32_t id = 0; id < before; ++id) processes_.push_back({TaskId(id)});
-    for (uint32_t id = before; id < graph_.tasks.size(); ++id) {
-      if (paired) {
-        processes_[last[id - before].value].push_back(TaskId(id));
-      } else {
-        processes_.push_back({TaskId(id)});
-      }
-    }
+    const bool paired = cluster_->classic || to_folder || (group().size() == 1 && !grows);
+    processes_ = add_cluster_sinks(pipeline().end, paired, sink_of, &graph_);
+    graph_.memory_bytes = cluster_->memory_bytes;
     pace_on_cluster();
     fit_epochs_to_sink();
     plan_.segments.push_back(std::move(graph_));
@@ -508,24 +630,30 @@ class Planner {
 
   SinkSpecPhysical token_sink(std::string name) const {
     SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
+    sink.partitioning = table_.partitioning;
     if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
     return sink;
   }
 
   // A source that follows the cluster spaces its splits itself (connectors/watch_timer.h), so an epoch need not age.
   void pace_followed_cluster() {
-    if (job_.source.on_cluster() && job_.source.unbounded() && options_.rate == 0 && !programs_)
+    const auto is_paced = [](const SourceSpec& source) { return source.on_cluster() || !source.unbounded(); };
+    if (job_.unbounded() && is_paced(job_.source) && std::ranges::all_of(job_.joined, is_paced) && options_.rate == 0 &&
+        !programs_)
       graph_.policy.live_min_ns = cluster_ && operators_ ? kClusterOperatorLiveNs : 0;
   }
 
   void pace_on_cluster() {
     graph_.credit_bytes = kClusterCreditBytes;
     SourcePolicy& policy = graph_.policy;
-    const uint64_t bytes = aggregates_ && !emits_changes() ? kClusterCountedEpochBytes : kClusterEpochBytes;
+    const bool counted = aggregates_ ? !emits_changes() : graph_.has_watermarks && !job_.unbounded();
+    const uint64_t bytes = counted ? kClusterCountedEpochBytes : kClusterEpochBytes;
+    if (graph_.has_watermarks) policy.epoch_made_bytes = kClusterEpochBytes;
     policy.epoch_bytes = std::min(policy.epoch_bytes, bytes);
     uint64_t input = 0;
-    for (const InputFile& file : files_) input += file.at_start.size;
-    input = job_.source.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
+    for (size_t i = 0; i < graph_.inputs(); ++i)
+      for (const InputFile& file : graph_.files_of(i)) input += file.at_start.size;
+    input = job_.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
     policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes, kClusterSplitBytes);
     policy.live_min_ns = std::max(policy.live_min_ns, kClusterLiveNs);
     policy.live_max_ns = std::max(policy.live_max_ns, kClusterLiveMostNs);
@@ -536,11 +664,12 @@ class Planner {
   void finish_with_sink() {
     if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
     SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
+    sink.partitioning = table_.partitioning;
     if (job_.sink.is_stdout() || options_.sink_is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
       sink.mode = SinkMode::kTemporary;
-    } else if (aggregates_ && !emits_changes()) {
+    } else if (aggregates_ && !emits_changes() && sink.partitioning.empty()) {
       sink.mode = SinkMode::kFinal;
     } else {
       const bool again =
@@ -558,14 +687,11 @@ class Planner {
   TableStages table_;
   JobPlan plan_;
   Graph graph_;
-  std::vector<TaskId> group_;  // the tasks that hold the present end of the pipeline
-  uint32_t parallel_ = 1;
-  bool keyed_ = false;                                              // batches bring keys of their own
-  FieldSpec key_;                                                   // where the next aggregate finds its key
+  std::vector<Pipeline> pipelines_;                                 // For each input.
+  uint32_t input_ = 0;                                              // That of the current stage.
   bool aggregates_ = false, programs_ = false, operators_ = false;  // `programs_` stands for batch programs only.
   bool deduplicates_ = false;                                       // A stateful verb passes rows on in each epoch.
-  bool sorted_ = false;                  // A program that gets the whole input has been planned.
-  const StageSpec* updating_ = nullptr;  // The last stage whose rows replace earlier ones.
+  bool has_clock_ = false;                                          // Rows can be late in this segment.
   size_t index_ = 0;
 };
 }  // namespace
@@ -574,7 +700,7 @@ std::vector<std::string> JobPlan::quarantines() const {
   std::vector<std::string> paths;
   for (const Graph& segment : segments) {
     for (const TaskSpec& task : segment.tasks) {
-      if (task.sink && task.sink->refused) paths.push_back(task.sink->path);
+      if (task.sink && task.sink->refused && !segment.quarantines_only_late_rows) paths.push_back(task.sink->path);
     }
   }
   return paths;
@@ -601,6 +727,7 @@ StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& fil
 
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options) {
+  RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
   RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
   const std::string& output = job.sink.path;
   if (job.sink.scheme == "hydfs" && (output.starts_with(".streams/") || output.starts_with(".stream-data/")))
@@ -617,7 +744,9 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .max_line_bytes = options.max_line_bytes,
                            .quarantine = options.quarantine,
                            .program_limits = options.program_limits,
-                           .source_config = options.source_config};
+                           .source_config = options.source_config,
+                           .joined = options.joined,
+                           .late_rows = options.late_rows};
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

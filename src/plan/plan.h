@@ -10,6 +10,13 @@
 #include "plan/result_shape.h"
 
 namespace rs {
+// What a further input of a job with joins was resolved to when the job first started.
+struct ResolvedInput {
+  std::vector<InputFile> files = {};
+  std::string config = {};  // Of a connector in a cluster.
+  bool packed = false;      // Some of the files are compressed.
+};
+
 struct PlanOptions {
   uint32_t cores = 2;  // default parallelism
   bool state = false;  // exactly once across restarts; else all or nothing
@@ -28,6 +35,9 @@ struct PlanOptions {
   bool former_text_rules = false;  // Graph
   ProgramLimits program_limits = {};
   std::string source_config = {}, sink_config = {};  // What connectors in a cluster have resolved.
+  std::vector<ResolvedInput> joined = {};            // For each of JobSpec::joined. Missing ones have no files.
+  // Where late rows go if the job has a clock and no quarantine. If it is empty, the plan has no sink for them.
+  std::string late_rows = {};
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -40,6 +50,7 @@ struct JobPlan {
   bool keys_of_words = false;      // It has `words | count 1` or the like, which earlier versions got wrong.
   std::vector<std::string> notes;  // Warnings that the result may not be what the user means. -q keeps them.
   ResultShape result;
+  std::string late_rows = {};                    // The file that gets late rows. Empty if no row can be late.
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
@@ -63,8 +74,11 @@ struct ClusterOptions {
   uint64_t max_line_bytes = kDefaultLineLimitBytes;
   ProgramLimits program_limits = {};
   std::string source_config = {};
-  uint64_t input_bytes = 0;  // Of a finite input. Zero: those of its files.
-  uint32_t sources = 0;      // Tasks that read. 0: the planner chooses.
+  uint64_t input_bytes = 0;                // Of a finite input. Zero: those of its files.
+  uint32_t sources = 0;                    // Tasks that read. 0: the planner chooses.
+  std::vector<ResolvedInput> joined = {};  // See PlanOptions.
+  std::string late_rows = {};              // The same, as a name of HyDFS.
+  uint64_t memory_bytes = 0;               // See Graph.
 };
 
 struct ClusterPlan {

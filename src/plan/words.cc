@@ -37,7 +37,7 @@ std::string shown(char c) { return c == '`' ? "the backtick" : std::string("`") 
 
 class Splitter {
  public:
-  explicit Splitter(std::string_view line) : line_(line) {}
+  Splitter(std::string_view line, size_t from) : line_(line), at_(from) {}
   StatusOr<std::vector<Token>> split();
 
  private:
@@ -143,8 +143,7 @@ void Splitter::typed_stage(const VerbDescriptor& verb) {
   const size_t begin = at_ + verb.name.size(), end = typed_stage_end(line_, begin, verb.compares);
   tokens_.push_back({.begin = at_, .end = begin, .text = std::string(verb.name), .new_line = new_line_});
   new_line_ = false;
-  Splitter inner(line_.substr(0, end));
-  inner.at_ = begin;
+  Splitter inner(line_.substr(0, end), begin);
   inner.compares_ = verb.compares;
   bool has_words = true;
   while (has_words) {
@@ -288,7 +287,7 @@ Picture draw(std::string_view line, size_t offset) {
 }
 }  // namespace
 
-StatusOr<std::vector<Token>> split_words(std::string_view line) { return Splitter(line).split(); }
+StatusOr<std::vector<Token>> split_words(std::string_view line, size_t from) { return Splitter(line, from).split(); }
 
 Status error_at(ErrorId id, std::string_view line, size_t offset, std::string_view message, std::string_view next,
                 std::string_view path) {

@@ -22,7 +22,7 @@ struct Token {
   bool typed = false;         // It is all that follows a verb, as typed, because that cannot be split into words.
 };
 
-StatusOr<std::vector<Token>> split_words(std::string_view line);
+StatusOr<std::vector<Token>> split_words(std::string_view line, size_t from = 0);  // `from` is an offset into it.
 
 // An error with its place in the line: column, the line, and a caret below the byte at `offset`. Of a file the place,
 // path:line:column, stands first in the message.

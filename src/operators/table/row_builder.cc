@@ -71,6 +71,8 @@ void RowBuilder::select(std::vector<RowColumn> columns) {
   RS_CHECK(!columns.empty(), "a stage leaves a column");
   record_.reset();
   objects_.clear();
+  qualified_ = {};
+  ambiguous_.clear();
   columns_ = std::move(columns);
 }
 
@@ -88,6 +90,7 @@ void RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text, s
 void RowBuilder::read_record(rows::Slot text) {
   RS_CHECK(record_.has_value(), "the rows are unchanged records");
   record_->text = text;
+  qualified_.hidden.clear();
   if (!record_->format) {
     columns_ = {{.name = "line", .slot = text, .type = rows::Type::kText}};
     if (!multiline_) return;
@@ -111,6 +114,10 @@ void RowBuilder::read_source(const rows::InputFormat& format, std::vector<RowCol
   facts = {};
   objects_.clear();
   keys_.clear();
+  qualified_ = {};
+  ambiguous_.clear();
+  join_.reset();
+  time_marks_.clear();
   if (format.is_open()) objects_.push_back({.format = format, .sample = std::move(sample)});
   columns_ = std::move(columns);
   record_ = Record{.format = format};
@@ -125,6 +132,8 @@ void RowBuilder::parse_line(const rows::InputFormat& format, std::vector<RowColu
   const bool joins_lines = multiline_ && is_plain() && format.kind == FormatKind::kJson;
   const rows::Slot text = joins_lines ? columns_[0].slot : line();
   objects_.clear();
+  qualified_ = {};
+  ambiguous_.clear();
   columns_ = std::move(columns);
   if (format.is_open()) {
     objects_.push_back({.format = format, .text = text, .sample = std::move(sample)});
@@ -183,18 +192,62 @@ std::vector<rows::Slot*> RowBuilder::packed_slots() {
   if (record_) {
     slots.push_back(&record_->text);
   } else {
-    for (Object& object : objects_) slots.push_back(&object.text);
-    for (RowColumn& column : columns_) slots.push_back(&column.slot);
+    add_slots(&objects_, &columns_, &qualified_, &slots);
   }
   for (RowColumn& key : keys_) slots.push_back(&key.slot);
+  for (TimeMark& mark : time_marks_) {
+    const auto is_marked = [&](const rows::Slot* slot) { return *slot == mark.slot; };
+    if (mark.bounds_window && std::ranges::none_of(slots, is_marked)) slots.push_back(&mark.slot);
+  }
   return slots;
+}
+
+// Reads what pack() has written, and moves each mark to the new slots of its value.
+void RowBuilder::read_packed() {
+  const std::vector<rows::Slot*> slots = packed_slots();
+  std::vector<std::pair<const rows::Slot*, TimeMark>> moved;
+  for (const rows::Slot* slot : slots) {
+    const auto mark = std::ranges::find(time_marks_, *slot, &TimeMark::slot);
+    if (mark != time_marks_.end()) moved.emplace_back(slot, *mark);
+  }
+  read_typed(slots);
+  std::vector<TimeMark> marks;
+  marks.reserve(moved.size());
+  for (const auto& [slot, mark] : moved) marks.push_back({*slot, mark.lag_micros, mark.bounds_window});
+  time_marks_ = std::move(marks);
+}
+
+RowBuilder::TimeMark& RowBuilder::mark_of(rows::Slot slot) {
+  RS_CHECK(slot < program_.slots, "the slot belongs to the current program");
+  const auto found = std::ranges::find(time_marks_, slot, &TimeMark::slot);
+  return found != time_marks_.end() ? *found : time_marks_.emplace_back(TimeMark{.slot = slot});
+}
+
+std::optional<int64_t> RowBuilder::lag_of(rows::Slot slot) const {
+  const auto found = std::ranges::find(time_marks_, slot, &TimeMark::slot);
+  return found == time_marks_.end() ? std::nullopt : found->lag_micros;
+}
+
+bool RowBuilder::is_window_bound(rows::Slot slot) const {
+  const auto found = std::ranges::find(time_marks_, slot, &TimeMark::slot);
+  return found != time_marks_.end() && found->bounds_window;
+}
+
+std::optional<rows::Slot> RowBuilder::inherited_window() const {
+  const auto found = std::ranges::find(time_marks_, true, &TimeMark::bounds_window);
+  return found == time_marks_.end() ? std::nullopt : std::optional(found->slot);
+}
+
+void RowBuilder::forget_lags() {
+  for (TimeMark& mark : time_marks_) mark.lag_micros.reset();
 }
 
 rows::Slot RowBuilder::pack() {
   packed_ = true;
-  if (record_ && keys_.empty()) return record_->text;
+  if (packs_as_record()) return record_->text;
   // The record still has the array that was unnested, and a copy of it for each element would take quadratic space.
-  if (unnests() > 0 && objects_.size() == 1 && objects_[0].format.kind == FormatKind::kJson) {
+  if (unnests() > 0 && objects_.size() == 1 && objects_[0].format.kind == FormatKind::kJson &&
+      objects_[0].inputs.empty()) {
     objects_[0].text = json();
     objects_[0].step.reset();
   }
@@ -214,6 +267,7 @@ void RowBuilder::read_typed(std::span<rows::Slot* const> slots) {
 rows::Program RowBuilder::take_program(std::span<const rows::Slot> results) {
   rows::Program program = std::exchange(program_, {});
   rows::prune(&program, results);
+  if (join_) complete_join(&program, results);
   if (std::exchange(reads_checked_, false)) {
     RS_CHECK(!program.steps.empty(), "pruning keeps a parser");
     if (std::get<rows::Parse>(program.steps.front()).columns.empty()) program.steps.erase(program.steps.begin());
@@ -222,10 +276,11 @@ rows::Program RowBuilder::take_program(std::span<const rows::Slot> results) {
   parsed_input_ = first != nullptr && source_format_ == first->format.kind && first->from == rows::kLineSlot;
   source_format_.reset();
   has_work_ = false;
-  for (Object& object : objects_) object.step.reset();
-  if (!std::exchange(packed_, false)) return program;
-  const bool is_record = record_ && keys_.empty();
-  if (!is_record) read_typed(packed_slots());
+  for_each_object(&objects_, [](Object& object) { object.step.reset(); });
+  const bool packed = std::exchange(packed_, false), is_record = packs_as_record();
+  if (!packed || is_record) time_marks_.clear();
+  if (!packed) return program;
+  if (!is_record) read_packed();
   if (record_) read_record(is_record ? rows::kLineSlot : record_->text);
   return program;
 }

@@ -1,5 +1,7 @@
 // Follows the columns of a job's rows from stage to stage, and compiles consecutive stages into one rows::Program.
 #pragma once
+#include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -8,6 +10,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "operators/table/time_use.h"
 #include "operators/table_columns.h"
 #include "operators/verb.h"
 #include "rows/expr/bind.h"
@@ -30,8 +33,13 @@ struct SampledNames {
   bool complete = false;                // No record has any other.
 };
 
+// A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
+bool is_sampled(const SampledNames& sample, std::string_view name);
+
 // The detail in which a kNoColumn error holds the name, so that the planner can put the caret under it.
 constexpr const char* kColumnDetail = "column";
+
+struct RowJoin;
 
 // A copy is an independent builder, so a verb can try something out on one.
 class RowBuilder {
@@ -77,6 +85,28 @@ class RowBuilder {
   void set_keys(std::vector<RowColumn> keys) { keys_ = std::move(keys); }
   std::vector<RowColumn> take_keys() { return std::exchange(keys_, {}); }
 
+  // What `window` and `expire` have set, until a verb takes it. The planner refuses one that the next stateful verb
+  // leaves behind, and ends no program in between, so the slot of the time stays valid.
+  const std::optional<PendingWindow>& window() const { return window_; }
+  void set_window(PendingWindow window) { window_ = std::move(window); }
+  std::optional<PendingWindow> take_window() { return std::exchange(window_, {}); }
+  std::optional<int64_t> expiry_micros() const { return expiry_micros_; }
+  void set_expiry(int64_t micros) { expiry_micros_ = micros; }
+  std::optional<int64_t> take_expiry() { return std::exchange(expiry_micros_, {}); }
+
+  // A verb that follows event time marks the times in its result, after it has taken the program. No row that it emits
+  // after announcing the watermark W has a value below W - `micros` in this slot (T7). A mark follows its value
+  // through renaming and through pack(), and the planner drops it after a verb without OperatorTraits::passes_rows.
+  void set_lag(rows::Slot slot, int64_t micros) { mark_of(slot).lag_micros = micros; }
+  std::optional<int64_t> lag_of(rows::Slot slot) const;
+  // Marks the start or the end of a fixed window: all rows with the same value in this slot come in one epoch.
+  void set_window_bound(rows::Slot slot) { mark_of(slot).bounds_window = true; }
+  bool is_window_bound(rows::Slot slot) const;
+  // A slot with that mark if the rows are the results of fixed windows, even if `select` has dropped its column.
+  std::optional<rows::Slot> inherited_window() const;
+  void forget_time_marks() { time_marks_.clear(); }
+  void forget_lags();
+
   // Each of these returns a slot that holds one kText without a line feed.
   rows::Slot line();  // What a program or a plain sink sees of the row.
   rows::Slot json();  // The row as a JSON object.
@@ -92,6 +122,10 @@ class RowBuilder {
   //    InputFormat::Kind::kTyped with these columns, whose slots are ignored. The first `keys` of them identify a row.
   //    To finish the results with expressions, it can go on with compute() and select().
   void read_results(std::vector<RowColumn> columns, size_t keys);
+  // A join ends the programs of both inputs later, in the next take_program(), when it is known which of their columns
+  // the job uses (row_join.h). From now on the builder describes the joined rows.
+  void read_join(RowJoin join);
+  size_t joins() const { return joins_; }  // How many joins the rows have passed.
   // Returns the steps so far, pruned to what `results` need, and starts a new program.
   rows::Program take_program(std::span<const rows::Slot> results);
 
@@ -120,16 +154,37 @@ class RowBuilder {
     size_t keys = 0;          // How many leading columns were the key of that aggregate.
   };
   Facts facts;
-  bool guesses_columns = false;    // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.
-  std::vector<std::string> notes;  // Warnings that the result may not be what the user means.
+  bool guesses_columns = false;     // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.
+  std::optional<TimeUse> time_use;  // Set through operators/table/event_time.h, and taken by the planner.
+  std::vector<std::string> notes;   // Warnings that the result may not be what the user means.
 
  private:
+  struct JoinedInput;
+  struct PendingJoin;
   // A JSON or logfmt record. Its members are parsed when a stage first names them.
   struct Object {
     rows::InputFormat format;
     rows::Slot text = 0;
     std::optional<size_t> step = {};  // The index of its rows::Parse, once it has one.
     SampledNames sample = {};
+    // The left and the right input, if the record is the result of a join. It then has no text of its own.
+    std::vector<JoinedInput> inputs = {};
+  };
+  // Names of the form INPUT.column that do not appear in the row.
+  struct QualifiedNames {
+    std::vector<RowColumn> hidden = {};  // The keys of the right input that are named like those of the left.
+    std::vector<std::pair<std::string, std::string>> aliases = {};  // Each with the name of a column. Later ones win.
+  };
+  // What a builder knew about the rows of one input of a join, with slots of the current program.
+  struct JoinedInput {
+    std::string name;
+    std::vector<Object> objects = {};
+    std::vector<RowColumn> columns = {};
+    QualifiedNames qualified = {};
+    std::vector<std::string> used = {};         // The join has used these columns, so they are known to exist.
+    std::vector<std::string> shared_keys = {};  // Both inputs have a key with this name.
+    bool is_named = false;                      // The user has written `as NAME`.
+    bool follows_window = false;                // Of the left input: window_start and window_end come first.
   };
   // The text that all columns were parsed from, as long as no stage has changed them.
   struct Record {
@@ -137,6 +192,32 @@ class RowBuilder {
     std::optional<rows::InputFormat> format = {};  // nullopt: a plain line.
   };
 
+  struct TimeMark {
+    rows::Slot slot = 0;
+    std::optional<int64_t> lag_micros = {};
+    bool bounds_window = false;
+  };
+
+  // These are defined in row_join.cc.
+  static void for_each_object(std::vector<Object>* objects, const std::function<void(Object&)>& visit);
+  static void add_slots(std::vector<Object>* objects, std::vector<RowColumn>* columns, QualifiedNames* qualified,
+                        std::vector<rows::Slot*>* slots);
+  static bool input_has(const JoinedInput& input, std::string_view name);
+  static bool has_qualified_name(const Object& object, std::string_view name);
+  JoinedInput carry_input(size_t side, PendingJoin* pending);
+  void join_columns(JoinedInput left, JoinedInput right);
+  void join_records(std::vector<JoinedInput> inputs, const RowJoin& join);
+  void swap_names(JoinedInput& input);
+  std::optional<rows::Slot> input_member(JoinedInput& input, const JsonPath& path);
+  rows::Slot input_json(JoinedInput& input);
+  rows::Slot joined_member(Object& object, const JsonPath& path);
+  rows::Slot joined_json(Object& object);
+  void note_ambiguous(const std::string& name, const std::string& right_name);
+  void note_if_ambiguous(const std::string& name);
+  void complete_join(rows::Program* program, std::span<const rows::Slot> results);
+
+  TimeMark& mark_of(rows::Slot slot);
+  void read_packed();
   StatusOr<rows::BoundColumn> bind(const rows::Syntax& column);
   StatusOr<RowColumn> find_field(const std::string& name);
   StatusOr<RowColumn> find_member(std::string name);
@@ -154,12 +235,20 @@ class RowBuilder {
   void read_record(rows::Slot text);
   void read_typed(std::span<rows::Slot* const> slots);
   std::vector<rows::Slot*> packed_slots();
+  bool packs_as_record() const { return record_ && keys_.empty() && !inherited_window(); }
   bool has_fields() const;
   static bool is_within(std::string_view path, std::string_view parent);  // As user.id is within user.
 
   rows::Program program_;
   std::vector<Object> objects_;  // Later ones win.
   std::vector<RowColumn> columns_, keys_;
+  QualifiedNames qualified_;
+  std::vector<std::pair<std::string, std::string>> ambiguous_;  // Columns of both inputs, with the right one's name.
+  std::shared_ptr<const PendingJoin> join_;                     // Shared by the copies of the builder.
+  size_t joins_ = 0;
+  std::optional<PendingWindow> window_;
+  std::optional<int64_t> expiry_micros_;
+  std::vector<TimeMark> time_marks_;
   std::optional<Record> record_;
   std::optional<rows::InputFormat::Kind> source_format_;  // Set while the program reads the records of a source.
   CsvDialect dialect_;

@@ -32,17 +32,23 @@ bool has_index(const JsonPath& path) {
 
 bool has_operator(const std::string& name) { return name.find_first_of("+/%") != std::string::npos; }
 
-// A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
+}  // namespace
+
 bool is_sampled(const SampledNames& sample, std::string_view name) {
   return std::ranges::any_of(sample.names, [&](std::string_view each) {
     return each.starts_with(name) && (each.size() == name.size() || each[name.size()] == '.');
   });
 }
-}  // namespace
 
 const RowColumn* RowBuilder::named(std::string_view name) const {
-  const auto found = std::ranges::find(columns_, name, &RowColumn::name);
-  return found == columns_.end() ? nullptr : &*found;
+  for (const std::vector<RowColumn>* columns : {&columns_, &qualified_.hidden})
+    if (const auto found = std::ranges::find(*columns, name, &RowColumn::name); found != columns->end()) return &*found;
+  for (auto alias = qualified_.aliases.rbegin(); alias != qualified_.aliases.rend(); ++alias) {
+    if (alias->first != name) continue;
+    const auto found = std::ranges::find(columns_, alias->second, &RowColumn::name);
+    if (found != columns_.end()) return &*found;
+  }
+  return nullptr;
 }
 
 bool RowBuilder::has_fields() const {
@@ -67,8 +73,10 @@ bool RowBuilder::has_column(std::string_view name) const {
   const auto has_name = [&](const RowColumn& column) {
     return is_open() ? column.name == name : absl::EqualsIgnoreCase(column.name, std::string(name));
   };
-  return std::ranges::any_of(columns_, has_name) ||
-         std::ranges::any_of(objects_, [&](const Object& object) { return is_sampled(object.sample, name); });
+  return std::ranges::any_of(columns_, has_name) || named(name) != nullptr ||
+         std::ranges::any_of(objects_, [&](const Object& object) {
+           return is_sampled(object.sample, name) || has_qualified_name(object, name);
+         });
 }
 
 Status RowBuilder::no_column(const std::string& name, bool in_expression) const {
@@ -91,7 +99,11 @@ StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& nam
   std::vector<size_t> found;
   for (size_t i = 0; i < columns_.size(); ++i)
     if (exact ? columns_[i].name == name : absl::EqualsIgnoreCase(columns_[i].name, name)) found.push_back(i);
-  if (found.empty()) return std::optional<RowColumn>();
+  if (found.empty()) {
+    std::optional<RowColumn> qualified;
+    if (const RowColumn* column = named(name)) qualified = *column;
+    return qualified;
+  }
   if (found.size() == 1) return std::optional(columns_[found[0]]);
   return make_error(ErrorId::kNoColumn,
                     absl::StrCat("columns ", found[0] + 1, " and ", found[1] + 1, " are both named `", name, "`"),
@@ -138,6 +150,7 @@ rows::Parse& RowBuilder::parser_of(Object& object) {
 }
 
 rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
+  if (!object.inputs.empty()) return path.empty() ? joined_json(object) : joined_member(object, path);
   std::vector<rows::ParsedColumn>& parsed = parser_of(object).columns;
   const auto found = std::ranges::find(parsed, path, &rows::ParsedColumn::path);
   if (found != parsed.end()) return found->slot;
@@ -194,6 +207,7 @@ StatusOr<RowColumn> RowBuilder::find_field(const std::string& name) {
 }
 
 StatusOr<RowColumn> RowBuilder::find(const std::string& name) {
+  note_if_ambiguous(name);
   RS_ASSIGN_OR_RETURN(column, find_named(name));
   if (column) return *column;
   if (has_fields()) return find_field(name);
@@ -218,6 +232,7 @@ StatusOr<std::vector<RowColumn>> RowBuilder::find_all(VerbWords argv) {
 
 StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
   RS_CHECK(!column.path.empty(), "a column has a name");
+  note_if_ambiguous(column.text);
   RS_ASSIGN_OR_RETURN(whole, find_named(column.text));
   if (whole) return rows::BoundColumn{.slot = whole->slot, .type = whole->type};
   if (std::optional<rows::BoundColumn> prefix = named_prefix(column.path)) return *std::move(prefix);

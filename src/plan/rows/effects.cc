@@ -31,8 +31,9 @@ class EffectChecker {
   EffectChecker(const JobSpec& job, bool has_state, std::vector<std::string>* notes)
       : job_(job), has_state_(has_state), notes_(*notes) {}
 
-  Status check() {
-    for (const StageSpec& stage : job_.stages) RS_RETURN_IF_ERROR(follow(stage));
+  Status check(size_t input) {
+    for (const StageSpec& stage : job_.stages)
+      if (stage.input == input || (stage.is_join() && stage.joins == input)) RS_RETURN_IF_ERROR(follow(stage));
     end_key();
     return Ok();
   }
@@ -84,6 +85,8 @@ class EffectChecker {
     if (dropped_at_ != nullptr && routes_ && stage.framed) {
       notes_.push_back(absl::StrCat("`", stage.text, "` has no keys or state, because the key of `", by_->text,
                                     "` is lost at `", dropped_at_->text, "`"));
+    } else if (stage.is_join()) {
+      status = ignored("a join takes its keys from `on`", "move it after the join, or remove it");
     } else if (dropped_at_ != nullptr) {
       status = ignored(absl::StrCat("its key is lost at `", dropped_at_->text, "`"),
                        absl::StrCat("move it after the program: ", dropped_at_->text, " | ", parse_again(), by_->text,
@@ -137,6 +140,8 @@ class EffectChecker {
 }  // namespace
 
 Status check_effects(const JobSpec& job, bool has_state, std::vector<std::string>* notes) {
-  return EffectChecker(job, has_state, notes).check();
+  for (size_t input = 0; input < job.inputs(); ++input)
+    RS_RETURN_IF_ERROR(EffectChecker(job, has_state, notes).check(input));
+  return Ok();
 }
 }  // namespace rs

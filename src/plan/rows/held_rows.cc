@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "operators/registry.h"
 #include "plan/table/columns.h"
+#include "plan/time/time_change.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -26,11 +27,12 @@ std::string listed_columns(const StageIdentity& stage, bool only_new) {
 // Empty if the stage leaves the columns as they are.
 std::string shape_after(const StageIdentity& stage, const VerbDescriptor& verb) {
   const std::string& name = stage.argv[0];
-  if (name == "where" || name == "sort" || name == "top" || name == "dedup") return "";
+  if (name == "where" || name == "sort" || name == "top" || name == "dedup" || name == "window" || name == "expire")
+    return "";
   if (name == "by") return listed_columns(stage, true);
   if (name == "set" || name == "select" || name == "unnest") return name + listed_columns(stage, false);
   // The last word of `lookup` pins the content of its table, which may have other columns after a change.
-  return verb.takes_columns() ? absl::StrJoin(stage.argv, " ") : "";
+  return verb.takes_columns() ? absl::StrJoin(without_time_options(stage.argv), " ") : "";
 }
 }  // namespace
 
@@ -39,6 +41,7 @@ std::string form_of_rows(const JobIdentity& job, size_t stage) {
   std::string form;
   bool is_text = true;  // Unchanged records travel as they are, and other rows as typed values.
   for (const StageIdentity& earlier : std::span(job.stages).first(stage)) {
+    if (earlier.input < job.stages[stage].input) continue;  // It belongs to an enclosing pipeline.
     const VerbDescriptor* verb = earlier.kind == StageSpec::Kind::kVerb ? find_verb(earlier.argv[0]) : nullptr;
     if (verb != nullptr && verb->use_of_rows(earlier.argv) != RowUse::kNever) {
       const std::string shape = shape_after(earlier, *verb);
@@ -50,7 +53,9 @@ std::string form_of_rows(const JobIdentity& job, size_t stage) {
     if (!is_text) form += "written as lines\n";  // The columns so far become part of the record.
     is_text = true;
     const ColumnRule rule = verb != nullptr ? verb->columns : program_column_rule(earlier.argv[0]);
-    if (rule == ColumnRule::kLoses) form = earlier.framed ? "the output of an operator\n" : "lines\n";
+    if (rule != ColumnRule::kLoses) continue;
+    if (earlier.input == job.stages[stage].input) form.clear();
+    form += earlier.framed ? "the output of an operator\n" : "lines\n";
   }
   return form + (is_text ? "as text" : "as values");
 }

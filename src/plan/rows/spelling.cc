@@ -17,7 +17,7 @@
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 5> kUnreservedVerbs = {"parse", "set", "unnest", "stats", "dedup"};
+constexpr std::array<std::string_view, 6> kUnreservedVerbs = {"parse", "set", "unnest", "stats", "dedup", "expire"};
 
 bool is_one_quoted_text(std::string_view text) {
   return (text.starts_with('"') || text.starts_with('\'')) && text.size() > 1 &&
@@ -106,7 +106,7 @@ VerbCall call_of(const StageSpec& stage) {
 
 bool is_new_stage(const StageSpec& stage) {
   const VerbDescriptor* verb = verb_of_stage(stage);
-  return stage.rows || stage.as_typed || (verb != nullptr && verb->parse == nullptr);
+  return stage.rows || stage.as_typed || !stage.time.column.empty() || (verb != nullptr && verb->parse == nullptr);
 }
 
 bool is_new_on_lines(const StageSpec& stage) {
@@ -140,6 +140,7 @@ void use_former_tables(JobSpec* job, bool released_text) {
 
 std::string stage_line(const StageSpec& stage) {
   std::string line = stage.builtin ? "builtin " : stage.rows ? "--rows " : "";
+  for (const std::string& word : stage.time.words()) absl::StrAppend(&line, quote_word(word), " ");
   if (!stage.arguments.empty()) return absl::StrCat(line, stage.argv[0], " ", stage.arguments);
   for (const std::string& word : stage.argv)
     absl::StrAppend(&line, &word == stage.argv.data() ? "" : " ", quote_word(word));

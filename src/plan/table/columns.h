@@ -1,6 +1,7 @@
 // Follows the columns of a table through the stages of a job, and turns their names into positions.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "operators/table_columns.h"
 #include "plan/job.h"
 #include "plan/result_shape.h"
+#include "plan/time/timed_stage.h"
 
 namespace rs {
 // The columns that the stages name before one computes others, without those that are named by number.
@@ -22,6 +24,10 @@ struct TableStages {
   // The stages that are part of a later verb's program, each with a note for --plan. Their `verbs` do nothing.
   std::map<size_t, std::string> fused;
   std::map<size_t, StandIn> stand_ins;  // Programs that do a stage on rows.
+  std::map<size_t, TimedStage> timed;   // The stateful stages that follow time or join.
+  std::set<size_t> chained;             // The stateless stages that must not have tasks of their own (T7).
+  std::vector<VerbPtr> joined_reads;    // What `read` is for the first input, for each further one.
+  std::string partitioning;             // See SinkSpecPhysical.
   ResultShape result;
   VerbPtr write;       // Comes before a csv: sink,
   std::string header;  // whose first line this is, with its line end.

@@ -7,6 +7,7 @@ bool is_live(const SourceSpec& source) { return source.unbounded() || source.sch
 
 std::string new_feature_of_ends(const JobSpec& job) {
   const SourceSpec& source = job.source;
+  if (!job.sink.partitions.empty()) return "partitioned output";
   if (job.sink.json) return "the sink json:";
   if (job.sink.csv && job.sink.scheme == "stream") return "the sink csv:stream:";
   if (source.format == TableFormat::kNone) return "";

@@ -1,0 +1,96 @@
+#include "operators/table/event_time.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/syntax.h"
+#include "rows/value/times.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kWordBlanks = " \t\r\n";
+
+// Returns the offset of the quote that closes the one at `open`, or `open` if there is none.
+size_t quote_end(std::string_view text, size_t open, bool escapes) {
+  for (size_t at = open + 1; at < text.size(); ++at) {
+    if (text[at] == text[open]) return at;
+    if (escapes && text[at] == '\\' && text[open] == '"') ++at;
+  }
+  return open;
+}
+}  // namespace
+
+StageWord next_stage_word(std::string_view text, size_t from) {
+  const size_t begin = std::min(text.find_first_not_of(kWordBlanks, from), text.size());
+  size_t end = begin;
+  for (size_t depth = 0; end < text.size(); ++end) {
+    const char c = text[end];
+    if (depth == 0 && kWordBlanks.find(c) != std::string_view::npos) break;
+    if (c == '"' || c == '\'' || c == '`') end = quote_end(text, end, depth == 0);
+    if (c == '\\' && end + 1 < text.size()) ++end;
+    if (c == '(') ++depth;
+    if (c == ')' && depth > 0) --depth;
+  }
+  return {text.substr(begin, end - begin), begin};
+}
+
+StatusOr<int64_t> parse_span(const StageWord& word, bool allows_zero) {
+  constexpr const char* kExamples = "write a number with a unit, such as 500ms, 10s, 5m, 1h or 7d";
+  if (allows_zero && word.text == "0") return 0;
+  const std::optional<rows::Ticks> span = rows::parse_duration(word.text);
+  if (!span || span->form != rows::Ticks::Form::kComplete)
+    return rows::expression_error(
+        word.begin, word.text.empty() ? "expected a duration" : "`" + std::string(word.text) + "` is not a duration",
+        kExamples);
+  if (span->micros < 0 || (span->micros == 0 && !allows_zero))
+    return rows::expression_error(
+        word.begin, allows_zero ? "this duration cannot be negative" : "this duration must be at least 1us", kExamples);
+  if (span->micros > kMaxSpanMicros)
+    return rows::expression_error(word.begin, "this duration is longer than ten years", "use at most 3660d");
+  return span->micros;
+}
+
+StatusOr<TimeOptions> cut_time_options(std::string* text) {
+  TimeOptions options;
+  for (StageWord word = next_stage_word(*text, 0); !word.text.empty(); word = next_stage_word(*text, word.end())) {
+    const bool is_delay = word.text.starts_with("delay=");
+    if (!is_delay && !word.text.starts_with("idle=")) continue;
+    std::optional<int64_t>& option = is_delay ? options.delay_micros : options.idle_micros;
+    if (option) return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
+    const size_t name = word.text.find('=') + 1;
+    const StageWord value{word.text.substr(name), word.begin + name};
+    RS_ASSIGN_OR_RETURN(micros, !is_delay && value.text == "off" ? StatusOr<int64_t>(0) : parse_span(value, is_delay));
+    option = micros;
+    std::fill_n(text->begin() + static_cast<std::ptrdiff_t>(word.begin), word.text.size(), ' ');
+  }
+  return options;
+}
+
+StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows) {
+  if (word.text.empty())
+    return rows::expression_error(word.begin, "expected the column that holds the time",
+                                  "name a column, or put an expression in parentheses");
+  const std::string text = std::string(word.begin, ' ').append(word.text);  // Offsets stay those of the stage.
+  RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
+  RS_ASSIGN_OR_RETURN(column, rows->compile_item({.value = std::move(tree)}, text));
+  if (column.type == rows::Type::kBoolean || column.type == rows::Type::kDuration)
+    return rows::expression_error(word.begin, "`" + column.name + "` is not a time",
+                                  "name a column with a date and time, or with a Unix time");
+  return std::move(column);
+}
+
+rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options, RowBuilder* rows) {
+  RS_CHECK(step.from < rows->slots(), "the time is a value of the current program");
+  step.slot = rows->new_slot();
+  step.partition = rows->new_slot();
+  step.sequence = rows->new_slot();
+  rows->add_step(step);
+  rows->time_use = TimeUse{.is_event_time = true, .options = options, .lag_micros = rows->lag_of(step.from)};
+  return step;
+}
+
+void use_epoch_time(RowBuilder* rows) { rows->time_use = TimeUse(); }
+}  // namespace rs

@@ -1,0 +1,34 @@
+// What the verbs that work with time tell each other, and the planner, through the RowBuilder.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "rows/expr/expression.h"
+#include "rows/time/windows.h"
+
+namespace rs {
+// delay= and idle=, if the stage has them.
+struct TimeOptions {
+  std::optional<int64_t> delay_micros = {};
+  std::optional<int64_t> idle_micros = {};  // Zero stands for idle=off.
+};
+
+// A `window` stage that the next aggregate or join has yet to take.
+struct PendingWindow {
+  rows::FixedWindows fixed = {};
+  int64_t gap_micros = 0;  // If it is positive, the windows are sessions, and `fixed` has no meaning.
+  // The value of `on TIME` in the current program, and its text. Without it, windows follow the epoch's time.
+  std::optional<rows::Slot> time = {};
+  std::string time_text = {};
+  TimeOptions options = {};
+  bool is_session() const { return gap_micros > 0; }
+};
+
+// The time that a stateful verb follows on one of its inputs.
+struct TimeUse {
+  bool is_event_time = false;  // Otherwise it is the epoch's time (E16).
+  TimeOptions options = {};
+  std::optional<int64_t> lag_micros = {};  // See RowBuilder::lag_of().
+};
+}  // namespace rs

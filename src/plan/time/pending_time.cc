@@ -1,0 +1,55 @@
+#include "plan/time/pending_time.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "operators/table/event_time.h"
+#include "plan/inputs.h"
+#include "plan/rows/spelling.h"
+
+namespace rs {
+namespace {
+bool has_within(const StageSpec& stage) {
+  for (StageWord word = next_stage_word(stage.arguments, 0); !word.text.empty();
+       word = next_stage_word(stage.arguments, word.end()))
+    if (word.text == "within") return true;
+  return false;
+}
+}  // namespace
+
+bool sets_time(const StageSpec& stage) {
+  return stage.kind == StageSpec::Kind::kVerb && (stage.argv[0] == "window" || stage.argv[0] == "expire");
+}
+
+bool leads_to_timed_stage(const JobSpec& job, size_t index) {
+  for (; index < job.stages.size(); index = next_stage(job, index)) {
+    const StageSpec& stage = job.stages[index];
+    const VerbDescriptor* verb = verb_of_stage(stage);
+    if (verb == nullptr) return !stage.time.column.empty();
+    if (sets_time(stage) || stage.is_join()) return true;
+    if (verb->traits.stateful || verb->name == "sort") return verb->name == "dedup" && has_within(stage);
+  }
+  return false;
+}
+
+Status check_time_is_taken(const JobSpec& job, const RowBuilder& rows, const StageSpec* setter,
+                           const StageSpec* stage) {
+  if (!rows.window() && !rows.expiry_micros()) return Ok();
+  RS_CHECK(setter != nullptr, "a stage has set the window or the expiry");
+  const VerbDescriptor* verb = stage == nullptr ? nullptr : verb_of_stage(*stage);
+  const char* const takers = rows.window() ? "stats, count, top or join" : "stats, count or dedup";
+  std::string why = "no aggregate follows it", next = absl::StrCat("add ", takers, " after it, or remove it");
+  if (stage != nullptr && sets_time(*stage)) {
+    why = "`" + stage->text + "` follows before any aggregate";
+    next = "remove one of them";
+  } else if (verb != nullptr && verb->traits.stateful) {
+    why = "`" + stage->text + "` does not take it";
+    next = absl::StrCat("put it before ", takers, ", or remove it");
+  } else if (stage != nullptr) {
+    why = "it is lost at `" + stage->text + "`";
+    next = "move it after that stage, right before the aggregate";
+  }
+  const std::string message = absl::StrCat("`", setter->text, "` has no effect on the result, because ", why);
+  return at_stage(job, *setter, make_error(ErrorId::kIgnoredStage, message, {{"next", next}}));
+}
+}  // namespace rs

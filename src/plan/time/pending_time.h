@@ -1,0 +1,18 @@
+// Makes sure that each `window` and `expire` reaches a stage that takes it.
+#pragma once
+#include <cstddef>
+
+#include "base/status.h"
+#include "operators/table/row_builder.h"
+#include "plan/job.h"
+
+namespace rs {
+bool sets_time(const StageSpec& stage);  // It is `window` or `expire`.
+
+// True if the first stateful stage from this one on follows time or joins. The words alone decide.
+bool leads_to_timed_stage(const JobSpec& job, size_t index);
+
+// Fails with kIgnoredStage if `rows` has a window or an expiry that `stage` will not take, or has not taken. A null
+// stage stands for the sink. `setter` is the last stage for which sets_time() is true.
+Status check_time_is_taken(const JobSpec& job, const RowBuilder& rows, const StageSpec* setter, const StageSpec* stage);
+}  // namespace rs
