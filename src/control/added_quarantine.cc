@@ -1,5 +1,7 @@
 #include "control/added_quarantine.h"
 
+#include <utility>
+
 #include "base/check.h"
 #include "control/layout.h"
 #include "engine/added_quarantine.h"
@@ -7,6 +9,7 @@
 
 namespace rs {
 SubmittedJob with_quarantine(SubmittedJob job) {
+  if (std::exchange(job.graph.quarantines_only_late_rows, false)) job.graph.read_line_bytes = kLargestLineLimitBytes;
   if (job.quarantine) return job;
   job.quarantine = JobOutput{.name = quarantine_name(job.id)};
   insert_new_group(&job, static_cast<uint32_t>(group_sizes(job.graph).size()));

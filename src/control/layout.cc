@@ -40,6 +40,9 @@ struct Shape {
   uint32_t receiver(const Graph& graph, const OutputSpec& output) const {
     return group_of[graph.channels[output.channels[0].value].to.value];
   }
+  uint32_t sender(const Graph& graph, uint32_t group) const {  // Of a join: that of its left input.
+    return group_of[graph.channels[graph.tasks[groups[group].first].in[0].value].from.value];
+  }
   // The group of a stage: those that have processes of their own, in their order.
   std::optional<uint32_t> of_stage(uint32_t stage) const {
     for (uint32_t group = 0; group < groups.size(); ++group)
@@ -73,13 +76,14 @@ bool sends_keys(const Graph& graph, const Shape& shape, uint32_t group) {
   const TaskSpec& task = graph.tasks[shape.groups[group].first];
   for (const OperatorSpecPtr& step : task.chain)
     if (step->traits().keys == KeyEffect::kSets) return true;
-  return task.kind == TaskKind::kTransparent && sends_keys(graph, shape, group - 1);
+  return task.kind == TaskKind::kTransparent && sends_keys(graph, shape, shape.sender(graph, group));
 }
 
 // A stage that was planned as one task got everything. Now it gets the routing that the planner gives several.
 void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
   RS_CHECK(group > 0, "the sources keep their size");
-  const Routing classic = sends_keys(job->graph, shape, group - 1) ? Routing::kHash : Routing::kSpread;
+  const Routing classic =
+      sends_keys(job->graph, shape, shape.sender(job->graph, group)) ? Routing::kHash : Routing::kSpread;
   for (TaskSpec& sender : job->graph.tasks)
     for (OutputSpec& output : sender.outputs)
       if (output.routing == Routing::kOne && shape.receiver(job->graph, output) == group)
@@ -96,22 +100,35 @@ void add_part_files(const Shape::Group& sinks, uint32_t before, std::string_view
   }
 }
 
+bool feeds_right_input(const Graph& graph, const OutputSpec& output) {
+  const TaskSpec& receiver = graph.tasks[graph.channels[output.channels[0].value].to.value];
+  return receiver.right_from > 0 &&
+         std::ranges::find(receiver.in, output.channels[0]) - receiver.in.begin() >= receiver.right_from;
+}
+
 // Connects each task with all of the group that its output leads to, or with the one that shares its process.
 void connect(const SubmittedJob& before, const Shape& old, const Shape& now, Graph* graph) {
+  std::vector<std::vector<ChannelId>> right_inputs(graph->tasks.size());
   for (uint32_t id = 0; id < graph->tasks.size(); ++id) {
     const uint32_t group = now.group_of[id], number = id - now.groups[group].first;
     const std::vector<OutputSpec>& like = before.graph.tasks[old.groups[group].first].outputs;
     for (size_t o = 0; o < like.size(); ++o) {
       const uint32_t to = old.receiver(before.graph, like[o]);
       const bool is_paired = now.groups[to].host == now.groups[group].host;
+      const bool is_right = feeds_right_input(before.graph, like[o]);
       for (uint32_t i = is_paired ? number : 0; i < (is_paired ? number + 1 : now.groups[to].size); ++i) {
         const ChannelId channel(static_cast<uint32_t>(graph->channels.size()));
         const TaskId receiver(now.groups[to].first + i);
         graph->channels.push_back({TaskId(id), receiver});
         graph->tasks[id].outputs[o].channels.push_back(channel);
-        graph->tasks[receiver.value].in.push_back(channel);
+        (is_right ? right_inputs[receiver.value] : graph->tasks[receiver.value].in).push_back(channel);
       }
     }
+  }
+  for (uint32_t id = 0; id < graph->tasks.size(); ++id) {
+    TaskSpec& task = graph->tasks[id];
+    task.right_from = right_inputs[id].empty() ? 0 : static_cast<uint32_t>(task.in.size());
+    task.in.insert(task.in.end(), right_inputs[id].begin(), right_inputs[id].end());
   }
 }
 

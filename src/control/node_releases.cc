@@ -9,8 +9,8 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kReleaseLevel = 2;  // Increases with each release that writes jobs in a new format.
-constexpr uint64_t kRowsLevel = 2;
+constexpr uint64_t kReleaseLevel = 3;  // Increases with each release that writes jobs in a new format.
+constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -46,9 +46,17 @@ bool NodeReleases::is_older(const ClusterNode& node, int64_t now_ns) const {
   return announced->second.generation < node.generation && now_ns - node.since_ns >= kAnnounceNs;
 }
 
-bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
+bool NodeReleases::is_below(uint64_t level, const ClusterNode& node, int64_t now_ns) const {
   const auto announced = announced_.find(release_key(node.node));
-  return is_older(node, now_ns) || (announced != announced_.end() && announced->second.level < kRowsLevel);
+  return is_older(node, now_ns) || (announced != announced_.end() && announced->second.level < level);
+}
+
+bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kRowsLevel, node, now_ns);
+}
+
+bool NodeReleases::lacks_time(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kTimeLevel, node, now_ns);
 }
 
 std::optional<io::MetaTransaction> NodeReleases::announcement(const ClusterNode& self) const {

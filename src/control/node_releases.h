@@ -23,11 +23,13 @@ class NodeReleases {
 
   bool is_older(const ClusterNode& node, int64_t now_ns) const;
   bool lacks_rows(const ClusterNode& node, int64_t now_ns) const;  // True for every older node too.
+  bool lacks_time(const ClusterNode& node, int64_t now_ns) const;  // The same.
   // What this node has to write about itself. nullopt: the key is current, or the watch has not started yet.
   std::optional<io::MetaTransaction> announcement(const ClusterNode& self) const;
 
  private:
   void take(const io::MetaEntry& entry);
+  bool is_below(uint64_t level, const ClusterNode& node, int64_t now_ns) const;
 
   struct Announcement {
     uint64_t generation = 0, level = 0;

@@ -19,6 +19,7 @@ struct ClusterNode {                                       // as this node sees 
   bool full = false;        // its disk takes no appends, so it starts no process
   bool older = false;       // It runs an older release, or has not announced its own yet (node_releases.h).
   bool lacks_rows = false;  // Its release cannot run the plans for which needs_release_2() is true.
+  bool lacks_time = false;  // The same for needs_release_3().
 };
 
 // The nodes that get new processes: those that are alive, not drained and not full. Without any, the drained ones do,

@@ -21,6 +21,7 @@ constexpr char kWithPolicy = 3;                // ends with that, the quarantine
 constexpr char kWithConnectors = 4;  // ends with those, and what its source and sinks have resolved
 constexpr char kWithUpdates = 5;     // Adds the programs' environment, operators, and the origins of groups.
 constexpr char kWithRows = 6;        // Adds multiline and sort, and stores the operators of a group of tasks once.
+constexpr char kWithTime = 7;        // Adds watermarks, joined inputs, partitioned output and the memory limit.
 
 bool has_hydfs_files_only(const Graph& graph) {
   const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
@@ -29,6 +30,7 @@ bool has_hydfs_files_only(const Graph& graph) {
 
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
+  if (needs_release_3(job)) return kWithTime;
   if (needs_release_2(job)) return kWithRows;
   if (needs_format_5(job)) return kWithUpdates;
   if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
@@ -39,7 +41,7 @@ char format_for(const SubmittedJob& job) {
 }
 
 bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
-  return a.chain == b.chain && a.fold == b.fold &&
+  return a.chain == b.chain && a.joined_chains == b.joined_chains && a.fold == b.fold &&
          std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
 }
 
@@ -52,6 +54,7 @@ std::vector<uint32_t> remove_shared_operators(std::vector<TaskSpec>* tasks) {
     if (!has_same_operators(task, (*tasks)[id - 1])) continue;
     sharing.push_back(id);
     task.chain.clear();
+    task.joined_chains.clear();
     task.fold = nullptr;
     for (OutputSpec& output : task.outputs) output.combine = nullptr;
   }
@@ -66,6 +69,7 @@ bool restore_shared_operators(const std::vector<uint32_t>& sharing, std::vector<
     const TaskSpec& before = (*tasks)[id - 1];
     if (task.outputs.size() != before.outputs.size()) return false;
     task.chain = before.chain;
+    task.joined_chains = before.joined_chains;
     task.fold = before.fold;
     for (size_t i = 0; i < task.outputs.size(); ++i) task.outputs[i].combine = before.outputs[i].combine;
   }
@@ -106,6 +110,28 @@ void fields_of(JobOutput& output, Fields& f) {
   f(output.name, output.file, output.begin);
 }
 template <class Fields>
+void fields_of(ClockSpec& clock, Fields& f) {
+  f(clock.delay_micros, clock.idle_micros);
+}
+template <class Fields>
+void fields_of(JoinedInput& input, Fields& f) {
+  SourceBinding& source = input.source;
+  f(source.connector, source.names, source.config, source.endless, source.skip_missing, source.multiline, input.files);
+  for (InputFile& file : input.files) f(file.id);
+}
+template <class Fields>
+void time_fields(SubmittedJob& job, Fields& f) {
+  Graph& graph = job.graph;
+  f(job.planned_text, graph.joined, graph.source_stages, graph.has_watermarks, graph.quarantines_only_late_rows,
+    graph.memory_bytes);
+  for (TaskSpec& task : graph.tasks) {
+    f(task.joined_chains, task.right_from);
+    for (OutputSpec& output : task.outputs)
+      f(output.clock, output.hold_back_micros, output.ends_with_job, output.input);
+    if (task.sink) f(task.sink->partitioning);
+  }
+}
+template <class Fields>
 void fields_of(SubmittedJob& job, Fields& f) {
   f(job.id, job.text, job.key, job.exactly_once, job.classic, job.graph, job.inputs, job.processes, job.programs,
     job.outputs);
@@ -132,6 +158,7 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
   f(source.multiline, job.header);
   for (TaskSpec& task : job.graph.tasks)
     if (task.program) f(task.program->whole_input);
+  if (format >= kWithTime) time_fields(job, f);
 }
 
 bool needs_format_5(const SubmittedJob& job) {
@@ -152,6 +179,12 @@ bool needs_release_2(const SubmittedJob& job) {
   return !job.graph.source.multiline.empty() || std::ranges::any_of(job.graph.tasks, has_new);
 }
 
+bool needs_release_3(const SubmittedJob& job) {
+  const auto is_partitioned = [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); };
+  return job.graph.has_watermarks || !job.graph.joined.empty() || job.graph.memory_bytes != 0 ||
+         job.graph.quarantines_only_late_rows || std::ranges::any_of(job.graph.tasks, is_partitioned);
+}
+
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
   if (task.value >= job.graph.tasks.size() || !job.graph.tasks[task.value].sink) return nullptr;
   if (!writes_file(job.graph.tasks[task.value])) return nullptr;
@@ -168,7 +201,8 @@ Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task) {
 
 // What decode_job() promises of a job.
 static bool is_whole(const SubmittedJob& job) {
-  if (job.graph.source.connector != "hydfs" && job.graph.source.names.empty()) return false;
+  for (size_t input = 0; input < job.graph.inputs(); ++input)
+    if (job.graph.source_of(input).connector != "hydfs" && job.graph.source_of(input).names.empty()) return false;
   if (!is_sound(job.graph) || !cover(job.processes, job.graph) || job.inputs.size() != job.graph.files.size())
     return false;
   for (uint32_t task = 0; task < job.graph.tasks.size(); ++task)
@@ -196,7 +230,7 @@ std::string encode_job(const SubmittedJob& job) {
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithRows) return of_newer_version();
+  if (!bytes.empty() && bytes.front() > kWithTime) return of_newer_version();
   SubmittedJob job;
   ByteReader in(bytes);
   const char format = in.fixed<char>();

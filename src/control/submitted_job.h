@@ -64,7 +64,8 @@ struct SubmittedJob {
   // For each of its groups, the index in `former` of the group that it continues, or kNewGroup. Empty: each group
   // continues the one with the same index, as after a rescale.
   std::vector<uint32_t> origins = {};
-  std::string header = {};  // Of a csv: sink. The submitter has written it, and only format 6 keeps it.
+  std::string planned_text = {};  // Only with joins: the job as the node has planned it, after the client's uploads.
+  std::string header = {};        // Of a csv: sink. The submitter has written it, and only format 6 keeps it.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";
@@ -72,7 +73,9 @@ constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that wer
 inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
 
 // True for a sink that appends to a HyDFS file. Only these have a JobOutput; other connectors keep a config.
-inline bool writes_file(const TaskSpec& task) { return task.sink && task.sink->connector == "hydfs"; }
+inline bool writes_file(const TaskSpec& task) {
+  return task.sink && task.sink->connector == "hydfs" && task.sink->partitioning.empty();
+}
 const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // Null unless the task is such a sink.
 
 // The id under which a sink of this layout writes, in all its incarnations.
@@ -82,6 +85,8 @@ Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task);
 bool needs_format_5(const SubmittedJob& job);
 // True if the plan uses a feature that nodes without the row engine cannot read (ClusterNode::lacks_rows).
 bool needs_release_2(const SubmittedJob& job);
+// True if the plan has windows, joins, expiry, partitioned output or a memory limit (ClusterNode::lacks_time).
+bool needs_release_3(const SubmittedJob& job);
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version
 }  // namespace rs

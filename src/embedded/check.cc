@@ -10,7 +10,7 @@ Status needs_state(const char* why, const char* next = "add --state NAME") {
 }
 
 Status check_without_state(const RunOptions& options) {
-  if (options.job.source.unbounded() && options.job.sink.is_local_file())
+  if (options.job.unbounded() && options.job.sink.is_local_file())
     return needs_state(
         "writing an unbounded input to a file requires --state, because the output is committed incrementally");
   if (options.fresh) return needs_state("--fresh requires --state", "omit --fresh, or add --state NAME");
@@ -23,7 +23,7 @@ Status check_with_state(const RunOptions& options, bool stdin_is_file) {
     return make_error(ErrorId::kStateStdout,
                       "--state guarantees exactly-once output, which is not possible on standard output",
                       {{"next", "end the job with '... > file:PATH', or omit --state"}});
-  const bool reads_stdin = options.job.source.is_stdin();
+  const bool reads_stdin = options.job.reads_stdin();
   if (options.stdin_resend && !reads_stdin)
     return make_error(ErrorId::kOptionClash, "--stdin=resend was given, but the job does not read standard input",
                       {{"next", "omit --stdin, or omit the source"}});

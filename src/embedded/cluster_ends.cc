@@ -53,24 +53,27 @@ StatusOr<StorageCall> ClusterEnds::connect() {
       });
 }
 
-Status ClusterEnds::resolve_source(StateJob* record) {
-  const SourceSpec& source = options_.job.source;
-  if (!source.on_cluster()) return Ok();
-  const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
-  RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
-  record->files = std::move(resolved.files);
-  record->source_config = std::move(resolved.config);
+Status ClusterEnds::resolve_sources(StateJob* record) {
+  for (size_t input = 0; input < options_.job.inputs(); ++input) {
+    const SourceSpec& source = options_.job.source_of(input);
+    if (!source.on_cluster()) continue;
+    const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
+    RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
+    record->input(input).files = std::move(resolved.files);
+    record->input(input).config = std::move(resolved.config);
+  }
   return Ok();
 }
 
 Status ClusterEnds::resolve_sink(StateJob* record, const std::string& header) {
   const SinkSpec& sink = options_.job.sink;
   if (!sink.on_cluster()) return Ok();
-  for (const InputFile& input : record->files)
-    if (sink.scheme == options_.job.source.scheme && input.path == sink.path)
-      return make_error(ErrorId::kOutputIsInput, input.path + " is both an input and the output",
-                        {{"next", "write to another file"}});
-  if (sink.csv) {
+  for (size_t number = 0; number < options_.job.inputs(); ++number)
+    for (const InputFile& input : record->input(number).files)
+      if (sink.scheme == options_.job.source_of(number).scheme && input.path == sink.path)
+        return make_error(ErrorId::kOutputIsInput, input.path + " is both an input and the output",
+                          {{"next", "write to another file"}});
+  if (sink.csv && sink.partitions.empty()) {
     RS_ASSIGN_OR_RETURN(call, connect());
     RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call));
   }
@@ -88,6 +91,7 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, uint64_t job_id) const
 }
 
 void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {
+  if (!sink.partitioning.empty()) return;
   const storage::Request close = find_sink(sink.connector)->close(sink, {writer_of_run(job_id), UINT64_MAX});
   const auto resolve = [&close](Resolver* resolver) { return resolver->ask<storage::WriterState>(close); };
   wait_for(resolve, kClosingNs).IgnoreError();

@@ -14,10 +14,10 @@ class ClusterEnds {
  public:
   ClusterEnds(const RunOptions& options, const RunWatch& watch, io::Clock* clock, io::Random* random)
       : options_(options), watch_(watch), clock_(*clock), random_(*random) {}
-  bool exist() const { return options_.job.source.on_cluster() || options_.job.sink.on_cluster(); }
+  bool exist() const { return options_.job.reads_cluster() || options_.job.sink.on_cluster(); }
 
   // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
-  Status resolve_source(StateJob* record);
+  Status resolve_sources(StateJob* record);
   // Creates the output if it is missing, with the header of a csv: sink.
   Status resolve_sink(StateJob* record, const std::string& header);
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.

@@ -6,26 +6,59 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "embedded/late_row_file.h"
 #include "engine/program_error.h"
+#include "engine/spill/budget.h"
 
 namespace rs {
 namespace {
+// Zero if the size of an input is not known.
+uint64_t known_input_bytes(const Graph& graph) {
+  uint64_t bytes = 0;
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceBinding& source = graph.source_of(input);
+    if (source.packed || source.endless || graph.files_of(input).empty()) return 0;
+    for (const InputFile& file : graph.files_of(input)) bytes += file.at_start.size;
+  }
+  return bytes;
+}
+
 constexpr int64_t kProgressNs = 200'000'000;
 constexpr int64_t kSignalNs = 50'000'000;
-constexpr int64_t kQuietStopNs = 500'000'000;  // Programs that end within this time need no note.
+constexpr int64_t kQuietStopNs = 500'000'000;     // Programs that end within this time need no note.
+constexpr uint64_t kStateSlackBytes = 16u << 20;  // By which a state that spills may exceed a very small budget.
 }  // namespace
+
+ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, io::Directory* directory) {
+  std::vector<const TaskSpec*> tasks;
+  for (const Graph& segment : plan.segments)
+    for (const TaskSpec& task : segment.tasks) tasks.push_back(&task);
+  // The default is for the states alone. A limit that the user gives also covers the half that `sort` takes.
+  uint64_t bytes = options.is_memory_default ? 2 * options.memory_bytes : options.memory_bytes;
+  if (!options.is_memory_default && std::ranges::any_of(plan.programs, &ProgramSpec::spills)) bytes -= bytes / 2;
+  ScratchOptions scratch = divide_memory(bytes, tasks);
+  scratch.directory = directory;
+  scratch.path = options.temp_folder.empty() ? "/tmp" : options.temp_folder;
+  return scratch;
+}
 
 class EmbeddedJob::Segment : public Transport, public JobEvents {
  public:
   Segment(EmbeddedJob* job, size_t index, const Graph* graph)
       : connectors(graph, job->world_.cluster), job_(job), index_(index), graph_(graph) {}
 
-  void make_tasks(const TaskWorld& world, Incarnation self, io::Runner* runner) {
+  void make_tasks(TaskWorld world, const ScratchOptions& scratch, Incarnation self, io::Runner* runner) {
     runner_ = runner;
+    state_bytes = scratch.state_bytes;
     tasks_.resize(graph_->tasks.size());
     for (uint32_t t = 0; t < tasks_.size(); ++t) {
       auto woken = [this, t] { runner_->wake(tasks_[t].get()); };
-      tasks_[t] = make_task(*graph_, TaskId(t), self, world, woken);
+      TaskWorld own = world;
+      const std::optional<SinkSpecPhysical>& sink = graph_->tasks[t].sink;
+      if (sink && sink->refused && sink->mode == SinkMode::kStream)
+        own.stream_out = &late_rows_.emplace(sink->path, world.directory);
+      world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
+      tasks_[t] = make_task(*graph_, TaskId(t), self, own, woken);
     }
   }
   void start() {
@@ -55,9 +88,11 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
 
   const Graph& graph() const { return *graph_; }
   const std::vector<std::unique_ptr<Task>>& tasks() const { return tasks_; }
+  bool has_kept_late_rows() const { return !late_rows_ || late_rows_->failure().ok(); }
   JobConnectors connectors;
   std::set<TaskId> finished;
   bool ended = false;
+  uint64_t state_bytes = 0;  // The budget of each task.
 
  private:
   void put(JobEvent event) {
@@ -68,6 +103,8 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   size_t index_;
   const Graph* graph_;
   io::Runner* runner_ = nullptr;
+  std::optional<LateRowFile> late_rows_;
+  std::vector<std::unique_ptr<Scratch>> scratches_;  // They outlive the tasks.
   std::vector<std::unique_ptr<Task>> tasks_;
 };
 
@@ -89,7 +126,10 @@ Status EmbeddedJob::start() {
     if (!program.ok()) return program.status();
     programs_.push_back(*std::move(program));
   }
+  const ScratchOptions scratch = scratch_options(plan_, options_, world_.directory);
   for (size_t i = 0; i < plan_.segments.size(); ++i) {
+    Graph& graph = plan_.segments[i];
+    if (!options_.is_memory_default) fit_epochs_to_memory(scratch.process_bytes, graph.sources.size(), &graph);
     segments_.push_back(std::make_unique<Segment>(this, i, &plan_.segments[i]));
     TaskWorld task_world{.clock = world_.clock,
                          .directory = world_.directory,
@@ -103,7 +143,7 @@ Status EmbeddedJob::start() {
     task_world.retry = world_.retry;
     task_world.stream_in = i == 0 ? world_.stream_in : programs_[i - 1]->output();
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
-    segments_[i]->make_tasks(task_world, self_, world_.runner);
+    segments_[i]->make_tasks(task_world, scratch, self_, world_.runner);
   }
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
   if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
@@ -249,20 +289,23 @@ void EmbeddedJob::check_grace(int64_t now_ns) {
   stop_all();
 }
 
-// States grow with the number of keys, and nothing else bounds them.
+// Fails the job if what cannot spill exceeds the limit: the states of operators, the rows of a `top` without keys, and
+// the input and output of programs.
 void EmbeddedJob::check_memory() {
   RS_CHECK(options_.memory_bytes > 0, "whoever runs a job has resolved the default");
   uint64_t bytes = 0, most = 0;
   std::string greatest;
   for (const auto& segment : segments_) {
     for (const auto& task : segment->tasks()) {
+      const TaskSpec& spec = segment->graph().tasks[task->id().value];
       const uint64_t held = task->counters().state_bytes.get();
+      if (spec.in.empty() || (spec.fold && held <= segment->state_bytes + kStateSlackBytes)) continue;
       bytes += held;
       if (held <= most) continue;
       most = held;
-      const uint64_t keys = task->counters().state_keys.get();  // a source does not count what it adds up
-      greatest = absl::StrCat(segment->graph().tasks[task->id().value].name, " holds ",
-                              keys > 0 ? absl::StrCat(keys, " keys") : absl::StrCat(held >> 20, " MiB"));
+      const uint64_t keys = task->counters().state_keys.get();
+      greatest =
+          absl::StrCat(spec.name, " holds ", keys > 0 ? absl::StrCat(keys, " keys") : absl::StrCat(held >> 20, " MiB"));
     }
   }
   if (bytes <= options_.memory_bytes) return;
@@ -299,9 +342,9 @@ Progress EmbeddedJob::progress() const {
     const TaskSpec& spec = segments_.back()->graph().tasks[task->id().value];
     if (spec.kind == TaskKind::kSink && !spec.sink->refused) progress.tuples_out += task->counters().tuples_out.get();
   }
-  if (!plan_.segments[0].source.packed && !plan_.segments[0].source.endless) {
-    for (const InputFile& file : plan_.segments[0].files) progress.bytes_total += file.at_start.size;
-  }
+  progress.bytes_total = known_input_bytes(plan_.segments[0]);
+  for (const auto& segment : segments_)
+    for (const auto& task : segment->tasks()) progress.time.add(task->counters().time.get());
   progress.seconds = static_cast<double>((ended_ns_ ? ended_ns_ : world_.clock->now_ns()) - started_ns_) * 1e-9;
   const bool all_read = progress.bytes_total > 0 && progress.bytes_done >= progress.bytes_total;
   if (all_read || segments_[0]->finished.contains(plan_.segments[0].sources[0])) progress.waits_for = working_stage();
@@ -367,6 +410,7 @@ StatusOr<RunReport> EmbeddedJob::report() const {
   RunReport report{
       .end = end_, .tuples_in = last.tuples_in, .tuples_out = last.tuples_out, .bytes_in = last.bytes_done};
   report.seconds = last.seconds;
+  report.time = last.time;
   report.profile = profile(last.seconds);
   for (const auto& task : segments_.front()->tasks()) {
     report.tuples_before += task->counters().tuples_before.get();
@@ -381,6 +425,8 @@ StatusOr<RunReport> EmbeddedJob::report() const {
       const TaskSpec& spec = segment->graph().tasks[task->id().value];
       if (spec.kind == TaskKind::kSink && spec.sink->refused) {
         const uint64_t refused = task->counters().tuples_out.get();
+        if (refused > 0 && report.time.late_rows > 0 && segment->has_kept_late_rows())
+          report.late_rows_file = spec.sink->path;
         if (!segment->ended) report.quarantined += refused;
         if (segment->ended && refused > 0)
           warnings.push_back(
@@ -390,6 +436,9 @@ StatusOr<RunReport> EmbeddedJob::report() const {
         warnings.push_back(left_unread(*segment->graph().tasks[task->id().value].program));
     }
   }
+  report.quarantined -= std::min(report.quarantined, report.time.kept_late_rows);
+  if (end_ == RunEnd::kStopped && world_.signal_ends_input && plan_.segments[0].has_watermarks && watch_.note)
+    watch_.note("the signal ended the input, so the last windows may be incomplete; with --state they stay open");
   if (watch_.warn) std::ranges::for_each(warnings, watch_.warn);
   return report;
 }

@@ -11,6 +11,7 @@
 #include "embedded/program_pipe.h"
 #include "embedded/result_queue.h"
 #include "embedded/run.h"
+#include "engine/spill/scratch.h"
 #include "engine/task.h"
 #include "io/runner.h"
 #include "plan/plan.h"
@@ -35,6 +36,9 @@ struct EmbeddedWorld {
   RetryTime retry = {};
   std::function<void()> report_outage = nullptr;  // Called now and then on the thread that may write notes.
 };
+
+// The scratch space and the share of the memory for each task of the plan.
+ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, io::Directory* directory);
 
 class EmbeddedJob : public io::Loop, Incarnations {
  public:

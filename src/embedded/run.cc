@@ -7,44 +7,41 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "connectors/file/file_writer.h"
-#include "connectors/file/input_digest.h"
 #include "embedded/cluster_ends.h"
 #include "embedded/cluster_queue.h"
 #include "embedded/dlq_ledger.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
+#include "embedded/late_row_file.h"
 #include "embedded/new_layout.h"
 #include "embedded/own_output.h"
 #include "embedded/pinned_tables.h"
 #include "embedded/run_advice.h"
+#include "embedded/run_inputs.h"
 #include "embedded/run_outputs.h"
 #include "embedded/run_site.h"
-#include "embedded/run_table.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
 #include "engine/program_error.h"
-#include "format/file_view.h"
-#include "format/packed_file.h"
-#include "format/table/record_view.h"
+#include "engine/spill/budget.h"
 #include "io/real/cgroup.h"
 #include "io/real/find_program.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
-#include "operators/registry.h"
 #include "plan/cluster_check.h"
 #include "plan/identity.h"
 #include "plan/job_text.h"
+#include "plan/partitioned_output.h"
 #include "plan/plan.h"
-#include "plan/table/columns.h"
-#include "plan/table/recognize.h"
 
 namespace rs {
 namespace {
 RunOptions with_memory(RunOptions options) {
+  options.is_memory_default = options.memory_bytes == 0;
   if (options.memory_bytes == 0) options.memory_bytes = io::memory_size() / 4;
   return options;
 }
@@ -80,7 +77,7 @@ Status without_update_advice(const Status& changed) {
 bool answers_at_the_end(const JobPlan& plan) {
   for (const Graph& segment : plan.segments) {
     for (const TaskSpec& task : segment.tasks) {
-      if (task.fold && !task.emit_changes) return true;
+      if (task.fold && !task.emit_changes && !(segment.has_watermarks && task.fold->traits().passes_rows)) return true;
     }
   }
   return std::any_of(plan.programs.begin(), plan.programs.end(), [](const auto& program) { return program.spills; });
@@ -96,21 +93,21 @@ class EmbeddedRun {
         clock_(io::real_clock()),
         random_(io::real_random()),
         directory_(io::real_directory()),
-        stdin_(as_text(io::std_in(), "standard input")),
         stdout_(io::std_out()),
         site_(options_, directory_.get()),
         cluster_(options_, watch, clock_.get(), random_.get()),
+        inputs_({options_, watch, site_, cluster_, *directory_}, &record_),
         outputs_(options_, watch, &site_, directory_.get(), random_.get()) {}
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(site_.look());
-    RS_RETURN_IF_ERROR(sample_stream());
+    RS_RETURN_IF_ERROR(inputs_.sample_stdin());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
     if (finished_ && updates_)
       return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
                         {{"next", "replace --update with --fresh to run the new job on all of the input"}});
-    if (finished_ && !site_.output_exists && site_.job.sink.is_local_file())
+    if (finished_ && !site_.output_exists && site_.job.sink.is_local_file() && site_.job.sink.partitions.empty())
       return finished_without_output(site_.job.sink.path);
     if (finished_) {
       RunReport report{.end = RunEnd::kAlreadyFinished,
@@ -127,7 +124,7 @@ class EmbeddedRun {
                         {{"next", "add --fresh to discard the state and its output"}});
     if (next_job_) RS_RETURN_IF_ERROR(plan_change());
     if (watch_.warn) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.warn);
-    note_line_ends();
+    inputs_.warn_of_line_ends();
     note_limits();
     quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(outputs_.lock_further_quarantines(quarantines_));
@@ -149,13 +146,20 @@ class EmbeddedRun {
   StatusOr<Plan> describe() {
     describes_ = true;
     RS_RETURN_IF_ERROR(site_.look());
-    RS_RETURN_IF_ERROR(sample_stream());
+    RS_RETURN_IF_ERROR(inputs_.sample_stdin());
     RS_RETURN_IF_ERROR(plan_as_new());
-    Plan plan{.source = source_text(), .sink = sink_text(), .source_tasks = plan_.source_tasks, .stages = plan_.stages};
+    Plan plan{.source = inputs_.description(0),
+              .sink = sink_text(),
+              .source_tasks = plan_.source_tasks,
+              .stages = plan_.stages};
     plan.delivery = options_.state           ? absl::StrCat("exactly once, state in ", *options_.state)
                     : !site_.replaces_file() ? "as in a pipe: output already written remains if the job fails"
                                              : "all or nothing";
-    if (table_) plan.table = table_->description;
+    const auto table_text = [](const SourceSpec& source) { return source.table ? source.table->description : ""; };
+    plan.table = table_text(site_.job.source);
+    for (size_t input = 1; input < site_.job.inputs(); ++input)
+      plan.joined.push_back({inputs_.description(input), table_text(site_.job.source_of(input))});
+    plan.late_rows = plan_.late_rows;
     return plan;
   }
 
@@ -164,18 +168,21 @@ class EmbeddedRun {
   }
 
  private:
-  bool reads_local_files() const { return !site_.job.source.on_cluster(); }
+  uint32_t cores() const {
+    return options_.is_memory_default ? io::core_count() : cores_within(options_.memory_bytes, io::core_count());
+  }
 
   // The output is created last, when nothing else can refuse the job any more.
   Status resolve_cluster_ends() {
     if (!cluster_.exist()) return Ok();
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
-    RS_RETURN_IF_ERROR(cluster_.resolve_source(&record_));
-    if (table_ && site_.job.source.scheme == "hydfs") {  // A directory may have other files by now.
-      table_.reset();
-      RS_RETURN_IF_ERROR(plan());
+    RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
+    for (size_t input = 0; input < site_.job.inputs(); ++input) {
+      SourceSpec& source = site_.job.source_of(input);
+      if (source.scheme == "hydfs") source.table.reset();  // A directory may have other files by now.
     }
+    RS_RETURN_IF_ERROR(plan());
     RS_ASSIGN_OR_RETURN(header, sink_header(site_.job));
     return cluster_.resolve_sink(&record_, header);
   }
@@ -184,8 +191,7 @@ class EmbeddedRun {
   Status plan_as_new() {
     RS_RETURN_IF_ERROR(site_.unread_table);
     RS_RETURN_IF_ERROR(site_.missing);
-    record_.files = site_.files;
-    record_.packed = site_.packed;
+    inputs_.take_listed_files();
     record_.quarantine = site_.quarantine;
     RS_RETURN_IF_ERROR(plan());
     return check_programs_exist(plan_);
@@ -200,8 +206,7 @@ class EmbeddedRun {
   }
   Status take_output_alone() {
     RS_RETURN_IF_ERROR(outputs_.lock());
-    record_.files = site_.files;
-    record_.packed = site_.packed;
+    inputs_.take_listed_files();
     record_.quarantine = site_.quarantine;
     record_.job_id = random_->next();
     return resolve_cluster_ends();
@@ -209,13 +214,13 @@ class EmbeddedRun {
 
   void fix_parallelism_for_plan(const JobIdentity* recorded) {
     fixed_ = site_.job;
-    rs::fix_parallelism(recorded, io::core_count(), &fixed_);
+    rs::fix_parallelism(recorded, cores(), &fixed_);
   }
 
   // A job that is refused neither leaves a new state behind nor discards an old one.
   Status open_state() {
     if (options_.fresh) RS_RETURN_IF_ERROR(plan_as_new());
-    if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_source(&record_));
+    if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     const bool folder_existed = directory_->stat(*options_.state).ok();
     StatusOr<std::unique_ptr<StateFolder>> state =
         StateFolder::lock(*options_.state, random_->next(), directory_.get());
@@ -258,20 +263,18 @@ class EmbeddedRun {
                .sink_path = site_.replaces_file() ? site_.job.sink.path : "",
                .quarantine = site_.quarantine,
                .max_line_bytes = options_.max_line_bytes,
-               .cores = io::core_count(),
+               .cores = cores(),
                .emit_changes = options_.emit_changes,
-               .no_chain = options_.no_chain,
-               .packed = site_.packed,
-               .files = site_.files};
+               .no_chain = options_.no_chain};
+    inputs_.take_listed_files();
     if (record_.quarantine.empty()) set_largest_line_limit();
     RS_RETURN_IF_ERROR(resolve_cluster_ends());
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
-    if (table_ && records_table(site_.job.source)) record_.table = words_of(*table_);
+    record_.keeps_late_rows = plan_.segments[0].quarantines_only_late_rows;
     record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
-    if (reads_local_files() && !site_.job.source.unbounded())
-      RS_RETURN_IF_ERROR(digest_inputs(&record_.files, directory_.get()));
+    RS_RETURN_IF_ERROR(inputs_.complete_record(site_.job));
     RS_RETURN_IF_ERROR(outputs_.remove_foreign());
     RS_RETURN_IF_ERROR(pin_tables(fixed_, state_->path(), directory_.get()));
     return state_->save_job(record_);
@@ -281,7 +284,7 @@ class EmbeddedRun {
   Status resume(const JobIdentity& recorded, const JobIdentity& now) {
     RS_ASSIGN_OR_RETURN(finished, state_->finished());
     finished_ = finished;
-    const bool is_stream = site_.job.source.is_stdin() && record_.files.empty();  // It cannot be read twice.
+    const bool is_stream = inputs_.reads_pipe();
     const bool rescales = !is_stream && has_other_parallelism(recorded, now);
     updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound().ok());
     if (updates_) {
@@ -301,16 +304,24 @@ class EmbeddedRun {
       next_job_->former_tables = false;
     resumed_ = true;
     adds_quarantine_ = record_.quarantine.empty() && !site_.quarantine.empty();
+    if (record_.keeps_late_rows && !site_.quarantine.empty()) quarantine_with_late_rows();
     if (adds_quarantine_) {
       record_.quarantine = site_.quarantine;
       record_.max_line_bytes = options_.max_line_bytes;
-      record_.quarantine_added = true;
+      record_.quarantine_added = !record_.keeps_late_rows;
     }
     RS_RETURN_IF_ERROR(check_same_options());
-    if (reads_local_files() && !site_.job.source.unbounded()) recognize_inputs(&record_.files, directory_.get());
-    RS_RETURN_IF_ERROR(check_same_stdin());
-    if (reads_local_files()) note_growth();
-    return Ok();
+    return inputs_.compare_with_record();
+  }
+
+  // A job has one quarantine sink, and its log describes the file that it began with.
+  void quarantine_with_late_rows() {
+    site_.quarantine = state_late_rows();
+    site_.quarantine_exists = false;
+    if (adds_quarantine_) note("rejected lines go to " + site_.quarantine + ", where this state keeps its late rows");
+  }
+  std::string state_late_rows() const {
+    return StateFolder::late_rows_path(site_.absolute(options_.state.value_or("")));
   }
 
   uint64_t largest_line_limit() const {
@@ -328,7 +339,7 @@ class EmbeddedRun {
 
   // A lower limit would quarantine lines that a recorded epoch has passed on, so its replay would differ.
   Status record_quarantine() {
-    RS_CHECK(record_.quarantine_added, "the plan has the added quarantine");
+    RS_CHECK(record_.quarantine_added || record_.keeps_late_rows, "the plan has the quarantine");
     if (options_.max_line_bytes < largest_line_limit())
       return make_error(ErrorId::kJobChanged,
                         absl::StrCat("this state has accepted lines of up to ", largest_line_limit(),
@@ -353,10 +364,7 @@ class EmbeddedRun {
   Status plan_change() {
     RS_CHECK(next_job_ && state_, "only the job of a state changes");
     JobSpec& job = *next_job_;
-    if (table_) {
-      RS_ASSIGN_OR_RETURN(table, recognize_files(job));
-      job.source.table = std::move(table);
-    }
+    RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &job));
     PlanOptions options = plan_options();
     options.sources = static_cast<uint32_t>(plan_.segments[0].sources.size());
     options.max_line_bytes = options_.max_line_bytes;
@@ -393,6 +401,7 @@ class EmbeddedRun {
     record_.identity = next_->identity.text();
     record_.line = options_.line;
     record_.keys_of_words = next_->plan.keys_of_words;
+    record_.keeps_late_rows |= next_->plan.segments[0].quarantines_only_late_rows;
     record_.former_tables = next_->job.former_tables;
     record_.max_line_bytes = options_.max_line_bytes;
     RS_RETURN_IF_ERROR(pin_tables(next_->job, state_->path(), directory_.get()));
@@ -419,8 +428,10 @@ class EmbeddedRun {
     if (!journal.ok()) return journal.status();
     runner->start(journal->get(), "journal");
     const Incarnation writer((*journal)->start_number() << 20);
+    Scratch scratch(scratch_options(next_->plan, options_, directory_.get()));
     const StatusOr<uint32_t> next = write_next_layout(
-        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, tuples_out}, journal->get());
+        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, tuples_out, &scratch},
+        journal->get());
     (*journal)->close();
     runner->join();
     if (!next.ok()) return next.status();
@@ -462,28 +473,6 @@ class EmbeddedRun {
         {{"next", absl::StrCat("use --max-line ", record_.max_line_bytes, "B, or add --update to change the limit")}});
   }
 
-  // Another file on standard input is another job: what is committed came from the first one.
-  Status check_same_stdin() const {
-    if (!site_.job.source.is_stdin() || record_.files.empty()) return Ok();
-    const io::FileStat& then = record_.files[0].at_start;
-    if (!site_.files.empty() && site_.files[0].at_start.inode == then.inode) return Ok();
-    return make_error(
-        ErrorId::kJobChanged, "standard input is not the file that this state was started with",
-        {{"where", record_.files[0].path},
-         {"next", "redirect that file again, choose another --state and output, or start over with --fresh"}});
-  }
-
-  // Progress bars write a CR without LF too, so it does not end a line. Only the first file is looked at.
-  void note_line_ends() const {
-    if (!watch_.warn || table_ || record_.packed || record_.files.empty() || !reads_local_files()) return;
-    const std::string& path = record_.files[0].path;
-    const StatusOr<std::unique_ptr<io::File>> file = directory_->open(path, io::OpenMode::kRead);
-    char bytes[4096];
-    const std::string_view head(bytes, file.ok() ? (*file)->read(0, bytes).value_or(io::ReadResult{}).size : 0);
-    if (head.find('\n') == head.npos && std::ranges::count(head, '\r') > 1)
-      watch_.warn(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
-  }
-
   void note_limits() const {
     const ProgramLimits& limits = options_.program_limits;
     if (!watch_.note || all_programs(plan_).empty()) return;
@@ -522,61 +511,17 @@ class EmbeddedRun {
     return Ok();
   }
 
-  void note_growth() {
-    if (site_.job.source.unbounded()) {
-      if (watch_.warn && error_id(site_.missing) == ErrorId::kNoInput)
-        watch_.warn(report_of(site_.missing).message + "; reading what remains of the log and waiting for a new file");
-      return;
-    }
-    const bool listed = !site_.job.source.is_stdin();
-    if (watch_.warn && listed && site_.files.size() > record_.files.size()) {
-      watch_.warn(absl::StrCat("there are ", site_.files.size(), " input files now; reading only the ",
-                               record_.files.size(), " that existed when the job first started"));
-    }
-    for (const InputFile& file : record_.files) {
-      StatusOr<io::FileStat> now = directory_->stat(file.path);
-      if (watch_.warn && now.ok() && now->size > file.at_start.size) {
-        watch_.warn(absl::StrCat(file.path, " has grown since the job first started; reading only its original ",
-                                 file.at_start.size, " bytes"));
-      }
-    }
-  }
-
-  // A table on standard input: its beginning is read now, while Ctrl-C still ends the process, and comes again later.
-  Status sample_stream() {
-    const SourceSpec& source = site_.job.source;
-    if (source.format == TableFormat::kNone || !source.is_stdin() || !site_.files.empty()) return Ok();
-    const bool answers_at_end =
-        !site_.job.sink.is_stdout() ||
-        (!options_.emit_changes && std::ranges::any_of(site_.job.stages, [](const StageSpec& stage) {
-          const VerbDescriptor* verb = find_verb(stage.argv[0]);
-          return verb != nullptr && (verb->traits.stateful || verb->traits.keys == KeyEffect::kSets);
-        }));
-    RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, answers_at_end));
-    stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
-    stdin_sample_ = std::move(sample);
-    return Ok();
-  }
-
-  // Files are looked at up to the sizes that they had at the first start, so each start finds the same.
-  StatusOr<SourceTable> recognize_files(const JobSpec& job) {
-    if (stdin_sample_) return recognize_table(job, 1, [this](size_t) { return *stdin_sample_; });
-    if (records_table(job.source) && resumed_)
-      return recorded_table(job.source.format, record_.table, record_.files.size());
-    if (records_table(job.source))
-      return recognize_first_start({job, record_.files, *directory_, cluster_, watch_, !describes_});
-    return recognize_table(job, record_.files.size(), [&](size_t file) {
-      return sample_file(record_.files[file].path, record_.files[file].at_start.size, *directory_);
-    });
+  RunInputs::Start start() const {
+    return describes_ ? RunInputs::Start::kOnlyPlanned
+           : resumed_ ? RunInputs::Start::kResumed
+                      : RunInputs::Start::kFirst;
   }
 
   Status plan() {
-    if (site_.job.source.format != TableFormat::kNone && !table_) {
-      RS_ASSIGN_OR_RETURN(table, recognize_files(updates_ ? fixed_ : site_.job));
-      if (stdin_sample_) stdin_ = record_view(std::move(stdin_), table.files[0]);
-      table_ = std::move(table);
-    }
-    fixed_.source.table = site_.job.source.table = table_;
+    JobSpec &recognized = updates_ ? fixed_ : site_.job, &other = updates_ ? site_.job : fixed_;
+    RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &recognized));
+    other.source = recognized.source;
+    other.joined = recognized.joined;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
     RS_ASSIGN_OR_RETURN(planned, plan_with(state_ ? fixed_ : site_.job, plan_options()));
@@ -585,7 +530,7 @@ class EmbeddedRun {
   }
 
   PlanOptions plan_options() const {
-    PlanOptions options{.cores = state_ ? record_.cores : io::core_count(),
+    PlanOptions options{.cores = state_ ? record_.cores : cores(),
                         .state = options_.state.has_value(),
                         .emit_changes = options_.emit_changes,
                         .no_chain = options_.no_chain,
@@ -603,6 +548,10 @@ class EmbeddedRun {
     options.source_config = record_.source_config;
     options.sink_config = record_.sink_config;
     options.sink_is_stream = site_.sink_is_stream;
+    options.joined = inputs_.joined();
+    const std::string output = site_.replaces_file() ? site_.job.sink.path : "";
+    if (!record_.quarantine_added)
+      options.late_rows = options_.state ? state_late_rows() : late_rows_path(output, options_.working_directory);
     if (updates_ && !record_.quarantine.empty()) options.max_line_bytes = record_.max_line_bytes;
     return options;
   }
@@ -610,8 +559,13 @@ class EmbeddedRun {
   StatusOr<JobPlan> plan_with(const JobSpec& job, const PlanOptions& options) const {
     StatusOr<JobPlan> plan = plan_job(job, record_.files, options);
     if (!plan.ok()) return plan;
-    plan->segments[0].find_logs = site_.log_finder();
-    plan->segments[0].source.skip_missing = options_.skip_missing;
+    Graph& graph = plan->segments[0];
+    graph.find_logs = site_.log_finder(0);
+    graph.source.skip_missing = options_.skip_missing;
+    for (size_t i = 0; i < graph.joined.size(); ++i) {
+      graph.joined[i].find_logs = site_.log_finder(i + 1);
+      graph.joined[i].source.skip_missing = options_.skip_missing;
+    }
     if (record_.quarantine_added)
       add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan->segments.front());
     return plan;
@@ -644,7 +598,9 @@ class EmbeddedRun {
       if (!guardian.ok()) return guardian.status();
       children = *std::move(guardian);
     }
-    io::tune_allocator(size_t{256} << 20);
+    constexpr size_t kKeptFreeBytes = size_t{256} << 20;
+    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes
+                                                  : std::min<size_t>(options_.memory_bytes / 256, kKeptFreeBytes));
     std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     NullLogStore nothing;
     std::unique_ptr<Journal> journal;
@@ -655,9 +611,9 @@ class EmbeddedRun {
                         .runner = runner.get(),
                         .logs = &nothing,
                         .signals = io::caught_signals};
-    world.stream_in = stdin_.get();
+    world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
-    world.retry = {options_.retry_for_ms, site_.job.source.unbounded()};
+    world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)
       world.retry = {.for_ms = next_ && next_->fallback ? std::nullopt : options_.retry_for_ms};
@@ -719,8 +675,8 @@ class EmbeddedRun {
     const bool streams_out = site_.sink_is_stream || (site_.job.sink.on_cluster() && !state_);
     if (streams_out && site_.job.sink.on_cluster()) world->signal_ends_input = true;  // What was read is delivered.
     if (!streams_out || all_programs(plan_).empty()) return;
-    const bool follows = site_.job.source.unbounded(), paced = options_.rate > 0;
-    const bool piped = site_.job.source.is_stdin() && !io::stdin_file();
+    const bool follows = site_.job.unbounded(), paced = options_.rate > 0;
+    const bool piped = site_.job.reads_stdin() && !io::stdin_file();
     if (!follows && (!(paced || piped) || answers_at_the_end(plan_))) return;
     RS_CHECK(!state_, "a signal must not end the input of a job that can be resumed");
     world->signal_ends_input = true;
@@ -729,17 +685,9 @@ class EmbeddedRun {
     world->line_by_line = follows || paced || watched || !io::stdin_comes_in_bulk();
   }
 
-  std::string source_text() const {
-    if (!reads_local_files()) return one_line({.source = site_.job.source});
-    uint64_t bytes = 0;
-    for (const InputFile& file : record_.files) bytes += file.at_start.size;
-    if (site_.job.source.is_stdin() && record_.files.empty()) return "stdin:";
-    std::string what = record_.files.size() == 1 ? record_.files[0].path : absl::StrCat(record_.files.size(), " files");
-    return absl::StrCat(what, " (", bytes, " bytes)");
-  }
   std::string sink_text() const {
     if (site_.job.sink.is_table()) return table_place(site_.job.sink);
-    return site_.job.sink.scheme + ":" + site_.job.sink.path;
+    return site_.job.sink.scheme + ":" + typed_path(site_.job.sink);
   }
 
   const RunOptions options_;
@@ -747,23 +695,22 @@ class EmbeddedRun {
   std::unique_ptr<io::Clock> clock_;
   std::unique_ptr<io::Random> random_;
   std::unique_ptr<io::Directory> directory_;
-  std::unique_ptr<io::File> stdin_, stdout_;
+  std::unique_ptr<io::File> stdout_;
   RunSite site_;
   ClusterEnds cluster_;
+  StateJob record_;
+  RunInputs inputs_;
   JobSpec fixed_;                    // The job that the state last ran, with the number of tasks of each stage.
   std::optional<JobSpec> next_job_;  // The job as typed, if the state must change to it first.
   std::optional<StateUpdate> next_;  // That change, once it is planned.
   bool updates_ = false;             // It is an update, and not only a rescale.
   bool draining_ = false;            // The old plan runs without new input.
   bool settled_ = false;             // The drain is complete.
-  std::optional<SourceTable> table_;
-  std::optional<TableSample> stdin_sample_;
   bool describes_ = false;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;
   std::unique_ptr<StateFolder> state_;
   RunOutputs outputs_;
-  StateJob record_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
   bool adds_quarantine_ = false;  // The state has none yet, and this run gives it one.

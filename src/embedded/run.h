@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "engine/metrics.h"
 #include "engine/program_limits.h"
 #include "plan/job.h"
 #include "plan/planned_stage.h"
@@ -35,11 +36,12 @@ struct RunOptions {
   bool stdin_resend = false;         // standard input brings the same bytes again at each start
   std::string quarantine;            // a file for lines that stages refuse; empty: the first one ends the job
   uint64_t max_line_bytes = 1 << 20;
-  double rate = 0;            // tuples/s for the whole job, 0: as fast as it goes
-  int64_t grace_ms = 10'000;  // from the first INT or TERM until the job is left as it is
-  uint64_t memory_bytes = 0;  // of buffers, states and sorting together; 0: a quarter of the machine's
-  std::string temp_folder;    // where sorting spills, in a folder of its own; empty: /tmp
-  std::string picture;        // a file that the caller writes when all is done: it must be nobody's else
+  double rate = 0;                 // tuples/s for the whole job, 0: as fast as it goes
+  int64_t grace_ms = 10'000;       // from the first INT or TERM until the job is left as it is
+  uint64_t memory_bytes = 0;       // For the whole process. Zero: states may take a quarter of the machine's memory.
+  bool is_memory_default = false;  // run() sets it when it replaces that zero.
+  std::string temp_folder;         // Where states and sorting spill. Empty: /tmp.
+  std::string picture;             // a file that the caller writes when all is done: it must be nobody's else
   ProgramLimits program_limits = {};
   ConnectCluster connect = nullptr;           // Needed if the source or the sink lies in a cluster.
   bool update = false;                        // The job replaces the one that the state was started with.
@@ -53,6 +55,7 @@ struct Progress {
   uint64_t tuples_in = 0, tuples_out = 0;
   double seconds = 0;          // since the start of this process's part
   std::string waits_for = {};  // Once all input is read: the stage that still works.
+  TimeReport time = {};
 };
 
 // Called from one thread, never after run_job returned. Any of the functions may be empty.
@@ -90,8 +93,10 @@ struct RunReport {
   uint64_t tuples_before = 0, bytes_before = 0;          // of these, what earlier starts took in
   double seconds = 0;                                    // of this start
   uint64_t retries = 0, duplicates_rejected = 0, quarantined = 0;
-  uint64_t missing_numbers = 0;      // lines that aggregates left out
-  uint64_t spilled_bytes = 0;        // that sorting put on the disk
+  uint64_t missing_numbers = 0;  // lines that aggregates left out
+  uint64_t spilled_bytes = 0;    // that sorting put on the disk
+  TimeReport time = {};
+  std::string late_rows_file = {};   // The quarantine that holds the late rows. Empty if they were only counted.
   std::vector<TaskProfile> profile;  // in the order of the job
 };
 
@@ -104,6 +109,11 @@ struct Plan {
   std::vector<PlannedStage> stages;
   std::string delivery;    // "exactly once, state in ...", "all or nothing", or what a stream can promise
   std::string table = {};  // What was recognized of a table; empty if the source is none.
+  struct Joined {
+    std::string source, table;
+  };
+  std::vector<Joined> joined = {};  // The same for the second input of each join.
+  std::string late_rows = {};       // The file that would get them. Empty if no row can be late.
 };
 StatusOr<Plan> describe_plan(const RunOptions& options);
 }  // namespace rs

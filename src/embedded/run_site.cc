@@ -33,34 +33,44 @@ Status RunSite::look() {
   unread_table = read_lookup_tables(&directory_, &job);
   if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
-  RS_RETURN_IF_ERROR(look_at_inputs());
-  if (job.source.is_stdin() && stdin_path_) RS_RETURN_IF_ERROR(look_at_stdin());
+  listed.assign(job.inputs(), {});
+  for (size_t input = 0; input < job.inputs(); ++input)
+    RS_RETURN_IF_ERROR(look_at_input(job.source_of(input), &listed[input]));
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
   if (job.sink.is_local_file()) {
-    RS_RETURN_IF_ERROR(check_output(job.sink.path, job.source, inputs_, options_.working_directory, directory_));
+    RS_RETURN_IF_ERROR(check_not_input(job.sink.path));
     return look_at_sink();
   }
   sink_is_stream = job.sink.is_stdout();
   return Ok();
 }
 
-Status RunSite::look_at_inputs() {
-  StatusOr<std::vector<InputPath>> inputs = expand_inputs(job.source, directory_);
+Status RunSite::look_at_input(const SourceSpec& source, Listed* found) {
+  StatusOr<std::vector<InputPath>> inputs = expand_inputs(source, directory_);
   if (!inputs.ok() && !options_.state) return inputs.status();
-  missing = inputs.status();  // a state that has begun knows its files, and may be finished
-  if (inputs.ok()) inputs_ = *std::move(inputs);
-  for (const InputPath& input : inputs_) {
-    files.push_back({absolute(input.path), input.stat});
-    if (job.source.unbounded()) RS_RETURN_IF_ERROR(note_head(&files.back(), &directory_));
-    packed |= input.packed;
+  found->missing = inputs.status();  // A state that has begun knows its files, and may be finished.
+  missing.Update(found->missing);
+  if (inputs.ok()) found->paths = *std::move(inputs);
+  for (const InputPath& input : found->paths) {
+    found->files.push_back({absolute(input.path), input.stat});
+    if (source.unbounded()) RS_RETURN_IF_ERROR(note_head(&found->files.back(), &directory_));
+    found->packed |= input.packed;
   }
+  return source.is_stdin() && stdin_path_ ? look_at_stdin(found) : Ok();
+}
+
+Status RunSite::check_not_input(const std::string& path) const {
+  for (size_t input = 0; input < listed.size(); ++input)
+    RS_RETURN_IF_ERROR(
+        check_output(path, job.source_of(input), listed[input].paths, options_.working_directory, directory_));
   return Ok();
 }
 
-LogFinder RunSite::log_finder() const {
-  if (!job.source.unbounded() || std::ranges::none_of(job.source.paths, &PathPattern::glob)) return nullptr;
-  return [source = job.source, folder = options_.working_directory](io::Directory& directory) {
+LogFinder RunSite::log_finder(size_t input) const {
+  const SourceSpec& followed = job.source_of(input);
+  if (!followed.unbounded() || std::ranges::none_of(followed.paths, &PathPattern::glob)) return nullptr;
+  return [source = followed, folder = options_.working_directory](io::Directory& directory) {
     std::vector<std::string> paths = list_logs(source, directory);
     for (std::string& path : paths) path = io::absolute_path(path, folder);
     return paths;
@@ -78,19 +88,19 @@ Status RunSite::check_temp_folder() const {
 }
 
 // A state reads the file itself, again after a crash; a compressed one is read so in any case.
-Status RunSite::look_at_stdin() {
+Status RunSite::look_at_stdin(Listed* found) {
   StatusOr<std::unique_ptr<io::File>> file = directory_.open(*stdin_path_, io::OpenMode::kRead);
   const StatusOr<Packing> packing = file.ok() ? packing_of(**file) : file.status();
-  packed = packing.ok() && *packing != Packing::kNone;
-  if (!options_.state && !packed) return Ok();
+  found->packed = packing.ok() && *packing != Packing::kNone;
+  if (!options_.state && !found->packed) return Ok();
   StatusOr<io::FileStat> stat = directory_.stat(*stdin_path_);
   if (!stat.ok()) return stat.status();
-  files.push_back({*stdin_path_, *stat});
+  found->files.push_back({*stdin_path_, *stat});
   return Ok();
 }
 
 Status RunSite::check_streams() const {
-  if (job.source.is_stdin() && !io::stdin_is_open())
+  if (job.reads_stdin() && !io::stdin_is_open())
     return make_error(ErrorId::kStreamClosed, "the job reads standard input, which is closed",
                       {{"next", "add a source (file:PATH), or redirect standard input (< /dev/null)"}});
   if (job.sink.is_stdout() && !io::stdout_is_open())
@@ -118,12 +128,12 @@ Status RunSite::look_at_sink() {
   output_exists = true;
   sink_is_stream = stat->type == io::FileStat::Type::kOther;
   if (!sink_is_stream || !options_.state) return Ok();
-  return make_error(ErrorId::kStateStdout,
-                    absl::StrCat("--state guarantees exactly-once output, which is not possible because ",
-                                 job.sink.path, " is a device or a pipe"),
-                    {{"next", job.source.unbounded()
-                                  ? "write to a regular file, or omit both --state and the sink to use standard output"
-                                  : "write to a regular file, or omit --state"}});
+  return make_error(
+      ErrorId::kStateStdout,
+      absl::StrCat("--state guarantees exactly-once output, which is not possible because ", job.sink.path,
+                   " is a device or a pipe"),
+      {{"next", job.unbounded() ? "write to a regular file, or omit both --state and the sink to use standard output"
+                                : "write to a regular file, or omit --state"}});
 }
 
 Status RunSite::look_at_partitions(const io::FileStat& root) {
@@ -131,10 +141,11 @@ Status RunSite::look_at_partitions(const io::FileStat& root) {
     return make_error(ErrorId::kOutputPath, job.sink.path + " is not a directory, so it cannot hold partitions",
                       {{"next", "choose another output"}});
   const std::string prefix = directory_.real_path(job.sink.path).value_or(job.sink.path) + "/";
-  for (const InputFile& file : files)
-    if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
-      return make_error(ErrorId::kOutputIsInput, "the input " + file.path + " is in the directory of the output",
-                        {{"next", "write to another directory"}});
+  for (const Listed& input : listed)
+    for (const InputFile& file : input.files)
+      if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
+        return make_error(ErrorId::kOutputIsInput, "the input " + file.path + " is in the directory of the output",
+                          {{"next", "write to another directory"}});
   look_again();
   return Ok();
 }
@@ -154,7 +165,7 @@ void RunSite::look_again() {
 }
 
 Status RunSite::check_quarantine(const std::string& path) const {
-  RS_RETURN_IF_ERROR(check_output(path, job.source, inputs_, options_.working_directory, directory_));
+  RS_RETURN_IF_ERROR(check_not_input(path));
   const StatusOr<io::FileStat> stat = directory_.stat(path);
   const bool is_output = job.sink.is_local_file() && absolute(job.sink.path) == path;
   if (!is_output && (!stat.ok() || stat->type == io::FileStat::Type::kRegular)) return look_at_folder(path);
@@ -167,7 +178,7 @@ Status RunSite::check_quarantine(const std::string& path) const {
 // It is written when the job is done, over what is there.
 Status RunSite::look_at_picture() const {
   const std::string path = absolute(options_.picture);
-  RS_RETURN_IF_ERROR(check_output(path, job.source, inputs_, options_.working_directory, directory_));
+  RS_RETURN_IF_ERROR(check_not_input(path));
   if (!job.sink.is_local_file() || absolute(job.sink.path) != path) return look_at_folder(path);
   return make_error(ErrorId::kBadSink, absl::StrCat("the profile would overwrite the output ", path),
                     {{"next", "use a separate file: --profile=profile.svg"}});

@@ -19,14 +19,19 @@ class RunSite {
   std::string absolute(const std::string& path) const;
   // True if the output is a regular file of this machine.
   bool replaces_file() const { return job.sink.is_local_file() && !sink_is_stream; }
-  LogFinder log_finder() const;  // Null unless the job follows a pattern.
+  LogFinder log_finder(size_t input) const;  // Null unless that input follows a pattern.
 
   // Filled by look(); who removes an output notes it here.
   JobSpec job;  // the output's path is absolute, and what stands in pattern files is a part of it
-  std::vector<InputFile> files;
-  Status unread_table;  // Why the table of a lookup could not be read. A state may have a copy.
-  Status missing;       // why the inputs could not be listed
-  bool packed = false;  // some are compressed
+  struct Listed {
+    std::vector<InputFile> files;
+    bool packed = false;  // Some of them are compressed.
+    Status missing;       // Why they could not be listed.
+    std::vector<InputPath> paths;
+  };
+  std::vector<Listed> listed;  // For each input.
+  Status unread_table;         // Why the table of a lookup could not be read. A state may have a copy.
+  Status missing;              // The first error of `listed`.
   bool output_exists = false, sink_is_stream = false;
   std::string quarantine;  // absolute; empty: none
   bool quarantine_exists = false;
@@ -34,8 +39,9 @@ class RunSite {
  private:
   Status check_streams() const;
   Status check_temp_folder() const;
-  Status look_at_inputs();
-  Status look_at_stdin();
+  Status look_at_input(const SourceSpec& source, Listed* found);
+  Status look_at_stdin(Listed* found);
+  Status check_not_input(const std::string& path) const;
   Status look_at_quarantine();
   Status look_at_picture() const;
   Status look_at_sink();
@@ -44,7 +50,6 @@ class RunSite {
 
   const RunOptions& options_;
   io::Directory& directory_;
-  std::vector<InputPath> inputs_;
   std::optional<std::string> stdin_path_;
 };
 }  // namespace rs

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "embedded/dlq_ledger.h"
 #include "io/durable_file.h"
 #include "io/lock_file.h"
 #include "io/real/signals.h"
@@ -12,7 +13,7 @@
 namespace rs {
 namespace {
 constexpr char kLock[] = "/lock", kJob[] = "/job", kFinished[] = "/finished", kDiscarded[] = "/discarded",
-               kOutput[] = "/output", kQuarantine[] = "/quarantine";
+               kOutput[] = "/output", kQuarantine[] = "/quarantine", kLateRows[] = "/late-rows";
 const char* name_of(OutputFile which) { return which == OutputFile::kResult ? kOutput : kQuarantine; }
 constexpr size_t kMaxRecord = 64u << 20;
 
@@ -22,6 +23,7 @@ bool is_left_over(const std::string& name) {
   const bool unborn = stem.ends_with(".new");
   if (unborn) stem.remove_suffix(4);
   if (stem == kFinished || stem == kOutput || stem == kQuarantine || (unborn && stem == kJob)) return true;
+  if (stem == kLateRows || ledger_path(kLateRows) == stem) return true;
   constexpr std::string_view kTable = "/table";  // See pinned_tables.h.
   if (stem.starts_with(kTable) && is_table_pin(stem.substr(kTable.size()))) return true;
   constexpr std::string_view kJournal = "/journal-";
@@ -167,6 +169,8 @@ StatusOr<std::optional<StateJob>> StateFolder::discarded() {
 }
 
 // Removals that are not synced may be undone one by one. Without `job` what is left means nothing to anybody.
+std::string StateFolder::late_rows_path(const std::string& folder) { return folder + kLateRows; }
+
 Status StateFolder::clear() {
   StatusOr<std::vector<std::string>> names = directory_->list(path_);
   if (!names.ok()) return names.status();

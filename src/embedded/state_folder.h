@@ -33,6 +33,7 @@ class StateFolder {
   StatusOr<std::optional<StateJob>> discarded();  // nullopt: nothing was given up. kStateDamaged
   Status clear();        // removes what is a state's, not the lock: first of all `job`, last of all `discarded`
   Status remove_lock();  // Must come last: another process may take the folder at once.
+  static std::string late_rows_path(const std::string& folder);  // See StateJob::keeps_late_rows.
   const std::string& path() const { return path_; }
 
  private:

@@ -1,6 +1,7 @@
 #include "embedded/state_record.h"
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/hash.h"
 
 namespace rs {
@@ -9,7 +10,8 @@ constexpr uint32_t kMaxCores = 1u << 16;
 constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput = 8, kQuarantines = 16, kLayout = 32,
                   kTextRules = 64, kKeysOfWords = 128;
 // A second byte of options, near the end of the record.
-constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4, kTableOptions = 8;
+constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4, kTableOptions = 8, kJoinedInputs = 16,
+                  kKeepsLateRows = 32;
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
@@ -18,7 +20,69 @@ bool uses_cluster(const StateJob& record) {
 
 uint8_t late_options(const StateJob& record) {
   return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
-         (record.former_tables ? 0 : kRowRules) | (record.table.empty() ? 0 : kTableOptions);
+         (record.former_tables ? 0 : kRowRules) | (record.table.empty() ? 0 : kTableOptions) |
+         (record.joined.empty() ? 0 : kJoinedInputs) | (record.keeps_late_rows ? kKeepsLateRows : 0);
+}
+
+void put_files(std::string* body, const std::vector<InputFile>& files) {
+  put_varint(body, files.size());
+  for (const InputFile& file : files) {
+    put_string(body, file.path);
+    put_varint(body, file.at_start.inode);
+    put_varint(body, file.at_start.size);
+    put_fixed<int64_t>(body, file.at_start.mtime_ns);
+    put_varint(body, file.head_bytes);
+    put_fixed<uint32_t>(body, file.head_crc);
+  }
+}
+
+bool take_files(ByteReader* in, std::vector<InputFile>* files) {
+  for (uint64_t left = in->varint(); left > 0 && in->ok(); --left) {
+    InputFile& file = files->emplace_back();
+    file.path = in->string();
+    file.at_start.type = io::FileStat::Type::kRegular;
+    file.at_start.inode = in->varint();
+    file.at_start.size = in->varint();
+    file.at_start.mtime_ns = in->fixed<int64_t>();
+    const uint64_t head = in->varint();
+    if (head > UINT32_MAX) return false;
+    file.head_bytes = static_cast<uint32_t>(head);
+    file.head_crc = in->fixed<uint32_t>();
+  }
+  return true;
+}
+
+void put_table(std::string* body, const std::map<std::string, std::string>& table) {
+  put_varint(body, table.size());
+  for (const auto& [name, value] : table) {
+    put_string(body, name);
+    put_string(body, value);
+  }
+}
+
+void take_table(ByteReader* in, std::map<std::string, std::string>* table) {
+  for (uint64_t left = in->varint(); left > 0 && in->ok(); --left) {
+    const std::string name(in->string());
+    (*table)[name] = in->string();
+  }
+}
+
+void put_joined(std::string* body, const StateInput& input) {
+  put_files(body, input.files);
+  for (const InputFile& file : input.files) put_uuid(body, file.id);
+  body->push_back(input.packed ? 1 : 0);
+  put_string(body, input.config);
+  put_table(body, input.table);
+}
+
+bool take_joined(ByteReader* in, StateInput* input) {
+  if (!take_files(in, &input->files)) return false;
+  for (InputFile& file : input->files) file.id = take_uuid(in);
+  const auto packed = in->fixed<uint8_t>();
+  input->packed = packed != 0;
+  input->config = in->string();
+  take_table(in, &input->table);
+  return packed <= 1;
 }
 
 // Returns false unless the bytes are what encode() writes.
@@ -27,10 +91,10 @@ bool take_late_options(ByteReader* in, StateJob* record) {
   record->quarantine_added = (options & kQuarantineAdded) != 0;
   record->former_tables = (options & kRowRules) == 0;
   if ((options & kLineLimit) != 0) record->largest_line_limit = in->varint();
-  for (uint64_t left = (options & kTableOptions) != 0 ? in->varint() : 0; left > 0 && in->ok(); --left) {
-    const std::string name(in->string());
-    record->table[name] = in->string();
-  }
+  if ((options & kTableOptions) != 0) take_table(in, &record->table);
+  for (uint64_t left = (options & kJoinedInputs) != 0 ? in->varint() : 0; left > 0 && in->ok(); --left)
+    if (!take_joined(in, &record->joined.emplace_back())) return false;
+  record->keeps_late_rows = (options & kKeepsLateRows) != 0;
   if (record->quarantine_added && record->quarantine.empty()) return false;
   return options != 0 && options == late_options(*record);
 }
@@ -50,6 +114,13 @@ std::optional<std::string_view> opened(std::string_view bytes) {
   return body;
 }
 }  // namespace
+
+StateJob::InputFields StateJob::input(size_t number) {
+  if (number == 0) return {files, packed, source_config, table};
+  RS_CHECK(number <= joined.size(), "the job has this input");
+  StateInput& further = joined[number - 1];
+  return {further.files, further.packed, further.config, further.table};
+}
 
 std::string encode(const StateJob& record) {
   std::string body;
@@ -71,15 +142,7 @@ std::string encode(const StateJob& record) {
     put_varint(&body, record.layout);
     put_varint(&body, record.sources);
   }
-  put_varint(&body, record.files.size());
-  for (const InputFile& file : record.files) {
-    put_string(&body, file.path);
-    put_varint(&body, file.at_start.inode);
-    put_varint(&body, file.at_start.size);
-    put_fixed<int64_t>(&body, file.at_start.mtime_ns);
-    put_varint(&body, file.head_bytes);
-    put_fixed<uint32_t>(&body, file.head_crc);
-  }
+  put_files(&body, record.files);
   if (uses_cluster(record) || late_options(record) != 0) {
     put_string(&body, record.source_config);
     put_string(&body, record.sink_config);
@@ -87,11 +150,9 @@ std::string encode(const StateJob& record) {
   }
   if (late_options(record) != 0) body.push_back(static_cast<char>(late_options(record)));
   if (record.largest_line_limit != 0) put_varint(&body, record.largest_line_limit);
-  if (!record.table.empty()) put_varint(&body, record.table.size());
-  for (const auto& [name, value] : record.table) {
-    put_string(&body, name);
-    put_string(&body, value);
-  }
+  if (!record.table.empty()) put_table(&body, record.table);
+  if (!record.joined.empty()) put_varint(&body, record.joined.size());
+  for (const StateInput& input : record.joined) put_joined(&body, input);
   return sealed(body);
 }
 
@@ -141,19 +202,7 @@ std::optional<StateJob> decode_state_job(std::string_view bytes) {
     record.layout = static_cast<uint32_t>(layout);
     record.sources = static_cast<uint32_t>(sources);
   }
-  const uint64_t files = in.varint();
-  for (uint64_t i = 0; i < files && in.ok(); ++i) {
-    InputFile& file = record.files.emplace_back();
-    file.path = in.string();
-    file.at_start.type = io::FileStat::Type::kRegular;
-    file.at_start.inode = in.varint();
-    file.at_start.size = in.varint();
-    file.at_start.mtime_ns = in.fixed<int64_t>();
-    const uint64_t head = in.varint();
-    if (head > UINT32_MAX) return std::nullopt;
-    file.head_bytes = static_cast<uint32_t>(head);
-    file.head_crc = in.fixed<uint32_t>();
-  }
+  if (!take_files(&in, &record.files)) return std::nullopt;
   if (in.ok() && !in.done()) {
     record.source_config = in.string();
     record.sink_config = in.string();

@@ -10,6 +10,14 @@
 #include "engine/split.h"
 
 namespace rs {
+// A further input of a job with joins. The members mean what those of StateJob mean for the first input.
+struct StateInput {
+  std::vector<InputFile> files = {};
+  bool packed = false;
+  std::string config = {};
+  std::map<std::string, std::string> table = {};
+};
+
 // Written at the first start of a state, and again when its job is rescaled or updated, or gains a quarantine.
 struct StateJob {
   uint64_t job_id = 0;
@@ -34,6 +42,16 @@ struct StateJob {
   bool former_tables = false;  // A version without the row engine began the state (JobSpec::former_tables).
   // The options that were recognized for a table that cannot be sampled again (embedded/run_table.h).
   std::map<std::string, std::string> table = {};
+  std::vector<StateInput> joined = {};
+  bool keeps_late_rows = false;  // Its quarantine sink writes a file in the state folder (StateFolder::late_rows_path).
+
+  struct InputFields {
+    std::vector<InputFile>& files;
+    bool& packed;
+    std::string& config;
+    std::map<std::string, std::string>& table;
+  };
+  InputFields input(size_t number);  // 0 is the first one.
 };
 
 struct FinishedRecord {

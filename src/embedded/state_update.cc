@@ -45,10 +45,10 @@ StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint3
 
 StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
                                const std::string& working_directory) {
-  JobSpec job{.source = next.source, .sink = next.sink};
+  JobSpec job{.source = next.source, .sink = next.sink, .joined = next.joined};
   RS_RETURN_IF_ERROR(check_same_ends(recorded, identity_of(job, working_directory)));
   StatusOr<JobSpec> typed = parse_job(line);
-  if (!typed.ok() || typed->stages.size() != recorded.stages.size())
+  if (!typed.ok() || typed->stages.size() != recorded.stages.size() || typed->inputs() != job.inputs())
     return update_refused("this version cannot read the job that the state was started with: " + line);
   job.stages = std::move(typed->stages);
   for (size_t i = 0; i < job.stages.size(); ++i) RS_RETURN_IF_ERROR(restore_stage(recorded.stages[i], &job.stages[i]));

@@ -60,14 +60,16 @@ class Shipping {
       if (stage.table) RS_RETURN_IF_ERROR(send_lookup_table(&stage));
     const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
     shipped_.text = same && !has_table(job) ? line : one_line(there);
-    if (!options_.inputs || (job.source.on_cluster() && !has_table(job))) return Ok();
-    if (job.source.unbounded() && !job.source.on_cluster()) return cannot_follow_local_file();
-    if (job.sink.csv && job.sink.on_cluster()) RS_RETURN_IF_ERROR(send_header(job.sink, table->header));
-    if (!job.source.on_cluster()) {
-      const StatusOr<std::string> name = upload_source(job.source, table);
-      if (!name.ok()) return name.status();
-      there.source.scheme = "hydfs";
-      there.source.paths = {{*name}};
+    if (!options_.inputs || (!has_local_input(job) && !has_table(job))) return Ok();
+    for (size_t input = 0; input < job.inputs(); ++input)
+      if (job.source_of(input).unbounded() && !job.source_of(input).on_cluster()) return cannot_follow_local_file();
+    if (job.sink.csv && job.sink.on_cluster() && job.sink.partitions.empty())
+      RS_RETURN_IF_ERROR(send_header(job.sink, table->header));
+    for (size_t input = 0; input < job.inputs(); ++input) {
+      if (job.source_of(input).on_cluster()) continue;
+      RS_ASSIGN_OR_RETURN(name, upload_source(job.source_of(input), table->paths[input], &table->stream));
+      there.source_of(input).scheme = "hydfs";
+      there.source_of(input).paths = {{name}};
     }
     shipped_.text = one_line(there);
     return Ok();
@@ -95,7 +97,8 @@ class Shipping {
   }
 
   // Several inputs are read in the order of their names.
-  StatusOr<std::string> upload_source(const SourceSpec& source, SubmittedTable* table) {
+  StatusOr<std::string> upload_source(const SourceSpec& source, const std::vector<std::string>& sampled,
+                                      std::optional<LocalInput>* stream) {
     std::vector<std::string> paths = {"-"};
     if (!source.is_stdin()) {
       const auto inputs = expand_inputs(source, *backend_.directory);
@@ -105,8 +108,8 @@ class Shipping {
         paths.push_back(input.path);
         total_ += input.packed ? 0 : input.stat.size;
       }
-      if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
-      if (source.table && !table->paths.empty()) paths = table->paths;  // A pattern may match more files by now.
+      if (paths.empty()) paths = {"/dev/null"};               // a folder without files is an empty input, as for `run`
+      if (source.table && !sampled.empty()) paths = sampled;  // A pattern may match more files by now.
     }
     RS_CHECK(!source.table || source.table->files.size() <= paths.size(), "each file of the table is uploaded");
     const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
@@ -114,7 +117,8 @@ class Shipping {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
       const std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
-      auto input = table->stream ? *std::move(table->stream) : LocalInput::open_text(paths[i], console_, backend_);
+      auto input =
+          source.is_stdin() && *stream ? std::move(**stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
       if (source.table && i < source.table->files.size()) input->read_as(source.table->files[i]);
       RS_RETURN_IF_ERROR(send(name, &*input));

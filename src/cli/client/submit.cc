@@ -63,7 +63,7 @@ class Submission {
     const auto submitted = submit(shipped);
     if (!submitted.ok()) return submitted.status();
     print_warnings(*submitted, command_, console_);
-    if (!is_new_job(*submitted) && !job_.source.on_cluster() && !command_.json)
+    if (!is_new_job(*submitted) && has_local_input(job_) && !command_.json)
       console_.err(warning_line("the job keeps the input that was uploaded when it started", false));
     const bool starts = is_new_job(*submitted) || text_in(*submitted, "outcome") == "resumed";
     if (starts && body_.contains("quarantine"))  // The job runs even if this fails.
@@ -112,7 +112,7 @@ class Submission {
 
   // A named job that exists already has its input and the header of its sink, so neither is uploaded again.
   StatusOr<bool> continues_named_job() {
-    const bool uploads = !job_.source.on_cluster() || (job_.sink.csv && job_.sink.on_cluster());
+    const bool uploads = has_local_input(job_) || (job_.sink.csv && job_.sink.on_cluster());
     if (command_.name.empty() || command_.fresh || !uploads) return false;
     const Status found = ask_job(command_.name, client_).status();
     if (!found.ok() && error_id(found) != ErrorId::kNoJob) return found;
@@ -121,16 +121,20 @@ class Submission {
 
   Status read_table() {
     const std::string format = job_.sink.csv ? "csv:" : "json:";
+    if (job_.sink.is_local_file() && !job_.sink.partitions.empty())
+      return make_error(ErrorId::kBadSink, "a job on a cluster cannot write a partitioned output to this machine",
+                        {{"next", "use > " + format + "hydfs:" + job_.sink.path + "/" + job_.sink.partitions}});
     if (command_.detach && job_.sink.is_table() && !job_.sink.on_cluster())
       return make_error(ErrorId::kOptionClash, "--detach cannot be used with a local " + format + " sink",
                         {{"next", "use > " + format + "hydfs:NAME, or omit --detach"}});
-    const bool may_continue = !command_.name.empty() && !command_.fresh && is_live(job_.source);
+    const bool may_continue = !command_.name.empty() && !command_.fresh &&
+                              (is_live(job_.source) || std::ranges::any_of(job_.joined, is_live));
     const Json earlier = may_continue ? ask_job(command_.name, client_).value_or(Json::object()) : Json::object();
     auto table = prepare_table(&job_, text_in(earlier, "text"), backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
     if (!table_.typed.empty()) typed_ = table_.typed;
-    if (job_.sink.is_local_file() && job_.source.unbounded())
+    if (job_.sink.is_local_file() && job_.unbounded())
       return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
                         {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});
     if (job_.sink.is_local_file()) RS_RETURN_IF_ERROR(open_local_output());
@@ -139,11 +143,13 @@ class Submission {
 
   // To the cluster it is a job without a sink, whose output is fetched when it has finished.
   Status open_local_output() {
-    if (!job_.source.on_cluster()) {
-      const auto inputs = expand_inputs(job_.source, *backend_.directory);
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      const SourceSpec& source = job_.source_of(input);
+      if (source.on_cluster()) continue;
+      const auto inputs = expand_inputs(source, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       RS_RETURN_IF_ERROR(
-          check_output(job_.sink.path, job_.source, *inputs, console_.working_directory, *backend_.directory));
+          check_output(job_.sink.path, source, *inputs, console_.working_directory, *backend_.directory));
     }
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
@@ -223,7 +229,7 @@ class Submission {
       console_.err("started " + text_in(job, "job") + " (" + name + delivery + "); output: " + output_text(job) +
                    after + "\n");
     }
-    if (job_.source.unbounded() && output_text(job).starts_with("hydfs:"))
+    if (job_.unbounded() && output_text(job).starts_with("hydfs:"))
       console_.err(
           "note: a file only grows, and each append permanently uses some memory on its nodes; a job that runs for "
           "days should write to stream:NAME\n");

@@ -9,6 +9,7 @@
 #include "cli/stream/session.h"
 #include "connectors/file/inputs.h"
 #include "format/packed_file.h"
+#include "plan/inputs.h"
 #include "plan/job_text.h"
 #include "plan/table/ends.h"
 
@@ -40,8 +41,7 @@ StatusOr<SourceTable> recognize_in_hydfs(JobSpec* job, ApiClient* client) {
 }
 
 // A job that exists keeps the table that was recognized for it, because the header may be gone by now.
-StatusOr<SourceTable> recognize_live(const JobSpec& job, const std::string& earlier_text, ApiClient* client) {
-  const SourceSpec earlier = parse_job(earlier_text).value_or(JobSpec{}).source;
+StatusOr<SourceTable> recognize_live(const JobSpec& job, const SourceSpec& earlier, ApiClient* client) {
   if (job.source.format == TableFormat::kCsv && earlier.format == TableFormat::kCsv &&
       earlier.scheme == job.source.scheme && earlier.paths == job.source.paths) {
     TableWords words = job.source.options;
@@ -63,19 +63,21 @@ StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBacken
   });
 }
 
-StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& directory, SubmittedTable* found) {
+StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& directory,
+                                         std::vector<std::string>* paths) {
   const auto inputs = expand_inputs(job.source, directory);
   if (!inputs.ok()) return inputs.status();
-  for (const InputPath& input : *inputs) found->paths.push_back(input.path);
+  for (const InputPath& input : *inputs) paths->push_back(input.path);
   return recognize_table(job, inputs->size(), [&](size_t file) {
-    return sample_file(found->paths[file], (*inputs)[file].stat.size, directory);
+    return sample_file((*paths)[file], (*inputs)[file].stat.size, directory);
   });
 }
 
 // A node needs the names of JSON only to tell a column from a word in a condition, which older nodes never do.
-void write_options(JobSpec* job) {
-  RS_CHECK(job->source.table.has_value(), "the table was recognized");
-  SourceTable table = *job->source.table;
+void write_options(size_t input, JobSpec* job) {
+  SourceSpec& source = job->source_of(input);
+  RS_CHECK(source.table.has_value(), "the table was recognized");
+  SourceTable table = *source.table;
   if (table.format == TableFormat::kJson) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
@@ -85,9 +87,18 @@ void write_options(JobSpec* job) {
       });
     });
   }
-  job->source.options = words_of(table);
+  source.options = words_of(table);
 }
 }  // namespace
+
+bool has_table(const JobSpec& job) {
+  const auto is_table = [](const SourceSpec& source) { return source.format != TableFormat::kNone; };
+  return is_table(job.source) || std::ranges::any_of(job.joined, is_table) || job.sink.is_table();
+}
+
+bool has_local_input(const JobSpec& job) {
+  return !job.source.on_cluster() || !std::ranges::all_of(job.joined, &SourceSpec::on_cluster);
+}
 
 StorageCall storage_calls(ApiClient* client) {
   return [client](storage::Request request) {
@@ -108,16 +119,28 @@ Status cannot_follow_local_file() {
 StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_text, const ClientBackend& backend,
                                        ApiClient* client, const std::function<bool()>& cancelled) {
   SubmittedTable found;
-  if (const SourceSpec& source = job->source; source.format != TableFormat::kNone) {
+  const JobSpec earlier = parse_job(earlier_text).value_or(JobSpec{});
+  JobSpec typed = *job;
+  bool has_live_csv = false;
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    JobSpec alone = input_job(*job, input);
+    const SourceSpec& source = alone.source;
+    if (source.format == TableFormat::kNone) continue;
     if (source.unbounded() && !source.on_cluster()) return cannot_follow_local_file();
-    RS_ASSIGN_OR_RETURN(table, is_live(source)       ? recognize_live(*job, earlier_text, client)
-                               : source.on_cluster() ? recognize_in_hydfs(job, client)
-                               : source.is_stdin()   ? recognize_in_stream(*job, backend, cancelled, &found)
-                                                     : recognize_in_files(*job, *backend.directory, &found));
-    job->source.table = std::move(table);
-    write_options(job);
-    if (is_live(source) && source.format == TableFormat::kCsv) found.typed = one_line(*job);
+    const SourceSpec before = input < earlier.inputs() ? earlier.source_of(input) : SourceSpec();
+    RS_ASSIGN_OR_RETURN(table, is_live(source)       ? recognize_live(alone, before, client)
+                               : source.on_cluster() ? recognize_in_hydfs(&alone, client)
+                               : source.is_stdin()
+                                   ? recognize_in_stream(alone, backend, cancelled, &found)
+                                   : recognize_in_files(alone, *backend.directory, &found.paths[input]));
+    alone.source.table = std::move(table);
+    job->source_of(input) = source;
+    write_options(input, job);
+    if (!is_live(source) || source.format != TableFormat::kCsv) continue;
+    typed.source_of(input) = job->source_of(input);
+    has_live_csv = true;
   }
+  if (has_live_csv) found.typed = one_line(typed);
   RS_ASSIGN_OR_RETURN(header, sink_header(*job));
   found.header = std::move(header);
   return found;

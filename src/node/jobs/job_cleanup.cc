@@ -98,11 +98,12 @@ class JobCleanup::Removal {
       else
         close_writer(*job, *job->graph.tasks[id].sink, TaskId(id));
     }
-    for (size_t i = 0; i < job->inputs.size() && deletes && has_ended(record_.state); ++i) {
-      const std::string& name = job->graph.files[i].path;
-      if (!name.starts_with(kUploadFolder)) continue;
-      ++left_;
-      remove(name, job->inputs[i], [this] { one_less(); });
+    for (size_t input = 0; input < job->graph.inputs() && deletes && has_ended(record_.state); ++input) {
+      for (const InputFile& file : job->graph.files_of(input)) {
+        if (!file.path.starts_with(kUploadFolder)) continue;
+        ++left_;
+        remove(file.path, file.id, [this] { one_less(); });
+      }
     }
     one_less();
   }

@@ -228,6 +228,7 @@ void JobHost::see_releases(int64_t now_ns) {
     const bool is_self = node.node == options_.node;
     node.older = !is_self && releases_.is_older(node, now_ns);
     node.lacks_rows = !is_self && releases_.lacks_rows(node, now_ns);
+    node.lacks_time = !is_self && releases_.lacks_time(node, now_ns);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
     if (!announcement) continue;

@@ -14,10 +14,11 @@ constexpr int64_t kOutputPatienceMs = 15'000;
 Status check_output_names(const SubmittedJob& job) {
   for (const JobOutput& output : job.outputs) {
     RS_RETURN_IF_ERROR(hydfs::check_name(output.name));
-    for (const InputFile& input : job.graph.files)
-      if (input.path == output.name)
-        return make_error(ErrorId::kOutputIsInput, absl::StrCat(input.path, " is both an input and the output"),
-                          {{"next", "write to another file"}});
+    for (size_t number = 0; number < job.graph.inputs(); ++number)
+      for (const InputFile& input : job.graph.files_of(number))
+        if (input.path == output.name)
+          return make_error(ErrorId::kOutputIsInput, absl::StrCat(input.path, " is both an input and the output"),
+                            {{"next", "write to another file"}});
   }
   return Ok();
 }

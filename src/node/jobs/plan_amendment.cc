@@ -24,10 +24,11 @@ Status amend_line_limit(const JobRequest& request, SubmittedJob* job, std::vecto
   if (request.max_line_bytes == 0 || request.max_line_bytes == graph.max_line_bytes) return Ok();
   if (request.max_line_bytes > kLargestLineLimitBytes)
     return make_error(ErrorId::kBadValue, "max_line_bytes: the maximum is 16 MiB");
-  if (request.max_line_bytes < graph.max_line_bytes || job->quarantine)
+  const bool quarantines = job->quarantine && !graph.quarantines_only_late_rows;
+  if (request.max_line_bytes < graph.max_line_bytes || quarantines)
     return make_error(ErrorId::kBadValue,
-                      job->quarantine ? "the line limit of a job with a quarantine cannot change when it is resumed"
-                                      : "the line limit cannot be lowered when a job is resumed",
+                      quarantines ? "the line limit of a job with a quarantine cannot change when it is resumed"
+                                  : "the line limit cannot be lowered when a job is resumed",
                       {{"why", "recorded input must give the same lines when it is read again"},
                        {"next", absl::StrCat("keep the limit of ", graph.max_line_bytes, " bytes")}});
   graph.max_line_bytes = request.max_line_bytes;
@@ -46,9 +47,11 @@ StatusOr<std::vector<std::string>> amend_plan(const JobRequest& request, const S
   amend_limit("batch timeout in ms", request.batch_timeout_ms, &limits.timeout_ms, &changes);
   amend_limit("memory of a program in bytes", request.program_memory_bytes, &limits.memory_bytes, &changes);
   amend_limit("processes of a program", request.program_processes, &limits.processes, &changes);
+  amend_limit("memory of a task process in bytes", request.memory_bytes, &job->graph.memory_bytes, &changes);
   if (request.skip_missing && !std::exchange(job->graph.source.skip_missing, true))
     changes.emplace_back("input that retention has removed is skipped");
-  if (request.quarantine && !job->quarantine) {
+  for (JoinedInput& input : job->graph.joined) input.source.skip_missing = job->graph.source.skip_missing;
+  if (request.quarantine && (!job->quarantine || job->graph.quarantines_only_late_rows)) {
     *job = with_quarantine(std::move(*job));
     changes.emplace_back("bad lines go to the quarantine");
   }
@@ -79,6 +82,7 @@ void apply_options(const JobRequest& request, const SubmittedJob& job, JobRecord
   if (record->endless && record->retry_for_ms == kRetryWithoutLimit) record->retry_for_ms.reset();
   if (request.keep_state_ms != 0)
     record->keep_state_ms = request.keep_state_ms == kDefaultKeepStateMs ? 0 : request.keep_state_ms;
-  record->recent_plan |= needs_format_5(job) || needs_release_2(job) || has_added_quarantine(job.graph);
+  record->recent_plan |=
+      needs_format_5(job) || needs_release_2(job) || needs_release_3(job) || has_added_quarantine(job.graph);
 }
 }  // namespace rs

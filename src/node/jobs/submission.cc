@@ -14,7 +14,7 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
-#include "plan/plan.h"
+#include "plan/inputs.h"
 #include "plan/table/columns.h"
 
 namespace rs {
@@ -50,15 +50,12 @@ void Submission::begin() {
   parsed_ = *std::move(parsed);
   if (request_.max_line_bytes > kLargestLineLimitBytes)
     return finish(make_error(ErrorId::kBadValue, "max_line_bytes: the maximum is 16 MiB"));
-  if (!parsed_.source.on_cluster() || parsed_.sink.is_local_file())
+  if (!parsed_.source.on_cluster() || !std::ranges::all_of(parsed_.joined, &SourceSpec::on_cluster) ||
+      parsed_.sink.is_local_file())
     return finish(
         make_error(ErrorId::kBadScheme, "a cluster job can only read and write the cluster's files and streams",
                    {{"next", "use hydfs:NAME | ... > hydfs:NAME, or rainstorm submit, which uploads local files"}}));
-  if (parsed_.source.format != TableFormat::kNone) {
-    StatusOr<SourceTable> table = table_of(parsed_.source.format, parsed_.source.options);
-    if (!table.ok()) return finish(table.status());
-    parsed_.source.table = *std::move(table);
-  }
+  if (const Status read = read_table_options(&parsed_); !read.ok()) return finish(read);
   reserve();
 }
 
@@ -110,13 +107,18 @@ Resolver Submission::new_resolver() {
 }
 
 void Submission::resolve_source() {
-  const SourceSpec& source = parsed_.source;
+  const SourceSpec& source = parsed_.source_of(sources_.size());
   auto resolved = source_resolver_->run([&](Resolver* asked) { return source.connector().resolve(source, asked); });
   if (!resolved) return;
   source_resolver_.reset();
   if (!resolved->ok()) return finish(resolved->status());
-  source_ = **std::move(resolved);
-  for (const InputFile& file : source_.files) job_.inputs.push_back(file.id);
+  input_bytes_ += (*resolved)->bytes;
+  sources_.push_back(**std::move(resolved));
+  if (sources_.size() < parsed_.inputs()) {
+    source_resolver_.emplace(new_resolver());
+    return resolve_source();
+  }
+  for (const InputFile& file : sources_[0].files) job_.inputs.push_back(file.id);
   look_up_shipment();
 }
 
@@ -156,21 +158,8 @@ void Submission::choose_rules() {
   plan();
 }
 
-void Submission::plan() {
-  const auto living = static_cast<uint32_t>(host_.living().size());
-  if (living == 0) return finish(no_member());
-  const bool named = parsed_.sink.on_cluster();
-  if (named) record_.sink = parsed_.sink.scheme;
-  record_.endless = parsed_.source.unbounded();
-  record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
-  if (request_.classic && record_.output.ends_with('/'))
-    return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
-  if (record_.output == quarantine_name(job_.id))
-    return finish(
-        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "choose another file"}}));
-  if (request_.classic && request_.marks)
-    for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
-  const ClusterOptions options{
+ClusterOptions Submission::cluster_options(uint32_t living) const {
+  ClusterOptions options{
       .tasks = default_stage_tasks(living),
       .classic = request_.classic,
       .emit_changes = request_.emit_changes,
@@ -179,13 +168,35 @@ void Submission::plan() {
       .quarantine = request_.quarantine ? quarantine_name(job_.id) : "",
       .max_line_bytes = request_.max_line_bytes > 0 ? request_.max_line_bytes : kDefaultLineLimitBytes,
       .program_limits = {request_.batch_timeout_ms, request_.program_memory_bytes, request_.program_processes},
-      .source_config = source_.config,
-      .input_bytes = source_.bytes};
-  StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, source_.files, options);
+      .source_config = sources_[0].config,
+      .input_bytes = input_bytes_};
+  for (const ResolvedSource& source : std::span(sources_).subspan(1))
+    options.joined.push_back({source.files, source.config});
+  options.memory_bytes = request_.memory_bytes;
+  options.late_rows = quarantine_name(job_.id);
+  return options;
+}
+
+void Submission::plan() {
+  const auto living = static_cast<uint32_t>(host_.living().size());
+  if (living == 0) return finish(no_member());
+  const bool named = parsed_.sink.on_cluster();
+  if (named) record_.sink = parsed_.sink.scheme;
+  record_.endless = parsed_.unbounded();
+  record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
+  if (request_.classic && record_.output.ends_with('/'))
+    return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
+  if (record_.output == quarantine_name(job_.id))
+    return finish(
+        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "choose another file"}}));
+  if (request_.classic && request_.marks)
+    for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
+  StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, sources_[0].files, cluster_options(living));
   if (!plan.ok()) return finish(plan.status());
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
   job_.text = request_.typed.empty() ? request_.text : request_.typed;
+  if (!parsed_.joined.empty()) job_.planned_text = request_.text;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
   if (parsed_.sink.csv) job_.header = resolve_columns(parsed_).value_or(TableStages()).header;
@@ -198,6 +209,7 @@ void Submission::plan() {
   if (const auto added = add_shipment(shipment_, &job_, &record_.secret, &random); !added.ok())
     return finish(added.status());
   job_.graph.source.skip_missing = request_.skip_missing;
+  for (JoinedInput& input : job_.graph.joined) input.source.skip_missing = request_.skip_missing;
   apply_options(request_, job_, &record_);
   planned_ = true;
   check_releases();
@@ -209,18 +221,22 @@ Status Submission::check_rows() const { return host_.check_releases("this job", 
 void Submission::check_releases() {
   Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
   if (needs_release_2(job_)) same.Update(check_rows());
+  if (needs_release_3(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_time));
   if (!same.ok() && host_.deps().clock.now_ns() - begun_ns_ < kNewNodeNs) return;  // step() comes back
   planned_ = false;
   if (!same.ok()) return finish(same);
   // The submitter has just created a CSV output, with its header.
-  if (!request_.fresh || !parsed_.sink.on_cluster() || parsed_.sink.csv) return open_output();
+  if (!request_.fresh || !parsed_.sink.on_cluster() || (parsed_.sink.csv && parsed_.sink.partitions.empty()))
+    return open_output();
   output_resolver_.emplace(new_resolver());
   check_output();
 }
 
 // The files are listed before the claim is confirmed and deleted by id, so a job that wins the name meanwhile is safe.
 void Submission::check_output() {
-  const FreshStart start{parsed_.sink, source_.files, host_.jobs(), request_.overwrite, claim_.replaces_job()};
+  std::vector<InputFile> inputs;
+  for (const ResolvedSource& source : sources_) inputs.insert(inputs.end(), source.files.begin(), source.files.end());
+  const FreshStart start{parsed_.sink, inputs, host_.jobs(), request_.overwrite, claim_.replaces_job()};
   auto doomed = output_resolver_->run([&](Resolver* asked) { return outputs_to_replace(start, asked); });
   if (!doomed) return;
   output_resolver_.reset();
@@ -274,8 +290,7 @@ void Submission::find_files() {
       job_.outputs.push_back({.name = job_.graph.tasks[task].sink->path});
   outputs_.emplace(files(), &job_, [this](const Status& status) {
     if (!status.ok()) return finish(status);
-    if (request_.quarantine) {
-      RS_CHECK(job_.outputs[0].name == quarantine_name(job_.id), "the quarantine's sink comes before the others");
+    if (!job_.outputs.empty() && job_.outputs[0].name == quarantine_name(job_.id)) {  // Its sink comes first.
       job_.quarantine = job_.outputs[0];
       job_.outputs.erase(job_.outputs.begin());
     }
@@ -300,7 +315,7 @@ void Submission::write_record() {
   record_.text = job_.text.substr(0, kMostRecordText);
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
-  record_.input_bytes = source_.bytes;
+  record_.input_bytes = input_bytes_;
   const std::vector<Uuid> usable = usable_nodes(host_.nodes(), record_);
   if (usable.empty()) return finish(no_member());  // this node has left meanwhile
   assign_processes(&record_, job_.processes.size(), usable, host_.process_counts(job_.id));

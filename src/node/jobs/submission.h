@@ -16,6 +16,7 @@
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "plan/job.h"
+#include "plan/plan.h"
 #include "plan/planned_stage.h"
 
 namespace rs {
@@ -36,6 +37,7 @@ class Submission {
   void resolve_sink();
   Resolver new_resolver();
   void look_up_shipment();
+  ClusterOptions cluster_options(uint32_t living) const;
   void plan();
   Status scale(const std::vector<PlannedStage>& stages);
   void choose_rules();
@@ -62,7 +64,8 @@ class Submission {
   JobRecord record_;
   ServiceClient client_;
   std::optional<Resolver> source_resolver_, output_resolver_, sink_resolver_;  // Each is set while it waits.
-  ResolvedSource source_;
+  std::vector<ResolvedSource> sources_;                                        // For each input that has been resolved.
+  uint64_t input_bytes_ = 0;
   std::optional<ShipmentLookup> lookup_;
   Shipment shipment_;
   bool planned_ = false;                // It waits for nodes to announce their releases.

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "control/layout.h"
 #include "operators/rows/rows.h"
+#include "plan/inputs.h"
 #include "plan/job_change.h"
 #include "plan/job_text.h"
 #include "plan/plan.h"
@@ -18,7 +19,7 @@ namespace rs {
 namespace {
 // The source and the sink are compared as they were typed, because the client renames the files that it uploads.
 JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>& stages) {
-  JobSpec job{.source = typed.source, .stages = stages, .sink = typed.sink};
+  JobSpec job{.source = typed.source, .stages = stages, .sink = typed.sink, .joined = typed.joined};
   fix_parallelism(nullptr, 1, &job);
   return identity_of(job, "/");
 }
@@ -27,6 +28,13 @@ JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>
 StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
   StatusOr<JobSpec> typed = parse_job(job.text);
   if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
+  if (!job.planned_text.empty()) {  // The stages of several inputs do not form one line.
+    StatusOr<JobSpec> planned = parse_job(job.planned_text);
+    if (!planned.ok() || planned->inputs() != typed->inputs())
+      return update_refused("this version cannot read the stages of the job: " + job.planned_text);
+    typed->stages = std::move(planned->stages);
+    return typed;
+  }
   std::string line = one_line({.source = typed->source});
   size_t stages = 0;
   for (const TaskSpec& task : job.graph.tasks) {
@@ -100,6 +108,7 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(old, stored_job(old_));
     RS_ASSIGN_OR_RETURN(job, parse_job(request_.text));
     RS_ASSIGN_OR_RETURN(typed, parse_job(typed_text()));
+    if (job.inputs() != typed.inputs()) return make_error(ErrorId::kBadValue, "text and typed name different inputs");
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
     RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
@@ -109,8 +118,13 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     parsed_.sink = typed.sink;
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
-    parsed_.source.scheme = old_.graph.source.connector;
-    parsed_.source.settings = old.source.settings;
+    for (size_t input = 0; input < parsed_.inputs(); ++input) {
+      parsed_.source_of(input).scheme = old_.graph.source_of(input).connector;
+      parsed_.source_of(input).settings = old.source_of(input).settings;
+    }
+    RS_RETURN_IF_ERROR(read_table_options(&parsed_));
+    for (size_t input = 0; input < parsed_.inputs(); ++input)
+      old.source_of(input).table = parsed_.source_of(input).table;
     if (old_.classic && base_scaling().policy == Scaling::Policy::kMarks)
       for (StageSpec& stage : parsed_.stages)
         if (stage.parallel > 0) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
@@ -122,8 +136,6 @@ class UpdatePlanner {
     old.former_tables = !needs_release_2(old_);
     parsed_.former_tables =
         old.former_tables && (!needs_rows(parsed_) || std::ranges::any_of(old_.graph.tasks, has_state));
-    RS_ASSIGN_OR_RETURN(table, table_of(parsed_.source.format, parsed_.source.options));
-    old.source.table = parsed_.source.table = table;
     return compare_headers(old);
   }
 
@@ -152,11 +164,16 @@ class UpdatePlanner {
     options.emit_changes = request_.emit_changes || emits_changes(old);
     options.rate = rate();
     options.output = record_.output;
-    options.quarantine = old_.quarantine || request_.quarantine ? quarantine_name(old_.id) : "";
+    options.late_rows = quarantine_name(old_.id);
+    options.memory_bytes = old.memory_bytes;
+    for (const JoinedInput& input : old.joined) options.joined.push_back({input.files});
+    options.quarantine =
+        (old_.quarantine && !old.quarantines_only_late_rows) || request_.quarantine ? quarantine_name(old_.id) : "";
     options.max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes);
     options.program_limits = {or_else(request_.batch_timeout_ms, limits.timeout_ms),
                               or_else(request_.program_memory_bytes, limits.memory_bytes),
                               or_else(request_.program_processes, limits.processes)};
+    options.memory_bytes = or_else(request_.memory_bytes, old.memory_bytes);
     options.input_bytes = record_.input_bytes;
     options.sources = static_cast<uint32_t>(old.sources.size());
     StatusOr<ClusterPlan> plan = plan_cluster_job(job, old.files, options);
@@ -164,6 +181,8 @@ class UpdatePlanner {
     plan->graph.job_id = old.job_id;
     plan->graph.source = old.source;
     plan->graph.source.skip_missing |= request_.skip_missing;
+    plan->graph.joined = old.joined;
+    for (JoinedInput& input : plan->graph.joined) input.source.skip_missing |= request_.skip_missing;
     return plan;
   }
 
@@ -190,19 +209,25 @@ class UpdatePlanner {
   SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
     job.text = typed_text();
+    if (!parsed_.joined.empty()) job.planned_text = request_.text;
     job.header = header_;
     job.graph = plan.graph;
     job.processes = plan.processes;
     job.former = group_sizes(old_.graph);
     job.origins.clear();
     for (const std::optional<uint32_t> origin : change.groups) job.origins.push_back(origin.value_or(kNewGroup));
-    if (request_.quarantine && !job.quarantine) job.quarantine = JobOutput{.name = quarantine_name(job.id)};
+    const auto is_quarantine = [](const TaskSpec& task) { return task.sink && task.sink->refused; };
+    if (std::ranges::any_of(job.graph.tasks, is_quarantine) && !job.quarantine)
+      job.quarantine = JobOutput{.name = quarantine_name(job.id)};
     const std::vector<const TaskSpec*> old_sinks = result_sinks(old_.graph);
     const std::string config = old_sinks[0]->sink.value_or(SinkSpecPhysical()).config;
     size_t number = 0;
     for (TaskSpec& task : job.graph.tasks) {
       if (task.kind == TaskKind::kSource && parsed_.source.table)
         task.chain[0] = with_files_of(task.chain[0], old_.graph.tasks[0].chain[0]);
+      for (size_t i = 0; i < task.joined_chains.size(); ++i)
+        if (parsed_.joined[i].table)
+          task.joined_chains[i][0] = with_files_of(task.joined_chains[i][0], old_.graph.tasks[0].joined_chains[i][0]);
       if (!task.sink || task.sink->refused) continue;
       task.sink->config = config;
       // A part file that no sink was writing is looked up again, because it may have been removed.
@@ -215,7 +240,7 @@ class UpdatePlanner {
 
   std::optional<Graph> fallback(const ComparedJob& before, const ComparedJob& after) const {
     const auto same = [](const StageIdentity& a, const StageIdentity& b) {
-      return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv;
+      return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv && a.input == b.input;
     };
     if (std::ranges::equal(old_identity_.stages, identity_.stages, same)) return old_.graph;
     return with_replaced_program(before, after);

@@ -1,0 +1,166 @@
+#include "embedded/run_inputs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/file/input_digest.h"
+#include "embedded/run_table.h"
+#include "format/file_view.h"
+#include "format/packed_file.h"
+#include "format/table/record_view.h"
+#include "io/real/real.h"
+#include "operators/registry.h"
+#include "plan/inputs.h"
+#include "plan/job_text.h"
+
+namespace rs {
+RunInputs::RunInputs(const Deps& deps, StateJob* record)
+    : deps_(deps), record_(*record), stdin_(as_text(io::std_in(), "standard input")) {}
+
+Status RunInputs::sample_stdin() {
+  const JobSpec& job = deps_.site.job;
+  const auto holds_rows_back = [](const StageSpec& stage) {
+    const VerbDescriptor* verb = find_verb(stage.argv[0]);
+    return verb != nullptr && (verb->traits.stateful || verb->traits.keys == KeyEffect::kSets);
+  };
+  const auto has_delay = [](const StageSpec& stage) { return stage.arguments.find("delay=") != std::string::npos; };
+  const bool answers_early = deps_.options.emit_changes || std::ranges::none_of(job.stages, holds_rows_back) ||
+                             std::ranges::any_of(job.stages, has_delay);
+  for (size_t input = 0; input < count(); ++input) {
+    const bool is_piped = source(input).is_stdin() && deps_.site.listed[input].files.empty();
+    if (source(input).format == TableFormat::kNone || !is_piped) continue;
+    RS_CHECK(!stdin_sample_, "a job reads standard input once");
+    RS_ASSIGN_OR_RETURN(sample,
+                        take_sample(*stdin_, "standard input", UINT64_MAX, !job.sink.is_stdout() || !answers_early));
+    stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
+    stdin_sample_ = std::move(sample);
+  }
+  return Ok();
+}
+
+void RunInputs::take_listed_files() {
+  record_.joined.resize(count() - 1);
+  for (size_t input = 0; input < count(); ++input) {
+    record_.input(input).files = deps_.site.listed[input].files;
+    record_.input(input).packed = deps_.site.listed[input].packed;
+  }
+}
+
+StatusOr<SourceTable> RunInputs::recognize(Start start, const JobSpec& alone, size_t input) {
+  const std::vector<InputFile>& files = record_.input(input).files;
+  if (stdin_sample_ && alone.source.is_stdin()) {
+    RS_ASSIGN_OR_RETURN(table, recognize_table(alone, 1, [this](size_t) { return *stdin_sample_; }));
+    if (!std::exchange(stdin_has_view_, true)) stdin_ = record_view(std::move(stdin_), table.files[0]);
+    return std::move(table);
+  }
+  if (records_table(alone.source) && start == Start::kResumed)
+    return recorded_table(alone.source.format, record_.input(input).table, files.size());
+  if (records_table(alone.source))
+    return recognize_first_start({alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst});
+  return recognize_table(alone, files.size(), [&](size_t file) {
+    return sample_file(files[file].path, files[file].at_start.size, deps_.directory);
+  });
+}
+
+Status RunInputs::recognize_tables(Start start, JobSpec* job) {
+  RS_CHECK(job->joined.size() == record_.joined.size(), "the record has each input");
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    SourceSpec& spec = job->source_of(input);
+    if (spec.format == TableFormat::kNone || spec.table) continue;
+    RS_ASSIGN_OR_RETURN(table, recognize(start, input_job(*job, input), input));
+    spec.table = std::move(table);
+  }
+  return Ok();
+}
+
+bool RunInputs::has_fixed_local_files(size_t input) const {
+  return !source(input).on_cluster() && !source(input).unbounded();
+}
+
+Status RunInputs::complete_record(const JobSpec& job) {
+  for (size_t input = 0; input < count(); ++input) {
+    const SourceSpec& spec = job.source_of(input);
+    if (spec.table && records_table(spec)) record_.input(input).table = words_of(*spec.table);
+    if (has_fixed_local_files(input)) RS_RETURN_IF_ERROR(digest_inputs(&record_.input(input).files, &deps_.directory));
+  }
+  return Ok();
+}
+
+Status RunInputs::compare_with_record() {
+  RS_CHECK(record_.joined.size() + 1 == count(), "the state has the same sources");
+  for (size_t input = 0; input < count(); ++input) {
+    if (has_fixed_local_files(input)) recognize_inputs(&record_.input(input).files, &deps_.directory);
+    RS_RETURN_IF_ERROR(check_same_stdin(input));
+    if (!source(input).on_cluster() && deps_.watch.warn) warn_of_growth(input);
+  }
+  return Ok();
+}
+
+bool RunInputs::reads_pipe() const {
+  for (size_t input = 0; input < std::min(count(), record_.joined.size() + 1); ++input)
+    if (source(input).is_stdin() && record_.input(input).files.empty()) return true;
+  return false;
+}
+
+// What is committed came from the first file, so another one on standard input makes another job.
+Status RunInputs::check_same_stdin(size_t input) const {
+  const std::vector<InputFile>&recorded = record_.input(input).files, &now = deps_.site.listed[input].files;
+  if (!source(input).is_stdin() || recorded.empty()) return Ok();
+  if (!now.empty() && now[0].at_start.inode == recorded[0].at_start.inode) return Ok();
+  return make_error(
+      ErrorId::kJobChanged, "standard input is not the file that this state was started with",
+      {{"where", recorded[0].path},
+       {"next", "redirect that file again, choose another --state and output, or start over with --fresh"}});
+}
+
+void RunInputs::warn_of_growth(size_t input) const {
+  const auto& warn = deps_.watch.warn;
+  const RunSite::Listed& listed = deps_.site.listed[input];
+  if (source(input).unbounded()) {
+    if (error_id(listed.missing) == ErrorId::kNoInput)
+      warn(report_of(listed.missing).message + "; reading what remains of the log and waiting for a new file");
+    return;
+  }
+  const std::vector<InputFile>& recorded = record_.input(input).files;
+  if (!source(input).is_stdin() && listed.files.size() > recorded.size())
+    warn(absl::StrCat("there are ", listed.files.size(), " input files now; reading only the ", recorded.size(),
+                      " that existed when the job first started"));
+  for (const InputFile& file : recorded) {
+    const StatusOr<io::FileStat> now = deps_.directory.stat(file.path);
+    if (now.ok() && now->size > file.at_start.size)
+      warn(absl::StrCat(file.path, " has grown since the job first started; reading only its original ",
+                        file.at_start.size, " bytes"));
+  }
+}
+
+// Progress bars write a CR without LF too, so it does not end a line. Only the first file is examined.
+void RunInputs::warn_of_line_ends() const {
+  const bool is_local_text = source(0).format == TableFormat::kNone && !source(0).on_cluster() && !record_.packed;
+  if (!deps_.watch.warn || !is_local_text || record_.files.empty()) return;
+  const std::string& path = record_.files[0].path;
+  const StatusOr<std::unique_ptr<io::File>> file = deps_.directory.open(path, io::OpenMode::kRead);
+  char bytes[4096];
+  const std::string_view head(bytes, file.ok() ? (*file)->read(0, bytes).value_or(io::ReadResult{}).size : 0);
+  if (head.find('\n') == head.npos && std::ranges::count(head, '\r') > 1)
+    deps_.watch.warn(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
+}
+
+std::vector<ResolvedInput> RunInputs::joined() const {
+  std::vector<ResolvedInput> inputs;
+  inputs.reserve(record_.joined.size());
+  for (const StateInput& input : record_.joined) inputs.push_back({input.files, input.config, input.packed});
+  return inputs;
+}
+
+std::string RunInputs::description(size_t input) const {
+  if (source(input).on_cluster()) return one_line({.source = source(input)});
+  const std::vector<InputFile>& files = record_.input(input).files;
+  if (source(input).is_stdin() && files.empty()) return "stdin:";
+  uint64_t bytes = 0;
+  for (const InputFile& file : files) bytes += file.at_start.size;
+  return absl::StrCat(files.size() == 1 ? files[0].path : absl::StrCat(files.size(), " files"), " (", bytes, " bytes)");
+}
+}  // namespace rs

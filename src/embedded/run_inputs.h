@@ -1,0 +1,60 @@
+// The inputs of a `rainstorm run`: what its state records of them, their tables, and what has changed since the job
+// first started.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "embedded/cluster_ends.h"
+#include "embedded/run_site.h"
+#include "embedded/state_record.h"
+#include "plan/plan.h"
+#include "plan/table/recognize.h"
+
+namespace rs {
+class RunInputs {
+ public:
+  struct Deps {  // All of them outlive this.
+    const RunOptions& options;
+    const RunWatch& watch;
+    const RunSite& site;
+    ClusterEnds& cluster;
+    io::Directory& directory;
+  };
+  RunInputs(const Deps& deps, StateJob* record);
+  io::File* standard_input() const { return stdin_.get(); }
+
+  // Reads the beginning of a table on standard input, while Ctrl-C still ends the process. The job reads it again.
+  Status sample_stdin();
+  void take_listed_files();  // Makes the record name the files that the site has found.
+
+  enum class Start { kFirst, kResumed, kOnlyPlanned };
+  // Sets the table of each source of *job that is one. Files are read up to the sizes that they had at the first start,
+  // so each start finds the same.
+  Status recognize_tables(Start start, JobSpec* job);
+
+  Status complete_record(const JobSpec& job);  // At the first start of a state. `job` has its tables.
+  // At a later start: finds renamed files, warns of grown ones, and refuses another file on standard input.
+  Status compare_with_record();
+  bool reads_pipe() const;  // An input cannot be read twice.
+
+  void warn_of_line_ends() const;
+  std::vector<ResolvedInput> joined() const;
+  std::string description(size_t input) const;  // For --plan.
+
+ private:
+  StatusOr<SourceTable> recognize(Start start, const JobSpec& alone, size_t input);
+  bool has_fixed_local_files(size_t input) const;
+  Status check_same_stdin(size_t input) const;
+  void warn_of_growth(size_t input) const;
+  const SourceSpec& source(size_t input) const { return deps_.site.job.source_of(input); }
+  size_t count() const { return deps_.site.job.inputs(); }
+
+  const Deps deps_;
+  StateJob& record_;
+  std::unique_ptr<io::File> stdin_;
+  std::optional<TableSample> stdin_sample_;
+  bool stdin_has_view_ = false;  // It already yields the records of its table.
+};
+}  // namespace rs
