@@ -84,7 +84,6 @@ def plot(samples: Samples, events: int) -> str:
             cancelled = samples.get(f"{name}: Flink, cancelled [s]")
             seconds = median(ours), median(cancelled or samples[f"{name}: Flink [s]"])
             ratios.append(seconds[1] / seconds[0])
-            rows.append((f"{name} {query.title}", events / seconds[0] / 1e6, events / seconds[1] / 1e6,
-                         f"{'> ' if cancelled else ''}{ratios[-1]:.1f} ×"))
-    return paired_bars(f"Nexmark, exactly once: {geometric_mean(ratios):.1f} × Flink in the geometric mean",
-                       f"million events per second ({events / 1e6:g} M events)", ("RainStorm", "Flink SQL"), rows)
+            rows.append((f"{name} {query.title}", *seconds, f"{'> ' if cancelled else ''}{ratios[-1]:.1f} ×"))
+    return paired_bars(f"Nexmark, exactly once: {geometric_mean(ratios):.1f} × as fast as Flink in the geometric mean",
+                       f"seconds for {events / 1e6:g} million events (shorter is better)", ("RainStorm", "Flink SQL"), rows)

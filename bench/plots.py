@@ -92,7 +92,7 @@ def paired_bars(title: str, unit: str, names: tuple[str, str], rows: list[tuple[
         parts += [f'<rect x="{left}" y="{y + 9 * side}" width="{value * scale:.1f}" height="9" fill="{COLOURS[side]}"/>'
                   for side, value in enumerate((first, second))]
         parts += [f'<text x="{left - 8}" y="{y + 13}" text-anchor="end">{escape(label)}</text>',
-                  f'<text x="{left + max(first, second) * scale + 6:.1f}" y="{y + 10}">{escape(note)}</text>']
+                  f'<text x="{left + max(first, second) * scale + 6:.1f}" y="{y + 13}">{escape(note)}</text>']
     return document(bottom + 48, parts)
 
 
