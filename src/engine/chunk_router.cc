@@ -55,6 +55,10 @@ uint64_t ChunkRouter::held_bytes() const {
   return bytes;
 }
 
+bool ChunkRouter::combines() const {
+  return std::ranges::all_of(groups_, [](const Group& group) { return !group.combiner || group.combiner->combines(); });
+}
+
 void ChunkRouter::begin(Epoch epoch, Origin origin) {
   RS_CHECK(refused_.empty(), "what was refused has left with its split");
   epoch_ = epoch;

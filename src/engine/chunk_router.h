@@ -45,6 +45,7 @@ class ChunkRouter : public Emitter {
   void flush_combined();        // at fixed input positions only (E3)
   void discard();               // drops what is open, in combiners too
   uint64_t held_bytes() const;  // of combiners
+  bool combines() const;        // False if a combiner only collects entries.
 
  private:
   struct Builder {  // one open payload

@@ -44,7 +44,7 @@ void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, si
 void SourcePipeline::end_split() {
   router().set_clock(nullptr);
   router().flush_lines();
-  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0) router().flush_combined();
+  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0 || !router().combines()) router().flush_combined();
 }
 
 void SourcePipeline::end_epoch() {
