@@ -1,14 +1,14 @@
 // Turns the rows of one input of a join into entries (docs/formats/payload.md).
 #include <algorithm>
+#include <cstring>
 #include <string>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
 #include "rows/program/lookup_table.h"
-#include "rows/value/convert.h"
+#include "rows/value/typed.h"
 
 namespace rs {
 namespace joins {
@@ -26,18 +26,17 @@ class JoinSender final : public RowSender {
         if (!spec_.keeps_null_keys) continue;
         key_.clear();
       }
-      body_.clear();
-      if (spec_.is_timed) put_fixed<int64_t>(&body_, spec_.time ? batch.slots[*spec_.time][row].integer : 0);
-      for (size_t i = 0; i < spec_.carried.size(); ++i) {
-        if (i > 0) body_ += '\t';
-        rows::put_typed(batch.slots[spec_.carried[i]][row], &body_);
-      }
-      send(key_, body_);
+      const int64_t time = spec_.time ? batch.slots[*spec_.time][row].integer : 0;
+      char* const body = body_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
+      std::memcpy(body, &time, sizeof time);
+      const char* const end = rows::put_typed(batch.slots, spec_.carried, row, body + sizeof time);
+      send(key_, std::string_view(spec_.is_timed ? body : body + sizeof time, end));
     }
   }
 
   const JoinInputSpec& spec_;
-  std::string key_, body_;
+  std::string key_;
+  TextBuffer body_;
 };
 
 class JoinInputVerb final : public VerbOf<JoinInputSpec> {

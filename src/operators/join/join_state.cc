@@ -1,7 +1,6 @@
 #include "operators/join/join_state.h"
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "base/bytes.h"
 #include "base/variants.h"
@@ -13,6 +12,9 @@
 namespace rs::joins {
 namespace {
 constexpr size_t kNumberBytes = sizeof(int64_t);
+// The first and last windows of the calendar are cut to the years that a time can have.
+constexpr int64_t kFirstBound = -719'528 * rows::kDayMicros, kLastBound = 2'932'897 * rows::kDayMicros - 1;
+static_assert(rows::is_valid_time(kFirstBound) && rows::is_valid_time(kLastBound));
 
 int64_t number_of_bucket(std::string_view bucket) {
   RS_CHECK(bucket.size() >= kNumberBytes, "the bucket ends with its number");
@@ -242,7 +244,7 @@ void JoinState::open_window_bucket(const StateStore::Entry& left) {
     const int64_t window = number_of_bucket(left.key.bytes);
     bounds_.clear();
     for (const int64_t bound : {windows_->window_start(window), windows_->window_end(window)}) {
-      rows::put_typed(rows::Value::of_time(bound), &bounds_);
+      rows::put_typed(rows::Value::of_time(std::clamp(bound, kFirstBound, kLastBound)), &bounds_);
       bounds_ += '\t';
     }
     left_records_ = left.value;

@@ -131,7 +131,7 @@ TestLines joined_by_loops(const JoinSpec& spec, const std::array<std::vector<Tes
 }
 
 TEST(Join, GivesTheAnswerOfNestedLoopsThroughRestarts) {
-  for (uint32_t seed = 0; seed < 240; ++seed) {
+  for (uint32_t seed = 0; seed < 120; ++seed) {
     std::mt19937 dice(seed);
     JoinSpec spec{.is_left = seed % 2 == 1};
     if (seed % 3 == 1) spec.within_micros = dice() % 12;

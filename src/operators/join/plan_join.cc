@@ -156,8 +156,8 @@ class JoinPlanner {
     if (window_) {
       RS_CHECK(joined->columns().size() >= 2, "the bounds of the window come first");
       const rows::Slot start = joined->columns()[0].slot, end = joined->columns()[1].slot;
+      joined->set_window_bound(end);  // Later stages use the first mark, and two windows can start together.
       joined->set_window_bound(start);
-      joined->set_window_bound(end);
       if (has_lags) joined->set_lag(start, reach);
       if (has_lags) joined->set_lag(end, 0);
     }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -14,6 +13,13 @@ namespace rs::joins {
 namespace {
 // An entry is never cut, so it must fit into a frame between tasks.
 constexpr size_t kLongestEntryBytes = kLongestMadeLineBytes - kKeyRoom;
+
+char* put_sized(std::string_view bytes, char* to) {
+  size_t size = bytes.size();
+  for (; size >= 0x80; size >>= 7) *to++ = static_cast<char>(size | 0x80);
+  *to++ = static_cast<char>(size);
+  return to + bytes.copy(to, bytes.size());
+}
 }  // namespace
 
 Status RowSender::add(const Batch& in, Emitter& to) {
@@ -32,11 +38,11 @@ Status RowSender::take(const rows::RowBatch& batch) {
 }
 
 void RowSender::send(std::string_view key, std::string_view body) {
-  const size_t begin = entries_.size();
-  put_string(&entries_, key);
-  put_string(&entries_, body);
-  longest_entry_ = std::max(longest_entry_, entries_.size() - begin);
-  routes_.push_back({static_cast<uint32_t>(entries_.size() - begin), key_group(hash64(key))});
+  char* const begin = entries_.room(2 * aggregate::kMaxVarint + key.size() + body.size());
+  const auto size = static_cast<size_t>(put_sized(body, put_sized(key, begin)) - begin);
+  entries_.added(size);
+  longest_entry_ = std::max(longest_entry_, size);
+  routes_.push_back({static_cast<uint32_t>(size), key_group(hash64(key))});
 }
 
 void RowSender::flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) {
@@ -44,12 +50,12 @@ void RowSender::flush(const std::vector<uint32_t>& owner, std::vector<std::strin
   std::vector<size_t> sizes(payloads->size());
   for (const Route& route : routes_) sizes.at(owner[route.group.value]) += route.bytes;
   for (size_t i = 0; i < sizes.size(); ++i) (*payloads)[i].reserve((*payloads)[i].size() + sizes[i]);
-  const char* at = entries_.data();
+  const char* at = entries_.view().data();
   for (const Route& route : routes_) {
     (*payloads)[owner[route.group.value]].append(at, route.bytes);
     at += route.bytes;
   }
-  RS_CHECK(at == entries_.data() + entries_.size(), "each entry has a route");
+  RS_CHECK(at == entries_.view().end(), "each entry has a route");
   entries_.clear();
   routes_.clear();
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/aggregate.h"
+#include "format/text/buffer.h"
 #include "rows/program/runner.h"
 
 namespace rs::joins {
@@ -17,6 +18,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) final;
   size_t bytes() const final { return entries_.size() + routes_.size() * sizeof(Route); }
   size_t entry_bytes(std::string_view payload) const final;
+  bool combines() const final { return false; }
 
  protected:
   // Calls send() for the rows of the batch.
@@ -34,7 +36,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   PartitionClock* clock() final { return to_->clock(); }
 
   rows::Runner runner_;
-  std::string entries_;  // In the order of the input.
+  TextBuffer entries_;  // In the order of the input.
   std::vector<Route> routes_;
   size_t longest_entry_ = 0;
   Emitter* to_ = nullptr;  // These two are valid during add().

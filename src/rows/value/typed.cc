@@ -5,12 +5,15 @@
 //
 // A spelling that is not the canonical text follows after a space: `i:5 +5`. One that is the canonical text is marked
 // by an equals sign in place of the colon. In texts, \t, \n, \r and \\ stand for those characters.
+#include "rows/value/typed.h"
+
 #include <algorithm>
 #include <charconv>
 #include <string>
 
 #include "absl/strings/charconv.h"
 #include "base/check.h"
+#include "format/text/byte_vector.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/times.h"
@@ -20,16 +23,34 @@ namespace {
 constexpr std::string_view kTypeLetters = " bidftuscj";
 constexpr std::string_view kEscapedBytes = "\t\n\r\\", kEscapeLetters = "tnr\\";
 
-void put_escaped(std::string_view text, std::string* out) {
-  size_t written = 0;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (static_cast<unsigned char>(text[at]) > '\r' && text[at] != '\\') continue;
-    const size_t which = kEscapedBytes.find(text[at]);
-    if (which == kEscapedBytes.npos) continue;
-    out->append(text.substr(written, at - written)).append({'\\', kEscapeLetters[which]});
-    written = at + 1;
+char* put_escaped(std::string_view text, char* to) {
+  const char* at = text.data();
+  const char* const end = at + text.size();
+  for (; end - at >= 16; at += 16, to += 16) {
+    const ByteVector bytes = load_bytes(at);
+    if (bits_of((bytes <= each_byte('\r')) | (bytes == each_byte('\\'))) != 0) break;
+    std::memcpy(to, &bytes, sizeof bytes);
   }
-  out->append(text.substr(written));
+  for (; at < end; ++at) {
+    const bool is_plain = static_cast<unsigned char>(*at) > '\r' && *at != '\\';
+    const size_t which = is_plain ? kEscapedBytes.npos : kEscapedBytes.find(*at);
+    if (which != kEscapedBytes.npos) *to++ = '\\';
+    *to++ = which == kEscapedBytes.npos ? *at : kEscapeLetters[which];
+  }
+  return to;
+}
+
+// Writes an integer that is spelled with at most 18 digits and nothing else. Returns null for any other value.
+char* put_plain_integer(const Value& value, char* to) {
+  if (value.size == 0 || value.size > 18 || (value.data[0] == '0' && value.size > 1)) return nullptr;
+  *to++ = '=';
+  int64_t spelled = 0;
+  for (const char digit : value.text()) {
+    if (digit < '0' || digit > '9') return nullptr;
+    spelled = spelled * 10 + (digit - '0');
+    *to++ = digit;
+  }
+  return spelled == value.integer ? to : nullptr;
 }
 
 std::optional<std::string_view> read_escaped(std::string_view text, Arena* arena) {
@@ -66,23 +87,28 @@ bool read_payload(std::string_view text, Value* value) {
 }
 }  // namespace
 
-void put_typed(const Value& value, std::string* out) {
-  if (value.is_null()) return;
+char* put_typed(const Value& value, char* to) {
+  if (value.is_null()) return to;
   RS_CHECK(static_cast<size_t>(value.type) < kTypeLetters.size(), "each type has a letter");
-  out->push_back(kTypeLetters[static_cast<size_t>(value.type)]);
-  if (value.mark != DecimalMark::kPlain) out->push_back(static_cast<char>('0' + static_cast<int>(value.mark)));
+  *to++ = kTypeLetters[static_cast<size_t>(value.type)];
+  if (value.mark != DecimalMark::kPlain) *to++ = static_cast<char>('0' + static_cast<int>(value.mark));
   if (value.type >= Type::kText) {
-    out->push_back(':');
-    return put_escaped(value.text(), out);
+    *to++ = ':';
+    return put_escaped(value.text(), to);
   }
-  char text[kMaxNumberText];
-  const std::string_view payload(text,
-                                 print_number(value.is_number() ? value : Value::of_integer(value.integer), text));
-  const bool is_spelling = value.data != nullptr && value.text() == payload;
-  out->append(1, is_spelling ? '=' : ':').append(payload);
-  if (value.data == nullptr || is_spelling) return;
-  out->push_back(' ');
-  put_escaped(value.text(), out);
+  if (char* const end = value.type == Type::kInteger ? put_plain_integer(value, to) : nullptr) return end;
+  char* const end = print_number(value.is_number() ? value : Value::of_integer(value.integer), to + 1);
+  const bool is_spelling = value.data != nullptr && value.text() == std::string_view(to + 1, end);
+  *to = is_spelling ? '=' : ':';
+  if (value.data == nullptr || is_spelling) return end;
+  *end = ' ';
+  return put_escaped(value.text(), end + 1);
+}
+
+void put_typed(const Value& value, std::string* out) {
+  const size_t begin = out->size();
+  out->resize(begin + most_typed_bytes(value));
+  out->resize(static_cast<size_t>(put_typed(value, out->data() + begin) - out->data()));
 }
 
 std::optional<Value> read_typed(std::string_view text, Arena* arena) {
