@@ -95,6 +95,21 @@ TEST(ControlCodec, OnlyLiveJobsNeedTheThirdFormat) {
   EXPECT_EQ(read.expiring_bytes, 5u);
 }
 
+TEST(ControlCodec, EventTimeNeedsTheFifthFormat) {
+  JobRecord record{.id = "j1", .minted = 1, .processes = {{{1, 1}, Incarnation(1)}}};
+  record.totals.late_rows = 3;
+  record.totals.ahead_rows = 4;
+  EXPECT_EQ(encode_record(record)[0], 5);
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+  ProcessReport report{.job = "j1", .incarnation = Incarnation(1)}, read;
+  report.time = {kNoWatermark, "a.log", HoldReason::kDisconnected, 3, 4, 2, true};
+  std::string bytes;
+  encode_report(report, &bytes);
+  ByteReader in(bytes);
+  ASSERT_TRUE(decode_report(&in, &read));
+  EXPECT_EQ(read, report);
+}
+
 TEST(ControlCodec, ARecordWithImpossibleIncarnationsIsDamaged) {
   JobRecord record{.id = "j1", .minted = 2, .processes = {{{1, 1}, Incarnation(1)}, {{1, 1}, Incarnation(2)}}};
   std::string node;

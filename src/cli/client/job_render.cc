@@ -119,13 +119,14 @@ void add_event_time(const Json& job, Table* rows) {
 }
 }  // namespace
 
-std::string event_time_text(const Json& job) {
-  if (!has(job, "late_rows") || has_ended(job)) return "";
+std::vector<std::string> event_time_lines(const Json& job) {
+  if (!has(job, "late_rows") || has_ended(job)) return {};
   std::string text =
       text_in(job, "job") + ": " + (has(job, "watermark") ? "watermark " + watermark_of(job) : "no watermark");
   text += ", " + late_rows_of(job) + " late";
   if (number_in(job, "ahead_rows") > 0) text += ", " + count_in(job, "ahead_rows") + " dated ahead";
-  return has(job, "held_by") ? text + ", held by " + holder_of(job) : text;
+  if (!has(job, "held_by")) return {text};
+  return {text, text_in(job, "job") + ": time is held by " + holder_of(job)};
 }
 
 std::string omission_warnings(const Json& job) {

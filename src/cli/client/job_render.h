@@ -26,6 +26,6 @@ struct JobFailure {
   ErrorDetails details;
 };
 JobFailure failure_of(const Json& job);
-std::string event_time_text(const Json& job);    // One line about a running job in event time; otherwise empty.
+std::vector<std::string> event_time_lines(const Json& job);  // One or two about a running job in event time.
 std::string omission_warnings(const Json& job);  // Whole lines about input that the result does not include.
 }  // namespace rs

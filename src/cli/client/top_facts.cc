@@ -92,7 +92,7 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
                .name = text_in(job, "name")};
     for (const char* field : {"watermark", "held_by", "late_rows", "ahead_rows"})
       if (has(job, field)) one.event_time[field] = job[field];
-    one.event_time_text = event_time_text(job);
+    one.event_time_lines = event_time_lines(job);
     for (const Json& task : list_in(tasks, "tasks"))
       if (text_in(task, "job") == one.id && number_in(task, "task") > 0)
         add_task(task, &one);  // 0: nobody knows it yet

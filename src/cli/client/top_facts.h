@@ -38,7 +38,7 @@ struct TopJob {
   std::vector<TopStage> stages;
   std::string name = {};
   Json event_time = Json::object();  // The fields of the job that describe it, if it has any.
-  std::string event_time_text = {};
+  std::vector<std::string> event_time_lines = {};
 };
 
 std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks);  // the whole answers, in their order

@@ -72,6 +72,17 @@ TEST(TopView, FillsAScreenOfEightyColumns) {
                                    }));
 }
 
+TEST(TopView, ShowsTheEventTimeOfTheChosenJob) {
+  TopView view;
+  view.see(top_jobs(read_json(R"({"jobs": [{"job": "j1", "state": "RUNNING", "watermark": "2026-01-31T12:00:05.000Z",
+      "late_rows": 1200, "ahead_rows": 2, "held_by": {"partition": "web1:a\u001b.log", "state": "disconnected"}}]})"),
+                    Json::object()));
+  const std::vector<std::string> lines = texts(&view, {8, 80});
+  ASSERT_EQ(lines.size(), 8u);
+  EXPECT_EQ(lines[4], "j1: watermark 2026-01-31 12:00:05, 1,200 late, 2 dated ahead");
+  EXPECT_EQ(lines[5], "j1: time is held by web1:a .log (its shipper is disconnected)");
+}
+
 TEST(TopView, ArrowsMoveOpenAndClose) {
   TopView view;
   view.see({job_of("j1", 1), job_of("j2", 2)});

@@ -197,8 +197,8 @@ ScreenLine TopView::message(const std::vector<TopRow>& rows) const {
 std::vector<ScreenLine> TopView::lines(io::ScreenSize size) {
   RS_CHECK(size.rows > 0 && size.columns > 0, "a screen has room for something");
   constexpr size_t kLeastName = 12;
-  const bool shows_time = std::ranges::any_of(jobs_, [](const TopJob& job) { return !job.event_time_text.empty(); });
-  const size_t other_lines = shows_time ? 5 : 4;
+  const bool shows_time = std::ranges::any_of(jobs_, [](const TopJob& job) { return !job.event_time_lines.empty(); });
+  const size_t other_lines = shows_time ? 6 : 4;
   const size_t columns = static_cast<size_t>(size.columns), height = static_cast<size_t>(size.rows);
   const std::vector<TopRow> all = rows();
   room_ = height > other_lines ? height - other_lines : 1;
@@ -231,7 +231,9 @@ std::vector<ScreenLine> TopView::lines(io::ScreenSize size) {
                              : ScreenLine::Style::kPlain});
   }
   lines.resize(std::max(height, other_lines + 1) - (other_lines - 2));
-  if (shows_time) lines.push_back({all.empty() ? "" : all[at].job->event_time_text, ScreenLine::Style::kPlain});
+  if (!all.empty())
+    for (const std::string& text : all[at].job->event_time_lines) lines.push_back({text, ScreenLine::Style::kPlain});
+  lines.resize(std::max(height, other_lines + 1) - 2);
   lines.push_back(message(all));
   lines.push_back({"arrows: move, open, close   s: sort   a: ended jobs   q: quit", ScreenLine::Style::kBold});
   lines.resize(height);
@@ -258,7 +260,7 @@ std::string top_table(const std::vector<TopJob>& jobs) {
       for (const TopTask& task : stage.tasks) add({&job, &stage, &task});
     }
     if (!job.reason.empty()) absl::StrAppend(&notes, job.id, " is waiting for ", job.reason, "\n");
-    if (!job.event_time_text.empty()) absl::StrAppend(&notes, job.event_time_text, "\n");
+    for (const std::string& text : job.event_time_lines) absl::StrAppend(&notes, text, "\n");
     if (const std::string limit = bottleneck_text(job); !limit.empty()) absl::StrAppend(&notes, "* ", limit, "\n");
   }
   return table.size() == 1 ? "no jobs are running\n" : aligned(table) + notes;

@@ -32,7 +32,8 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
                     "",
                     true,
                     17,
-                    true};
+                    true,
+                    JobTime{-5, "a.log", "idle", 6, 7}};
   const JobTask task{"j7", 1, 2, "n3", 4, "count", "jobs/j7/count.0.log", "running", 5, 6.5, 7.5, 0.5, 0.25, 8, 9};
   NodeAnswer read;
   ASSERT_TRUE(decode(encode(NodeAnswer{.id = 8, .trouble = "none", .answer = {{job}, {task}}}), &read));
@@ -41,7 +42,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
                tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
-               changing] = read.answer.jobs[0];  // a field that is added is missed here
+               changing, time] = read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
   EXPECT_EQ(std::tie(begin, submitted, ended, seconds),
@@ -52,6 +53,9 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   EXPECT_EQ(std::tie(missing, sink, endless, lag, expiring),
             std::tie(job.missing_numbers, job.sink, job.endless, job.lag_bytes, job.expiring_bytes));
   EXPECT_EQ(std::tie(partial, resumable, changing), std::tie(job.partial, job.resumable_until_wall_ns, job.changing));
+  ASSERT_TRUE(time.has_value());
+  EXPECT_EQ(std::tie(time->watermark_micros, time->partition, time->partition_state, time->late_rows, time->ahead_rows),
+            std::tuple(-5, "a.log", "idle", 6u, 7u));
   EXPECT_EQ(name, "") << "the node that asked adds it";
   ASSERT_EQ(read.answer.tasks.size(), 1U);
   const auto& [of, stage, number, node, pid, operation, log, runs, incarnation, pace, pace_out, busy, blocked, keys,
