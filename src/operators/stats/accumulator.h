@@ -47,8 +47,18 @@ class PartWriter {
   // result.
   std::string* part() {
     if (body_.size() >= kEntryBytes) end();
-    put_varint(&body_, index_);
+    if (index_ < 0x80)
+      body_.push_back(static_cast<char>(index_));
+    else
+      put_varint(&body_, index_);
     return &body_;
+  }
+  // Appends a part that is one text with its length.
+  void put_text_part(std::string_view text) {
+    char part[16] = {static_cast<char>(index_), static_cast<char>(text.size())};
+    if (index_ >= 0x80 || text.size() > sizeof part - 2 || body_.size() >= kEntryBytes)
+      return put_string(this->part(), text);
+    body_.append(part, 2 + text.copy(part + 2, text.size()));
   }
   void end() {
     put_string(out_, key_);

@@ -1,4 +1,4 @@
-// count_distinct and approx_distinct. Like keys, values are the same if their text is.
+// approx_distinct. Like keys, values are the same if their text is.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "operators/stats/aggregates.h"
@@ -17,43 +16,6 @@
 namespace rs::stats {
 namespace {
 using rows::Value;
-using TextSet = absl::flat_hash_set<std::string>;
-
-// Each value is a part of its own, so no entry grows with the set, and a merge costs what it brings.
-class ExactDistinct final : public PerGroup<TextSet> {
- public:
-  explicit ExactDistinct(rows::Slot argument) : argument_(argument) {}
-
-  void add(const GroupedRows& in) override {
-    for_each_value(in, argument_, [&](TextSet& set, const Value& value) {
-      if (!rows::is_missing(value)) insert(set, rows::to_text(value, in.arena));
-    });
-  }
-  void write(GroupId group, PartWriter& out) const override {
-    std::vector<std::pair<uint64_t, std::string_view>> sorted;  // Hashes are faster to compare than texts.
-    sorted.reserve(states_[group].size());
-    for (const std::string& text : states_[group]) sorted.emplace_back(hash64(text), text);
-    std::sort(sorted.begin(), sorted.end());
-    for (const auto& [hash, text] : sorted) put_string(out.part(), text);
-  }
-  bool merge(GroupId group, ByteReader& in) override {
-    insert(states_[group], in.string());
-    return in.ok();
-  }
-  std::optional<Value> result(GroupId group, rows::Arena*) const override {
-    return Value::of_integer(static_cast<int64_t>(states_[group].size()));
-  }
-
- private:
-  void insert(TextSet& set, std::string_view text) {
-    set.lazy_emplace(absl::string_view(text.data(), text.size()), [&](const auto& construct) {
-      construct(text);
-      count_text(0, text.size() + sizeof(std::string));
-    });
-  }
-
-  const rows::Slot argument_;
-};
 
 constexpr int kIndexBits = 14;
 constexpr size_t kRegisters = size_t{1} << kIndexBits;
@@ -150,9 +112,6 @@ class ApproximateDistinct final : public PerGroup<Sketch> {
 };
 }  // namespace
 
-std::unique_ptr<Aggregate> make_exact_distinct(const Aggregation& aggregation) {
-  return std::make_unique<ExactDistinct>(aggregation.argument);
-}
 std::unique_ptr<Aggregate> make_approximate_distinct(const Aggregation& aggregation) {
   return std::make_unique<ApproximateDistinct>(aggregation.argument);
 }

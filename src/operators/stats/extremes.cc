@@ -73,11 +73,14 @@ class Extreme final : public PerGroup<Best> {
       offer_number(states_[group], unzigzag(in.varint()), scale);
       return in.ok();
     }
-    next_.rank = in.string();
-    next_.value = in.string();
+    const std::pair<std::string_view, std::string_view> part{in.string(), in.string()};
+    const Candidate* const best = states_[group].other.get();
+    if (best != nullptr && decltype(part)(best->rank, best->value) <= part) return in.ok();
     scratch_.clear();
-    if (!in.ok() || !rows::read_typed(next_.value, &scratch_)) return false;
-    offer_next(states_[group]);
+    if (!in.ok() || !rows::read_typed(part.second, &scratch_)) return false;
+    next_.rank = part.first;
+    next_.value = part.second;
+    offer_candidate(states_[group], next_);
     return true;
   }
 
@@ -92,6 +95,7 @@ class Extreme final : public PerGroup<Best> {
 
  private:
   static constexpr uint8_t kOtherValue = 0xff;  // In a part, in place of a scale.
+  static constexpr size_t kLongestRepeatedText = 40;
 
   void add(Best& best, const Value& value) {
     if (value.type == rows::Type::kInteger) return offer_number(best, value.integer, 0);
@@ -104,7 +108,26 @@ class Extreme final : public PerGroup<Best> {
     if (value.type == rows::Type::kCell && may_become_number(value)) {
       if (const std::optional<Value> number = rows::as_number(value)) return add(best, *number);
     }
+    if (value.data == nullptr) return offer(best, value, value);
+    // Neighbouring rows often have the same text, such as a date, whose candidate need not be made again.
+    const bool repeats = value.type == previous_.type && value.mark == previous_.mark &&
+                         value.text() == previous_text_ && (value.type >= rows::Type::kText || is_same_time(value));
+    if (repeats && !has_repeated_) {
+      repeated_.rank.clear();
+      rows::put_order_key(value, greatest_, &repeated_.rank);
+      complete(value, &repeated_);
+    }
+    has_repeated_ = repeats;
+    if (repeats) return offer_candidate(best, repeated_);
+    previous_ = value;
+    previous_text_.assign(value.text().substr(0, kLongestRepeatedText));
+    if (value.size > kLongestRepeatedText) previous_ = {};
     offer(best, value, value);
+  }
+
+  bool is_same_time(const Value& value) const {
+    return (value.type == rows::Type::kTime || value.type == rows::Type::kDuration) &&
+           value.integer == previous_.integer;
   }
 
   [[gnu::always_inline]] void offer_number(Best& best, int64_t mantissa, uint8_t scale) const {
@@ -136,17 +159,17 @@ class Extreme final : public PerGroup<Best> {
     rows::put_order_key(order, greatest_, &next_.rank);
     if (best.other && best.other->rank.compare(0, next_.rank.size(), next_.rank) < 0) return;
     complete(value, &next_);
-    offer_next(best);
+    offer_candidate(best, next_);
   }
 
-  void offer_next(Best& best) {
-    if (best.other && *best.other <= next_) return;
+  void offer_candidate(Best& best, const Candidate& candidate) {
+    if (best.other && *best.other <= candidate) return;
     if (!best.other) {
       best.other = std::make_unique<Candidate>();
       heap_bytes_ += sizeof(Candidate);
     }
-    count_text(best.other->bytes(), next_.bytes());
-    *best.other = next_;
+    count_text(best.other->bytes(), candidate.bytes());
+    *best.other = candidate;
   }
 
   bool number_wins(const Best& best) const {
@@ -162,6 +185,10 @@ class Extreme final : public PerGroup<Best> {
   const bool greatest_, has_order_;
   Candidate next_;
   rows::Arena scratch_;
+  Value previous_;  // Its text is in previous_text_.
+  std::string previous_text_;
+  Candidate repeated_;  // That of previous_, if has_repeated_.
+  bool has_repeated_ = false;
 };
 }  // namespace
 

@@ -45,6 +45,9 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
     sorted.reserve(table_.size());
     table_.for_each_sorted([&](const Slot& slot) { sorted.push_back(&slot); });
     if (std::exchange(has_flushed_, true) && broken(Variant::kStatsFlushUnordered)) std::ranges::reverse(sorted);
+    // The last flush is the best guess at the size of this one, and growing a large payload would copy it.
+    const size_t expected = std::min(last_flush_bytes_ + last_flush_bytes_ / 4, bytes());
+    for (std::string& payload : *payloads) payload.reserve(payload.size() + expected / payloads->size());
     PartWriter writer;
     visit_groups<Slot>(sorted, accumulators_, [&](const Slot& slot) {
       if (divider_)
@@ -53,6 +56,8 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
         accumulators_.write(slot.key.bytes(), slot.value, writer, payload_of(slot.key.hash()));
     });
     if (missing_ > 0) put_missing_numbers(std::exchange(missing_, 0), payload_of(hash64(kMissingNumbersKey)));
+    last_flush_bytes_ = 0;
+    for (const std::string& payload : *payloads) last_flush_bytes_ += payload.size();
     table_.clear();
     accumulators_.clear();
     if (divider_) divider_->clear();
@@ -123,6 +128,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   uint64_t missing_ = 0;
   Position next_;
   bool has_flushed_ = false;
+  size_t last_flush_bytes_ = 0;
 
   // These are valid during add().
   Emitter* to_ = nullptr;

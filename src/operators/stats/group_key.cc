@@ -75,7 +75,28 @@ Value typed_as(Type type, DecimalMark mark, std::string_view text) {
 }
 }  // namespace
 
+// Most keys of several columns are a few short values that need no quotes.
+std::optional<StagedKey> KeyBuilder::joined_plain(std::span<const rows::Column> columns, uint32_t row,
+                                                  rows::Arena* arena) {
+  constexpr size_t kLongestKey = 256;
+  char* const begin = arena->reserve(kLongestKey + aggregate::kReadable);
+  char* end = begin;
+  for (const rows::Slot slot : slots_) {
+    const Value& value = columns[slot][row];
+    if (value.is_null() || value.data == nullptr || value.size >= kLongestKey - static_cast<size_t>(end - begin))
+      return std::nullopt;
+    if (!is_plain(value.text())) return std::nullopt;
+    end += value.text().copy(end, value.size);
+    *end++ = kResultDialect.separator;
+  }
+  const auto size = static_cast<size_t>(end - begin) - 1;
+  if (size <= aggregate::kInlineKeyBytes) return aggregate::stage_short(begin, size);
+  longest_key_ = std::max(longest_key_, size);
+  return aggregate::stage_long(arena->commit(end - 1));
+}
+
 StagedKey KeyBuilder::joined(std::span<const rows::Column> columns, uint32_t row, rows::Arena* arena) {
+  if (const std::optional<StagedKey> key = joined_plain(columns, row, arena)) return *key;
   row_.clear();
   for (size_t i = 0; i < slots_.size(); ++i) {
     if (i > 0) row_ += kResultDialect.separator;

@@ -26,6 +26,8 @@ class KeyBuilder {
   size_t longest_key() const { return longest_key_; }
 
  private:
+  std::optional<aggregate::StagedKey> joined_plain(std::span<const rows::Column> columns, uint32_t row,
+                                                   rows::Arena* arena);
   aggregate::StagedKey joined(std::span<const rows::Column> columns, uint32_t row, rows::Arena* arena);
 
   const std::vector<rows::Slot> slots_;

@@ -91,17 +91,32 @@ PaddedNumber number_for(char letter, absl::CivilDay day, int64_t since_midnight)
 
 class FormatTime {
  public:
-  bool compile(Operands& in) { return compile_format(in, "YymdHIMSgfnjuwUWVGaAbBpzZ", &items_); }
-
-  Value operator()(Operands& in) const {
-    const auto needs_year = [](const FormatItem& item) {
-      return item.is_specifier && std::string_view("YyjuwUWVGaA").find(item.letter) != std::string_view::npos;
+  bool compile(Operands& in) {
+    if (!compile_format(in, "YymdHIMSgfnjuwUWVGaAbBpzZ", &items_)) return false;
+    const auto has_any = [this](std::string_view letters) {
+      return std::ranges::any_of(items_, [letters](const FormatItem& item) {
+        return item.is_specifier && letters.find(item.letter) != std::string_view::npos;
+      });
     };
-    if (has_no_year(in[0]) && std::ranges::any_of(items_, needs_year)) return refuse_no_year(in, 0);
-    const absl::CivilDay day = day_of(in.integer(0));
+    needs_year_ = has_any("YyjuwUWVGaA");
+    unit_micros_ = has_any("gfn") ? 1 : has_any("S") ? kSecondMicros : has_any("HIMp") ? kMinuteMicros : kDayMicros;
+    text_end_ = text_begin_;
+    return true;
+  }
+
+  Value operator()(Operands& in) {
+    if (needs_year_ && has_no_year(in[0])) return refuse_no_year(in, 0);
+    const int64_t time = in.integer(0);
+    if (time >= text_begin_ && time < text_end_) return Value::of_text(in.arena()->copy(text_));
+    const absl::CivilDay day = day_of(time);
     std::string& out = in.empty_buffer();
-    for (const FormatItem& item : items_) put_item(item, day, in.integer(0) - start_of(day), &out);
-    return in.buffered();
+    for (const FormatItem& item : items_) put_item(item, day, time - start_of(day), &out);
+    const Value result = in.buffered();
+    if (result.is_null()) return result;
+    text_ = result.text();
+    text_begin_ = floor_to(time, unit_micros_);
+    text_end_ = text_begin_ + unit_micros_;
+    return result;
   }
 
  private:
@@ -126,6 +141,11 @@ class FormatTime {
   }
 
   std::vector<FormatItem> items_;
+  bool needs_year_ = false;
+  int64_t unit_micros_ = 1;  // The format does not tell the times within such a unit apart.
+  // The last result, and the times that have it too.
+  std::string text_;
+  int64_t text_begin_ = 0, text_end_ = 0;
 };
 
 struct ParsedTime {

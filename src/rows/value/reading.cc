@@ -120,14 +120,26 @@ bool prefers_version(const Value& value) {
   return value.mark == DecimalMark::kAuto && std::ranges::count(value.text(), '.') == 3;
 }
 
+// Tests 16 bytes at a time without branches, which compilers turn into vector instructions.
+bool has_word_separator(std::string_view text) {
+  const auto is_separator = [](char c) -> uint8_t { return c <= ' ' || c == '-' || c == '/' || c == ',' ? 1 : 0; };
+  constexpr size_t kBlock = 16;
+  if (text.size() < kBlock) return std::ranges::any_of(text, is_separator);
+  uint8_t found = 0;
+  for (size_t at = 0; at < text.size() && found == 0; at += kBlock) {
+    const char* const block = text.data() + std::min(at, text.size() - kBlock);
+    for (size_t i = 0; i < kBlock; ++i) found |= is_separator(block[i]);
+  }
+  return found != 0;
+}
+
 void read_text(const Value& value, Reading* reading) {
   using enum Reading::Kind;
   const std::string_view text = value.text();
   // Most words end here. A single word that is more than a word is short, as NA is, or starts like Infinity, v1.2 or
   // PT1H.
-  const auto is_separator = [](char c) { return c == ' ' || c == '-' || c == '/' || c == ',' || c < ' '; };
   if (text.size() > 4 && is_ascii_letter(text[0]) && text[0] != 'I' && text[0] != 'v' && text[0] != 'P' &&
-      std::ranges::none_of(text, is_separator))
+      !has_word_separator(text))
     return;
   if (text.size() > 6 && text[4] == '-' && read_ticks(parse_time(text), Type::kTime, reading)) return;
   const bool is_date = text.size() >= 3 && is_ambiguous_date(text);
