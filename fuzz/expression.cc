@@ -1,9 +1,11 @@
 // Any bytes as an expression: it is refused with an offset, or it is evaluated without a crash. The same bytes as a
-// stored program: it fails its check, or it runs.
+// stored program: it fails its check, or it runs. The same bytes as the words of `window` and `expire`.
 #include <cstdint>
 
 #include "base/check.h"
 #include "base/fields.h"
+#include "operators/registry.h"
+#include "operators/table/row_builder.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/short_form.h"
@@ -47,6 +49,14 @@ void evaluate(const Syntax& tree, std::string_view text) {
   RS_CHECK(check_program(program, result).ok(), "what the binder accepts can be stored");
   run(program);
 }
+
+void plan_time_verb(const std::string& verb, std::string_view text) {
+  rs::RowBuilder rows;
+  rows.read_source({}, {}, {});
+  const std::string argv[] = {verb, std::string(text)};
+  if (!rs::find_verb(verb)->plan_rows({.argv = argv, .arguments = text, .as_typed = true}, &rows).ok()) return;
+  RS_CHECK(rows.window() ? rows.window()->fixed.is_valid() : rows.expiry_micros() > 0, "the stage has left a request");
+}
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -57,6 +67,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } else {
     check_placed(items.status(), text);
   }
+  plan_time_verb("window", text);
+  plan_time_verb("expire", text);
   if (Program stored; rs::read_fields(text, &stored) && check_program(stored, {}).ok()) run(stored);
   return 0;
 }

@@ -7,6 +7,7 @@
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/payload.h"
 #include "operators/stats/specs.h"
+#include "operators/window/timed_spec.h"
 
 namespace {
 std::string all_finals(rs::AggregateState* folder) {
@@ -54,6 +55,17 @@ void try_groups(const rs::VerbPtr& verb, std::string_view payload) {
       [&](rs::KeyGroup, std::string_view piece) { RS_CHECK(restored->fold(piece).ok(), "our own bytes are valid"); });
   RS_CHECK(all_finals(restored.get()) == all_finals(folder.get()), "a snapshot holds everything");
 }
+
+// Parts are read only when they are merged, so a malformed one may be refused at any step.
+void try_timed(rs::Timing::Kind kind, std::string_view payload) {
+  const rs::StatsSpec inner = *rs::options_of<rs::StatsSpec>(*all_aggregations());
+  const rs::VerbPtr verb = rs::timed_verb({.inner = inner, .timing = {.kind = kind, .span_micros = 10}, .time = 0});
+  const auto state = verb->make_state();
+  rs::Status status = state->fold(payload);
+  if (status.ok()) status = state->restore_progress({.left = 20, .epoch_micros = 20});
+  if (status.ok()) status = state->snapshot_step([](rs::KeyGroup, std::string_view) {}).status();
+  RS_CHECK(status.ok() || absl::IsDataLoss(status), "only a malformed payload is refused");
+}
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -63,6 +75,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static const rs::VerbPtr kRowVerbs[] = {all_aggregations(), rs::top_verb({.limit = 2, .with_ties = true}),
                                           rs::dedup_verb({.keep_last = true}), rs::dedup_verb({})};
   for (const rs::VerbPtr& verb : kRowVerbs) try_groups(verb, payload);
+  using Kind = rs::Timing::Kind;
+  for (const Kind kind : {Kind::kFixed, Kind::kSessions, Kind::kExpiry}) try_timed(kind, payload);
   RS_CHECK(rs::aggregate::sized_entry_bytes(payload) <= payload.size(), "an entry lies in its payload");
 
   for (std::string_view rest = payload; !rest.empty();) {

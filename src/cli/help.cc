@@ -20,6 +20,7 @@
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
 #include "cli/help_row_pages.h"
+#include "cli/help_time_page.h"
 #include "cli/render.h"
 #include "cli/stream/help_page.h"
 #include "operators/registry.h"
@@ -33,12 +34,12 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,        kSubmitPage,     kJobsPage,       kResumePage, kUpdatePage, kWaitPage,
-    kDlqPage,        kPipelinePage,   kConnectorsPage, kVerbsPage,  kRowsPage,   kExpressionsPage,
-    kTablesPage,     kOperatorsPage,  kJobFilePage,    kStatePage,  kSparkPage,  kNodePage,
-    kNodeRunPage,    kNodeConfigPage, kMachinesPage,   kStatusPage, kConfigPage, kLogsPage,
-    kGrepPage,       kFsPage,         kStreamPage,     kShellPage,  kDevPage,    kExplainPage,
-    kCompletionPage, kVersionPage,    kExitPage,       kErrorsPage, kSchemaPage, kManPage};
+    kRunPage,       kSubmitPage,     kJobsPage,    kResumePage,     kUpdatePage,      kWaitPage,    kDlqPage,
+    kPipelinePage,  kConnectorsPage, kVerbsPage,   kRowsPage,       kExpressionsPage, kTimePage,    kTablesPage,
+    kOperatorsPage, kJobFilePage,    kStatePage,   kSparkPage,      kNodePage,        kNodeRunPage, kNodeConfigPage,
+    kMachinesPage,  kStatusPage,     kConfigPage,  kLogsPage,       kGrepPage,        kFsPage,      kStreamPage,
+    kShellPage,     kDevPage,        kExplainPage, kCompletionPage, kVersionPage,     kExitPage,    kErrorsPage,
+    kSchemaPage,    kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -129,6 +130,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "functions" || topic == "where" || topic == "set") topic = kExpressionsPage.topic;
   if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
     topic = kRowsPage.topic;
+  if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
   if (topic == "csv" || topic == "json") topic = kTablesPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")

@@ -37,10 +37,11 @@ std::string styled_header(const TableLayout& layout, const Console& console) {
   return console.may_colour() ? "\x1b[1m" + layout.header() + "\x1b[0m" : layout.header();
 }
 
-// Measures the first rows, and prints later ones as they come. Those can only widen the columns.
-class FiniteDisplay : public ResultDisplay {
+// Measures the first rows, and prints later ones as they come. Those can only widen the columns. The results of live
+// windows are all printed at once, and get a new header when a column has grown.
+class GrowingDisplay : public ResultDisplay {
  public:
-  explicit FiniteDisplay(const Console& console) : console_(console) {}
+  GrowingDisplay(const Console& console, bool is_live) : console_(console), is_live_(is_live) {}
 
   StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
     layout_.emplace(shape.columns);
@@ -54,6 +55,7 @@ class FiniteDisplay : public ResultDisplay {
       held_.push_back(in_result_dialect(std::move(line), shape_));
       if (held_.size() > kMeasuredRows || held_bytes_ > kMeasuredBytes) print();
     });
+    if (is_live_ && !held_.empty()) print();
     return Ok();
   }
 
@@ -63,7 +65,7 @@ class FiniteDisplay : public ResultDisplay {
 
   Status finish(bool complete) override {
     if (!layout_) return Ok();
-    if (!has_header_ && shape_.keys > 0) sort_by_key();
+    if (header_.empty() && shape_.keys > 0) sort_by_key();
     if (complete || !held_.empty()) print();
     return Ok();
   }
@@ -80,7 +82,9 @@ class FiniteDisplay : public ResultDisplay {
     RS_CHECK(layout_.has_value(), "the display is open");
     std::vector<Cells> rows;
     for (const std::string& line : held_) layout_->measure(rows.emplace_back(printable_cells(line, layout_->size())));
-    std::string text = std::exchange(has_header_, true) ? "" : styled_header(*layout_, console_) + "\n";
+    const std::string header = styled_header(*layout_, console_) + "\n";
+    std::string text = header_.empty() || (is_live_ && header != header_) ? header : "";
+    header_ = header;
     for (const Cells& row : rows) absl::StrAppend(&text, layout_->line(row), "\n");
     console_.out(text);
     held_.clear();
@@ -88,12 +92,13 @@ class FiniteDisplay : public ResultDisplay {
   }
 
   const Console& console_;
+  const bool is_live_;
   ResultShape shape_;
   std::optional<TableLayout> layout_;
   std::string partial_;
   std::vector<std::string> held_;
   size_t held_bytes_ = 0;
-  bool has_header_ = false;
+  std::string header_;  // Empty until it has been printed.
 };
 
 // Keeps the latest row of each key. Between two frames the cursor rests at the top of the table. Drawing therefore
@@ -222,18 +227,38 @@ class LiveDisplay : public ResultDisplay {
   io::ScreenSize size_;
   int64_t due_ms_ = INT64_MIN;
 };
+
+// True if the rows of the result come from closed windows, so that none replaces another.
+bool ends_with_windows(const std::vector<StageSpec>& stages) {
+  constexpr std::string_view kAggregates[] = {"stats", "count", "sum", "avg", "min", "max", "distinct"};
+  const auto names_bound = [](const StageSpec& stage) {
+    return stage.text.find("window_start") != stage.text.npos || stage.text.find("window_end") != stage.text.npos;
+  };
+  bool is_windowed = false, keeps_windows = false;  // The second one is about the next aggregate.
+  for (const StageSpec& stage : stages) {
+    if (stage.kind != StageSpec::Kind::kVerb) continue;
+    const std::string& verb = stage.argv[0];
+    is_windowed |= verb == "window";
+    keeps_windows |=
+        verb == "window" || ((verb == "by" || verb == "count" || verb == "distinct") && names_bound(stage));
+    if (std::ranges::count(kAggregates, verb) > 0) is_windowed &= std::exchange(keeps_windows, false);
+    if (verb == "top" || verb == "dedup" || verb == "join") keeps_windows = false;
+  }
+  return is_windowed;
+}
 }  // namespace
 
 std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
                                                       const ClientBackend& backend) {
   if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
   std::vector<StageSpec>& stages = job->stages;
+  if (ends_with_windows(stages)) return std::make_unique<GrowingDisplay>(console, job->unbounded());
   const auto is_stats = [](const StageSpec& stage) {
     return stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "stats";
   };
   const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_stats).base();
   if (after_stats == stages.begin()) return nullptr;
-  if (!job->source.unbounded()) return std::make_unique<FiniteDisplay>(console);
+  if (!job->unbounded()) return std::make_unique<GrowingDisplay>(console, false);
   const bool moves_cursor = console.environment("TERM").value_or("dumb") != "dumb";
   if (!moves_cursor || !std::all_of(after_stats, stages.end(), can_be_final_stage)) return nullptr;
   std::vector<StageSpec> moved(after_stats, stages.end());

@@ -1,4 +1,4 @@
-// Shows the result of `stats` on a terminal as an aligned table. One thread uses a display.
+// Shows the result of `stats` or of windows on a terminal as an aligned table. One thread uses a display.
 #pragma once
 #include <memory>
 #include <string>
@@ -15,8 +15,8 @@
 namespace rs {
 class ResultDisplay {
  public:
-  // Returns null if the output of the job is to be printed as lines. If its source never ends, the stages after its
-  // last `stats` move from *job to the display.
+  // Returns null if the output of the job is to be printed as lines. If its source never ends and its last `stats` has
+  // no window, the stages after that move from *job to the display.
   static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend);
   virtual ~ResultDisplay() = default;
 

@@ -85,6 +85,15 @@ TEST_F(ResultDisplayTest, ALiveTableIsDrawnOnlyWhenItIsDueAndHasChanged) {
   EXPECT_EQ(drawn(900, ""), "");
 }
 
+TEST_F(ResultDisplayTest, ClosedWindowsAreAppendedAtOnce) {
+  const std::unique_ptr<ResultDisplay> display = display_of("tail:a | window 1m | by 1 | count | top 1");
+  EXPECT_EQ(job_.stages.size(), 4u);
+  ASSERT_TRUE(display->open({{"key", "n"}, 0}).ok());
+  for (const char* bytes : {"a\t1\n", "", "a\t2\nlong", "er\t3\n"}) EXPECT_TRUE(display->take(bytes).ok());
+  EXPECT_EQ(out_, "key  n\na    1\na    2\nkey     n\nlonger  3\n");
+  EXPECT_FALSE(display_of("tail:a | window 1m | by 1 | count | sum count"));
+}
+
 TEST(TableLayout, NoLineIsWiderThanTheScreen) {
   const Cells row = {"東京都の長い名前", "123456789", "e\u0301 and more text"};
   for (size_t width = 1; width < 50; ++width) {

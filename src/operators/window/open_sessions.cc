@@ -9,6 +9,7 @@
 namespace rs::window {
 Status OpenSessions::add(std::span<const TimedEntry> parts) {
   constexpr size_t kBatch = 32;
+  constexpr int64_t kMergeMicros = 30'000'000;  // The parts of a busy key are merged at least this often.
   StateStore::Key keys[kBatch];
   for (size_t begin = 0; begin < parts.size(); begin += kBatch) {
     const size_t count = std::min(kBatch, parts.size() - begin);
@@ -18,7 +19,7 @@ Status OpenSessions::add(std::span<const TimedEntry> parts) {
       const TimedEntry& part = parts[begin + i];
       value_.clear();
       put_timed_entry({"", part.interval, part.parts}, &value_);
-      store_.append(keys[i], value_, part.interval.last + gap_micros_);
+      store_.append(keys[i], value_, part.interval.last + std::min(gap_micros_, kMergeMicros));
     }
   }
   return store_.make_room();

@@ -1,4 +1,4 @@
-// The sessions that may still grow. The parts of a key are only collected until its earliest possible end has come.
+// The sessions that may still grow. The parts of a key are collected without reading them, and joined when it is due.
 #pragma once
 #include <cstdint>
 #include <functional>

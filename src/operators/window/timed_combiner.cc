@@ -74,7 +74,7 @@ class TimeDivider final : public stats::GroupDivider {
   static int64_t micros_of(const rows::Value& value) {
     if (value.type == rows::Type::kTime) return value.integer;
     const std::optional<rows::Value> time = rows::as_time(value);
-    return time && !time->is_null() ? time->integer : 0;
+    return time && !time->is_null() ? time->integer : -kMaxIntervalBound / 4;
   }
 
   GroupId add_group(GroupId key, Interval interval) {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/hash.h"
+#include "engine/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"
@@ -32,12 +32,9 @@ Status TimedState::read_payload(std::string_view payload, std::vector<TimedEntry
 }
 
 StatusOr<bool> TimedState::write_step(const Groups& sink) const {
-  std::vector<std::string> payloads(kKeyGroups);
-  const auto payload_of = [&](std::string_view key) { return &payloads[key_group(hash64(key)).value]; };
-  RS_ASSIGN_OR_RETURN(done, scan_step([&](const TimedEntry& entry) { put_timed_entry(entry, payload_of(entry.key)); }));
-  if (done && missing_ > 0) stats::put_missing_numbers(missing_, payload_of(stats::kMissingNumbersKey));
-  for (uint16_t group = 0; group < kKeyGroups; ++group)
-    if (!payloads[group].empty()) sink(KeyGroup(group), payloads[group]);
+  GroupPayloads groups(sink);
+  RS_ASSIGN_OR_RETURN(done, scan_step([&](const TimedEntry& entry) { put_timed_entry(entry, groups.of(entry.key)); }));
+  if (done && missing_ > 0) stats::put_missing_numbers(missing_, groups.of(stats::kMissingNumbersKey));
   return done;
 }
 
