@@ -77,6 +77,8 @@ const Record* Merger::merge_first_key() {
     } else if (merged_.kind == Record::Kind::kErase) {
       merged_.kind = Record::Kind::kPut;
     }
+    if (parts > 0) status_.Update(heap_[0].reader->scratch().check_value(value_.size() + part.value.size()));
+    if (!status_.ok()) break;
     value_.append(part.value);
     merged_.due = std::min(merged_.due, part.due);
     ++parts;
@@ -170,6 +172,7 @@ StatusOr<bool> RunSet::find(uint64_t rank, std::string_view key, std::string* va
     RS_RETURN_IF_ERROR(reader_.status());
     if (!found) continue;
     if (record.kind == Record::Kind::kErase) break;
+    if (exists) RS_RETURN_IF_ERROR(scratch_->check_value(value->size() + record.value.size()));
     exists = true;
     value->insert(0, record.value);
     *due = std::min(*due, record.due);

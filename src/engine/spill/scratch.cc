@@ -45,7 +45,12 @@ Status Scratch::make_room() {
   std::ranges::stable_sort(largest_first, [](const Holder* a, const Holder* b) { return a->held_ > b->held_; });
   // Stopping well below the budget keeps many small holders from spilling one at a time.
   const uint64_t target = options_.state_bytes / 4 * 3;
-  for (size_t i = 0; i < largest_first.size() && held_ > target; ++i) RS_RETURN_IF_ERROR(largest_first[i]->spill());
+  // If the excess is memory that cannot be freed, a nearly empty holder would write a tiny run at every call.
+  const uint64_t least = options_.state_bytes / 8 / holders_.size();
+  for (Holder* holder : largest_first) {
+    if (held_ <= target || holder->held_ < least) break;
+    RS_RETURN_IF_ERROR(holder->spill());
+  }
   RS_CHECK(largest_first.size() == holders_.size(), "spilling neither adds nor removes holders");
   return Ok();
 }
@@ -55,6 +60,18 @@ Status Scratch::failure(const Status& cause) const {
   return make_error(ErrorId::kSpillFailed,
                     absl::StrCat("could not use temporary space in ", options_.path, ": ", cause.message()),
                     {{"next", "free some space there, or raise --memory; `run` also takes --temp-dir"}});
+}
+
+// A value is in memory several times while it is merged, and an aggregate's table of it is larger still.
+Status Scratch::check_value(uint64_t bytes) const {
+  const uint64_t most = std::max<uint64_t>(options_.process_bytes / 8, 16u << 20);
+  if (bytes <= most || options_.process_bytes == 0) return Ok();
+  return make_error(ErrorId::kMemory,
+                    absl::StrCat("the state of a single key has more than ", most >> 20,
+                                 " MiB, which is the most that --memory allows for one key"),
+                    {{"next",
+                      "raise --memory, or keep less for each key; for example, use approx_count_distinct, or "
+                      "`distinct` followed by `count`"}});
 }
 
 StatusOr<uint32_t> Scratch::take_extent() {

@@ -1,7 +1,7 @@
 // The memory budget of one task, and the disk space for what exceeds it (docs/design/0049-spilling.md).
 //
 // Scratch space is never synced, has no name in any directory, and vanishes with the process. The task log remains the
-// only durable copy of the state. Every error here is kSpillFailed. All objects belong to the task's thread.
+// only durable copy of the state. Disk errors are kSpillFailed. All objects belong to the task's thread.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -16,7 +16,7 @@
 namespace rs {
 struct ScratchOptions {
   io::Directory* directory = nullptr;
-  std::string path;                    // An existing directory. Nothing is created there until something spills.
+  std::string path = {};               // An existing directory. Nothing is created there until something spills.
   uint64_t state_bytes = UINT64_MAX;   // The memory of all the task's holders together.
   uint64_t buffer_bytes = UINT64_MAX;  // What the engine may keep of the task's chunks before it spools them.
   uint64_t process_bytes = 0;          // The limit of the whole process, or 0 if there is none.
@@ -58,6 +58,7 @@ class Scratch {
   uint64_t spilled_bytes() const { return spilled_; }  // The present size of all ScratchFiles.
   uint64_t written_bytes() const { return written_; }  // All that was ever appended to them.
   Status failure(const Status& cause) const;           // Turns the cause into kSpillFailed.
+  Status check_value(uint64_t bytes) const;            // kMemory if the value of one key is too large to be loaded.
 
  private:
   friend class ScratchFile;

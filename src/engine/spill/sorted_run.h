@@ -48,11 +48,12 @@ class SortedRun {
     uint64_t first_rank = 0, offset = 0;
   };
 
-  // The top bits of a rank choose the word, so the filter is built sequentially and can be halved.
-  const uint64_t* filter_word(uint64_t rank) const { return &filter_[((rank >> 32) * filter_.size()) >> 32]; }
+  // High bits of a rank choose the word, so the filter is built in sweeps and can be halved. The top ten are skipped:
+  // they may be the key group, of which a task has only some.
+  const uint64_t* filter_word(uint64_t rank) const { return &filter_[((rank << 10 >> 32) * filter_.size()) >> 32]; }
   static uint64_t filter_bits(uint64_t rank) {
     const auto bit = [rank](int shift) { return uint64_t{1} << ((rank >> shift) & 63); };
-    return bit(2) | bit(8) | bit(14) | bit(20) | bit(26);
+    return bit(0) | bit(6) | bit(12) | bit(18) | bit(24);
   }
   void end_block();
   void write_blocks();
@@ -77,6 +78,7 @@ class RunReader {
   bool next();
   const Record& record() const { return record_; }
   const Status& status() const { return status_; }
+  const Scratch& scratch() const { return run_->file_.scratch(); }
   uint64_t block_offset() const { return block_offset_; }  // Of the present record, or the end of the run.
 
  private:

@@ -2,8 +2,8 @@
 // table, which is written to a sorted run whenever the task exceeds its budget (docs/design/0049-spilling.md).
 //
 // Only make_room() of any store or state of the same Scratch frees memory, so call it after every few thousand
-// operations. A returned value stays valid until that call or the next change of its key. The value of one key must
-// fit into memory.
+// operations. That includes get(), which keeps a copy of a spilled key. A returned value stays valid until that call or
+// the next change of its key. The value of one key must fit into memory.
 //
 // After a failed read a key may appear to be absent. The next make_room() or scan_step() returns the error, so an
 // operator calls one of them before it ends its epoch.

@@ -10,6 +10,7 @@ std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec) {
 }
 
 std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec) {
-  return spec.fold == AggregateSpec::Fold::kTop ? aggregate::make_top_state(spec) : aggregate::make_key_state(spec);
+  if (spec.fold == AggregateSpec::Fold::kTop) return aggregate::make_top_state(spec);
+  return aggregate::make_key_state(spec);
 }
 }  // namespace rs

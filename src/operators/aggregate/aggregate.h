@@ -37,6 +37,6 @@ void fields_of(AggregateSpec& spec, Fields& f) {
 std::unique_ptr<Combiner> make_combiner(const AggregateSpec& spec);
 // take_changed() of kDistinct yields only new keys. kTop never tracks changes.
 std::unique_ptr<AggregateState> make_aggregate_state(const AggregateSpec& spec);
-std::unique_ptr<StatefulOperator> make_aggregate_operator(const AggregateSpec& spec, bool emit_changes, Chain* chain);
+std::unique_ptr<StatefulOperator> make_aggregate_operator(const AggregateSpec& spec, const StatefulContext& context);
 VerbPtr aggregate_verb(AggregateSpec spec);
 }  // namespace rs

@@ -34,8 +34,8 @@ class AggregateVerb final : public VerbOf<AggregateSpec> {
 
   std::unique_ptr<Combiner> make_combiner() const override { return rs::make_combiner(options()); }
   std::unique_ptr<AggregateState> make_state() const override { return make_aggregate_state(options()); }
-  std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const override {
-    return make_aggregate_operator(options(), emit_changes, chain);
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    return make_aggregate_operator(options(), context);
   }
   void to_spark(SparkWriter& spark) const override { aggregate_to_spark(options(), spark); }
 

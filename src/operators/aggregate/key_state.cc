@@ -1,8 +1,10 @@
 #include <array>
 #include <limits>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "operators/aggregate/absent_keys.h"
 #include "operators/aggregate/by_key.h"
 #include "operators/aggregate/folds.h"
 #include "operators/aggregate/lines.h"
@@ -11,7 +13,7 @@
 namespace rs::aggregate {
 namespace {
 template <class Fold>
-class KeyState final : public AggregateState {
+class KeyState final : public SpillableState {
  public:
   explicit KeyState(const AggregateSpec& spec) : is_total_(spec.is_total()) {}
 
@@ -47,6 +49,58 @@ class KeyState final : public AggregateState {
   uint64_t missing_numbers() const override { return missing_; }
   size_t bytes() const override { return table_.bytes() + touched_.bytes(); }
 
+  // The value of a record is a sequence of numbers, each as in an entry.
+  void write_records(bool only_changed, spill::Record::Kind kind, spill::SortedRun& run) const override {
+    const auto add = [&](const Key& key, const Value& value) {
+      char number[kMaxNumber];
+      run.add({table_.rank(key.place()), key.bytes(), {number, Fold::put(value, number)}, kind});
+    };
+    if (only_changed) return touched_.for_each_sorted([&](const auto& slot) { add(slot.key, *table_.find(slot.key)); });
+    table_.for_each_sorted([&](const auto& slot) { add(slot.key, slot.value); });
+  }
+
+  void clear() override {
+    table_.release();
+    touched_.release();
+  }
+
+  void find_absent(std::string_view payload, std::vector<spill::Record>* absent) const override {
+    find_absent_keys(table_, payload, aggregate::entry_bytes, absent);
+  }
+
+  Status load(std::string_view key, std::string_view numbers) override {
+    Value value{};
+    RS_RETURN_IF_ERROR(merge_numbers(key, numbers, &value));
+    upserter_.stage(stage_key(key, key.data() + key.size()), value);
+    upserter_.drain();
+    return upserter_.take_status();
+  }
+
+  void put_entries(std::string_view key, std::string_view number, std::string* payload) const override {
+    put_string(payload, key);
+    payload->append(number);
+  }
+
+  Status combine(std::string_view key, std::string* numbers) override {
+    Value value{};
+    RS_RETURN_IF_ERROR(merge_numbers(key, *numbers, &value));
+    char number[kMaxNumber];
+    numbers->assign(number, Fold::put(value, number));
+    return Ok();
+  }
+
+  Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter&) override {
+    LineWriter writer(sink);
+    while (const spill::Record* record = records.next()) {
+      Value value{};
+      RS_RETURN_IF_ERROR(merge_numbers(record->key, record->value, &value));
+      add_line(record->key, value, &writer);
+    }
+    return Ok();
+  }
+
+  size_t next_growth_bytes() const override { return table_.next_growth_bytes() + touched_.next_growth_bytes(); }
+
  private:
   using Value = typename Fold::Value;
   static constexpr bool kKeysAlone = std::is_same_v<Fold, SetFold>;
@@ -75,7 +129,20 @@ class KeyState final : public AggregateState {
     return true;
   }
 
-  void add_line(const Key& key, const Value& value, LineWriter* writer) const {
+  static Status merge_numbers(std::string_view key, std::string_view numbers, Value* merged) {
+    const char* const end = numbers.data() + numbers.size();
+    for (const char* at = numbers.data(); at != end;) {
+      const bool is_first = at == numbers.data();
+      Value value;
+      at = Fold::get(at, end, &value);
+      RS_CHECK(at != nullptr, "a record holds the numbers that this class wrote");
+      if (!Fold::merge(is_first, value, merged)) return number_overflow(key);
+    }
+    return Ok();
+  }
+
+  template <class KeyOrText>
+  void add_line(const KeyOrText& key, const Value& value, LineWriter* writer) const {
     writer->add(key, [&](char* to) {
       if constexpr (!kKeysAlone) {
         if (!is_total_) *to++ = '\t';
@@ -133,7 +200,7 @@ void KeyState<Fold>::snapshot(const std::function<void(KeyGroup, std::string_vie
 }
 }  // namespace
 
-std::unique_ptr<AggregateState> make_key_state(const AggregateSpec& spec) {
+std::unique_ptr<SpillableState> make_key_state(const AggregateSpec& spec) {
   switch (spec.fold) {
     case AggregateSpec::Fold::kCount:
       return std::make_unique<KeyState<CountFold>>(spec);

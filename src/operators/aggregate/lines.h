@@ -32,14 +32,23 @@ class LineWriter {
   // print(char* to) writes what stands behind the key, at most kMaxBehindKey bytes, and answers where it ends.
   template <class Print>
   void add(const Key& key, Print print) {
-    if (__builtin_expect(key.is_long(), 0)) {
-      char behind[kMaxBehindKey];
-      return add(std::string(key.bytes()).append(behind, print(behind)));
-    }
+    if (__builtin_expect(key.is_long(), 0)) return add(key.bytes(), print);
     if (used_ + sizeof key + kMaxBehindKey > kPieceBytes) flush();
     char* const at = piece_.get() + used_;
     std::memcpy(at, &key, sizeof key);  // the rest of the line overwrites what is not the key's
     char* const end = print(at + key.bytes().size());
+    *end = '\n';
+    used_ = static_cast<size_t>(end + 1 - piece_.get());
+  }
+
+  template <class Print>
+  void add(std::string_view key, Print print) {
+    if (used_ + key.size() + kMaxBehindKey + 1 > kPieceBytes) {
+      char behind[kMaxBehindKey];
+      return add(std::string(key).append(behind, print(behind)));
+    }
+    char* const at = piece_.get() + used_;
+    char* const end = print(at + key.copy(at, key.size()));
     *end = '\n';
     used_ = static_cast<size_t>(end + 1 - piece_.get());
   }

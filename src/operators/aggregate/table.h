@@ -136,8 +136,14 @@ class Table {  // Value: plain data; all zero bytes are a value
   size_t size() const { return size_; }
   size_t capacity() const { return capacity_; }
   size_t bytes() const { return capacity_ * sizeof(Slot) + arena_.bytes(); }
+  // What bytes() grows by if a few more keys make the table double.
+  size_t next_growth_bytes() const {
+    return size_ + std::min(capacity_ / 4, kPayloadKeys) > room(capacity_) ? capacity_ * sizeof(Slot) : 0;
+  }
+  void release();  // Like clear(), but the table returns to its smallest size.
 
  private:
+  static constexpr size_t kPayloadKeys = size_t{64} << 10;  // A chunk rarely has more.
   static constexpr size_t kFewest = 1024;
   static constexpr size_t kSweptBytes = size_t{1} << 20;     // a table to this size is emptied in place
   static constexpr size_t kReleasedSlots = size_t{1} << 16;  // whole pages, whatever a slot's size
@@ -217,6 +223,14 @@ void Table<Value, kRanks>::clear() {
   } else if (size_ > 0) {
     std::memset(static_cast<void*>(slots_), 0, bytes);
   }
+  size_ = 0;
+  arena_.clear();
+}
+
+template <class Value, Ranks kRanks>
+void Table<Value, kRanks>::release() {
+  io::release_pages(slots_, capacity_ * sizeof(Slot));
+  allocate(kFewest);
   size_ = 0;
   arena_.clear();
 }

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <string>
 #include <utility>
 
@@ -18,6 +19,18 @@ struct PlacedLine {
 
 PlacedLine read_placed_line(ByteReader& in) {
   return {{in.varint(), in.varint(), in.varint(), in.varint(), in.varint()}, in.string()};
+}
+
+// Adds a value to a sorter that orders by position. Each number is written as its length and its big-endian bytes.
+void sort_by_position(const Position& at, std::string_view value, spill::Sorter& sorter) {
+  char key[4 * (1 + sizeof(uint64_t))];
+  char* to = key;
+  for (const uint64_t number : {at.split, at.task, at.piece, at.row}) {
+    const int bytes = (static_cast<int>(std::bit_width(number)) + 7) / 8;
+    *to++ = static_cast<char>(bytes);
+    for (int i = bytes - 1; i >= 0; --i) *to++ = static_cast<char>(number >> (8 * i));
+  }
+  sorter.add(at.epoch, {key, to}, value);
 }
 
 struct Chosen {
@@ -73,6 +86,11 @@ class LastRows final : public GroupState {
     std::ranges::stable_sort(due_, {}, &PlacedLine::position);
     for (const PlacedLine& row : std::exchange(due_, {})) out.add(row.line);
   }
+  void sort_printed(spill::Sorter& sorter) override {
+    std::string line;
+    for (const PlacedLine& row : due_) sort_by_position(row.position, line.assign(row.line).append("\n"), sorter);
+    due_.clear();
+  }
 
   const ChosenRows* const rows_;
   std::vector<PlacedLine> due_;
@@ -87,71 +105,134 @@ class SeenKeys final : public GroupState {
 };
 
 // No later epoch has an earlier row, so the first row of a new key is emitted with its epoch. Only keys are kept, and
-// the state change of an epoch is its new keys.
+// the state change of an epoch is its new keys. The rows of an epoch that arrives in parts are first sorted on disk.
+// It is not yet known which of their keys are new, so each part logs all of them.
 class FirstRowsOperator final : public EpochOperator {
  public:
-  using EpochOperator::EpochOperator;
+  explicit FirstRowsOperator(const StatefulContext& context)
+      : FirstRowsOperator(context, std::make_unique<SeenKeys>()) {}
 
-  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake*) override {
-    RS_ASSIGN_OR_RETURN(candidates, read_candidates());
-    if (!broken(Variant::kDedupByArrival))
-      std::ranges::sort(candidates, {}, [](const Candidate& candidate) { return candidate.row.position; });
-    std::vector<GroupEntry> entries;
-    entries.reserve(candidates.size());
-    for (const Candidate& candidate : candidates) entries.push_back(candidate.entry);
-    const std::vector<bool> is_new = seen_.insert(entries);
-
-    changes_.clear();
-    std::string keys;
-    const auto log_keys = [&] {
-      if (!keys.empty())
-        changes_.push_back(make_chunk(closed.epoch, Origin(), PayloadKind::kEntries, std::exchange(keys, {}), 0));
-    };
-    Status emitted;
-    const AggregateState::Lines sink = emitter(&emitted);
-    aggregate::LineWriter writer(sink);
-    for (size_t i = 0; i < candidates.size(); ++i) {
-      if (!is_new[i]) continue;
-      writer.add(candidates[i].row.line);
-      put_string(&keys, entries[i].key);
-      put_string(&keys, "");
-      if (keys.size() >= kChunkBytes) log_keys();
-    }
-    writer.flush();
-    log_keys();
-    closing_.clear();
-    RS_RETURN_IF_ERROR(emitted);
-    return true;
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    epoch_ = closed.epoch;
+    if (!is_emitting_) RS_RETURN_IF_ERROR(take_chunks(closed.partial));
+    if (!sorter_ || closed.partial) return true;
+    Status status;
+    RS_ASSIGN_OR_RETURN(done, sorter_->emit_step(kSortedStepBytes, [&](std::string_view payload) {
+      std::vector<Candidate> candidates;
+      status.Update(read_candidates(payload, &candidates));
+      if (status.ok()) status = emit_new(candidates);
+    }));
+    RS_RETURN_IF_ERROR(status);
+    is_emitting_ = !done;
+    if (done) sorter_.reset();
+    if (!done) wake->kind = io::Wake::Kind::kAgain;
+    return done;
   }
 
   const std::vector<Chunk>& changes() const override { return changes_; }
-  AggregateState* state() override { return &seen_; }
+  AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
 
  private:
+  static constexpr size_t kSortedStepBytes = size_t{2} << 20;
+  static constexpr size_t kSliceRows = 8192;  // The keys may spill after so many rows.
   struct Candidate {
-    GroupEntry entry;
-    PlacedLine row;
+    Position position;
+    std::string_view key, line, entry;
   };
 
-  // The result refers to the chunks of the closing epoch.
-  StatusOr<std::vector<Candidate>> read_candidates() const {
-    std::vector<Candidate> candidates;
-    for (const Chunk& chunk : closing_) {
-      for (std::string_view rest = *chunk.payload; !rest.empty();) {
-        const std::optional<GroupEntry> entry = take_entry(&rest);
-        if (!entry) return aggregate::malformed_payload();
-        ByteReader in(entry->body);
-        const uint64_t accumulator = in.varint();
-        candidates.push_back({*entry, read_placed_line(in)});
-        if (accumulator != 0 || !in.ok() || !in.done()) return aggregate::malformed_payload();
-      }
+  FirstRowsOperator(const StatefulContext& context, std::unique_ptr<SeenKeys> seen)
+      : EpochOperator(context.chain),
+        scratch_(context.scratch),
+        seen_(seen.get()),
+        state_(std::move(seen), context.scratch, spill::RunSet::Use::kLookups) {}
+
+  // The candidates refer to the payload.
+  static Status read_candidates(std::string_view payload, std::vector<Candidate>* candidates) {
+    while (!payload.empty()) {
+      const char* const begin = payload.data();
+      const std::optional<GroupEntry> entry = take_entry(&payload);
+      if (!entry) return aggregate::malformed_payload();
+      ByteReader in(entry->body);
+      const uint64_t accumulator = in.varint();
+      const PlacedLine row = read_placed_line(in);
+      if (accumulator != 0 || !in.ok() || !in.done()) return aggregate::malformed_payload();
+      candidates->push_back({row.position, entry->key, row.line, {begin, payload.data()}});
     }
-    return candidates;
+    return Ok();
   }
 
-  SeenKeys seen_;
+  Status take_chunks(bool is_partial) {
+    changes_.clear();
+    if (is_partial && !sorter_) {
+      RS_CHECK(scratch_ != nullptr, "only a task with a budget divides an epoch");
+      sorter_.emplace(scratch_, scratch_->buffer_bytes());
+    }
+    std::vector<Candidate> candidates;
+    for (const Chunk& chunk : closing_) {
+      RS_RETURN_IF_ERROR(read_candidates(*chunk.payload, &candidates));
+      if (!sorter_) continue;
+      for (const Candidate& candidate : candidates) {
+        sort_by_position(candidate.position, candidate.entry, *sorter_);
+        log_key(candidate.key);
+      }
+      candidates.clear();
+    }
+    if (!broken(Variant::kDedupByArrival)) std::ranges::sort(candidates, {}, &Candidate::position);
+    RS_RETURN_IF_ERROR(emit_new(candidates));
+    end_change();
+    closing_.clear();
+    return Ok();
+  }
+
+  Status emit_new(std::span<const Candidate> candidates) {
+    Status emitted;
+    const AggregateState::Lines sink = emitter(&emitted);
+    aggregate::LineWriter writer(sink);
+    std::vector<GroupEntry> entries;
+    std::string keys;
+    for (size_t begin = 0; begin < candidates.size(); begin += kSliceRows) {
+      const auto slice = candidates.subspan(begin, std::min(kSliceRows, candidates.size() - begin));
+      entries.clear();
+      keys.clear();
+      for (const Candidate& candidate : slice) {
+        entries.push_back({candidate.key, candidate.line});
+        if (state_.has_spilled()) put_key(candidate.key, &keys);
+      }
+      RS_RETURN_IF_ERROR(state_.load_keys(keys));
+      const std::vector<bool> is_new = seen_->insert(entries);
+      for (size_t i = 0; i < slice.size(); ++i) {
+        if (!is_new[i]) continue;
+        writer.add(slice[i].line);
+        if (!sorter_) log_key(slice[i].key);
+      }
+      RS_RETURN_IF_ERROR(state_.make_room());
+    }
+    writer.flush();
+    return emitted;
+  }
+
+  static void put_key(std::string_view key, std::string* payload) {
+    put_string(payload, key);
+    put_string(payload, "");
+  }
+  void log_key(std::string_view key) {
+    put_key(key, &change_);
+    if (change_.size() >= kChunkBytes) end_change();
+  }
+  void end_change() {
+    if (!change_.empty())
+      changes_.push_back(make_chunk(epoch_, Origin(), PayloadKind::kEntries, std::exchange(change_, {}), 0));
+  }
+
+  Scratch* const scratch_;
+  SeenKeys* const seen_;  // It belongs to state_.
+  SpillingState state_;
+  Epoch epoch_;
+  std::string change_;
   std::vector<Chunk> changes_;
+  std::optional<spill::Sorter> sorter_;
+  bool is_emitting_ = false;  // Some of the sorter's rows are out.
 };
 
 class DedupVerb final : public VerbOf<DedupSpec> {
@@ -174,9 +255,9 @@ class DedupVerb final : public VerbOf<DedupSpec> {
     if (options().keep_last) return std::make_unique<LastRows>(options());
     return std::make_unique<SeenKeys>();
   }
-  std::unique_ptr<StatefulOperator> make_stateful(bool emit_changes, Chain* chain) const override {
-    if (options().keep_last) return make_group_operator(std::make_unique<LastRows>(options()), emit_changes, chain);
-    return std::make_unique<FirstRowsOperator>(chain);
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    if (options().keep_last) return make_group_operator(std::make_unique<LastRows>(options()), context);
+    return std::make_unique<FirstRowsOperator>(context);
   }
 };
 }  // namespace

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "engine/chunk_router.h"
 #include "engine/entries.h"
+#include "operators/aggregate/absent_keys.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"
@@ -14,22 +15,33 @@ namespace rs::stats {
 namespace {
 class GroupOperator final : public EpochOperator {
  public:
-  GroupOperator(std::unique_ptr<GroupState> state, bool emit_changes, Chain* chain)
-      : EpochOperator(chain), state_(std::move(state)), emit_changes_(emit_changes) {}
+  GroupOperator(std::unique_ptr<GroupState> groups, const StatefulContext& context)
+      : EpochOperator(context.chain),
+        groups_(groups.get()),
+        state_(std::move(groups), context.scratch,
+               context.emit_changes ? spill::RunSet::Use::kLookups : spill::RunSet::Use::kScans),
+        emit_changes_(context.emit_changes) {}
 
-  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake*) override {
-    for (const Chunk& chunk : closing_) RS_RETURN_IF_ERROR(state_->fold(*chunk.payload));
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    for (size_t i = 0; !is_emitting_ && i < closing_.size(); ++i) RS_RETURN_IF_ERROR(state_.fold(*closing_[i].payload));
+    if (emit_changes_ ? closed.partial : !closed.final) return true;
     Status emitted;
-    RS_RETURN_IF_ERROR(state_->emit_results(emit_changes_, closed.final, emitter(&emitted)));
+    const AggregateState::Lines sink = emitter(&emitted);
+    RS_ASSIGN_OR_RETURN(done, emit_changes_ ? state_.take_changed_step(sink) : state_.finals_step(sink));
+    if (closed.final && state_.keys() == 0) RS_RETURN_IF_ERROR(groups_->emit_for_no_input(emit_changes_, sink));
     RS_RETURN_IF_ERROR(emitted);
-    return true;
+    is_emitting_ = !done;
+    if (!done) wake->kind = io::Wake::Kind::kAgain;
+    return done;
   }
   const std::vector<Chunk>& changes() const override { return closing_; }
-  AggregateState* state() override { return state_.get(); }
+  AggregateState* state() override { return &state_; }
 
  private:
-  const std::unique_ptr<GroupState> state_;
+  GroupState* const groups_;  // It belongs to state_.
+  SpillingState state_;
   const bool emit_changes_;
+  bool is_emitting_ = false;  // The closing epoch is folded, and some of its results are out.
 };
 }  // namespace
 
@@ -122,20 +134,23 @@ void GroupState::track_changes(bool on) {
   touched_.clear();
 }
 
+// Calls visit(slot) in the order of the results, with the states prefetched.
+template <class Visit>
+void GroupState::visit_sorted(const Table& table, Visit visit) const {
+  std::vector<const Table::Slot*> batch;
+  table.for_each_sorted([&](const Table::Slot& slot) {
+    batch.push_back(&slot);
+    if (batch.size() < kGroupBatch) return;
+    visit_groups<Table::Slot>(batch, accumulators_, visit);
+    batch.clear();
+  });
+  visit_groups<Table::Slot>(batch, accumulators_, visit);
+}
+
 void GroupState::print_groups(const Table& table, const Lines& sink) {
   if (table.size() == 0) return;
   aggregate::LineWriter writer(sink);
-  std::vector<const Table::Slot*> batch;
-  const auto print_batch = [&] {
-    visit_groups<Table::Slot>(batch, accumulators_,
-                              [&](const Table::Slot& slot) { print(slot.key.bytes(), slot.value, writer); });
-    batch.clear();
-  };
-  table.for_each_sorted([&](const Table::Slot& slot) {
-    batch.push_back(&slot);
-    if (batch.size() == kGroupBatch) print_batch();
-  });
-  print_batch();
+  visit_sorted(table, [&](const Table::Slot& slot) { print(slot.key.bytes(), slot.value, writer); });
   after_printing(writer);
 }
 
@@ -146,15 +161,102 @@ void GroupState::take_changed(const Lines& sink) {
   touched_.clear();
 }
 
-Status GroupState::emit_results(bool emit_changes, bool is_final, const Lines& sink) {
-  RS_CHECK(tracking_ || !emit_changes, "changes are tracked from the end of the recovery on");
-  if (emit_changes)
-    take_changed(sink);
-  else if (is_final)
-    finals(sink);
-  if (is_final && table_.size() == 0) {
-    aggregate::LineWriter writer(sink);
-    print_for_no_input(emit_changes, writer);
+StatusOr<bool> GroupState::finals_step(const Lines& sink) {
+  finals(sink);
+  RS_RETURN_IF_ERROR(print_status_);
+  return true;
+}
+
+StatusOr<bool> GroupState::take_changed_step(const Lines& sink) {
+  RS_CHECK(tracking_, "changes are tracked from the end of the recovery on");
+  take_changed(sink);
+  RS_RETURN_IF_ERROR(print_status_);
+  return true;
+}
+
+Status GroupState::emit_for_no_input(bool emit_changes, const Lines& sink) {
+  RS_CHECK(table_.size() == 0, "no row has arrived");
+  aggregate::LineWriter writer(sink);
+  print_for_no_input(emit_changes, writer);
+  return print_status_;
+}
+
+void GroupState::write_records(bool only_changed, spill::Record::Kind kind, spill::SortedRun& run) const {
+  PartWriter writer;
+  std::string value;
+  visit_sorted(only_changed ? touched_ : table_, [&](const Table::Slot& slot) {
+    value.clear();
+    accumulators_.write("", slot.value, writer, &value);
+    run.add({Table::rank(slot.key.place()), slot.key.bytes(), value, kind});
+  });
+}
+
+void GroupState::clear() {
+  table_.release();
+  touched_.release();
+  accumulators_.clear();
+  accumulators_.clear();  // An accumulator frees its memory only if it is already nearly empty.
+}
+
+// The vectors of the accumulators double too, and the old and the new one of each exist together for a moment.
+size_t GroupState::next_growth_bytes() const {
+  return table_.next_growth_bytes() + touched_.next_growth_bytes() + accumulators_.bytes() / 2;
+}
+
+void GroupState::find_absent(std::string_view payload, std::vector<spill::Record>* absent) const {
+  aggregate::find_absent_keys(table_, payload, aggregate::sized_entry_bytes, absent);
+}
+
+void GroupState::merge_record(GroupId group, std::string_view value) {
+  while (!value.empty()) {
+    const std::optional<GroupEntry> entry = take_entry(&value);
+    RS_CHECK(entry && accumulators_.merge(group, entry->body), "a record holds the entries that this class wrote");
+  }
+}
+
+Status GroupState::load(std::string_view key, std::string_view value) {
+  const GroupEntry entry{key, key.substr(key.size())};
+  GroupId group = 0;
+  const bool was_tracking = std::exchange(tracking_, false);
+  find_groups({&entry, 1}, &group);
+  tracking_ = was_tracking;
+  merge_record(group, value);
+  return Ok();
+}
+
+void GroupState::put_entries(std::string_view key, std::string_view value, std::string* payload) const {
+  while (!value.empty()) {
+    const std::optional<GroupEntry> entry = take_entry(&value);
+    RS_CHECK(entry.has_value(), "a record holds whole entries");
+    put_string(payload, key);
+    put_string(payload, entry->body);
+  }
+}
+
+Status GroupState::combine(std::string_view, std::string* value) {
+  RS_CHECK(table_.size() == 0, "the accumulators are free");
+  accumulators_.grow(1);
+  merge_record(0, *value);
+  value->clear();
+  PartWriter writer;
+  accumulators_.write("", 0, writer, value);
+  accumulators_.clear();
+  return Ok();
+}
+
+Status GroupState::print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) {
+  RS_CHECK(table_.size() == 0, "the accumulators are free");
+  aggregate::LineWriter writer(sink);
+  for (GroupId group = kGroupBatch; group == kGroupBatch;) {
+    accumulators_.grow(kGroupBatch);
+    for (group = 0; group < kGroupBatch; ++group) {
+      const spill::Record* const record = records.next();
+      if (record == nullptr) break;
+      merge_record(group, record->value);
+      print(record->key, group, writer);
+    }
+    sort_printed(sorter);
+    accumulators_.clear();
   }
   return print_status_;
 }
@@ -191,8 +293,8 @@ AggregateState::Lines EpochOperator::emitter(Status* status) const {
   };
 }
 
-std::unique_ptr<StatefulOperator> make_group_operator(std::unique_ptr<GroupState> state, bool emit_changes,
-                                                      Chain* chain) {
-  return std::make_unique<GroupOperator>(std::move(state), emit_changes, chain);
+std::unique_ptr<StatefulOperator> make_group_operator(std::unique_ptr<GroupState> state,
+                                                      const StatefulContext& context) {
+  return std::make_unique<GroupOperator>(std::move(state), context);
 }
 }  // namespace rs::stats

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "engine/aggregate.h"
+#include "engine/operator_spec.h"
+#include "engine/spill/spilling_state.h"
 #include "engine/stateful_operator.h"
 #include "operators/aggregate/lines.h"
 #include "operators/aggregate/table.h"
@@ -31,7 +33,7 @@ struct GroupEntry {
 std::optional<GroupEntry> take_entry(std::string_view* payload);
 
 // By itself it is a set of keys. Verbs add their accumulators and say how groups are printed.
-class GroupState : public AggregateState {
+class GroupState : public SpillableState {
  public:
   Status fold(std::string_view payload) final;
   void finals(const Lines& sink) final;
@@ -43,14 +45,28 @@ class GroupState : public AggregateState {
   size_t bytes() const final { return table_.bytes() + touched_.bytes() + accumulators_.bytes(); }
   size_t entry_bytes(std::string_view payload) const final;
 
+  StatusOr<bool> finals_step(const Lines& sink) final;  // These two also report a result that cannot be computed.
+  StatusOr<bool> take_changed_step(const Lines& sink) final;
+
+  // The value of a record is a sequence of entries with empty keys.
+  void write_records(bool only_changed, spill::Record::Kind kind, spill::SortedRun& run) const final;
+  void clear() final;
+  void find_absent(std::string_view payload, std::vector<spill::Record>* absent) const final;
+  Status load(std::string_view key, std::string_view value) final;
+  void put_entries(std::string_view key, std::string_view value, std::string* payload) const final;
+  Status combine(std::string_view key, std::string* value) final;
+  Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) final;
+  size_t next_growth_bytes() const final;
+
   // Adds the keys in order, and returns for each whether it was new.
   std::vector<bool> insert(std::span<const GroupEntry> entries);
-  // Emits what is due after an epoch. Errors: a result that cannot be computed.
-  Status emit_results(bool emit_changes, bool is_final, const Lines& sink);
+  Status emit_for_no_input(bool emit_changes, const Lines& sink);
 
  protected:
   virtual void print(std::string_view /*key*/, GroupId /*group*/, aggregate::LineWriter& /*out*/) {}
   virtual void after_printing(aggregate::LineWriter& /*out*/) {}
+  // It replaces after_printing() for spilled groups, and is called after each batch of them.
+  virtual void sort_printed(spill::Sorter& /*sorter*/) {}
   virtual void print_for_no_input(bool /*emit_changes*/, aggregate::LineWriter& /*out*/) {}
 
   Accumulators accumulators_;
@@ -61,6 +77,9 @@ class GroupState : public AggregateState {
   using Table = aggregate::Table<GroupId, aggregate::Ranks::kScattered>;
   void find_groups(std::span<const GroupEntry> entries, GroupId* groups);
   void print_groups(const Table& table, const Lines& sink);
+  void merge_record(GroupId group, std::string_view value);
+  template <class Visit>
+  void visit_sorted(const Table& table, Visit visit) const;
 
   Table table_;
   Table touched_;  // The keys that have changed since take_changed().
@@ -87,8 +106,8 @@ class EpochOperator : public StatefulOperator {
 };
 
 // The operator that folds each epoch into the state, and logs the payloads as they came.
-std::unique_ptr<StatefulOperator> make_group_operator(std::unique_ptr<GroupState> state, bool emit_changes,
-                                                      Chain* chain);
+std::unique_ptr<StatefulOperator> make_group_operator(std::unique_ptr<GroupState> state,
+                                                      const StatefulContext& context);
 
 constexpr size_t kGroupBatch = 64;  // Keys and states are prefetched this many at a time.
 
