@@ -847,6 +847,7 @@ components:
       properties:
         quarantine: { type: boolean, default: false, description: "write bad lines to .jobs/ID/quarantine and continue" }
         max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "maximum line length; 0 means 1 MiB" }
+        memory_bytes: { type: integer, minimum: 0, description: "memory limit for each task process, beyond which its state spills to disk; 0 means half of the machine's memory" }
         batch_timeout_ms: { type: integer, minimum: 0, description: "time limit per batch; with 0, a program is killed after 10 minutes without using CPU time" }
         program_memory_bytes: { type: integer, minimum: 0, description: "memory limit for a program and its children; 0 means half of the machine's memory" }
         program_processes: { type: integer, minimum: 0, description: "limit on a program's processes and threads; 0 means 4096" }

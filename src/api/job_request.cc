@@ -26,7 +26,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "retry_for_ms",
                                           "batch_timeout_ms",
                                           "program_memory_bytes",
-                                          "program_processes"};
+                                          "program_processes",
+                                          "memory_bytes"};
   if (kind != Kind::kResume)
     fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate"});
   if (kind == Kind::kSubmit)
@@ -109,7 +110,8 @@ Status read_scalars(const Json& body, JobRequest* job) {
   for (const auto& [name, value] :
        {std::pair("max_line_bytes", &job->max_line_bytes), std::pair("batch_timeout_ms", &job->batch_timeout_ms),
         std::pair("program_memory_bytes", &job->program_memory_bytes),
-        std::pair("program_processes", &job->program_processes), std::pair("keep_state_ms", &job->keep_state_ms)}) {
+        std::pair("program_processes", &job->program_processes), std::pair("keep_state_ms", &job->keep_state_ms),
+        std::pair("memory_bytes", &job->memory_bytes)}) {
     if (body.contains(name) && !body[name].is_number_unsigned())
       return bad_field(name, "a non-negative integer (0 for the default)");
     *value = body.value(name, uint64_t{0});

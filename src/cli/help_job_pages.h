@@ -57,6 +57,9 @@ has finished. The name works wherever an id does.
   --at-least-once        allow duplicates after a crash, but no loss
   --on-error quarantine  set bad lines aside and continue (rainstorm help dlq)
   --max-line SIZE        maximum line length (default: 1MiB; at most 16MiB)
+  --memory SIZE          limit for each task process, beyond which its state
+                         spills to the node's disk (default: half of the
+                         machine's memory)
   --batch-timeout TIME, --program-memory SIZE, --program-processes N
                          limits for programs (rainstorm help dlq)
   --classic              behave like RainStorm in the classic shell (rainstorm
@@ -119,8 +122,9 @@ rainstorm jobs JOB                 show a job's state, progress and output
 rainstorm jobs rm JOB ...          remove an ended job and its state, and free
                                    its name; the sink that it wrote is kept
 rainstorm stop JOB                 stop it now; it can be resumed
-rainstorm stop JOB --drain         stop reading, and finish what was read. This
-                                   is final, and a finite result is partial
+rainstorm stop JOB --drain         stop reading, finish what was read, and close
+                                   all windows. This is final, and a finite
+                                   result is partial
 rainstorm rescale JOB STAGE TASKS  change the number of tasks of a stage,
                                    keeping its state. `tasks` shows the stage
                                    numbers. Add pairs to change several stages

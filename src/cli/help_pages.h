@@ -57,12 +57,11 @@ failure, the same command resumes where the job stopped.
                     limits for programs (see rainstorm help dlq)
   --max-line SIZE   maximum line length (default: 1MiB; at most 16MiB)
   --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
-  --memory SIZE     memory for keys and sorting, such as 8GiB (default: a
-                    quarter of the machine's). Beyond it, aggregates fail, and
-                    sort spills to disk unless the job has a state. A job needs
-                    about 300 MB more, plus memory for its results while it
-                    writes them
-  --temp-dir DIR    where sort spills (default: $TMPDIR, or /tmp)
+  --memory SIZE     limit for the whole process, such as 500MiB. Aggregates,
+                    windows, joins and dedup spill to disk to stay within it,
+                    and so does sort unless the job has a state (default: they
+                    spill beyond a quarter of the machine's memory)
+  --temp-dir DIR    where to spill (default: $TMPDIR, or /tmp)
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
                     optionally draw a diagram
   --engine spark[=MASTER]
@@ -159,8 +158,8 @@ Paths are relative to the working directory, not to the job file. Settings go
 next to their connector: { stream: web, from: latest }. The options are state,
 rate, emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,
 at-least-once, retry-for, batch-timeout, program-memory and program-processes.
-`submit` ignores state, stdin, grace, memory, temp-dir and no-chain, and takes
---file, --env and --requirements only on its command line.
+`submit` ignores state, stdin, grace, temp-dir and no-chain, and takes --file,
+--env and --requirements only on its command line.
 
 `rainstorm help schema` prints a JSON Schema for editors.
 )"};

@@ -29,7 +29,7 @@ struct Raw : FailureOptions {
   std::vector<std::string> words;  // positional
   bool help = false, version = false, json = false, quiet = false;
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
-  std::string state, rate, emit, stdin_mode, grace, memory, temp_folder, save, profile, engine;
+  std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine;
   std::string config_file, folder, meta, run_cluster, run_node;
   bool detach = false, update = false, skip_missing = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
@@ -208,11 +208,7 @@ Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
     if (!grace.ok()) return grace.status();
     run->grace_ms = *grace;
   }
-  if (!raw.memory.empty()) {
-    const auto memory = parse_size(raw.memory, "--memory");
-    if (!memory.ok()) return memory.status();
-    run->memory_bytes = *memory;
-  }
+  run->memory_bytes = policy.memory_bytes;
   run->temp_folder = raw.temp_folder.empty() ? console.environment("TMPDIR").value_or("") : raw.temp_folder;
   if (raw.state.empty()) return Ok();
   auto folder = state_folder(console, raw.state);

@@ -420,6 +420,7 @@ StatusOr<RunReport> EmbeddedJob::report() const {
   for (const auto& segment : segments_) {
     for (const auto& task : segment->tasks()) {
       report.duplicates_rejected += task->counters().duplicates_rejected.get();
+      report.spilled_bytes += task->counters().spilled_bytes.get();
       report.missing_numbers += task->counters().missing_numbers.get();
       report.retries += task->counters().retries.get();
       const TaskSpec& spec = segment->graph().tasks[task->id().value];

@@ -94,7 +94,7 @@ struct RunReport {
   double seconds = 0;                                    // of this start
   uint64_t retries = 0, duplicates_rejected = 0, quarantined = 0;
   uint64_t missing_numbers = 0;  // lines that aggregates left out
-  uint64_t spilled_bytes = 0;    // that sorting put on the disk
+  uint64_t spilled_bytes = 0;    // Written to temporary files by tasks and by sorting.
   TimeReport time = {};
   std::string late_rows_file = {};   // The quarantine that holds the late rows. Empty if they were only counted.
   std::vector<TaskProfile> profile;  // in the order of the job

@@ -122,17 +122,14 @@ TEST_F(RunTest, LinesAreAsLongAsTheJobAllows) {
   }
 }
 
-TEST_F(RunTest, KeysThatNeedMoreThanTheMemoryAreRefusedWithTheNumber) {
+TEST_F(RunTest, CountsMoreKeysThanItsMemoryHolds) {
   std::string numbers;
   for (int i = 0; i < 60'000; ++i) numbers += std::to_string(i) + "\n";
   put("numbers", numbers);
   RunOptions small = options("file:numbers | count > file:out", "s");
-  small.rate = 100'000;  // the job lasts while its keys are looked at
   small.memory_bytes = 1 << 20;
-  const Status status = run(small).status();
-  ASSERT_EQ(error_id(status), ErrorId::kMemory) << status;
-  EXPECT_FALSE(exists("out"));
-  ASSERT_TRUE(run("file:numbers | count > file:out", "s").ok()) << "with more it goes on";
+  small.temp_folder = folder_.path();
+  ASSERT_TRUE(run(small).ok());
   EXPECT_EQ(get("out").size(), numbers.size() + 2 * 60'000);
 }
 

@@ -1,4 +1,5 @@
 // `rainstorm task`: a TaskProcess over the real world.
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 
@@ -50,7 +51,8 @@ class TaskCommand final : public io::Loop {
     if (!log.path.empty()) RS_RETURN_IF_ERROR(open_log(log, LogLevel::kInfo));
     if (const std::string note = children_ ? io::limits_without_cgroup() : ""; !note.empty())
       log_event(LogLevel::kInfo, "limits of the program", {{"note", note}});
-    io::tune_allocator(size_t{32} << 20);
+    const uint64_t limit = job->graph.memory_bytes;
+    io::tune_allocator(limit > 0 ? std::min<size_t>(limit / 256, 32 << 20) : 32 << 20);
     io::NetworkOptions options = task_network(*job, *start);
     options.wake = [this] { runner_->wake(this); };
     network_ = io::real_network(std::move(options), random_.get(), {.tls = io::keys_in_file(start->key_file)});
@@ -59,8 +61,9 @@ class TaskCommand final : public io::Loop {
       return make_error(ErrorId::kNodeListen, "all ports in task-ports are in use on " + start->name);
     if (!listens.ok()) return listens.status();
     start->listen = *listens;
-    StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(
-        *std::move(start), {clock_.get(), random_.get(), network_.get(), children_.get(), io::own_pid()});
+    StatusOr<std::unique_ptr<TaskProcess>> process =
+        TaskProcess::make(*std::move(start), {clock_.get(), random_.get(), network_.get(), children_.get(),
+                                              io::own_pid(), directory_.get(), io::memory_size() / 2});
     if (!process.ok()) return process.status();
     process_ = *std::move(process);
     runner_->start(this, "task");
@@ -75,6 +78,7 @@ class TaskCommand final : public io::Loop {
  private:
   io::HeapTrimmer heap_;
   std::unique_ptr<io::Children> children_;
+  const std::unique_ptr<io::Directory> directory_ = io::real_directory();
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Runner> runner_ = io::thread_runner(*clock_);

@@ -12,7 +12,9 @@
 #include "base/variants.h"
 #include "connectors/job_connectors.h"
 #include "control/layout.h"
+#include "engine/spill/budget.h"
 #include "engine/task.h"
+#include "io/path.h"
 #include "worker/channels.h"
 #include "worker/node_link.h"
 #include "worker/node_storage.h"
@@ -57,6 +59,22 @@ ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t
   const auto& sink = job.graph.tasks[job.processes[start.process.value].back().value].sink;
   report.writes_output = sink && !sink->refused;
   return report;
+}
+
+SubmittedJob fitted_to_memory(SubmittedJob job) {
+  if (job.graph.memory_bytes > 0) fit_epochs_to_memory(job.graph.memory_bytes, 1, &job.graph);
+  return job;
+}
+
+// Scratch space lies in the directory in which the node keeps the files of jobs.
+ScratchOptions scratch_options(const SubmittedJob& job, const TaskStart& start, const TaskProcessDeps& deps) {
+  std::vector<const TaskSpec*> tasks;
+  for (const TaskId task : job.processes[start.process.value]) tasks.push_back(&job.graph.tasks[task.value]);
+  const uint64_t limit = job.graph.memory_bytes;
+  ScratchOptions options = divide_memory(limit > 0 ? limit : deps.default_memory_bytes, tasks);
+  options.directory = deps.directory;
+  options.path = io::folder_of(start.programs);
+  return options;
 }
 
 io::Wake sooner(const io::Wake& wake, int64_t at_ns) {
@@ -116,6 +134,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   NodeStorageClient storage_;
   JobConnectors connectors_;
   ShippedPrograms programs_;
+  std::vector<std::unique_ptr<Scratch>> scratches_;
   std::vector<Member> members_;              // last: tasks use all the others
   bool woken_ = false;                       // a task has something to do
   bool draining_ = false, pausing_ = false;  // for good, or for the next layout
@@ -134,7 +153,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
 
 TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, const TaskProcessDeps& deps)
     : start_(std::move(start)),
-      job_(std::move(job)),
+      job_(fitted_to_memory(std::move(job))),
       deps_(deps),
       layout_(record.layout),
       self_(introduce(job_, start_, deps.pid)),
@@ -166,6 +185,8 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
     world.sinks = writes_file(job_.graph.tasks[task.value]) ? static_cast<SinkStore*>(&stores_) : &connectors_;
+    if (deps.directory != nullptr)
+      world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, start_, deps))).get();
     world.former = former_stage(job_, task, record.begins_behind);
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, [this] { woken_ = true; })});
   }
@@ -359,6 +380,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   for (const Member& member : members_) {
     const TaskCounters& counters = member.task->counters();
     report.missing_numbers += counters.missing_numbers.get();
+    report.time.add(counters.time.get());
     report.lag_bytes += counters.lag_bytes.get();
     report.expiring_bytes += counters.expiring_bytes.get();
     report.tasks.push_back({.task = member.task->id(),

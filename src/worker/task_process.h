@@ -12,6 +12,7 @@
 #include "control/submitted_job.h"
 #include "io/child.h"
 #include "io/clock.h"
+#include "io/file.h"
 #include "io/network.h"
 #include "io/runner.h"
 
@@ -40,9 +41,11 @@ StatusOr<TaskStart> decode_start(std::string_view bytes);
 struct TaskProcessDeps {  // borrowed
   io::Clock* clock;
   io::Random* random;
-  io::Network* network;    // of task_network(), whose wake steps this loop; listens at TaskStart::listen
-  io::Children* children;  // null if no task of it runs a program
-  int64_t pid = 0;         // of this process
+  io::Network* network;                // of task_network(), whose wake steps this loop; listens at TaskStart::listen
+  io::Children* children;              // null if no task of it runs a program
+  int64_t pid = 0;                     // of this process
+  io::Directory* directory = nullptr;  // For scratch space. Null: everything stays in memory.
+  uint64_t default_memory_bytes = 0;   // With a directory: the limit for a job without --memory.
 };
 
 class TaskProcess final : public io::Loop {

@@ -28,6 +28,7 @@ Status read_failure_options(const FailureOptions& given, FailurePolicy* policy) 
   RS_RETURN_IF_ERROR(read_size_option(given.max_line, "--max-line", &policy->max_line_bytes));
   if (policy->max_line_bytes > kLargestLineLimitBytes)
     return bad("--max-line " + given.max_line + ": the maximum is 16 MiB", "--max-line 16MiB");
+  RS_RETURN_IF_ERROR(read_size_option(given.memory, "--memory", &policy->memory_bytes));
   if (given.retry_for == "forever") {
     policy->retry_for_ms = UINT64_MAX;
   } else if (!given.retry_for.empty()) {

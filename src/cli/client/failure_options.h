@@ -1,4 +1,4 @@
-// The options about bad lines and failing programs, which `run`, `submit` and `dlq replay` share.
+// The options about bad lines, failing programs and limits, which `run`, `submit` and `dlq replay` share.
 #pragma once
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace rs {
 struct FailureOptions {  // As typed; empty: not given.
-  std::string on_error, max_line, batch_timeout, program_memory, program_processes, retry_for;
+  std::string on_error, max_line, batch_timeout, program_memory, program_processes, retry_for, memory;
 };
 inline constexpr std::pair<std::string_view, std::string FailureOptions::*> kFailureOptions[] = {
     {"--on-error", &FailureOptions::on_error},
@@ -18,12 +18,14 @@ inline constexpr std::pair<std::string_view, std::string FailureOptions::*> kFai
     {"--batch-timeout", &FailureOptions::batch_timeout},
     {"--program-memory", &FailureOptions::program_memory},
     {"--program-processes", &FailureOptions::program_processes},
+    {"--memory", &FailureOptions::memory},
     {"--retry-for", &FailureOptions::retry_for}};
 
 struct FailurePolicy {
   bool quarantines = false;
   std::string quarantine_file;  // Empty: the user named none.
   uint64_t max_line_bytes = 0;  // 0: the default
+  uint64_t memory_bytes = 0;    // 0: the default
   ProgramLimits limits;
   std::optional<uint64_t> retry_for_ms;  // UINT64_MAX: without limit. Unset: the job's default.
 };

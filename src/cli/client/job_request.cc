@@ -78,7 +78,7 @@ Status add_policy(const ClientCommand& command, Json* body) {
   for (const auto& [name, number] :
        {std::pair("max_line_bytes", policy.max_line_bytes), std::pair("batch_timeout_ms", policy.limits.timeout_ms),
         std::pair("program_memory_bytes", policy.limits.memory_bytes),
-        std::pair("program_processes", policy.limits.processes)})
+        std::pair("program_processes", policy.limits.processes), std::pair("memory_bytes", policy.memory_bytes)})
     if (number > 0) (*body)[name] = number;
   if (policy.retry_for_ms == kRetryWithoutLimit)
     (*body)["retry_for_ms"] = "forever";
@@ -195,7 +195,7 @@ void print_warnings(const Json& job, const ClientCommand& command, const Console
 
 void warn_of_omissions(const Json& job, const ClientCommand& command, const Console& console) {
   if (!command.quiet || command.json) return;
-  console.err(missing_numbers_warning(number_in(job, "missing_numbers")));
+  console.err(omission_warnings(job));
   if (number_in(job, "quarantined") > 0) console.err("warning: " + quarantine_line(job));
 }
 

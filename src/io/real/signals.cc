@@ -132,7 +132,7 @@ std::optional<std::string> stdin_file() {
 }
 
 void tune_allocator(size_t kept_bytes) {
-  ::mallopt(M_MMAP_THRESHOLD, 64 << 20);
+  ::mallopt(M_MMAP_THRESHOLD, static_cast<int>(std::clamp<size_t>(2 * kept_bytes, 1 << 20, 64 << 20)));
   ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(kept_bytes));
   ::mallopt(M_TOP_PAD, 1 << 20);
 }

@@ -23,7 +23,9 @@ std::optional<std::string> stdin_file();                      // the path of std
 StatusOr<std::string> follow_links(const std::string& path);  // kNotFound: nothing there
 // Of an absolute path, whose last name, or that of a link that stands there, may be of nothing yet.
 StatusOr<std::string> follow_links_to_new(std::string path);
-void tune_allocator(size_t kept_bytes);  // so much of what was freed is not given back to the kernel each time
+// Lets malloc keep so much freed memory at the top of each heap. Blocks of twice that size return to the kernel at
+// once.
+void tune_allocator(size_t kept_bytes);
 // Tells `zcat FILE |` from `tail -f FILE |`: true if within 0.1 s the pipe is closed or holds 32 KiB. Reads nothing.
 bool stdin_comes_in_bulk();
 }  // namespace rs::io
