@@ -11,7 +11,14 @@
 
 namespace rs {
 namespace {
-constexpr uint16_t kFirstNodeMessage = io::kFirstFrameType + 64;  // then in the order of the variant
+// Messages are numbered in the order of the variant, in two ranges. The frames of channels lie between them.
+constexpr uint16_t kFirstNodeMessage = io::kFirstFrameType + 64, kFirstLaterMessage = io::kFirstFrameType + 112;
+constexpr size_t kEarlyMessages = 16;
+
+constexpr uint16_t frame_type_of(size_t kind) {
+  return static_cast<uint16_t>(kind < kEarlyMessages ? kFirstNodeMessage + kind
+                                                     : kFirstLaterMessage + kind - kEarlyMessages);
+}
 
 constexpr uint32_t kSmallBytes = 64;          // a few numbers
 constexpr uint32_t kWordsBytes = 256u << 10;  // what people read
@@ -104,9 +111,9 @@ bool read_report(std::string body, ProcessReport* report) {
 }
 
 template <size_t kind = 0>
-bool read_kind(size_t wanted, std::string body, NodeMessage* message) {
+bool read_kind(uint16_t wanted, std::string body, NodeMessage* message) {
   if constexpr (kind < std::variant_size_v<NodeMessage>) {
-    if (kind != wanted) return read_kind<kind + 1>(wanted, std::move(body), message);
+    if (frame_type_of(kind) != wanted) return read_kind<kind + 1>(wanted, std::move(body), message);
     auto& content = message->emplace<kind>();
     if constexpr (std::is_same_v<std::remove_reference_t<decltype(content)>, TaskReport>) {
       return read_report(std::move(body), &content.report);
@@ -145,7 +152,7 @@ StatusOr<storage::Reply> reply_of(StorageReply message) {
 }
 
 io::Frame encode_message(NodeMessage message) {
-  io::Frame frame{static_cast<uint16_t>(kFirstNodeMessage + message.index()), {}};
+  io::Frame frame{frame_type_of(message.index()), {}};
   if (const auto* report = std::get_if<TaskReport>(&message)) {
     frame.body = write_report(report->report);
   } else {
@@ -161,7 +168,7 @@ io::Frame encode_message(NodeMessage message) {
 
 StatusOr<NodeMessage> decode_message(io::Frame frame) {
   NodeMessage message;
-  if (frame.type < kFirstNodeMessage || !read_kind(frame.type - kFirstNodeMessage, std::move(frame.body), &message))
+  if (!read_kind(frame.type, std::move(frame.body), &message))
     return absl::DataLossError(absl::StrCat("a message between a task and its node is malformed, type ", frame.type));
   return message;
 }
@@ -187,7 +194,7 @@ const std::map<uint16_t, uint32_t>& node_message_bounds() {
                                 kSmallBytes};                   // SinkTaken
     static_assert(std::size(longest) == std::variant_size_v<NodeMessage>);
     std::map<uint16_t, uint32_t> all;
-    for (uint16_t kind = 0; kind < std::size(longest); ++kind) all[kFirstNodeMessage + kind] = longest[kind];
+    for (uint16_t kind = 0; kind < std::size(longest); ++kind) all[frame_type_of(kind)] = longest[kind];
     return all;
   }());
   return bounds;

@@ -48,6 +48,7 @@ TEST(NodeMessage, ItsNumberOnTheWireStays) {
   EXPECT_EQ(encode_message(OpenLog{}).type, 81);
   EXPECT_EQ(encode_message(StopTask{}).type, 94);
   EXPECT_EQ(encode_message(DropSink{}).type, 95);
+  EXPECT_EQ(encode_message(SinkTaken{}).type, 128);
 }
 
 TEST(NodeMessage, TheLongestFitItsBound) {
