@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "control/added_quarantine.h"
+#include "control/layout.h"
 #include "operators/grep/grep.h"
 #include "plan/plan.h"
 
@@ -31,6 +32,51 @@ SubmittedJob submitted_job() {
           .processes = std::move(plan->processes),
           .programs = {{"./tok", ".jobs/programs/1f", 31}},
           .outputs = {{"out", Uuid{3, 4}, 5}}};
+}
+
+SubmittedJob job_with_join() {
+  const std::string line =
+      "hydfs:a | parse json | join (hydfs:b | 1x ./tok | parse json) on k within 1m of t delay=2s | select k, t | "
+      "window 1h on t | count > hydfs:out";
+  const ClusterOptions options{
+      .tasks = 2, .output = "out", .joined = {{.files = {{.path = "b", .id = Uuid{5, 6}}}}}, .late_rows = "late"};
+  auto plan = plan_cluster_job(parse_job(line).value(), {{.path = "a"}, {.path = "a2"}}, options);
+  RS_CHECK(plan.ok(), "the job can be planned");
+  return {.id = "j1",
+          .graph = std::move(plan->graph),
+          .inputs = {Uuid{1, 2}, Uuid{1, 3}},
+          .processes = std::move(plan->processes),
+          .outputs = {{"out", Uuid{3, 4}, 5}},
+          .quarantine = JobOutput{.name = "late"},
+          .planned_text = line};
+}
+
+TEST(SubmittedJob, OnlyAJobWithTimeIsWrittenInTheNewFormat) {
+  EXPECT_FALSE(needs_release_3(submitted_job()));
+  const std::string bytes = encode_job(job_with_join());
+  EXPECT_EQ(bytes.front(), 7);
+  const StatusOr<SubmittedJob> read = decode_job(bytes);
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(encode_job(*read), bytes);
+  EXPECT_EQ(read->graph.files_of(1).at(0).id, (Uuid{5, 6}));
+  EXPECT_EQ(read->graph.tasks[1].outputs[1].clock, ClockSpec{.delay_micros = 2'000'000});
+  EXPECT_TRUE(read->graph.quarantines_only_late_rows);
+  EXPECT_FALSE(with_quarantine(*read).graph.quarantines_only_late_rows);
+}
+
+TEST(SubmittedJob, ARescaleKeepsTheSidesOfAJoin) {
+  const SubmittedJob job = with_tasks(with_tasks(job_with_join(), 1, 3, "out").value(), 2, 4, "out").value();
+  size_t joins = 0;
+  for (const TaskSpec& task : job.graph.tasks) {
+    if (!task.name.starts_with("join.")) continue;
+    ++joins;
+    ASSERT_EQ(task.in.size(), 5U);
+    ASSERT_EQ(task.right_from, 2U);
+    for (size_t i = 0; i < task.in.size(); ++i)
+      EXPECT_EQ(job.graph.tasks[job.graph.channels[task.in[i].value].from.value].kind,
+                i < 2 ? TaskKind::kSource : TaskKind::kDurable);
+  }
+  EXPECT_EQ(joins, 4U);
 }
 
 TEST(SubmittedJob, WhatIsWrittenIsRead) {

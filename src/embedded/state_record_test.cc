@@ -27,6 +27,8 @@ std::vector<StateJob> jobs() {
           {.quarantine = "/d/q", .quarantine_added = true},
           {.largest_line_limit = 4U << 20},
           {.layout = 1, .sources = 2},
+          {.keeps_late_rows = true},
+          {.joined = {{}, {.files = large.files, .packed = true, .config = "c", .table = {{"header", "1"}}}}},
           {.quarantine = "/d/q", .layout = UINT32_MAX, .sources = UINT32_MAX},
           large};
 }

@@ -37,6 +37,37 @@ std::string outcome(const std::string& before, const std::string& after) {
   return outcome(planned(before), planned(after));
 }
 
+TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {
+  const auto job = [](const std::string& window) { return "parse json | " + window + " | by a | count"; };
+  EXPECT_EQ(outcome(job("window 1m on t delay=1s"), job("window 1m on t delay=9s idle=off")),
+            "replace `window 1m on t delay=1s` with `window 1m on t delay=9s idle=off`");
+  for (const char* other : {"window 2m on t", "window 1m every 30s on t", "window 1m on u", "window 1m", "expire 1m"})
+    EXPECT_EQ(outcome(job("window 1m on t"), job(other)),
+              "refused: `count` has state, so `window 1m on t` cannot change, except for delay= and idle=");
+  EXPECT_EQ(outcome(job("identity"), job("window 1m")), "refused: `count` has state, so `window 1m` cannot be added");
+  EXPECT_EQ(outcome(job("window 1m on t"), job("window 1m on t delay=1s")),
+            "refused: `count` has state that depends on its watermark, so that cannot come from another place");
+}
+
+TEST(JobChange, TheStageWithTheClockIsContinued) {
+  const std::string rest = " | parse json | window 1m on t delay=1s | count";
+  const Planned before = planned("./old" + rest), after = planned("./new" + rest);
+  EXPECT_EQ(outcome(before, after), "replace `./old` with `./new`");
+  EXPECT_EQ(compare_jobs(before.version(), after.version())->groups[1], 1U);
+  EXPECT_TRUE(outcome("./old" + rest, "identity" + rest).starts_with("refused: "));
+}
+
+TEST(JobChange, BothInputsOfAJoinMayChangeWhileItStoresTheSameColumns) {
+  const auto job = [](const std::string& second, const std::string& columns) {
+    return "parse json | where v > 0 | join (file:b | parse json" + second + ") as b on k | select " + columns;
+  };
+  const Planned before = planned(job("", "k, b.w")), after = planned(job(" | where w > 1", "k, b.w"));
+  EXPECT_EQ(outcome(before, after), "add `where w > 1` after `parse json`");
+  EXPECT_EQ(stage_sizes(after.graph).size(), 6U);
+  EXPECT_TRUE(outcome(before, planned(job("", "k, b.w, b.x"))).ends_with("so the job cannot use other ones"));
+  EXPECT_TRUE(outcome(before, planned("parse json | select k")).starts_with("refused: the source cannot change"));
+}
+
 TEST(JobChange, StatelessStepsBeforeRowStateMayChange) {
   EXPECT_EQ(outcome("parse json | by a | stats sum(b)", "parse json | where b > 1 | by a | stats sum(b)"),
             "add `where b > 1` after `parse json`");

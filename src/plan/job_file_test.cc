@@ -123,7 +123,8 @@ TEST(JobFile, TakesEveryRegisteredVerb) {
         parse_job_file("j", "apiVersion: rainstorm/v1\nsource: {csv: a}\nstages: [run: ['" + words + "']]");
     ASSERT_TRUE(file.faults.empty()) << name;
     EXPECT_EQ(file.job.stages.at(0).kind, StageSpec::Kind::kVerb) << name;
-    EXPECT_EQ(file.job.stages.at(0).argv, example);
+    const std::vector<std::string> without_input = {"join", "on ad"};
+    EXPECT_EQ(file.job.stages.at(0).argv, name == "join" ? without_input : example);
   }
 }
 

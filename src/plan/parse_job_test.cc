@@ -202,9 +202,9 @@ TEST(ParseJob, StageErrors) {
       {"file:a | exec", ErrorId::kBadStage, 10, "exec PROGRAM"},
       {"file:a | ''", ErrorId::kBadStage, 10, "specify a program"},
       {"file:a | A=b x", ErrorId::kBadStage, 10, "env A=b"},
-      {"file:a | join 3", ErrorId::kReservedWord, 10, "exec join"},
+      {"file:a | tee 3", ErrorId::kReservedWord, 10, "exec tee"},
       {"file:a | tee x", ErrorId::kReservedWord, 10, "exec tee"},
-      {"file:a | 2x window", ErrorId::kReservedWord, 13, "exec window"},
+      {"file:a | 2x sql", ErrorId::kReservedWord, 13, "exec sql"},
       {"file:a | by", ErrorId::kVerbUse, 10, "by 3"},
       {"file:a | count | top many", ErrorId::kVerbUse, 18, "top 20"},
   };

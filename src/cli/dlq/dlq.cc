@@ -275,6 +275,10 @@ class DlqCommand {
     }
     RS_CHECK(stage <= job_.stages.size(), "the job has this stage");
     JobSpec rest{.stages = {job_.stages.begin() + stage - 1, job_.stages.end()}};
+    if (std::ranges::any_of(rest.stages, &StageSpec::is_join))
+      return make_error(
+          ErrorId::kReplayRefused, "a replay cannot pass lines through a join, whose other input is gone",
+          {{"next", "rainstorm dlq replay " + name_ + " --through 'STAGE | ...' prints their own result"}});
     // Each quarantined line is a whole record, whose line feeds the sink has to restore.
     if (job_.source.settings.contains("multiline")) rest.source.settings["multiline"] = "^";
     for (StageSpec& each : rest.stages) {
@@ -304,6 +308,7 @@ class DlqCommand {
 
   // The `by` stage that keys an operator may come before the stages that are replayed, so the whole job is planned.
   bool replays_keyed_operator(const JobSpec& rest) const {
+    if (!job_.joined.empty()) return std::ranges::any_of(rest.stages, &StageSpec::framed);
     const StatusOr<JobPlan> plan = plan_job({.stages = job_.stages}, {}, {.cores = 1, .state = true});
     if (!plan.ok()) return std::ranges::any_of(rest.stages, &StageSpec::framed);
     const Graph& graph = plan->segments[0];
