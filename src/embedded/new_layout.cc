@@ -29,7 +29,7 @@ std::vector<std::vector<TaskId>> task_groups(const Graph& graph) {
 }
 
 StatusOr<TaskHistory> history_of(TaskId in_journal, Incarnation writer, Journal* journal) {
-  LogContents contents;
+  LogContents contents{.may_stay_on_disk = true};
   const auto log = journal->open(in_journal, writer, &contents, [] {});
   return log.ok() ? read_history(std::move(contents)) : log.status();
 }
@@ -145,7 +145,7 @@ TaskId LayoutLogs::in_journal(TaskId task) const {
 Status LayoutLogs::forget_others(Incarnation writer) {
   for (const TaskId task : journal_.tasks()) {
     if (task.value < sources_ || layout_of(task) == layout_) continue;
-    LogContents contents;
+    LogContents contents{.may_stay_on_disk = true};
     const auto log = journal_.open(task, writer, &contents, [] {});
     if (!log.ok()) return log.status();
     if (!contents.records.empty()) (*log)->trim(contents.records.back().position + 1);

@@ -45,7 +45,7 @@ FormerState::FormerState(const FormerStage& stage, LogStore* logs, Incarnation r
   for (const auto& [holder, takes_counts] : holders) {
     Source& source = sources_.emplace_back();
     source.takes_counts = takes_counts;
-    source.contents.spool = spool;
+    source.contents = {.may_stay_on_disk = true, .spool = spool};
     source.log = logs->open(stage.logs[holder], reader, &source.contents, woken);
   }
 }

@@ -43,7 +43,10 @@ class Spool;
 
 struct LogContents {
   std::vector<LogRecord> records;  // all untrimmed ones, ascending, without a gap; all durable (E11)
-  Spool* spool = nullptr;          // Set by the caller of open(). A store behind a network keeps a large log there.
+  // The caller of open() sets these. With the first, the store may leave a large log on disk (LogRecord::stored). A
+  // store behind a network needs the second for that.
+  bool may_stay_on_disk = false;
+  Spool* spool = nullptr;
 };
 
 class LogStore {

@@ -73,7 +73,7 @@ Status Task::start() {
   senders_ = current_senders();
   const bool logs = spec().kind != TaskKind::kTransparent;
   if (logs && !log_) {
-    found_.spool = &spool_;
+    found_ = {.may_stay_on_disk = true, .spool = &spool_};
     StatusOr<std::unique_ptr<Log>> log = world_.logs->open(id_, self_, &found_, woken_);
     if (!log.ok()) return log.status();
     log_ = *std::move(log);

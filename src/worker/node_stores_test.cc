@@ -62,6 +62,18 @@ TEST_F(NodeStoresTest, AnEmptyLogGoesOnWhereItWasTrimmed) {
   EXPECT_EQ(log->append("a"), 58u);
 }
 
+TEST_F(NodeStoresTest, ASinkStaysOnlyAFewPiecesAheadOfItsNode) {
+  const std::unique_ptr<Sink> sink = open_sink();
+  stores_.handle(SinkOpened{TaskId(2)});
+  const auto piece = std::make_shared<const std::string>(kMaxPieceBytes, 'x');
+  for (int i = 0; i < 20 && !sink->is_congested(); ++i) sink->write({piece});
+  EXPECT_EQ(said<AppendSink>().size(), 8u);
+  stores_.handle(SinkTaken{TaskId(2), 1});
+  EXPECT_FALSE(sink->is_congested());
+  stores_.handle(SinkTaken{TaskId(2), 9});
+  EXPECT_TRUE(absl::IsDataLoss(sink->status()));
+}
+
 TEST_F(NodeStoresTest, ALogWithAHoleIsRefused) {
   const std::unique_ptr<Log> log = open_log();
   stores_.handle(LogRecords{TaskId(1), 7, {"seven"}});

@@ -214,23 +214,23 @@ StatusOr<std::unique_ptr<Log>> Journal::open(TaskId task, Incarnation writer, Lo
   // which is read again where it stands then.
   TaskIndex index = queue_.view(task);
   turn.unlock();
-  auto records = read(index);
+  auto records = read(index, contents->may_stay_on_disk);
   if (!records.ok()) {
     turn.lock();
     index = queue_.view(task);
-    records = read(index);
+    records = read(index, contents->may_stay_on_disk);
   }
   if (!records.ok()) return records.status();
   contents->records = *std::move(records);
   return log;
 }
 
-StatusOr<std::vector<LogRecord>> Journal::read(const TaskIndex& index) {
+StatusOr<std::vector<LogRecord>> Journal::read(const TaskIndex& index, bool may_stay_on_disk) {
   RecordReader reader(deps_.directory, deps_.folder);
   std::vector<LogRecord> records;
   for (const Slot& slot : index.slots) {
     const uint64_t position = index.row.before + records.size();
-    if (index.live_bytes > options_.load_bytes) {
+    if (may_stay_on_disk && index.live_bytes > options_.load_bytes) {
       records.push_back({position, "", std::make_shared<StoredRecord>(this, index.row.task, position, slot.bytes)});
       continue;
     }

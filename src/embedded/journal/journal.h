@@ -32,7 +32,7 @@ struct JournalOptions {
       1u << 20;                // one fdatasync takes about as long for 1 MiB as for 4 KiB, and 30 times as long for 8
   uint64_t keep_segments = 4;  // older ones are freed: small rests are carried on, tasks asked for a snapshot
   uint64_t carry_bytes = 1u << 20;  // what counts as a small rest
-  uint64_t load_bytes = 2u << 20;   // open() leaves the records of a larger log on disk (LogRecord::stored).
+  uint64_t load_bytes = 2u << 20;   // open() leaves a larger log on disk, if its caller allows that.
 };
 
 struct JournalCounts {
@@ -65,7 +65,7 @@ class Journal final : public io::Loop, public LogStore {
   StatusOr<journal::Place> commit(std::string group);
   Status make_room(uint64_t group_bytes);
   Status carry();
-  StatusOr<std::vector<LogRecord>> read(const journal::TaskIndex& index);
+  StatusOr<std::vector<LogRecord>> read(const journal::TaskIndex& index, bool may_stay_on_disk);
 
   const JournalDeps deps_;
   const JournalOptions options_;

@@ -231,6 +231,30 @@ TEST(Journal, CarriesSmallRestsOn) {
   EXPECT_EQ(rig.found(1), (Strings{"2:b", "3:c", "4:d"}));
 }
 
+TEST(Journal, ARecordThatStaysOnDiskIsFoundAfterItWasCarried) {
+  JournalOptions options = kSmallSegments;
+  options.load_bytes = 1;
+  Rig rig;
+  ASSERT_TRUE(rig.boot(options).ok());
+  ASSERT_TRUE(rig.open(1).ok());
+  ASSERT_TRUE(rig.open(2).ok());
+  for (const char* record : {"a", "b"}) rig.append(1, record);
+  rig.run();
+  LogContents contents{.may_stay_on_disk = true};
+  rig.logs[1] = rig.journal->open(TaskId(1), Incarnation(99), &contents, [] {}).value();
+  rig.logs[1]->trim(2);
+  for (int i = 0; i < 100; ++i) {
+    const uint64_t position = rig.append(2, std::string(500, 'y'));
+    rig.run();
+    rig.logs[2]->trim(position);
+  }
+  EXPECT_GT(rig.journal->counts().carried, 0u);
+  ASSERT_EQ(contents.records.size(), 2u);
+  EXPECT_EQ(contents.records[1].bytes, "");
+  EXPECT_EQ(*contents.records[1].stored->read().value(), "b");
+  EXPECT_FALSE(contents.records[0].stored->read().ok()) << "it was trimmed";
+}
+
 // Each restart begins a segment, so restarts alone must not fill the disk.
 TEST(Journal, ManyRestartsKeepFewSegments) {
   Rig rig;
