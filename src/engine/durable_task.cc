@@ -167,10 +167,11 @@ StatusOr<bool> DurableTask::run(io::Wake* wake) {
   if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing.epoch.epoch.value));
   program_works_ = !*done && !spec().fold;
   const bool ends_epoch = *done && !closing.part.partial;
-  // A program may still fail, and its output be discarded.
-  if (ends_epoch || (spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes))) {
+  const bool is_full = spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes);
+  if (ends_epoch || is_full) {
     router_.flush_lines();
     router_.flush_combined();
+    if (is_full) router_.discard();  // An empty combiner keeps its table.
     router_.begin(closing.epoch.epoch, Origin{id_, 0, ++closing.flushes * kFlushPieces});
   }
   return *done;
