@@ -122,9 +122,9 @@ void SpillingState::track_changes(bool on) {
   table_->track_changes(on);
 }
 
-// A table emits all its lines or entries in one step, and these take less memory than the table does.
+// A table emits everything in one step. The receiver, which may be a combiner, is given as much memory for that.
 bool SpillingState::fits_one_step() const {
-  return !has_spilled() && (scratch() == nullptr || table_->keys() == 0 || scratch()->has_room(table_->bytes() / 2));
+  return !has_spilled() && (scratch() == nullptr || table_->keys() == 0 || scratch()->has_room(table_->bytes()));
 }
 
 StatusOr<bool> SpillingState::finals_step(const Lines& sink) {
