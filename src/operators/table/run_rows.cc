@@ -57,6 +57,7 @@ class RunRowsOperator final : public Operator, private rows::RowReceiver {
   }
 
   Status refuse(std::string_view line, const Status& why) override { return out_->refuse(line, why); }
+  PartitionClock* clock() override { return out_->clock(); }
 
   void select(std::string_view line) {
     const auto begin = static_cast<uint32_t>(line.data() - in_->text.data());
