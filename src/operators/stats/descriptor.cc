@@ -100,6 +100,8 @@ StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) 
     return wrong_use(verb, "its column would be the key, but `by` has already set one", "by city,product | " + verb);
 
   std::vector<RowColumn> columns = takes_number || named->empty() ? rows->take_keys() : *named;
+  // As without `expire`, plain lines are their own keys. In a window, users expect the number of all lines.
+  if (verb == "count" && columns.empty() && rows->is_plain() && rows->expiry_micros()) columns = rows->columns();
   StatsSpec spec{.keys = stats::slots_of(columns), .simple_verb = true};
   if (takes_number) {
     spec.aggregations = {simple_aggregation(verb, named->front(), rows)};

@@ -32,12 +32,14 @@ StatusOr<WindowLength> parse_window_length(const StageWord& word, const StageWor
     return name == "y" || name == "year" || name == "years" ? 12 : 0;
   };
   if (!digits.empty() && unit.empty()) {
-    const std::string joined = absl::StrCat(std::string(digits), std::string(next.text));
-    const bool unit_follows = months_in(next.text) > 0 || rows::parse_duration(joined).has_value();
     const std::string number(digits.find_first_not_of('0') == digits.npos ? "5" : digits);
-    return rows::expression_error(word.begin, "this duration has no unit",
-                                  unit_follows ? "write it as one word: " + joined
-                                               : absl::StrCat("write ", number, "s, ", number, "m or ", number, "h"));
+    std::string meant = absl::StrCat(number, "s, ", number, "m or ", number, "h");
+    if (months_in(next.text) > 0) meant = number + (months_in(next.text) == 1 ? "mo" : "y");
+    if (const std::optional<rows::Ticks> joined = rows::parse_duration(number + std::string(next.text))) {
+      char text[rows::kMaxTimeText];
+      meant.assign(text, rows::print_duration(joined->micros, text));
+    }
+    return rows::expression_error(word.begin, "a duration is one word, with a number and a unit", "write " + meant);
   }
   if (digits.empty() || months_in(unit) == 0) {
     RS_ASSIGN_OR_RETURN(micros, parse_span(word));

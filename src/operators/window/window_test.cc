@@ -256,10 +256,10 @@ TEST(Expire, AKeyStartsFromZeroAfterAPause) {
 
 TEST(Expire, DedupPassesAForgottenKeyAgainInTheOrderOfTheInput) {
   TimedTask task({"expire 10s", "dedup k", "select k, v"});
-  EXPECT_EQ(task.epoch({with_keys({3, 1, 3}), with_keys({2, 1})}, at_second(0)), (Texts{"3\t0", "1\t1", "2\t0"}));
+  EXPECT_EQ(task.epoch({with_keys({3, 1, 3}), with_keys({2, 1})}, at_second(0)), (Texts{"3,0", "1,1", "2,0"}));
   EXPECT_EQ(task.epoch({with_keys({1})}, at_second(5)), Texts());
   task.restart();
-  EXPECT_EQ(task.epoch({with_keys({1, 2})}, at_second(12)), Texts{"2\t1"});
+  EXPECT_EQ(task.epoch({with_keys({1, 2})}, at_second(12)), Texts{"2,1"});
 }
 
 TEST(Expire, FinalValuesDoNotDependOnHowLongTheJobTakes) {
