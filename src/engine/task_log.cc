@@ -264,13 +264,13 @@ void SectionWriter::final(const FinalRecord& record) {
 }
 void SectionWriter::finished() { section(Section::kFinished, {}); }
 
-namespace {
 // The record of a log that was read last. Its sections are usually needed one after the other.
 struct LastRecord {
   StoredPtr stored;
   std::shared_ptr<const std::string> bytes;
 };
 
+namespace {
 class RecordSlice final : public StoredBytes {
  public:
   RecordSlice(StoredPtr record, size_t offset, size_t size, std::shared_ptr<LastRecord> last)
