@@ -15,8 +15,9 @@ void BlockPool::add_slab(size_t least_bytes) {
   RS_CHECK(least_bytes <= kLargestPooled, "larger blocks come from the heap");
   const bool is_huge = bytes_ >= 2 * kHugeSlab;
   const size_t size = is_huge ? kHugeSlab : std::max(least_bytes, std::clamp(bytes_, kSmallestSlab, kLargestHeapSlab));
+  if (is_huge && used_huge_slabs_ == huge_slabs_.size()) huge_slabs_.push_back(io::allocate_pages(size));
   if (is_huge)
-    next_ = static_cast<char*>(huge_slabs_.emplace_back(io::allocate_pages(size)));
+    next_ = static_cast<char*>(huge_slabs_[used_huge_slabs_++]);
   else
     next_ = small_slabs_.emplace_back(std::make_unique_for_overwrite<char[]>(size)).get();
   end_ = next_ + size;
@@ -37,9 +38,14 @@ void BlockPool::release_large(void* block, size_t bytes) {
   bytes_ -= bytes;
 }
 
-void BlockPool::clear() {
+BlockPool::~BlockPool() {
   for (void* const slab : huge_slabs_) io::release_pages(slab, kHugeSlab);
-  huge_slabs_.clear();
+}
+
+void BlockPool::clear() {
+  for (; huge_slabs_.size() > used_huge_slabs_; huge_slabs_.pop_back())
+    io::release_pages(huge_slabs_.back(), kHugeSlab);
+  used_huge_slabs_ = 0;
   small_slabs_.clear();
   large_.clear();
   free_ = {};

@@ -14,7 +14,7 @@ namespace rs::stats {
 class BlockPool {
  public:
   BlockPool() = default;
-  ~BlockPool() { clear(); }
+  ~BlockPool();
   BlockPool(const BlockPool&) = delete;
   BlockPool& operator=(const BlockPool&) = delete;
 
@@ -36,8 +36,9 @@ class BlockPool {
     std::memcpy(block, &list, sizeof list);
     list = block;
   }
-  void clear();  // Releases all blocks.
-  size_t bytes() const { return bytes_; }
+  // Releases all blocks. Huge pages are kept for the blocks until the next call, so a second call frees everything.
+  void clear();
+  size_t bytes() const { return bytes_; }  // Without the pages that are only kept.
 
  private:
   static constexpr size_t kLargestPooled = size_t{32} << 10;
@@ -59,6 +60,7 @@ class BlockPool {
   char* end_ = nullptr;
   std::vector<std::unique_ptr<char[]>> small_slabs_;
   std::vector<void*> huge_slabs_;
+  size_t used_huge_slabs_ = 0;
   absl::flat_hash_map<void*, std::unique_ptr<char[]>> large_;
   size_t bytes_ = 0;
 };

@@ -1,5 +1,6 @@
 // count_distinct. Like keys, values are the same if their text is.
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <string>
@@ -30,13 +31,21 @@ class TextSets {
     std::string().swap(texts_);
     pool_.clear();
   }
-  void prefetch(GroupId group) const { __builtin_prefetch(&sets_[group]); }
+  void prefetch(std::span<const GroupId> groups) const {
+    for (const GroupId group : groups) __builtin_prefetch(&sets_[group]);
+    for (const GroupId group : groups) {
+      const std::span<const uint64_t> slots = slots_of(sets_[group]);
+      for (size_t at = 0; at < std::min<size_t>(slots.size(), 32); at += 8) __builtin_prefetch(&slots[at]);
+    }
+  }
   size_t bytes() const { return sets_.capacity() * sizeof(Set) + pool_.bytes() + texts_.capacity(); }
 
   // Short texts are inserted in batches, so that their slots can be prefetched.
   void insert(GroupId group, std::string_view text) {
     if (text.size() > kInlineBytes) return insert_long(sets_[group], text);
-    waiting_.push_back({short_word(text), group});
+    Waiting& waiting = waiting_.emplace_back();
+    waiting.word = short_word(text);
+    waiting.group = group;
     if (waiting_.size() == kBatchWords) insert_waiting();
   }
 
@@ -49,8 +58,18 @@ class TextSets {
   template <class Visit>
   void for_each(GroupId group, Visit visit) {
     if (size(group) == 0) return;
-    for (const uint64_t& word : slots_of(sets_[group]))
-      if (word != 0) visit(text_of(word));
+    // Whether a slot is empty cannot be predicted, so the full ones are first collected without a branch.
+    std::array<const uint64_t*, 64> full;
+    for (std::span<const uint64_t> slots = slots_of(sets_[group]); !slots.empty();) {
+      const size_t step = std::min(slots.size(), full.size());
+      size_t count = 0;
+      for (const uint64_t& word : slots.first(step)) {
+        full[count] = &word;
+        count += word != 0 ? 1 : 0;
+      }
+      for (size_t i = 0; i < count; ++i) visit(text_of(*full[i]));
+      slots = slots.subspan(step);
+    }
   }
 
  private:
@@ -158,9 +177,7 @@ class ExactDistinct final : public Aggregate {
     sets_.clear();
     longest_part_ = 0;
   }
-  void prefetch(std::span<const GroupId> groups) const override {
-    for (const GroupId group : groups) sets_.prefetch(group);
-  }
+  void prefetch(std::span<const GroupId> groups) const override { sets_.prefetch(groups); }
   size_t bytes() const override { return sets_.bytes(); }
 
   void add(const GroupedRows& in) override {
@@ -176,8 +193,8 @@ class ExactDistinct final : public Aggregate {
 
   void write(GroupId group, PartWriter& out) const override {
     std::vector<Hashed>& hashed = hashed_;
-    hashed.clear();
-    sets_.for_each(group, [&](std::string_view text) { hashed.push_back({hash64(text), text}); });
+    hashed.resize(sets_.size(group));
+    sets_.for_each(group, [to = hashed.data()](std::string_view text) mutable { *to++ = {hash64(text), text}; });
     sort_by_hash(&hashed);
     for (const Hashed& value : hashed) out.put_text_part(value.text);
     if (hashed.size() > kKeptValues) hashed = std::vector<Hashed>();

@@ -195,16 +195,22 @@ void Evaluator::junction(uint32_t index, Selected rows, Value* result) {
   const Truth decisive = is_or ? Truth::kTrue : Truth::kFalse;
   std::vector<uint32_t>& undecided = states_[index].undecided;
   undecided.assign(rows.begin(), rows.end());
-  for (const uint32_t row : rows) result[row] = Value::of_boolean(!is_or);
+  const Value by_default = Value::of_boolean(!is_or), decided = Value::of_boolean(is_or);
+  for (const uint32_t row : rows) result[row] = by_default;
   for (const uint32_t term : nodes_[index].arguments) {
     if (undecided.empty()) return;
     const Argument values = evaluate(term, undecided);
-    std::erase_if(undecided, [&](uint32_t row) {
+    // The outcome of a test cannot be predicted, so this loop and that of choose() do not branch on it.
+    size_t kept = 0;
+    for (const uint32_t row : undecided) {
       const Truth found = truth(term, row, values[row]);
       if (found == Truth::kUnknown) result[row] = Value();
-      if (found == decisive) result[row] = Value::of_boolean(is_or);
-      return found == decisive;
-    });
+      const Value* const outcomes[] = {&result[row], &decided};
+      result[row] = *outcomes[found == decisive ? 1 : 0];
+      undecided[kept] = row;
+      kept += found == decisive ? 0 : 1;
+    }
+    undecided.resize(kept);
   }
 }
 
@@ -214,12 +220,16 @@ void Evaluator::choose(uint32_t index, Selected rows, Value* result) {
   state.undecided.assign(rows.begin(), rows.end());
   for (size_t i = 0; i + 1 < arguments.size() && !state.undecided.empty(); i += 2) {
     const Argument condition = evaluate(arguments[i], state.undecided);
-    state.taken.clear();
-    std::erase_if(state.undecided, [&](uint32_t row) {
-      const bool holds = truth(arguments[i], row, condition[row]) == Truth::kTrue;
-      if (holds) state.taken.push_back(row);
-      return holds;
-    });
+    state.taken.resize(state.undecided.size());
+    size_t taken = 0, kept = 0;
+    for (const uint32_t row : state.undecided) {
+      const size_t holds = truth(arguments[i], row, condition[row]) == Truth::kTrue ? 1 : 0;
+      state.taken[taken] = state.undecided[kept] = row;
+      taken += holds;
+      kept += 1 - holds;
+    }
+    state.taken.resize(taken);
+    state.undecided.resize(kept);
     evaluate_into(arguments[i + 1], state.taken, result);
   }
   if (arguments.size() % 2 == 1) return evaluate_into(arguments.back(), state.undecided, result);

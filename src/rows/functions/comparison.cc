@@ -30,12 +30,17 @@ class ComparisonKernel final : public Kernel {
   void run(const Call& call) override {
     RS_CHECK(call.arguments.size() == 2, "a comparison is binary");
     const Argument left = call.arguments[column_], right = call.arguments[1 - column_];
+    const Value no = Value::of_boolean(false);
     for (const uint32_t row : call.rows) {
       const Value &a = left[row], &b = right[row];
-      if (a.type == Type::kInteger && b.type == Type::kInteger)
-        call.result[row] = truth_for(orders_, (a.integer > b.integer) - (a.integer < b.integer));
-      else
+      if (a.type != Type::kInteger || b.type != Type::kInteger) {
         call.result[row] = test(a, b, row, call);
+        continue;
+      }
+      // A value that is built in place is several times faster than one that is built and then copied.
+      const int order = (a.integer > b.integer) - (a.integer < b.integer);
+      call.result[row] = no;
+      call.result[row].integer = orders_ >> (order + 1) & 1;
     }
   }
 

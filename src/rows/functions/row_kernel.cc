@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "rows/value/numbers.h"
+#include "rows/value/whole_unix_time.h"
 
 namespace rs::rows {
 namespace {
@@ -47,6 +48,7 @@ bool Operands::prepare(void* body, bool (*compile)(void*, Operands&), CallProble
 bool Operands::convert(uint32_t i) {
   Value& value = values_[i];
   if (is_absent(value)) return false;
+  if (needs_[i] == Need::kTime && (value.type == Type::kTime || convert_whole_unix_time(value, &value))) return true;
   if (needs_[i] == Need::kText || needs_[i] == Need::kSetting) {
     value = Value::of_text(to_text(value, arena()));
     return true;

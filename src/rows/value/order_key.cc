@@ -2,6 +2,7 @@
 #include <bit>
 #include <charconv>
 #include <cmath>
+#include <cstring>
 #include <string>
 
 #include "base/check.h"
@@ -13,13 +14,19 @@ namespace rs::rows {
 namespace {
 void put_big_endian(uint64_t number, size_t bytes, std::string* out) {
   RS_CHECK(bytes <= sizeof number, "a word has eight bytes");
-  char text[sizeof number];
-  for (size_t i = 0; i < sizeof number; ++i) text[i] = static_cast<char>(number >> (56 - 8 * i));
-  out->append(text + sizeof number - bytes, bytes);
+  const uint64_t swapped = __builtin_bswap64(number);
+  out->append(reinterpret_cast<const char*>(&swapped) + sizeof number - bytes, bytes);
 }
 
 void invert_from(size_t start, std::string* out) {
-  for (size_t i = start; i < out->size(); ++i) (*out)[i] = static_cast<char>(~(*out)[i]);
+  char* at = out->data() + start;
+  char* const end = out->data() + out->size();
+  for (uint64_t word = 0; end - at >= 8; at += 8) {
+    std::memcpy(&word, at, sizeof word);
+    word = ~word;
+    std::memcpy(at, &word, sizeof word);
+  }
+  for (; at != end; ++at) *at = static_cast<char>(~*at);
 }
 
 // A zero byte is followed by 0xff, and two zero bytes end the text.

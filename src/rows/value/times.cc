@@ -8,6 +8,7 @@
 #include "format/table/cells.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
+#include "rows/value/whole_unix_time.h"
 
 namespace rs::rows {
 namespace {
@@ -203,6 +204,7 @@ std::optional<int64_t> likely_unix_time(const Value& number) {
 
 std::optional<Value> as_time(const Value& value) {
   if (value.type == Type::kTime) return value;
+  if (Value time; convert_whole_unix_time(value, &time)) return time;
   if (value.type == Type::kText || value.type == Type::kCell) {
     if (const std::optional<Ticks> time = parse_time(value.text()))
       return Value::of_time(time->micros).spelled(value.text());
