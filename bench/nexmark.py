@@ -43,6 +43,11 @@ def times(count: int) -> str:
     return "once" if count == 1 else f"{count} times"
 
 
+def progress(runs: list[Run]) -> str:
+    cpu = median(run.cores * run.seconds for run in runs)
+    return f"{spread([run.seconds for run in runs])} s, {peak(runs):,.0f} MB" + f", {number(cpu)} s of CPU" * (cpu > 0)
+
+
 @contextlib.contextmanager
 def workspace(options: argparse.Namespace) -> Iterator[Bench]:
     with contextlib.ExitStack() as stack:
@@ -74,14 +79,14 @@ class Bench:
             if not guard.load_objections("after"):
                 flink_file(options).parent.mkdir(exist_ok=True)
                 flink_file(options).write_text(json.dumps(saved_flink_results(options) | {query.name: known[query.name]}))
-            say(f"  {query.name:4}Flink      {spread([run.seconds for run in runs])} s, {peak(runs):,.0f} MB")
+            say(f"  {query.name:4}Flink      {progress(runs)}")
         return [Run(**run) for run in known[query.name]]
 
     def our_runs(self, query: Query, count: int, run: Callable[..., Run], answers: Answers | None = None) -> list[Run]:
         answers = answers or self.answers
         read_into_cache(answers.events)
         runs = [run(query, answers, self.directory, self.options.run_options) for _ in range(count)]
-        say(f"  {query.name:4}RainStorm  {spread([run.seconds for run in runs])} s, {peak(runs):,.0f} MB")
+        say(f"  {query.name:4}RainStorm  {progress(runs)}")
         return runs
 
     def process_runs(self, query: Query, answers: Answers | None = None) -> list[Run]:

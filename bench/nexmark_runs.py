@@ -26,8 +26,13 @@ SAMPLE_S = 0.2
 class Run:
     seconds: float
     megabytes: float       # The peak of resident memory.
-    cores: float = 0       # CPU time divided by `seconds`; measured only for Flink.
+    cores: float = 0       # CPU time divided by `seconds`; not measured on a cluster.
     finished: bool = True  # If not, the job was cancelled after `seconds`.
+
+
+def children_cpu_seconds() -> float:
+    used = os.times()
+    return used.children_user + used.children_system
 
 
 def run_in_process(binary: str, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
@@ -38,14 +43,14 @@ def run_in_process(binary: str, query: Query, answers: Answers, directory: Path,
         (directory / name).symlink_to(answers.events / name)
     command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), "timeout", str(LIMIT_S),
                binary, "run", "-q", "--state", "./state", *options, *query.arguments]
-    start = time.monotonic()
+    start, cpu_at_start = time.monotonic(), children_cpu_seconds()
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    seconds = time.monotonic() - start
+    seconds, cpu = time.monotonic() - start, children_cpu_seconds() - cpu_at_start
     check(done.returncode == 0, f"{query.name}: {done.stderr.partition('Traceback')[0]}")
     output = directory / query.name
     answers.check(query, output if output.exists() else output.with_suffix(".jsonl"), "RainStorm", query.emits_changes)
     shutil.rmtree(directory)
-    return Run(seconds, int(done.stdout) * 1024 / 1e6)
+    return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds)
 
 
 def resident_megabytes(pid: int) -> float:
