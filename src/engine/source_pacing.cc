@@ -12,6 +12,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kDealtAhead = 2;  // splits that a source has, with the one it works on
+constexpr uint64_t kReadAhead = 64;  // The same for the short splits that a rate makes.
 constexpr Epoch kForever{UINT64_MAX / 2};
 
 void earlier(io::Wake* wake, int64_t at_ns) {
@@ -47,14 +48,13 @@ void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
 // Offers a split to each source task that has room for one, until none takes any.
 Status SourceTask::deal(int64_t now_ns) {
   if (!outbox_.may_open(pacer_->open())) return Ok();
-  Demand demand;
-  if (time_.has_clocks()) demand.watermark_of = [this](uint32_t, uint64_t file) { return skew_.watermark_of(file); };
+  Demand demand = new_demand();
   for (bool dealt = true; dealt;) {
     dealt = false;
     const size_t first = next_reader_;
     for (size_t turn = 0; turn < peers_.size(); ++turn) {
       const size_t s = (first + turn) % peers_.size();
-      Peer& peer = peers_[s];
+      const Peer& peer = peers_[s];
       if (peer.outstanding >= kDealtAhead || (s > 0 && peer.connection == 0)) continue;
       demand.bytes = pacer_->room(s, now_ns, source_->is_caught_up());
       demand.reader = s;
@@ -64,16 +64,9 @@ Status SourceTask::deal(int64_t now_ns) {
       RS_CHECK(offer.kind != Offer::Kind::kRetry, "a source whose splits are dealt wakes its task");
       if (offer.kind == Offer::Kind::kEnd) pacer_->end_input();
       if (offer.kind != Offer::Kind::kSplit) continue;
-      const Epoch epoch = pacer_->open();
-      const Split split = pacer_->add(s, offer, now_ns);
+      hand_out(s, {pacer_->open(), pacer_->add(s, offer, now_ns)});
       dealt = true;
-      ++peer.outstanding;
       if (source_->is_caught_up()) next_reader_ = s + 1;
-      if (s == 0) {
-        queue_.push_back({epoch, split});
-      } else {
-        send(peer.task, peer.incarnation, kPacerLink, peer.connection, PacerDeal{epoch, split});
-      }
     }
   }
   return Ok();
@@ -83,16 +76,41 @@ Status SourceTask::deal(int64_t now_ns) {
 Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
   if (outbox_.congested() || !outbox_.may_open(pacer_->open()) || pacer_->due(now_ns, live_->waits(), false))
     return Ok();
-  Demand demand;
-  if (time_.has_clocks())
-    demand.watermark_of = [this](uint32_t input, uint64_t partition) { return time_.watermark_of(input, partition); };
-  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns, std::move(demand)));
+  if (std::ranges::any_of(peers_, [](const Peer& peer) { return peer.outstanding >= kReadAhead; })) return Ok();
+  RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns, new_demand()));
   if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
   if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
   if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
   wake->kind = io::Wake::Kind::kAgain;
   const Epoch epoch = pacer_->open();
-  return process(epoch, pacer_->add(0, piece.offer, now_ns), piece.offer);
+  const size_t reader = time_.reader_of(piece.offer.file);
+  const Split split = pacer_->add(reader, piece.offer, now_ns);
+  if (reader != 0) {
+    hand_out(reader, {epoch, split});
+    return Ok();
+  }
+  RS_RETURN_IF_ERROR(process(epoch, split, piece.offer));
+  if (const std::optional<ReadProgress> progress = time_.end_split(split)) skew_.report(0, *progress);
+  return Ok();
+}
+
+Demand SourceTask::new_demand() const {
+  Demand demand;
+  if (!time_.has_clocks()) return demand;
+  demand.watermark_of = [this](uint32_t input, uint64_t partition) {
+    return time_.pins_files() ? skew_.watermark_of(partition) : time_.watermark_of(input, partition);
+  };
+  return demand;
+}
+
+// A source that is not connected gets the split when it says hello.
+void SourceTask::hand_out(size_t reader, const Dealt& dealt) {
+  Peer& peer = peers_[reader];
+  ++peer.outstanding;
+  if (reader == 0)
+    queue_.push_back(dealt);
+  else if (peer.connection != 0)
+    send(peer.task, peer.incarnation, kPacerLink, peer.connection, PacerDeal{dealt.epoch, dealt.split});
 }
 
 // Returns false until a source that resends its input has passed all that is recorded.

@@ -61,6 +61,8 @@ class SourceTask : public Task, ChunkSink {
   StatusOr<bool> take_resent(io::Wake* wake);
   void count_resent(std::string_view lines);
   Status deal(int64_t now_ns);
+  Demand new_demand() const;
+  void hand_out(size_t reader, const Dealt& dealt);
   void close_if_due(int64_t now_ns, bool live, io::Wake* wake);
   void close_epoch();
   bool record_closed_epoch();

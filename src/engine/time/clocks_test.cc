@@ -150,7 +150,7 @@ TEST_F(ClocksTest, DamagedRecordsAreRefusedOrHarmless) {
   const std::string clocks = clocks_.encode();
   for (size_t size = 0; size < clocks.size(); ++size) EXPECT_FALSE(Clocks(task(1)).apply(clocks.substr(0, size)).ok());
   EXPECT_FALSE(Clocks(task(2)).apply(clocks).ok());
-  const std::string record = encode_source_clocks({true, 2, {5, kEndOfTime}, {1'700'000'000}, clocks});
+  const std::string record = encode_source_clocks({2, {5, kEndOfTime}, {1'700'000'000}, clocks});
   EXPECT_EQ(encode_source_clocks(decode_source_clocks(record).value()), record);
   std::mt19937 random(1);
   size_t refused = 0;

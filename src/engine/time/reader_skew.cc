@@ -10,6 +10,7 @@ void ReaderSkew::report(size_t reader, const ReadProgress& progress) {
   files_[progress.file] = progress.watermark;
   readers_[reader].lowest = progress.lowest;
   readers_[reader].ahead.push_back(progress.lowest);
+  if (readers_[reader].ahead.size() > kMostSplitsAhead) readers_[reader].ahead.pop_front();
 }
 
 bool ReaderSkew::may_read(size_t reader) {

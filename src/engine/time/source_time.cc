@@ -20,11 +20,19 @@ SourceClocks checked_source_clocks(const SourceRecord& record) {
   RS_CHECK(decoded.ok(), "a record was either checked in recovery or written since");
   return *std::move(decoded);
 }
+
+// True if there are several sources, and any of them can read any split of the inputs that have clocks.
+bool can_share_files(const Graph& graph, const TaskSpec& task) {
+  const auto is_shared = [&graph](const OutputSpec& output) {
+    const SourceBinding& source = graph.source_of(output.input);
+    return !output.clock || (!source.endless && !source.packed && !graph.files_of(output.input).empty());
+  };
+  return graph.sources.size() > 1 && std::ranges::all_of(task.outputs, is_shared);
+}
 }  // namespace
 
 std::string encode_source_clocks(const SourceClocks& record) {
   std::string out(kSourceClocksMark);
-  put_fixed<uint8_t>(&out, record.sequential ? 1 : 0);
   put_fixed(&out, record.done_inputs);
   put_varint(&out, record.watermarks.size());
   for (const int64_t watermark : record.watermarks) put_fixed(&out, watermark);
@@ -38,7 +46,6 @@ StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes) {
   if (bytes.empty()) return record;
   ByteReader in(bytes);
   const bool marked = in.raw(kSourceClocksMark.size()) == kSourceClocksMark;
-  record.sequential = in.fixed<uint8_t>() != 0;
   record.done_inputs = in.fixed<uint8_t>();
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.watermarks.push_back(in.fixed<int64_t>());
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.read_times.push_back(in.varint());
@@ -54,12 +61,12 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
       task_(graph.tasks[task.value]),
       source_(*source),
       clock_(*clock),
-      sequential_(source->traits().sequential),
-      lists_partitions_(sequential_ && task == graph.sources[0]),
+      pins_files_(!source->traits().sequential || can_share_files(graph, task_)),
+      lists_partitions_(!pins_files_ && task == graph.sources[0]),
       clocks_(task_) {
   RS_CHECK(graph.has_watermarks || !has_clocks(), "a job with clocks has watermarks");
   const auto reader = static_cast<size_t>(std::ranges::find(graph.sources, task) - graph.sources.begin());
-  for (uint32_t input = 0; input < graph.inputs() && !sequential_; ++input) {
+  for (uint32_t input = 0; input < graph.inputs() && pins_files_; ++input) {
     const std::vector<InputFile>& files = graph.files_of(input);
     for (uint32_t index = 0; index < files.size() && clocks_.runs(input); ++index) {
       const uint32_t file = file_of_input(input, index);
@@ -85,11 +92,7 @@ Status SourceTime::restore(const SourceRecords& records, Epoch last) {
     return make_error(ErrorId::kStateDamaged, "the saved watermarks are missing from the log of source " + task_.name);
   for (Epoch epoch = first; epoch <= last; epoch = epoch.next()) {
     const SourceClocks record = checked_source_clocks(records.at(epoch).record);
-    if (record.clocks.empty()) continue;
-    if (record.sequential != sequential_ && graph_.sources.size() > 1)
-      return make_error(ErrorId::kJobChanged, "--rate cannot be added to or removed from a job with delay=",
-                        {{"next", "run the job as it was started, or start over with --fresh"}});
-    RS_RETURN_IF_ERROR(clocks_.apply(record.clocks));
+    if (!record.clocks.empty()) RS_RETURN_IF_ERROR(clocks_.apply(record.clocks));
   }
   return Ok();
 }
@@ -99,6 +102,10 @@ Epoch SourceTime::oldest_needed(const SourceRecords& records, Epoch last) const 
   for (auto logged = std::make_reverse_iterator(records.upper_bound(last)); logged != records.rend(); ++logged)
     if (Clocks::is_complete(checked_source_clocks(logged->second.record).clocks)) return logged->first;
   return Epoch(0);
+}
+
+size_t SourceTime::reader_of(uint32_t file) const {
+  return pins_files_ && clocks_.runs(input_of({.file = file})) ? reader_of_file(file, graph_.sources.size()) : 0;
 }
 
 bool SourceTime::is_live(size_t input) const {
@@ -137,7 +144,7 @@ PartitionClock* SourceTime::clock_of(const Split& split, uint64_t read_time) {
 
 std::optional<ReadProgress> SourceTime::end_split(const Split& split) {
   const size_t input = input_of(split);
-  if (sequential_ || !clocks_.runs(input)) return std::nullopt;
+  if (!pins_files_ || !clocks_.runs(input)) return std::nullopt;
   const std::vector<InputFile>& files = graph_.files_of(input);
   RS_CHECK(file_in_input(split.file) < files.size(), "splits with clocks are dealt only from files");
   if (split.end >= files[file_in_input(split.file)].at_start.size) clocks_.finish(input, split.file);
@@ -186,7 +193,6 @@ void SourceTime::complete(SourceRecord* record, uint8_t done_inputs) {
   end_epochs(record->epoch);
   RS_CHECK(!drafts_.empty() && drafts_.begin()->first == record->epoch, "epochs are recorded once, and in order");
   SourceClocks time = std::move(drafts_.extract(drafts_.begin()).mapped());
-  time.sequential = sequential_;
   time.done_inputs = done_inputs;
   time.watermarks.resize(graph_.inputs(), kNoWatermark);
   for (size_t input = 0; input < graph_.inputs(); ++input)

@@ -17,7 +17,6 @@
 namespace rs {
 // The content of SourceRecord::clocks (docs/formats/task-log.md).
 struct SourceClocks {
-  bool sequential = false;                // The pacer reads all input.
   uint8_t done_inputs = 0;                // As in PacerClose.
   std::vector<int64_t> watermarks = {};   // For each input: what END carries.
   std::vector<uint64_t> read_times = {};  // For each split of live input: when it was stored or read, in Unix seconds.
@@ -34,9 +33,13 @@ class SourceTime {
  public:
   SourceTime(const Graph& graph, TaskId task, Source* source, io::Clock* clock);
   bool has_clocks() const { return clocks_.any_runs(); }
+  // A file with a clock stays with its task even if the pacer reads it first, as it does to enforce a rate. The rate
+  // may therefore differ from one start to the next. All other splits of a sequential source belong to the pacer.
+  bool pins_files() const { return pins_files_; }
+  size_t reader_of(uint32_t file) const;
 
-  // Must be called first. Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Errors:
-  // kStateDamaged, and kJobChanged if the partitions would now be read by other tasks.
+  // Must be called first. Goes to the end of epoch `last`, which is recorded or 0, and forgets all later ones. Error:
+  // kStateDamaged.
   Status restore(const SourceRecords& records, Epoch last);
   // The oldest record that restore() needs for `last`.
   Epoch oldest_needed(const SourceRecords& records, Epoch last) const;
@@ -66,7 +69,7 @@ class SourceTime {
   const TaskSpec& task_;
   Source& source_;
   io::Clock& clock_;
-  const bool sequential_, lists_partitions_;
+  const bool pins_files_, lists_partitions_;
   std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
   std::vector<std::set<std::pair<int64_t, uint64_t>>> by_watermark_;  // For each input: the same files, lowest first.
   Clocks clocks_;

@@ -9,6 +9,7 @@
 #include "rows/expr/evaluator.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
+#include "rows/value/whole_unix_time.h"
 
 namespace rs::rows {
 namespace {
@@ -31,6 +32,7 @@ void EventTimeStep::read_times(std::span<Column> slots, Selected rows, Refusals*
   const Column& from = slots[step_.from];
   Column& times = slots[step_.slot];
   for (const uint32_t row : rows) {
+    if (convert_whole_unix_time(from[row], &times[row])) continue;
     const std::optional<Value> time = as_time(from[row]);
     if (time && !time->is_null() && is_valid_time(time->integer)) {
       times[row] = *time;
