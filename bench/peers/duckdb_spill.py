@@ -11,8 +11,9 @@ query = {
     "count": f"SELECT key, count(*) FROM {keys} GROUP BY key",
     "stats": f"SELECT key, count(*), sum(a) FROM {left} GROUP BY key",
     "dedup": f"SELECT key, min(a) FROM {left} GROUP BY key",  # `a` is the number of the row.
-    "join": f"SELECT key, a, b FROM {left} JOIN {right} USING (key)",
+    "join": f"SELECT key, a, b FROM {left} AS l JOIN {right} AS r USING (key)",
 }[task]
 duckdb.sql(f"SET memory_limit = '{limit}'; SET preserve_insertion_order = false; SET temp_directory = '{target}.tmp'; "
            "SET enable_progress_bar = false")
-duckdb.sql(f"COPY ({query}) TO '{target}' (FORMAT csv, HEADER false, DELIMITER '\t')")
+delimiter = "\t" if task in ("count", "stats") else ","
+duckdb.sql(f"COPY ({query}) TO '{target}' (FORMAT csv, HEADER false, DELIMITER '{delimiter}')")

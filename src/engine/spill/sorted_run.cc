@@ -12,7 +12,8 @@
 
 namespace rs::spill {
 namespace {
-constexpr size_t kBlockBytes = 2048;  // A longer record is a block of its own.
+// A lookup reads and checks a whole block. A longer record is a block of its own.
+constexpr size_t kLookupBlockBytes = 640, kScanBlockBytes = 4096;
 constexpr size_t kBlockHeaderBytes = 8;
 constexpr size_t kTransferBytes = 64u << 10;
 constexpr size_t kRecordHeaderBytes = 16 + 2 * aggregate::kMaxVarint;
@@ -50,7 +51,7 @@ void SortedRun::add(const Record& record) {
   last_rank_ = record.rank;
   ++records_;
   const size_t most = kRecordHeaderBytes + record.key.size() + record.value.size();
-  if (used_ - block_begin_ + most > kBlockBytes) end_block();
+  if (used_ - block_begin_ + most > (filter_.empty() ? kScanBlockBytes : kLookupBlockBytes)) end_block();
   if (used_ + kBlockHeaderBytes + most > buffer_.size())
     buffer_.resize(std::max(2 * buffer_.size(), used_ + kBlockHeaderBytes + most));
   if (used_ == block_begin_) {

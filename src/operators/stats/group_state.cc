@@ -70,14 +70,14 @@ void put_missing_numbers(uint64_t count, std::string* payload) {
 
 size_t GroupState::entry_bytes(std::string_view payload) const { return aggregate::sized_entry_bytes(payload); }
 
-void GroupState::find_groups(std::span<const GroupEntry> entries, GroupId* groups) {
+void GroupState::find_groups(std::span<const GroupEntry> entries, GroupId* groups, const char* end) {
   RS_CHECK(entries.size() <= kGroupBatch, "keys are staged in batches");
   RS_CHECK(table_.size() + entries.size() < std::numeric_limits<GroupId>::max(), "a group's number has 32 bits");
   aggregate::StagedKey staged[kGroupBatch];
   const auto prefetch = table_.prefetcher();
   for (size_t i = 0; i < entries.size(); ++i) {
     const auto& [key, body] = entries[i];
-    staged[i] = aggregate::stage_key(key, body.data() + body.size());
+    staged[i] = aggregate::stage_key(key, end != nullptr ? end : body.data() + body.size());
     prefetch(staged[i].place);
   }
   table_.upsert(staged, entries.size(), [&](size_t i, Table::Slot& slot, bool is_new) {
@@ -106,7 +106,7 @@ Status GroupState::fold(std::string_view payload) {
       missing_ += in.varint();
       if (!in.ok() || !in.done()) return aggregate::malformed_payload();
     }
-    find_groups({entries, count}, groups);
+    find_groups({entries, count}, groups, payload.data() + payload.size());
     for (size_t i = 0; i < count; ++i)
       if (!accumulators_.merge(groups[i], entries[i].body)) return aggregate::malformed_payload();
   }

@@ -75,7 +75,8 @@ class GroupState : public SpillableState {
 
  private:
   using Table = aggregate::Table<GroupId, aggregate::Ranks::kScattered>;
-  void find_groups(std::span<const GroupEntry> entries, GroupId* groups);
+  // If the entries lie in one payload, `end` is where that ends. Short keys are then read a word at a time.
+  void find_groups(std::span<const GroupEntry> entries, GroupId* groups, const char* end = nullptr);
   void print_groups(const Table& table, const Lines& sink);
   void merge_record(GroupId group, std::string_view value);
   template <class Visit>
