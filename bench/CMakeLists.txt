@@ -39,6 +39,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_python_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/python_operators.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_spill_short TIMEOUT 300 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/spill.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_rows_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rows.py --short --binary $<TARGET_FILE:rainstorm>
           --simdjson $<TARGET_FILE:micro_json> --folder ${CMAKE_BINARY_DIR}/bench)
