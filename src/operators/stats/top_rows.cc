@@ -63,26 +63,31 @@ bool TopRows::loses(const Leaders& leaders, std::string_view first_of_rank) cons
 
 void TopRows::add(const GroupedRows& in) {
   // The best integer that has lost in the group of the previous row. Rows that are no better need no order key.
-  std::optional<int64_t> loser;
+  int64_t loser = 0;
+  bool has_loser = false;
   for (size_t i = 0; i < in.rows.size(); ++i) {
     const uint32_t row = in.rows[i];
     Leaders& leaders = leaders_[in.groups[i]];
-    if (i > 0 && in.groups[i] != in.groups[i - 1]) loser.reset();
+    if (i > 0 && in.groups[i] != in.groups[i - 1]) has_loser = false;
     rank_.clear();
     bool has_lost = false;
     for (const RankColumn& column : spec_.ranks) {
       const rows::Value& value = in.slots[column.slot][row];
       const bool is_first = rank_.empty(), is_first_integer = is_first && value.type == rows::Type::kInteger;
-      has_lost = is_first_integer && loser && (column.ascending ? value.integer >= *loser : value.integer <= *loser);
+      has_lost = is_first_integer && has_loser && (column.ascending ? value.integer >= loser : value.integer <= loser);
       if (has_lost) break;
       rows::put_order_key(value, !column.ascending, &rank_);
       has_lost = is_first && loses(leaders, rank_);
-      if (has_lost && is_first_integer) loser = value.integer;
+      if (has_lost && is_first_integer) {
+        loser = value.integer;
+        has_loser = true;
+      }
       if (has_lost) break;
     }
     if (has_lost) continue;
-    const std::string_view tie_breaker = spec_.tie_breaker == spec_.row ? "" : in.slots[spec_.tie_breaker][row].text();
-    offer(leaders, {rank_, tie_breaker, in.slots[spec_.row][row].text()});
+    const std::string_view tie_breaker =
+        spec_.tie_breaker == spec_.row ? "" : writes().text(spec_.tie_breaker, in, row);
+    offer(leaders, {rank_, tie_breaker, writes().text(spec_.row, in, row)});
   }
 }
 

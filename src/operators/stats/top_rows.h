@@ -2,6 +2,7 @@
 #pragma once
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 
 #include "operators/stats/accumulator.h"
 #include "operators/stats/block_pool.h"
+#include "operators/stats/postponed_writes.h"
 #include "operators/stats/specs.h"
 
 namespace rs::stats {
@@ -22,6 +24,8 @@ struct RankedRow {
 class TopRows final : public Accumulator {
  public:
   explicit TopRows(const TopSpec& spec);
+  // What a combiner has to run before add(): the spec's program without the steps that only winning rows need.
+  const rows::Program& program() { return writes().program(); }
 
   void grow(size_t groups) override;
   void clear() override;
@@ -51,11 +55,13 @@ class TopRows final : public Accumulator {
     uint32_t size = 0, capacity = 0;
   };
 
+  PostponedWrites& writes() { return writes_ ? *writes_ : writes_.emplace(spec_); }
   bool loses(const Leaders& leaders, std::string_view first_of_rank) const;
   void offer(Leaders& leaders, const RankedRow& row);
   void append(Leaders& leaders, const RankedRow& row);
 
   const TopSpec& spec_;
+  std::optional<PostponedWrites> writes_;  // Only a combiner needs it.
   std::vector<Leaders> leaders_;
   BlockPool pool_;
   std::string rank_;

@@ -50,8 +50,8 @@ class TopVerb final : public VerbOf<TopSpec> {
 
   std::unique_ptr<Combiner> make_combiner() const override {
     Accumulators accumulators;
-    accumulators.append(std::make_unique<TopRows>(options()));
-    return make_group_combiner({.program = options().program, .keys = options().keys}, std::move(accumulators));
+    const rows::Program& program = accumulators.append(std::make_unique<TopRows>(options()))->program();
+    return make_group_combiner({.program = program, .keys = options().keys}, std::move(accumulators));
   }
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<TopState>(options()); }
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 #include "operators/stats/group_combiner.h"
+#include "operators/stats/top_rows.h"
 #include "operators/window/group_merger.h"
 #include "operators/window/timed_entry.h"
 #include "rows/value/convert.h"
@@ -130,12 +131,17 @@ class TimeDivider final : public stats::GroupDivider {
 }  // namespace
 
 std::unique_ptr<Combiner> make_timed_combiner(const TimedSpec& spec) {
+  stats::Accumulators accumulators;
+  if (const auto* top = std::get_if<TopSpec>(&spec.inner)) {
+    const rows::Program& program = accumulators.append(std::make_unique<stats::TopRows>(*top))->program();
+    return make_group_combiner({.program = program, .keys = spec.keys()}, std::move(accumulators),
+                               std::make_unique<TimeDivider>(spec));
+  }
   stats::Grouping grouping{.program = spec.program(), .keys = spec.keys()};
   if (const auto* aggregate = std::get_if<StatsSpec>(&spec.inner)) {
     grouping.null_is_empty = aggregate->simple_verb;
     grouping.required = stats::required_slot(*aggregate);
   }
-  stats::Accumulators accumulators;
   make_timed_results(spec, &accumulators);
   return make_group_combiner(grouping, std::move(accumulators), std::make_unique<TimeDivider>(spec));
 }

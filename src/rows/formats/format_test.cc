@@ -193,6 +193,24 @@ TEST(TypedFormat, CarriesTypesAndSpellings) {
   EXPECT_EQ(to.parse(by_position({Kind::kTyped, {}, 2}, 2), line), OneRow::error(ErrorId::kNoMatch));
 }
 
+TEST(TypedFormat, KeepsTextsAndIntegersOfEveryLength) {
+  std::mt19937_64 random(7);
+  OneRow from, to;
+  for (int round = 0; round < 2000; ++round) {
+    std::string text(random() % 50, 'x');
+    if (!text.empty()) text[random() % text.size()] = "\t\n\\\001yyyy"[random() % 8];
+    const int64_t integer = static_cast<int64_t>(random()) >> (random() % 64);
+    const std::string digits = std::to_string(integer);
+    from[1] = Value::of_integer(integer).spelled(digits);
+    from[2] = Value::of_text(text);
+    from[3] = Value::of_integer(integer);
+    const std::string line = from.write({.kind = Write::Kind::kTyped, .columns = {{"a", 1}, {"b", 2}, {"c", 3}}});
+    ASSERT_TRUE(line.starts_with("i=" + digits + "\ts:") && line.ends_with("\ti:" + digits)) << line;
+    ASSERT_EQ(to.parse(by_position({Kind::kTyped, {}, 3}, 3), line), digits + "|" + text + "|" + digits);
+    ASSERT_TRUE(to[1].integer == integer && to[3].integer == integer && to[3].data == nullptr) << line;
+  }
+}
+
 TEST(LogfmtFormat, ReadsPairs) {
   OneRow row;
   const Parse parse = by_path(Kind::kLogfmt, {"a", "http.msg", "ok", "none", ""});

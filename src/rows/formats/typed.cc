@@ -15,16 +15,13 @@ namespace {
   if (cell.size() < 3) return false;
   const std::string_view payload(cell.data() + 2, cell.size() - 2);
   if (cell[0] == 's' && cell[1] == ':' && !has_escapes) {
-    *value = Value::of_text(payload);
+    set_exact(0, 0, payload, value);  // Building a Value and copying it would stall on the partial stores.
+    value->type = Type::kText;
     return true;
   }
-  if (cell[0] != 'i' || (cell[1] != '=' && cell[1] != ':') || payload.size() > 18) return false;
-  int64_t integer = 0;
-  for (const char digit : payload) {
-    if (digit < '0' || digit > '9') return false;
-    integer = integer * 10 + (digit - '0');
-  }
-  *value = cell[1] == '=' ? Value::of_integer(integer).spelled(payload) : Value::of_integer(integer);
+  const int64_t integer = cell[0] == 'i' && (cell[1] == '=' || cell[1] == ':') ? value_of_digits(payload) : -1;
+  if (integer < 0) return false;
+  set_exact(integer, 0, cell[1] == '=' ? payload : std::string_view(), value);
   return true;
 }
 
@@ -62,11 +59,16 @@ class TypedFormat {
     };
     uint32_t backslashes = 0;
     const char* at = begin;
-    for (; end - at >= 16; at += 16) {
-      const ByteVector bytes = load_bytes(at);
+    // The first `seen` of the bytes lie before `at`.
+    const auto scan = [&](ByteVector bytes, int seen) {
       backslashes |= bits_of(bytes == each_byte('\\'));
-      for (uint32_t tabs = bits_of(bytes == each_byte('\t')); tabs != 0; tabs &= tabs - 1)
+      for (uint32_t tabs = bits_of(bytes == each_byte('\t')) >> seen; tabs != 0; tabs &= tabs - 1)
         end_cell(at + std::countr_zero(tabs));
+    };
+    for (; end - at >= 16; at += 16) scan(load_bytes(at), 0);
+    if (text.size() >= 16) {
+      scan(load_bytes(end - 16), static_cast<int>(16 - (end - at)));
+      at = end;
     }
     for (; at < end; ++at) {
       backslashes |= *at == '\\';

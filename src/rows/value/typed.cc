@@ -23,13 +23,22 @@ namespace {
 constexpr std::string_view kTypeLetters = " bidftuscj";
 constexpr std::string_view kEscapedBytes = "\t\n\r\\", kEscapeLetters = "tnr\\";
 
+bool has_escaped_byte(ByteVector bytes) {
+  return bits_of((bytes <= each_byte('\r')) | (bytes == each_byte('\\'))) != 0;
+}
+
 char* put_escaped(std::string_view text, char* to) {
   const char* at = text.data();
   const char* const end = at + text.size();
   for (; end - at >= 16; at += 16, to += 16) {
     const ByteVector bytes = load_bytes(at);
-    if (bits_of((bytes <= each_byte('\r')) | (bytes == each_byte('\\'))) != 0) break;
+    if (has_escaped_byte(bytes)) break;
     std::memcpy(to, &bytes, sizeof bytes);
+  }
+  // If nothing was escaped so far, the last 16 bytes may overlap those before them.
+  if (text.size() >= 16 && end - at < 16 && !has_escaped_byte(load_bytes(end - 16))) {
+    std::memcpy(to + (end - at) - 16, end - 16, 16);
+    return to + (end - at);
   }
   for (; at < end; ++at) {
     const bool is_plain = static_cast<unsigned char>(*at) > '\r' && *at != '\\';
@@ -40,17 +49,10 @@ char* put_escaped(std::string_view text, char* to) {
   return to;
 }
 
-// Writes an integer that is spelled with at most 18 digits and nothing else. Returns null for any other value.
-char* put_plain_integer(const Value& value, char* to) {
-  if (value.size == 0 || value.size > 18 || (value.data[0] == '0' && value.size > 1)) return nullptr;
-  *to++ = '=';
-  int64_t spelled = 0;
-  for (const char digit : value.text()) {
-    if (digit < '0' || digit > '9') return nullptr;
-    spelled = spelled * 10 + (digit - '0');
-    *to++ = digit;
-  }
-  return spelled == value.integer ? to : nullptr;
+// True only if the value is an integer whose spelling is its canonical text.
+bool is_plain_integer(const Value& value) {
+  return value.type == Type::kInteger && value.integer > 0 && value_of_digits(value.text()) == value.integer &&
+         value.data[0] != '0';
 }
 
 std::optional<std::string_view> read_escaped(std::string_view text, Arena* arena) {
@@ -96,7 +98,10 @@ char* put_typed(const Value& value, char* to) {
     *to++ = ':';
     return put_escaped(value.text(), to);
   }
-  if (char* const end = value.type == Type::kInteger ? put_plain_integer(value, to) : nullptr) return end;
+  if (is_plain_integer(value)) {
+    *to++ = '=';
+    return to + value.text().copy(to, value.size);
+  }
   char* const end = print_number(value.is_number() ? value : Value::of_integer(value.integer), to + 1);
   const bool is_spelling = value.data != nullptr && value.text() == std::string_view(to + 1, end);
   *to = is_spelling ? '=' : ':';
