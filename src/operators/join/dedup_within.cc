@@ -89,7 +89,7 @@ class DedupState final : public AggregateState {
   Status decide(const TimedRow& row, int64_t watermark, EpochOutput* out) {
     const StateStore::Key key = row.key;
     const std::optional<StateStore::Entry> last = kept_.get(key);
-    if (last && row.time < last->due) return Ok();
+    if (last && row.time < last->due) return kept_.make_room();
     const int64_t due = due_after(row.time);
     kept_.put(key, "", due);
     if (due > watermark) put_kept(row.key, row.time, out->entry());

@@ -26,7 +26,7 @@ struct JoinFacts {
   // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
   std::string stored_form = {};
 };
-// Both require a complete verb of plan_join().
+// Both require a complete verb of plan_join(). join_facts() also accepts one that was read from a stored plan.
 JoinFacts join_facts(const Verb& join);
 // The verb whose combiner sends the rows of one input, for OutputSpec::combine. `side` is 0 for left and 1 for right.
 VerbPtr join_input_verb(const Verb& join, size_t side);

@@ -177,8 +177,8 @@ StatusOr<bool> JoinState::expire_at_end(const Watermarks& watermarks, EpochOutpu
     };
     if (spec_.is_left && out != nullptr) {
       RS_ASSIGN_OR_RETURN(done, stores_[kLeftSide].scan_step(emit_if_unmatched));
-      if (!done) return false;
       RS_RETURN_IF_ERROR(stores_[kMarks].make_room());
+      if (!done) return false;
     }
     stores_[kLeftSide].clear();
     stores_[kMarks].clear();

@@ -14,6 +14,8 @@
 namespace rs {
 namespace joins {
 namespace {
+constexpr int64_t kMaxWindowsOfJoinedRow = 100;  // A row is stored and logged once for each of its windows.
+
 class JoinPlanner {
  public:
   JoinPlanner(JoinWords words, RowBuilder* left, RowBuilder* right)
@@ -67,6 +69,10 @@ class JoinPlanner {
     };
     if (window_ && window_->is_session())
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
+    if (window_ && (window_->fixed.size - 1) / window_->fixed.step >= kMaxWindowsOfJoinedRow)
+      return rows::expression_error(0,
+                                    absl::StrCat("a joined row can be in at most ", kMaxWindowsOfJoinedRow, " windows"),
+                                    "use a longer step after `every`, or `within`");
     if (window_ && words_.within_micros) return error("a join takes either a window or `within`", "remove one of them");
     if (words_.time && !words_.within_micros && !(window_ && window_->time))
       return error("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
@@ -117,10 +123,18 @@ class JoinPlanner {
     return Ok();
   }
 
+  // The window keeps the text of an expression without its parentheses.
+  std::string time_of_window(const RowBuilder& rows) const {
+    const std::string& text = window_->time_text;
+    const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
+    return rows.has_column(text) || !tree.ok() || tree->kind == rows::Syntax::Kind::kColumn ? text : "(" + text + ")";
+  }
+
   StatusOr<RowColumn> time_of(size_t side) {
     const size_t used = used_[side].size();
     const bool is_of_window = window_ && (side == kLeftSide || !words_.time);
-    StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{window_->time_text} : (*words_.time)[side]);
+    const std::string text = is_of_window ? time_of_window(*rows_[side]) : "";
+    StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{text} : (*words_.time)[side]);
     if (column.ok() && used_[side].size() > used) time_names_.push_back(names_[side] + "." + column->name);
     if (column.ok() || !is_of_window) return column;
     return rows::expression_error(words_.within_at, "the second input has no `" + window_->time_text + "`",
@@ -192,7 +206,9 @@ StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBui
 }
 
 JoinFacts join_facts(const Verb& join) {
-  const JoinSpec& spec = joins::planned_join(join).spec;
+  const auto* verb = dynamic_cast<const JoinVerb*>(&join);
+  RS_CHECK(verb != nullptr, "the verb is a join");
+  const JoinSpec& spec = verb->spec;
   return {.is_left = spec.is_left, .keeps_all_rows = !spec.is_timed(), .stored_form = spec.stored_form};
 }
 
