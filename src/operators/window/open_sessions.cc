@@ -8,26 +8,58 @@
 
 namespace rs::window {
 Status OpenSessions::add(std::span<const TimedEntry> parts) {
+  if (!has_watermark_) {
+    for (const TimedEntry& part : parts) {
+      waiting_.push(part);
+      if (waiting_.is_full()) RS_RETURN_IF_ERROR(waiting_.make_room());
+    }
+    return waiting_.make_room();
+  }
   constexpr size_t kBatch = 32;
-  constexpr int64_t kMergeMicros = 30'000'000;  // The parts of a busy key are merged at least this often.
   StateStore::Key keys[kBatch];
   for (size_t begin = 0; begin < parts.size(); begin += kBatch) {
     const size_t count = std::min(kBatch, parts.size() - begin);
     for (size_t i = 0; i < count; ++i) keys[i] = parts[begin + i].key;
     store_.prefetch({keys, count});
-    for (size_t i = 0; i < count; ++i) {
-      const TimedEntry& part = parts[begin + i];
-      value_.clear();
-      put_timed_entry({"", part.interval, part.parts}, &value_);
-      store_.append(keys[i], value_, part.interval.last + std::min(gap_micros_, kMergeMicros));
-    }
+    for (size_t i = 0; i < count; ++i) store_part(keys[i], parts[begin + i]);
   }
   return store_.make_room();
 }
 
+void OpenSessions::store_part(const StateStore::Key& key, const TimedEntry& part) {
+  constexpr int64_t kMergeMicros = 30'000'000;  // The parts of a busy key are merged at least this often.
+  value_.clear();
+  put_timed_entry({"", part.interval, part.parts}, &value_);
+  store_.append(key, value_, part.interval.last + std::min(gap_micros_, kMergeMicros));
+}
+
 StatusOr<bool> OpenSessions::close_step(int64_t watermark, TimeQueue* closed) {
+  if (watermark == kNoWatermark) return true;
+  has_watermark_ = true;
+  if (waiting_.front(kEndOfTime) != nullptr) {
+    RS_RETURN_IF_ERROR(admit_step(watermark, closed));
+    return false;
+  }
+  return watermark == kEndOfTime ? close_all_step(closed) : close_due_step(watermark, closed);
+}
+
+// No waiting part can extend a session that ends at or before the start of the first one.
+Status OpenSessions::admit_step(int64_t watermark, TimeQueue* closed) {
+  constexpr size_t kStepBytes = size_t{64} << 10, kPartOverheadBytes = 32;
+  const TimedEntry* part = waiting_.front(kEndOfTime);
+  RS_CHECK(part != nullptr, "a part is waiting");
+  RS_ASSIGN_OR_RETURN(are_closed, close_due_step(std::min(watermark, part->interval.first), closed));
+  for (size_t bytes = 0; are_closed && bytes < kStepBytes; waiting_.pop()) {
+    part = waiting_.front(kEndOfTime);
+    if (part == nullptr) break;
+    store_part(part->key, *part);
+    bytes += kPartOverheadBytes + part->key.size() + part->parts.size();
+  }
+  return waiting_.make_room();
+}
+
+StatusOr<bool> OpenSessions::close_due_step(int64_t watermark, TimeQueue* closed) {
   constexpr size_t kStepKeys = 4096;
-  if (watermark == kEndOfTime) return close_all_step(closed);
   bool done = false;
   for (size_t count = 0; count < kStepKeys && !closed->is_full(); ++count) {
     const std::optional<StateStore::Entry> key = store_.take_due(watermark);
@@ -92,10 +124,16 @@ Status OpenSessions::keep_open(std::span<const TimedEntry> parts, Interval sessi
 }
 
 StatusOr<bool> OpenSessions::scan_step(const std::function<void(const TimedEntry&)>& visit) {
-  return store_.scan_step([&](const StateStore::Entry& key) {
+  if (!has_scanned_waiting_) {
+    RS_ASSIGN_OR_RETURN(done, waiting_.scan_step(&scan_, visit));
+    if (!done) return false;
+  }
+  RS_ASSIGN_OR_RETURN(done, store_.scan_step([&](const StateStore::Entry& key) {
     parts_.clear();
     read_stored_entries(key.key.bytes, key.value, &parts_);
     for (const TimedEntry& part : parts_) visit(part);
-  });
+  }));
+  has_scanned_waiting_ = !done;
+  return done;
 }
 }  // namespace rs::window

@@ -1,4 +1,7 @@
 // The sessions that may still grow. The parts of a key are collected without reading them, and joined when it is due.
+//
+// Until there is a watermark no session can close, and one key may have any number of them. The parts therefore wait in
+// a queue at first. They leave it in the order of their starts, so that sessions close as they would on live input.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -14,7 +17,7 @@ namespace rs::window {
 class OpenSessions {
  public:
   OpenSessions(const TimedSpec& spec, Scratch* scratch)
-      : gap_micros_(spec.timing.span_micros), store_(scratch), merger_(spec) {}
+      : gap_micros_(spec.timing.span_micros), waiting_(spec, scratch), store_(scratch), merger_(spec) {}
 
   Status add(std::span<const TimedEntry> parts);
   // Moves some of the sessions that end at or before the watermark to the queue. Returns true if none is left. Their
@@ -22,16 +25,23 @@ class OpenSessions {
   StatusOr<bool> close_step(int64_t watermark, TimeQueue* closed);
 
   StatusOr<bool> scan_step(const std::function<void(const TimedEntry&)>& visit);
-  size_t keys() const { return store_.keys(); }
-  size_t bytes() const { return store_.bytes(); }
+  size_t keys() const { return waiting_.entries() + store_.keys(); }
+  size_t bytes() const { return waiting_.bytes() + store_.bytes(); }
 
  private:
+  void store_part(const StateStore::Key& key, const TimedEntry& part);
+  StatusOr<bool> close_due_step(int64_t watermark, TimeQueue* closed);
+  Status admit_step(int64_t watermark, TimeQueue* closed);
   // Leaves the open sessions of the key in value_, and returns the end of the first one, or StateStore::kNeverDue.
   StatusOr<int64_t> close_key(const StateStore::Entry& key, int64_t watermark, TimeQueue* closed);
   Status keep_open(std::span<const TimedEntry> parts, Interval session);
   StatusOr<bool> close_all_step(TimeQueue* closed);
 
   const int64_t gap_micros_;
+  bool has_watermark_ = false;
+  TimeQueue waiting_;
+  TimeQueue::Scan scan_;
+  bool has_scanned_waiting_ = false;
   StateStore store_;
   GroupMerger merger_;
   std::vector<TimedEntry> parts_;

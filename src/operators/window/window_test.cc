@@ -185,6 +185,12 @@ TEST(Windows, AreEmittedOnceAndInOrderThroughSpillsSnapshotsAndRestarts) {
         events.push_back({below(4), watermark + below(40), below(9)});
         splits[random() % 3].push_back(events.back().record());
       }
+      if (epoch < static_cast<int>(seed % 5) * 5) {  // There is no watermark yet.
+        ASSERT_EQ(task.epoch(splits, {}), Texts());
+        if (epoch % 3 == 0) task.snapshot();
+        if (epoch % 4 == 0) task.restart();
+        continue;
+      }
       const int64_t before =
           std::exchange(watermark, watermark + below(3) * below(12) + (below(20) == 0 ? 1'000'000'000 : 0));
       ASSERT_EQ(task.epoch(splits, {epoch == 20 ? kEndOfTime : watermark * kSecond}),
@@ -199,20 +205,22 @@ TEST(Windows, AreEmittedOnceAndInOrderThroughSpillsSnapshotsAndRestarts) {
   EXPECT_GT(spilled, 0u);
 }
 
-TEST(Windows, ManyTinyPanesStayWithinTheBudgetAndLeaveInSteps) {
-  constexpr int64_t kPanes = 60'000, kBudget = 256 << 10;
-  TestScratch disk(kBudget);
-  TimedTask task({"window 1s on t", "count"}, &disk.scratch);
-  for (int64_t epoch = 0; epoch < 20; ++epoch) {
-    Texts records;
-    for (int64_t pane = epoch; pane < kPanes; pane += 20) records.push_back(Event{0, 1'700'000'000 + pane}.record());
-    ASSERT_EQ(task.epoch({records}, {}), Texts());
-    ASSERT_LE(task.state().bytes(), kBudget);
+TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
+  constexpr int64_t kWindows = 60'000, kBudget = 256 << 10;
+  for (const char* window : {"window 1s on t", "window session 1s on t"}) {
+    TestScratch disk(kBudget);
+    TimedTask task({window, "count"}, &disk.scratch);
+    for (int64_t epoch = 0; epoch < 20; ++epoch) {
+      Texts records;
+      for (int64_t i = epoch; i < kWindows; i += 20) records.push_back(Event{0, 1'700'000'000 + i}.record());
+      ASSERT_EQ(task.epoch({records}, {}), Texts());
+      ASSERT_LE(task.state().bytes(), kBudget);
+    }
+    const Texts lines = task.epoch({}, {kEndOfTime});
+    EXPECT_EQ(std::ssize(lines), kWindows);
+    EXPECT_TRUE(std::ranges::is_sorted(lines));
+    EXPECT_GT(task.steps, 1u);
   }
-  const Texts lines = task.epoch({}, {kEndOfTime});
-  EXPECT_EQ(std::ssize(lines), kPanes);
-  EXPECT_TRUE(std::ranges::is_sorted(lines));
-  EXPECT_GT(task.steps, 1u);
 }
 
 TimeProgress at_second(int64_t second) { return {.epoch_micros = second * kSecond}; }
