@@ -5,9 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/spill/scratch.h"
 
 namespace rs::sim {
 struct EngineHost::Life : public JobEvents {
+  std::optional<Scratch> scratch;
   std::unique_ptr<Task> task;
   bool started = false, finished = false, drained = false;
   std::optional<Status> failure;
@@ -15,6 +17,10 @@ struct EngineHost::Life : public JobEvents {
   void task_finished(TaskId) override { finished = true; }
   void task_drained(TaskId) override { drained = true; }
   void task_failed(TaskId, Status why) override { failure = std::move(why); }
+  void count(HostCounts* counts) const {
+    counts->epochs_tried_again += task->counters().retries.get();
+    counts->spilled_bytes += scratch ? scratch->written_bytes() : 0;
+  }
 };
 
 EngineHost::EngineHost(io::SimWorld* world, Job* job, const JournalOptions& journal, int64_t detect_ns,
@@ -34,6 +40,19 @@ EngineHost::EngineHost(io::SimWorld* world, Job* job, const JournalOptions& jour
 }
 
 EngineHost::~EngineHost() { tear_down(); }
+
+HostCounts EngineHost::counts() const {
+  HostCounts counts = counts_;
+  for (const auto& [end, life] : lives_) life->count(&counts);
+  return counts;
+}
+
+uint64_t EngineHost::late_rows() const {
+  uint64_t rows = 0;
+  for (const auto& [end, life] : lives_)
+    if (current_.at(end.first) == end.second) rows += life->task->counters().time.get().late_rows;
+  return rows;
+}
 
 Task* EngineHost::find(const Endpoint& end) {
   if (!up()) return nullptr;
@@ -143,6 +162,12 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
                   .connectors = &connectors_};
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
+  if (job_.state_bytes > 0) {
+    world.scratch = &life->scratch.emplace(ScratchOptions{.directory = world.directory,
+                                                          .path = "scratch",
+                                                          .state_bytes = job_.state_bytes,
+                                                          .buffer_bytes = job_.state_bytes});
+  }
   Life* raw = life.get();
   life->task = make_task(job_.graph, task, end.second, world, [this, raw] {
     if (raw->started) process_->runner->wake(raw->task.get());
@@ -177,7 +202,7 @@ void EngineHost::bury(const Endpoint& end) {
     if (loop.process == process_->id && loop.name == name_of(end)) world_.scheduler.kill(loop.id);
   }
   network_.died(end);
-  counts_.epochs_tried_again += life->second->task->counters().retries.get();
+  life->second->count(&counts_);
   lives_.erase(life);
 }
 
@@ -245,7 +270,7 @@ void EngineHost::pause_some_loop(io::SimRandom* random, int64_t for_ns) {
 }
 
 void EngineHost::tear_down() {
-  for (const auto& [end, life] : lives_) counts_.epochs_tried_again += life->task->counters().retries.get();
+  for (const auto& [end, life] : lives_) life->count(&counts_);
   lives_.clear();
   logs_.reset();
   journal_.reset();

@@ -30,7 +30,7 @@ struct Excuses {  // reasons that were given to the job
 
 struct HostCounts {
   uint64_t boots = 0, task_deaths = 0, zombies = 0, zombies_fenced = 0, restarts_by_hand = 0, snapshots = 0;
-  uint64_t drained = 0, epochs_tried_again = 0;
+  uint64_t drained = 0, epochs_tried_again = 0, spilled_bytes = 0;
 };
 
 class EngineHost : public Exchange, Incarnations {
@@ -59,7 +59,8 @@ class EngineHost : public Exchange, Incarnations {
   Excuses& excuses() { return excuses_; }
   std::function<void()>& before_boot() { return before_boot_; }  // while nothing runs: damage at rest
   void check_held();                                             // at the end
-  const HostCounts& counts() const { return counts_; }
+  HostCounts counts() const;
+  uint64_t late_rows() const;  // As the current tasks report them.
 
   Task* find(const Endpoint& end) override;
   std::vector<Incarnation> lives(TaskId task) override;

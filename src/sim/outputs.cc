@@ -31,6 +31,7 @@ void OutputWatch::look_at(Seen* seen) {
   }
   std::string now = disk_.contents(output.path);
   if (seen->there && now == seen->now) return;
+  ++changes_;
   seen->there = true;
   seen->now = now;
   if (output.mode == SinkMode::kStream) return check_part(output, now);  // of this start alone
@@ -62,21 +63,26 @@ void OutputWatch::power_was_lost() {
   }
 }
 
+Expected OutputWatch::expected_of(const Output& output) const {
+  return output.expected_now ? output.expected_now(disk_) : output.expected;
+}
+
 void OutputWatch::check_part(const Output& output, const std::string& content) {
+  if (output.expected_now) return;
   std::string wrong = wrong_part(output.expected, content);
   if (!wrong.empty() && output.other) wrong = wrong_part(*output.other, content);
   if (!wrong.empty()) breach(Invariant::kOutput, output, wrong);
 }
 
 void OutputWatch::check_whole(const Output& output, const std::string& content) {
-  std::string wrong = wrong_whole(output.expected, content);
+  std::string wrong = wrong_whole(expected_of(output), content);
   if (!wrong.empty() && output.other) wrong = wrong_whole(*output.other, content);
   if (!wrong.empty()) breach(Invariant::kResult, output, wrong);
 }
 
 bool OutputWatch::whole() const {
   return std::all_of(job_.outputs.begin(), job_.outputs.end(), [&](const Output& output) {
-    return disk_.exists(output.path) && wrong_whole(output.expected, disk_.contents(output.path)).empty();
+    return disk_.exists(output.path) && wrong_whole(expected_of(output), disk_.contents(output.path)).empty();
   });
 }
 

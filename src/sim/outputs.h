@@ -14,10 +14,11 @@ namespace rs::sim {
 class OutputWatch {
  public:
   OutputWatch(const Job& job, const io::SimDisk& disk, Verdict* verdict);
-  void look();            // after every event
-  void power_was_lost();  // right after it
-  bool whole() const;     // is the whole result there?
-  void finished();        // at FINISHED, and once more after a power loss that follows it
+  void look();                                   // after every event
+  void power_was_lost();                         // right after it
+  bool whole() const;                            // is the whole result there?
+  uint64_t changes() const { return changes_; }  // How often look() has seen an output change.
+  void finished();                               // at FINISHED, and once more after a power loss that follows it
 
  private:
   struct Seen {
@@ -29,6 +30,7 @@ class OutputWatch {
     bool there = false;
   };
   void look_at(Seen* seen);
+  Expected expected_of(const Output& output) const;
   void check_part(const Output& output, const std::string& content);
   void check_whole(const Output& output, const std::string& content);
   void check_nothing_left();
@@ -39,5 +41,6 @@ class OutputWatch {
   const io::SimDisk& disk_;
   Verdict* verdict_;
   std::vector<Seen> seen_;
+  uint64_t changes_ = 0;
 };
 }  // namespace rs::sim

@@ -12,7 +12,8 @@
 
 namespace rs::sim {
 namespace {
-constexpr int64_t kLivenessNs = 20'000'000'000;  // virtual: the job ends so long after the last fault
+constexpr int64_t kLivenessNs = 20'000'000'000;        // virtual: the job ends so long after the last fault
+constexpr int64_t kTickingLivenessNs = 3'000'000'000;  // The same for a job that is never at rest.
 constexpr uint64_t kSteps = 400'000;
 
 class JobRun {
@@ -43,7 +44,8 @@ class JobRun {
       faults_->mend();
       mended_ = true;
       host_->settle();
-      run_until(world_.clock.now_ns() + kLivenessNs);
+      run_until(world_.clock.now_ns() + (ticks() ? kTickingLivenessNs : kLivenessNs));
+      if (!over() && ticks()) outputs_->finished();  // This names the lines that differ.
     }
     if (!over()) {
       verdict_.breach(Invariant::kEnds, absl::StrCat("not ended:", host_->unfinished()));
@@ -78,8 +80,16 @@ class JobRun {
       if (!world_.scheduler.step()) return;
       host_->settle();
       outputs_->look();
-      if (mended_ && job_.endless() && outputs_->whole()) host_->leave();
+      if (mended_ && job_.endless() && is_whole()) host_->leave();
     }
+  }
+
+  bool ticks() const { return job_.graph.policy.tick_ns > 0; }
+
+  // The result of a job that ticks is slow to compute, so it is compared only after a change.
+  bool is_whole() {
+    if (!ticks() || std::exchange(compared_, outputs_->changes()) != outputs_->changes()) whole_ = outputs_->whole();
+    return whole_;
   }
 
   // E18: the output is there, whole and durable; then the power goes, and it still is.
@@ -87,10 +97,21 @@ class JobRun {
     host_->check_held();
     if (job_.endless()) return;  // it left when all was there
     outputs_->finished();
+    check_late_count();
     if (verdict_.first()) return;
     world_.power_loss();
     outputs_->power_was_lost();
     outputs_->finished();
+  }
+
+  void check_late_count() {
+    for (const Output& output : job_.outputs) {
+      const uint64_t late = output.expected.lines.size();
+      if (!job_.graph.has_watermarks || output.expected.compare != Compare::kRefused || host_->late_rows() == late)
+        continue;
+      verdict_.breach(Invariant::kResult,
+                      absl::StrCat(host_->late_rows(), " rows are counted as late, but ", late, " are"));
+    }
   }
 
   void count(std::map<std::string, uint64_t>* counts) const {
@@ -102,7 +123,7 @@ class JobRun {
     (*counts)["acks repeated"] = network.acks_repeated;
     (*counts)["messages lost"] = network.lost;
     (*counts)["dials in vain"] = network.unreachable;
-    const HostCounts& host = host_->counts();
+    const HostCounts host = host_->counts();
     (*counts)["boots"] = host.boots;
     (*counts)["task deaths"] = host.task_deaths;
     (*counts)["zombies"] = host.zombies;
@@ -110,6 +131,8 @@ class JobRun {
     (*counts)["restarts by hand"] = host.restarts_by_hand;
     (*counts)["drained"] = host.drained;
     (*counts)["epochs tried again"] = host.epochs_tried_again;
+    (*counts)["bytes spilled"] = host.spilled_bytes;
+    (*counts)["late rows"] = host_->late_rows();
     const io::DiskCounts& disk = world_.disk.counts();
     (*counts)["crashes inside a disk operation"] = disk.crashes_at_operation;
     (*counts)["read errors"] = disk.read_errors;
@@ -132,7 +155,8 @@ class JobRun {
   std::optional<OutputWatch> outputs_;
   std::optional<EngineHost> host_;
   std::optional<FaultInjector> faults_;
-  bool mended_ = false;
+  bool mended_ = false, whole_ = false;
+  uint64_t compared_ = UINT64_MAX;
 };
 }  // namespace
 

@@ -12,6 +12,7 @@
 #include "operators/registry.h"
 #include "sim/faulty_operators.h"
 #include "sim/row_folds.h"
+#include "sim/time/timed_job.h"
 
 namespace rs::sim {
 namespace {
@@ -43,8 +44,14 @@ class Builder {
       : workload_(workload), world_(*world), random_(world->seed, "job") {}
 
   Job build() {
+    if (!workload_.queries.empty()) {
+      job_ = make_timed_job(workload_, &world_);
+      make_policy();
+      return std::move(job_);
+    }
     std::vector<std::string> files = workload_.input == "logs" ? make_logs() : make_input();
     make_policy();
+    bind_source();
     for (const StageSpec& stage : workload_.stages) add_tasks(stage);
     for (size_t s = 0; s < workload_.stages.size(); ++s) {
       const auto& names = workload_.mortal;
@@ -176,13 +183,17 @@ class Builder {
     policy.first_epoch_bytes = random_.between(1, policy.epoch_bytes);
     policy.combine_splits = static_cast<uint32_t>(knob("combine_splits"));
     policy.epoch_ns = static_cast<int64_t>(random_.between(200'000, 5'000'000));
-    policy.rate = static_cast<double>(knob("rate"));
-    graph.source.packed = workload_.input == "packed";
-    if (!job_.logs.empty()) graph.source = {.connector = "tail", .endless = true};
-    if (workload_.input == "stream") graph.source.connector = "stdin";
+    if (workload_.queries.empty()) policy.rate = static_cast<double>(knob("rate"));
     policy.live_epoch_bytes = policy.epoch_bytes;
     policy.live_min_ns = static_cast<int64_t>(random_.between(10'000, 1'000'000));
     policy.live_max_ns = policy.live_min_ns * 4;
+  }
+
+  void bind_source() {
+    SourceBinding& source = job_.graph.source;
+    source.packed = workload_.input == "packed";
+    if (!job_.logs.empty()) source = {.connector = "tail", .endless = true};
+    if (workload_.input == "stream") source.connector = "stdin";
   }
 
   void add_tasks(const StageSpec& stage) {

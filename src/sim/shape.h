@@ -1,5 +1,6 @@
 // A workload and a seed make a job: the graph, the input files on the simulated disk, and what must come out.
 #pragma once
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -19,6 +20,8 @@ struct Output {
   Expected expected;
   std::optional<std::string> old = std::nullopt;  // what stood there before: kTemporary may leave it
   std::optional<Expected> other = std::nullopt;   // of the other stream
+  // If it is set, the result depends on what another output holds, and only the whole of it is checked.
+  std::function<Expected(const io::SimDisk&)> expected_now = nullptr;
 };
 
 struct FutureLog {
@@ -37,6 +40,7 @@ struct Job {
   uint64_t total = 0;                 // lines of the input
   std::vector<FutureLog> logs;        // of a tail
   std::string stream, other_stream;   // the other one is not what a state has begun with
+  uint64_t state_bytes = 0;           // A task spills what exceeds this. Zero: it has no scratch space.
   bool endless() const { return graph.source.endless; }
 };
 

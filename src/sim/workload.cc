@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "sim/time/timed_query.h"
 
 namespace rs::sim {
 namespace {
@@ -30,6 +31,10 @@ const std::map<std::string, Range>& knob_table() {
       {"detect_us", {10, 4000}},  // the longest time until a death is known
       {"horizon_ms", {5, 60}},    // faults happen until then
       {"sync_us", {20, 600}},
+      // Only for a workload that names queries.
+      {"rows", {5, 40}},           // The most in one partition.
+      {"idle_ms", {5, 60}},        // Of followed logs.
+      {"state_bytes", {1, 2000}},  // The memory budget of each task, in half of the runs.
   };
   return kTable;
 }
@@ -59,7 +64,7 @@ class Parser {
 
   StatusOr<Workload> parse(std::string_view text) {
     RS_RETURN_IF_ERROR(read_lines(workload_.name, text, [this](const Line& read) { return line(read); }));
-    if (workload_.stages.empty() && !workload_.knobs.contains("stages")) {
+    if (workload_.stages.empty() && workload_.queries.empty() && !workload_.knobs.contains("stages")) {
       return absl::InvalidArgumentError(workload_.name + ": no stage");
     }
     return std::move(workload_);
@@ -72,6 +77,7 @@ class Parser {
     if (key.size() == 1 && key[0] == "mortal") return workload_.mortal = words, Ok();
     if (key.size() == 1 && key[0] == "edge") return edge(words);
     if (key.size() == 1 && key[0] == "input") return input(words);
+    if (key.size() == 1 && key[0] == "query") return queries(words);
     if (key.size() != 2) return absl::InvalidArgumentError("what is " + key[0] + "?");
     if (key[0] == "stage") {
       StatusOr<StageSpec> stage = parse_stage(key[1], words);
@@ -93,6 +99,14 @@ class Parser {
     if (words.size() != 1 || std::find(kInputs.begin(), kInputs.end(), words[0]) == kInputs.end())
       return absl::InvalidArgumentError("input = files, packed, tail, logs or stream");
     workload_.input = words[0];
+    return Ok();
+  }
+
+  Status queries(const std::vector<std::string>& words) {
+    for (const std::string& word : words)
+      if (std::ranges::count(timed_query_names(), word) == 0)
+        return absl::InvalidArgumentError("no such query: " + word);
+    workload_.queries = words;
     return Ok();
   }
 

@@ -6,6 +6,7 @@
 //   input = files|packed|tail|stream   some packed files are compressed, a tail grows while the job runs, a stream
 //   comes
 //                                 anew to each start
+//   query = NAME ...              instead of stages: the seed picks one of these (time/timed_query.h)
 //   knob NAME = LOW [HIGH]        a number that each seed draws anew
 //   fault NAME = LOW [HIGH]       how many of it a seed may meet
 //   mortal = STAGE ...            only their tasks die alone or become zombies
@@ -39,7 +40,7 @@ struct Workload {
   std::vector<StageSpec> stages;
   std::vector<EdgeSpec> edges;
   std::map<std::string, Range> knobs, faults;
-  std::vector<std::string> aims, mortal;
+  std::vector<std::string> aims, mortal, queries;
 
   Range knob(const std::string& knob) const;    // as written, or the default of the table in workload.cc
   Range fault(const std::string& fault) const;  // 0 if it is not written

@@ -228,7 +228,7 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
   if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ": ", wrong));
   if (!reader->content.starts_with(reader->seen))
     verdict_.breach(Invariant::kSeen, absl::StrCat(reader->job, ": a reader saw ", shown(reader->seen)));
-  reader->whole = !reader->expected->request.quarantine;
+  reader->whole = !reader->expected->request.quarantine && !reader->expected->has_late_rows;
   reader->output = quarantine_name(reader->id);
   reader->in_stream = false;
   reader->begin = 0;

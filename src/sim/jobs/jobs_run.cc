@@ -11,6 +11,7 @@
 #include "sim/jobs/job_faults.h"
 #include "sim/jobs/job_owner.h"
 #include "sim/jobs/job_watch.h"
+#include "sim/time/timed_query.h"
 
 namespace rs::sim {
 namespace {
@@ -131,6 +132,10 @@ class JobsRun {
 
   void make_jobs() {
     for (uint64_t number = knob("jobs"); number > 0; --number) {
+      if (workload_.knob("timed").high > 0) {
+        jobs_.push_back(timed_job(number));
+        continue;
+      }
       const bool endless = workload_.knob("live").high > 0 && knobs_.below(100) < knob("live");
       const uint64_t odd = knob("odd_jobs");
       const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 4)) : Oddity::kNone;
@@ -164,6 +169,25 @@ class JobsRun {
     const uint64_t seconds = knob("seconds");
     const double rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds);
     return random_job("hydfs:" + folder, inputs, draw_habits(oddity, rate), &knobs_);
+  }
+
+  RandomJob timed_job(uint64_t number) {
+    const std::string name = knobs_.pick(timed_query_names());
+    const TimedQuery query = draw_timed_query(name, workload_.knob("inputs").high, knob("lines"), false, &knobs_);
+    std::vector<std::string> sources;
+    for (const std::vector<TimedPartition>& input : query.inputs) {
+      const std::string folder = absl::StrCat("in/", number, "/", sources.size(), "/");
+      for (size_t i = 0; i < input.size(); ++i) clients_.store({absl::StrCat(folder, i), text_of_partition(input[i])});
+      sources.push_back("hydfs:" + folder);
+    }
+    const std::set<int64_t> late = query.late_ids();
+    RandomJob job{.expected = query.result(late), .quarantined = query.late_rows(late), .input_lines = query.rows()};
+    job.has_late_rows = query.has_delay;
+    job.request.text = query.text(sources, knobs_.between(1, 3)) + " > hydfs:out/";
+    job.request.exactly_once = true;
+    const uint64_t seconds = knobs_.below(4) == 0 ? 0 : knob("seconds");
+    job.request.rate = seconds == 0 ? 0 : static_cast<double>(job.input_lines) / static_cast<double>(seconds);
+    return job;
   }
 
   RandomJob endless_job(uint64_t number, Oddity oddity) {

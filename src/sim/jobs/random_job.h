@@ -29,7 +29,8 @@ struct RandomJob {
   uint64_t input_lines = 0;
   bool totals = false;  // which are there at the end alone
   bool lies = false;
-  Feed* feed = nullptr;  // Of a job that never ends. It begins when the job has been submitted.
+  bool has_late_rows = false;  // They go to its quarantine, although it has not asked for one.
+  Feed* feed = nullptr;        // Of a job that never ends. It begins when the job has been submitted.
 };
 
 struct JobHabits {

@@ -17,6 +17,7 @@ const WeatherTable& table() {
           {"classic", {30, 30}},   // percent of the jobs
           {"programs", {10, 10}},  // percent of the stages
           {"rows", {0, 0}},        // Percent of the finite jobs that end in stats, top or dedup.
+          {"timed", {0, 0}},       // 1: every job has windows, a join or `dedup within`.
           {"live", {0, 0}},        // Percent of the jobs that never end.
           {"mark", {0, 0}},  // tuples/s for each task, above which a classic job gets more of them; 0: it does not
           {"change_step", {0, 5}},   // of the fault in_change: a ChangeStep

@@ -1,0 +1,127 @@
+#include "sim/time/timed_job.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/time.h"
+#include "connectors/tail/tail.h"
+#include "plan/plan.h"
+#include "sim/time/timed_query.h"
+
+namespace rs::sim {
+namespace {
+constexpr const char* kLateRowsPath = "out/late";
+
+LogFinder logs_in(const std::string& folder) {
+  return [folder](io::Directory& directory) {
+    std::vector<std::string> paths = directory.list(folder).value_or(std::vector<std::string>());
+    for (std::string& path : paths) path.insert(0, folder + "/");
+    std::erase_if(paths, [](const std::string& path) { return !path.ends_with(".log"); });
+    return paths;
+  };
+}
+
+class TimedJobBuilder {
+ public:
+  TimedJobBuilder(const Workload& workload, io::SimWorld* world)
+      : workload_(workload), world_(*world), random_(world->seed, "timed job"), live_(workload.input == "logs") {}
+
+  Job build() {
+    const std::string name = random_.pick(workload_.queries);
+    const uint64_t partitions = workload_.knob("files").high;
+    const TimedQuery query = draw_timed_query(name, partitions, knob("rows"), live_, &random_);
+    std::vector<std::string> sources;
+    std::vector<ResolvedInput> inputs;
+    for (size_t input = 0; input < query.inputs.size(); ++input) {
+      sources.push_back(absl::StrCat(live_ ? "tail:" : "file:", folder_of(input), "/*.log"));
+      inputs.push_back({put_partitions(folder_of(input), query.inputs[input])});
+    }
+    plan(query.text(sources, random_.between(1, 3)) + " > file:out/result", std::move(inputs));
+    if (live_) follow_logs();
+    add_outputs(query);
+    job_.total = query.rows();
+    if (random_.coin()) job_.state_bytes = knob("state_bytes");
+    return std::move(job_);
+  }
+
+ private:
+  uint64_t knob(const std::string& name) { return workload_.knob(name).draw(&random_); }
+  static std::string folder_of(size_t input) { return absl::StrCat("/in/", input); }
+
+  // A followed log has only some of its rows at first, and all but the first may appear later.
+  std::vector<InputFile> put_partitions(const std::string& folder, const std::vector<TimedPartition>& partitions) {
+    io::SimProcess setup = world_.boot();
+    std::vector<InputFile> files;
+    for (size_t number = 0; number < partitions.size(); ++number) {
+      const std::string path = absl::StrCat(folder, "/", number, ".log"), text = text_of_partition(partitions[number]);
+      const bool later = live_ && number > 0 && random_.coin();
+      const size_t there = !live_ ? text.size() : later ? 0 : random_.below(text.size() / 2);
+      if (live_) job_.logs.push_back({path, text.substr(there)});
+      if (later) continue;
+      world_.disk.put(path, text.substr(0, there));
+      files.push_back({path, *setup.directory->stat(path)});
+      if (live_) RS_CHECK(note_head(&files.back(), setup.directory.get()).ok(), "it was put there");
+    }
+    for (const char* anchor : {"out/anchor", "state/anchor", "scratch/anchor"}) world_.disk.put(anchor, "");
+    world_.crash(setup.id);
+    return files;
+  }
+
+  void plan(const std::string& text, std::vector<ResolvedInput> inputs) {
+    world_.trace.add("job", 0, text);
+    PlanOptions options{.cores = static_cast<uint32_t>(random_.between(1, 3)), .state = true};
+    options.no_chain = random_.below(4) == 0;
+    options.rate = !live_ && random_.below(5) == 0 ? 5000 : 0;
+    options.sources = live_ ? 0 : options.cores;
+    options.joined.assign(inputs.begin() + 1, inputs.end());
+    options.late_rows = kLateRowsPath;
+    const StatusOr<JobSpec> job = parse_job(text);
+    StatusOr<JobPlan> plan = job.ok() ? plan_job(*job, inputs[0].files, options) : job.status();
+    if (!plan.ok()) world_.trace.add("refused", 0, plan.status().ToString());
+    RS_CHECK(plan.ok() && plan->segments.size() == 1, "the planner accepts the job");
+    job_.graph = std::move(plan->segments[0]);
+    for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
+  }
+
+  void follow_logs() {
+    Graph& graph = job_.graph;
+    graph.find_logs = logs_in(folder_of(0));
+    for (JoinedInput& input : graph.joined) input.find_logs = logs_in(folder_of(1));
+    graph.policy.tick_ns = static_cast<int64_t>(random_.between(5, 20)) * kMillisecond;
+    const auto idle_micros = static_cast<int64_t>(knob("idle_ms")) * 1000;
+    for (TaskSpec& task : graph.tasks)
+      for (OutputSpec& output : task.outputs)
+        if (output.clock) output.clock->idle_micros = idle_micros;
+  }
+
+  void add_outputs(const TimedQuery& query) {
+    const std::set<int64_t> late = query.late_ids();
+    for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) {
+      const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[task].sink;
+      if (!sink) continue;
+      Output output{TaskId(task), sink->mode, sink->path, sink->refused ? query.late_rows(late) : query.result(late)};
+      // Which further rows idleness makes late depends on the schedule. The quarantine says which they were.
+      if (live_ && query.has_delay) {
+        output.expected_now = [query, late, refused = sink->refused](const io::SimDisk& disk) {
+          std::set<int64_t> ids = ids_in_quarantine(disk.exists(kLateRowsPath) ? disk.contents(kLateRowsPath) : "");
+          ids.insert(late.begin(), late.end());
+          return refused ? query.late_rows(ids) : query.result(ids);
+        };
+      }
+      job_.outputs.push_back(std::move(output));
+    }
+    RS_CHECK(job_.outputs.size() == (query.has_delay ? 2 : 1), "late rows have an output of their own");
+  }
+
+  const Workload& workload_;
+  io::SimWorld& world_;
+  io::SimRandom random_;
+  const bool live_;
+  Job job_;
+};
+}  // namespace
+
+Job make_timed_job(const Workload& workload, io::SimWorld* world) { return TimedJobBuilder(workload, world).build(); }
+}  // namespace rs::sim

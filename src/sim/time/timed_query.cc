@@ -1,0 +1,272 @@
+#include "sim/time/timed_query.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/check.h"
+
+namespace rs::sim {
+namespace {
+// In milliseconds. The texts of the queries repeat them.
+constexpr int64_t kFirstTime = 1'200'000'000'000, kSize = 12, kHop = 4, kGap = 5, kReach = 5, kDelay = 3;
+
+using TimedRows = std::vector<TimedRow>;
+using ResultLines = std::vector<std::string>;
+using RowPairs = std::vector<std::pair<TimedRow, std::optional<TimedRow>>>;
+
+// The rows of each window and key, by the window's start.
+std::map<std::pair<int64_t, int64_t>, TimedRows> in_windows(const TimedRows& rows, int64_t size, int64_t step) {
+  std::map<std::pair<int64_t, int64_t>, TimedRows> windows;
+  for (const TimedRow& row : rows)
+    for (int64_t start = row.time - row.time % step; start + size > row.time; start -= step)
+      windows[{start, row.key}].push_back(row);
+  return windows;
+}
+
+int64_t sum_of_ids(const TimedRows& rows) {
+  int64_t sum = 0;
+  for (const TimedRow& row : rows) sum += row.id;
+  return sum;
+}
+
+std::string window_line(int64_t start, int64_t end, const TimedRows& rows) {
+  return absl::StrCat(start, "\t", end, "\t", rows.front().key, "\t", rows.size(), "\t", sum_of_ids(rows));
+}
+
+ResultLines window_lines(const TimedRows& rows, int64_t size, int64_t step) {
+  ResultLines lines;
+  for (const auto& [window, own] : in_windows(rows, size, step))
+    lines.push_back(window_line(window.first, window.first + size, own));
+  return lines;
+}
+
+// Rows with equal times stay in the order of their partitions and positions.
+TimedRows by_key_and_time(TimedRows rows) {
+  std::ranges::stable_sort(rows, {}, [](const TimedRow& row) { return std::pair(row.key, row.time); });
+  return rows;
+}
+
+ResultLines session_lines(const TimedRows& rows) {
+  std::vector<TimedRows> sessions;
+  for (const TimedRow& row : by_key_and_time(rows)) {
+    const TimedRow* last = sessions.empty() ? nullptr : &sessions.back().back();
+    if (last == nullptr || last->key != row.key || row.time >= last->time + kGap) sessions.emplace_back();
+    sessions.back().push_back(row);
+  }
+  ResultLines lines;
+  for (const TimedRows& own : sessions) lines.push_back(window_line(own.front().time, own.back().time + kGap, own));
+  return lines;
+}
+
+ResultLines stacked_lines(const TimedRows& rows) {
+  TimedRows sums;
+  for (const auto& [window, own] : in_windows(rows, kSize, kHop))
+    sums.push_back({window.second, window.first, sum_of_ids(own)});
+  return window_lines(sums, kSize, kSize);
+}
+
+ResultLines top_lines(const TimedRows& rows) {
+  std::map<int64_t, int64_t> most;
+  const auto windows = in_windows(rows, kSize, kHop);
+  for (const auto& [window, own] : windows) most[window.first] = std::max(most[window.first], sum_of_ids(own));
+  ResultLines lines;
+  for (const auto& [window, own] : windows)
+    if (sum_of_ids(own) == most[window.first]) lines.push_back(window_line(window.first, window.first + kSize, own));
+  return lines;
+}
+
+ResultLines dedup_lines(const TimedRows& rows) {
+  ResultLines lines;
+  std::optional<TimedRow> kept;
+  for (const TimedRow& row : by_key_and_time(rows)) {
+    if (kept && kept->key == row.key && row.time - kept->time <= kReach) continue;
+    kept = row;
+    lines.push_back(absl::StrCat(row.id));
+  }
+  return lines;
+}
+
+ResultLines total_lines(const TimedRows& rows) {
+  std::map<int64_t, TimedRows> groups;
+  for (const TimedRow& row : rows) groups[row.time].push_back(row);
+  ResultLines lines;
+  for (const auto& [time, own] : groups) lines.push_back(absl::StrCat(time, "\t", own.size(), "\t", sum_of_ids(own)));
+  return lines;
+}
+
+bool any_times(int64_t, int64_t) { return true; }
+bool near_times(int64_t a, int64_t b) { return std::abs(a - b) <= kReach; }
+bool same_window(int64_t a, int64_t b) { return a / kSize == b / kSize; }
+
+RowPairs joined_rows(const TimedRows& left, const TimedRows& right, bool (*match)(int64_t, int64_t), bool outer) {
+  RowPairs pairs;
+  for (const TimedRow& row : left) {
+    const size_t before = pairs.size();
+    for (const TimedRow& other : right)
+      if (row.key == other.key && match(row.time, other.time)) pairs.emplace_back(row, other);
+    if (outer && pairs.size() == before) pairs.emplace_back(row, std::nullopt);
+  }
+  return pairs;
+}
+
+template <bool (*match)(int64_t, int64_t), bool outer>
+ResultLines join_lines(const TimedRows& left, const TimedRows& right) {
+  ResultLines lines;
+  for (const auto& [row, other] : joined_rows(left, right, match, outer))
+    lines.push_back(absl::StrCat(row.id, ",", other ? other->id : 0));
+  return lines;
+}
+
+ResultLines windows_of_join(const TimedRows& left, const TimedRows& right) {
+  TimedRows rows;
+  for (const auto& [row, other] : joined_rows(left, right, near_times, true)) rows.push_back(row);
+  return window_lines(rows, kHop, kHop);
+}
+
+template <ResultLines (*answer)(const TimedRows&)>
+ResultLines of_one_input(const TimedRows& rows, const TimedRows&) {
+  return answer(rows);
+}
+ResultLines hop_lines(const TimedRows& rows) { return window_lines(rows, kSize, kHop); }
+
+struct QueryForm {
+  const char* stages;  // Words in capitals are replaced by TimedQuery::text().
+  int64_t step;  // A row is late if the next multiple of this is not after the watermark. With 1, by its own time.
+  ResultLines (*answer)(const TimedRows& left, const TimedRows& right);
+  bool has(std::string_view word) const { return std::string_view(stages).find(word) != std::string_view::npos; }
+};
+
+const std::map<std::string, QueryForm>& query_forms() {
+  static const std::map<std::string, QueryForm> kForms = {
+      {"hop", {"window 12ms every 4ms on t DELAY | SUMS | WINDOWS", kHop, of_one_input<hop_lines>}},
+      {"session", {"window session 5ms on t DELAY | SUMS | WINDOWS", 1, of_one_input<session_lines>}},
+      {"stacked",
+       {"window 12ms every 4ms on t DELAY | by k | TASKS stats id=sum(id) | window 12ms on window_start | SUMS | "
+        "WINDOWS",
+        kHop, of_one_input<stacked_lines>}},
+      {"top", {"window 12ms every 4ms on t DELAY | SUMS | top 1 s ties | WINDOWS", kHop, of_one_input<top_lines>}},
+      {"dedup", {"TASKS dedup k within 5ms of t DELAY | select id", 1, of_one_input<dedup_lines>}},
+      {"totals", {"by t | TASKS stats n=count(), s=sum(id)", 1, of_one_input<total_lines>}},
+      {"inner", {"TASKS join RIGHT on k | PAIRS", 1, join_lines<any_times, false>}},
+      {"left", {"TASKS join left RIGHT on k | PAIRS", 1, join_lines<any_times, true>}},
+      {"within", {"TASKS join RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, false>}},
+      {"left_within", {"TASKS join left RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, true>}},
+      {"window_join",
+       {"window 12ms on t DELAY | TASKS join left RIGHT on k | PAIRS", kSize, join_lines<same_window, true>}},
+      {"join_window",
+       {"TASKS join left RIGHT on k within 5ms of t DELAY | window 4ms on t | SUMS | WINDOWS", 1, windows_of_join}},
+  };
+  return kForms;
+}
+
+TimedRows rows_where(const std::vector<TimedPartition>& input, const std::set<int64_t>& ids, bool among) {
+  TimedRows rows;
+  for (const TimedPartition& partition : input)
+    for (const TimedRow& row : partition)
+      if (ids.contains(row.id) == among) rows.push_back(row);
+  return rows;
+}
+}  // namespace
+
+std::string TimedRow::line() const { return absl::StrCat(key, ",", time, ",", id); }
+
+std::string text_of_partition(const TimedPartition& partition) {
+  std::string text;
+  for (const TimedRow& row : partition) absl::StrAppend(&text, row.line(), "\n");
+  return text;
+}
+
+std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t tasks) const {
+  RS_CHECK(sources.size() == inputs.size(), "each input has a source");
+  const std::string stages = absl::StrReplaceAll(
+      query_forms().at(name).stages,
+      {{"SUMS", "by k | TASKS stats n=count(), s=sum(id)"},
+       {"WINDOWS", "set a = epoch_ms(window_start), b = epoch_ms(window_end) | select a, b, k, n, s"},
+       {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
+       {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
+       {" DELAY", has_delay ? " delay=3ms" : ""}});
+  return absl::StrCat(sources[0], " | parse csv k,t,id | ",
+                      absl::StrReplaceAll(stages, {{"TASKS", absl::StrCat(tasks, "x")}}));
+}
+
+std::set<int64_t> TimedQuery::late_ids() const {
+  std::set<int64_t> late;
+  const int64_t step = query_forms().at(name).step;
+  for (const std::vector<TimedPartition>& input : inputs) {
+    for (const TimedPartition& rows : input) {
+      int64_t watermark = 0;
+      for (size_t i = 0; i < rows.size() && has_delay; ++i) {
+        if (rows[i].time - rows[i].time % step + step <= watermark) late.insert(rows[i].id);
+        if (i > 0) watermark = std::max(watermark, std::min(rows[i].time, rows[i - 1].time) - kDelay);
+      }
+    }
+  }
+  return late;
+}
+
+Expected TimedQuery::late_rows(const std::set<int64_t>& late) const {
+  Expected expected{.compare = Compare::kRefused};
+  for (const std::vector<TimedPartition>& input : inputs)
+    for (const TimedRow& row : rows_where(input, late, true)) expected.lines.push_back(row.line());
+  std::ranges::sort(expected.lines);
+  return expected;
+}
+
+Expected TimedQuery::result(const std::set<int64_t>& late) const {
+  const TimedRows left = rows_where(inputs.front(), late, false), right = rows_where(inputs.back(), late, false);
+  Expected expected{.compare = Compare::kMultiset, .lines = query_forms().at(name).answer(left, right)};
+  std::ranges::sort(expected.lines);
+  return expected;
+}
+
+uint64_t TimedQuery::rows() const {
+  uint64_t count = 0;
+  for (const std::vector<TimedPartition>& input : inputs) count += rows_where(input, {}, false).size();
+  return count;
+}
+
+const std::vector<std::string>& timed_query_names() {
+  static const std::vector<std::string> kNames = [] {
+    std::vector<std::string> names;
+    for (const auto& [name, form] : query_forms()) names.push_back(name);
+    return names;
+  }();
+  return kNames;
+}
+
+TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64_t rows, bool live,
+                            io::SimRandom* random) {
+  const QueryForm& form = query_forms().at(name);
+  TimedQuery query{.name = name, .has_delay = form.has("DELAY") && (live || random->below(5) > 0)};
+  query.inputs.resize(form.has("RIGHT") ? 2 : 1);
+  const uint64_t disorder = random->below(4) == 0 ? kDelay : 15;
+  const uint64_t keys = form.has("DELAY") ? random->between(2, 6) : rows;
+  int64_t id = 0;
+  for (std::vector<TimedPartition>& input : query.inputs) {
+    input.resize(random->between(1, partitions));
+    for (TimedPartition& partition : input) {
+      for (uint64_t i = 0, size = random->between(1, rows); i < size; ++i) {
+        const auto time = kFirstTime + static_cast<int64_t>(100 + 2 * i - random->between(0, disorder));
+        partition.push_back({static_cast<int64_t>(random->below(keys)), time, ++id});
+      }
+    }
+  }
+  TimedPartition& first = query.inputs[0][0];
+  const TimedRow from_wrong_clock{0, kFirstTime + 150 + 2 * static_cast<int64_t>(rows), ++id};
+  first.insert(first.begin() + static_cast<ptrdiff_t>(random->below(first.size())), from_wrong_clock);
+  RS_CHECK(disorder > kDelay || query.late_ids().empty(), "no row within the delay is late");
+  return query;
+}
+
+std::set<int64_t> ids_in_quarantine(const std::string& content) {
+  std::set<int64_t> ids;
+  for (const std::string& line : lines_of(content.substr(0, content.rfind('\n') + 1)))
+    if (int64_t id = 0; absl::SimpleAtoi(line.substr(line.rfind(',') + 1), &id)) ids.insert(id);
+  return ids;
+}
+}  // namespace rs::sim

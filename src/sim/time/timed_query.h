@@ -1,0 +1,41 @@
+// Jobs with windows, joins or `dedup within`, their input, and their results. The results are computed in plain C++ by
+// brute force, so that an error of the engine or of an operator cannot hide in both.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "io/sim/random.h"
+#include "sim/reference.h"
+
+namespace rs::sim {
+struct TimedRow {
+  int64_t key = 0, time = 0;  // The time is in Unix milliseconds.
+  int64_t id = 0;             // It is unique in the job.
+  std::string line() const;   // Without a line feed.
+};
+using TimedPartition = std::vector<TimedRow>;
+
+struct TimedQuery {
+  std::string name;                                 // One of timed_query_names().
+  std::vector<std::vector<TimedPartition>> inputs;  // One, or two for a join.
+  bool has_delay = true;                            // Without it, no row of finite input is late.
+
+  // The job without its sink. `sources` has one for each input. `tasks` run each stage that has state.
+  std::string text(const std::vector<std::string>& sources, uint64_t tasks) const;
+  // The rows that are late in their own partition (T2, T3), if no partition is idle or new.
+  std::set<int64_t> late_ids() const;
+  Expected late_rows(const std::set<int64_t>& late) const;  // As the quarantine holds them.
+  Expected result(const std::set<int64_t>& late) const;     // SQL's answer for all other rows.
+  uint64_t rows() const;
+};
+
+const std::vector<std::string>& timed_query_names();
+// Each input has up to `partitions` of up to `rows` rows. On live input the query always has a delay.
+TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64_t rows, bool live,
+                            io::SimRandom* random);
+std::string text_of_partition(const TimedPartition& partition);
+std::set<int64_t> ids_in_quarantine(const std::string& content);
+}  // namespace rs::sim
