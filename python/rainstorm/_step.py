@@ -81,7 +81,8 @@ class Step:
         self.keys: set[str] = set()               # The keys that this step may change.
         self.timers: dict[str, int | None] = {}   # Changed timers; None cancels one.
         self.clock = None if watermark_ms is None else EventClock(watermark_ms)
-        self.context: Context[Any] = Context(time_ms / 1000, self.keys, self.timers if operator.timer_function else None, self.clock)
+        timers = self.timers if operator.timer_function else None
+        self.context: Context[Any] = Context(time_ms / 1000, self.keys, timers, self.clock)
         self.record: str | None = None            # After an exception: the line or key that caused it, if that is known.
         self.ended = False
 
