@@ -258,8 +258,14 @@ int Commands::end_of_run(const RunReport& report) {
 // With -q there is no summary, which otherwise has these counts.
 void Commands::report_omissions(const RunReport& report) {
   if (invocation_.quiet) console_.err(missing_numbers_warning(report.missing_numbers));
+  const std::string where = report.late_rows_file.empty()
+                                ? "keep them with --state NAME, or with --on-error quarantine"
+                                : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
+  console_.err(late_rows_warning(report.time.late_rows, where) + ahead_rows_warning(report.time.ahead_rows));
   if (report.quarantined == 0 || invocation_.run.quarantine.empty()) return;
-  const std::string command = "rainstorm dlq ls " + quote_word(invocation_.run.quarantine);
+  const std::string command =
+      "rainstorm dlq ls " +
+      quote_word(report.late_rows_file.empty() ? invocation_.run.quarantine : report.late_rows_file);
   if (invocation_.quiet)
     console_.err(warning_line("quarantined " + count_of(report.quarantined, "line", "lines") + ": " + command, false));
   else

@@ -211,6 +211,8 @@ JobTotals totals_of(const JobRecord& record, const std::vector<const ProcessRepo
     if (report == nullptr || report->tasks.empty()) continue;
     for (const TaskFacts& task : report->tasks) totals.duplicates_rejected += task.duplicates_rejected;
     totals.missing_numbers += report->missing_numbers;
+    totals.late_rows += report->time.late_rows;
+    totals.ahead_rows += report->time.ahead_rows;
     if (report->stage == 0) totals.tuples_in += report->tasks.front().tuples_in;
     if (report->stage == 0) totals.bytes_in += report->tasks.front().bytes_in;
     if (report->writes_output) totals.tuples_out += report->tasks.back().tuples_out;

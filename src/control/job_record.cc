@@ -9,10 +9,11 @@
 namespace rs {
 namespace {
 // Each format has more fields than the one before.
-constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4;
+constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (record.totals.late_rows > 0 || record.totals.ahead_rows > 0) return kLateRowsFormat;
   if (needs_current_release(record)) return kResumeFormat;
   if (record.endless || record.sink != JobRecord().sink) return kLiveFormat;
   const bool first = record.begins_behind == Epoch() && record.former_processes == 0 && !is_changing(record) &&
@@ -88,6 +89,7 @@ void record_fields(char format, JobRecord& record, Fields& f) {
     record.secret);
   if (record.next) f(record.next->update);
   for (Assignment& process : record.processes) f(process.failing_since_wall_ns);
+  if (format >= kLateRowsFormat) f(record.totals.late_rows, record.totals.ahead_rows);
 }
 
 bool needs_current_release(const JobRecord& record) {

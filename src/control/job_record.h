@@ -32,6 +32,7 @@ struct Assignment {  // of one process
 
 struct JobTotals {  // of all lives of its tasks
   uint64_t tuples_in = 0, tuples_out = 0, bytes_in = 0, duplicates_rejected = 0, missing_numbers = 0;
+  uint64_t late_rows = 0, ahead_rows = 0;
   bool operator==(const JobTotals&) const = default;
 };
 

@@ -15,7 +15,8 @@ std::vector<std::string> sample_requests() {
   for (const Request& request : std::vector<Request>{
            Create{target, {6, 7}, true}, Stat{target, -8, true}, SetRetention{target, {9, 0}}, Remove{target},
            Read{target, 10, 11}, WatchStream{target, 12}, WatchFiles{{"a", "b/"}, {13, 14}, "cursor"},
-           OpenWriter{target, writer, "label", true}, CloseWriter{target, writer},
+           OpenWriter{target, writer, "label", true}, CloseWriter{target, writer}, ReadIndex{target, 20},
+           ReportShipper{target, "label", true, true},
            Append{target, writer, 15, {16, 17}, 18, false, "a\n", "token", {{"log", 2}}, 19, "label", "key"}})
     all.push_back(encode(request));
   return all;
@@ -23,9 +24,11 @@ std::vector<std::string> sample_requests() {
 
 std::vector<std::string> sample_replies() {
   std::vector<std::string> all;
-  for (const Reply& reply : std::vector<Reply>{Info{{1, 2}, {3, 4, 5}, {6, 7}, 8, 9, 10, 11, 12, {{"w", 13, 14}}},
-                                               Bytes{"a\n"}, Range{1, 2, 3}, FileChanges{{{{1, 2}, "a", 3}}, "cursor"},
-                                               WriterState{1, "token"}, Appended{Appended::Outcome::kRestart, 1, 2, 3}})
+  for (const Reply& reply :
+       std::vector<Reply>{Info{{1, 2}, {3, 4, 5}, {6, 7}, 8, 9, 10, 11, 12, {{"w", 13, 14}}}, Bytes{"a\n"},
+                          Range{1, 2, 3}, FileChanges{{{{1, 2}, "a", 3}}, "cursor"}, WriterState{1, "token"},
+                          IndexPage{{1, 2, 3}, {"w", "log"}, {{4, 5, 0, 1}}, {{"w", ShipperInfo::State::kEnded, 6}}},
+                          Appended{Appended::Outcome::kRestart, 1, 2, 3}})
     all.push_back(encode(reply));
   return all;
 }

@@ -107,7 +107,8 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
     }
     take_average(count, &one.load);
     one.load.in = real_in(job, "rate");
-    one.load.out = one.stages.empty() ? 0 : one.stages.back().load.out;
+    for (const TopStage& stage : one.stages)  // The sink of the quarantine is listed last, but writes no result.
+      if (!stage.operation.ends_with("/" + one.id + "/quarantine")) one.load.out = stage.load.out;
     if (!one.ended) mark_bottleneck(&one);
     all.push_back(std::move(one));
   }

@@ -407,6 +407,8 @@ StatusOr<std::string> find_quarantine(const std::string& word, const Console& co
   if (const StatusOr<std::string> folder = state_folder(console, word); folder.ok()) {
     const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
     if (job && !job->quarantine.empty()) return job->quarantine;
+    if (job && job->keeps_late_rows)
+      return StateFolder::late_rows_path(io::absolute_path(*folder, console.working_directory));
   }
   return make_error(
       ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
