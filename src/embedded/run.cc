@@ -674,6 +674,9 @@ class EmbeddedRun {
   void set_up_live_programs(EmbeddedWorld* world) const {
     const bool streams_out = site_.sink_is_stream || (site_.job.sink.on_cluster() && !state_);
     if (streams_out && site_.job.sink.on_cluster()) world->signal_ends_input = true;  // What was read is delivered.
+    // Without a state, the rows of the open windows would otherwise be lost.
+    if (streams_out && !state_ && site_.job.unbounded() && plan_.segments[0].has_watermarks)
+      world->signal_ends_input = true;
     if (!streams_out || all_programs(plan_).empty()) return;
     const bool follows = site_.job.unbounded(), paced = options_.rate > 0;
     const bool piped = site_.job.reads_stdin() && !io::stdin_file();

@@ -12,6 +12,7 @@
 #include "operators/registry.h"
 #include "operators/words/words.h"
 #include "plan/beyond_line.h"
+#include "plan/finish_segment.h"
 #include "plan/inputs.h"
 #include "plan/multiline.h"
 #include "plan/rows/effects.h"
@@ -24,32 +25,11 @@
 
 namespace rs {
 namespace {
-// In one process credit is memory that a receiver may owe while it waits for the disk, 40 ms at 0.8 GB/s. Of many
-// channels together it is at most an eighth of the memory.
-constexpr uint64_t kCreditBytes = 32u << 20;
-constexpr uint64_t kCreditShare = 8;
 constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a spawn, about 1 ms for a C program
 constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
-constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives an operator's timers an epoch.
+constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives timers and `expire` an epoch.
 constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
-constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
-constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
-
-// On a cluster a commit takes about a millisecond and several syncs, and what is on its way between two tasks has to
-// fit into a socket's queue.
-constexpr uint64_t kClusterCreditBytes = 4u << 20;
-constexpr uint64_t kClusterEpochBytes = 8u << 20;          // of each source, while the job is behind
-constexpr uint64_t kClusterCountedEpochBytes = 32u << 20;  // the same where keys are counted: fewer state changes
-// For each split a replica also reads the entries of the file around it, so long splits cost less; but it takes several
-// for each source to share the work out evenly.
-constexpr uint64_t kClusterSplitBytes = 4u << 20;  // at most
-constexpr uint64_t kClusterSplits = 8;             // for each source, if they are no shorter than kSplitBytes then
-constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
-// Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
-// more latency than this minimum age, which puts two watches into one epoch.
-constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
-constexpr uint64_t kClusterMemoryBytes = 1u << 30;  // Half of it is for `sort`, which spills into the job's directory.
-constexpr uint32_t kClusterShortEpochs = 64;        // of a job with a rate: a slow sync must not stop it
+constexpr uint64_t kClusterMemoryBytes = 1u << 30;   // Half of it is for `sort`, which spills into the job's directory.
 
 class Planner {
  public:
@@ -76,7 +56,7 @@ class Planner {
       RS_RETURN_IF_ERROR(stage(spec));
       if (table_.checks.contains(index_)) append(table_.checks.at(index_));
       if (plan_.segments.size() > segments) continue;  // a program between two of them
-      for (TaskId id : group()) task(id).stages.push_back(spec.text);
+      for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
       if (!graph_.joined.empty() && group() == graph_.sources)
         graph_.source_stages.push_back(static_cast<uint32_t>(index_));
     }
@@ -85,9 +65,9 @@ class Planner {
     if (table_.write) append(table_.write);
     if (const VerbPtr writer = record_writer(job_); writer && table_.partitioning.empty()) append(writer);
     if (cluster_) {
-      finish_on_cluster();
+      processes_ = finish_on_cluster(segment(), *cluster_, &plan_);
     } else {
-      finish_with_sink();
+      finish_with_sink(segment(), &plan_);
     }
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
@@ -107,6 +87,8 @@ class Planner {
   Pipeline& pipeline() { return pipelines_[input_]; }
   const Pipeline& pipeline() const { return pipelines_[input_]; }
   const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
+
+  PlannedSegment segment() { return {job_, options_, table_, segment_, pipeline().end, std::move(graph_)}; }
 
   ResolvedInput resolved(size_t input) const {
     if (input == 0) return {files_, options_.source_config, options_.packed};
@@ -213,7 +195,8 @@ class Planner {
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
     pipeline().end = add_group(TaskKind::kSource, sources, "source", &graph_);
     graph_.sources = group();
-    pipeline().keyed = aggregates_ = programs_ = operators_ = has_clock_ = false;
+    segment_ = {};
+    pipeline().keyed = false;
     pipeline().key = {};
   }
 
@@ -222,6 +205,11 @@ class Planner {
     const PipelineEnd next = add_group(kind, count, name, &graph_);
     link_groups(pipeline().end, next, shape, &graph_);
     pipeline().end = next;
+  }
+
+  void tick_every(int64_t ns) {
+    int64_t& tick_ns = graph_.policy.tick_ns;
+    tick_ns = tick_ns == 0 ? ns : std::min(tick_ns, ns);
   }
 
   // Completes the output that feeds one input of the current stage. `side` is 1 for the right input of a join.
@@ -233,10 +221,13 @@ class Planner {
       const std::optional<TimeUse>& use = timed->second.uses.at(side);
       const std::string note = from.time.enter_timed_stage(use, &output);
       if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
+      if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
+        plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
+                              "`, because its watermark comes from an earlier stage");
       graph_.has_watermarks = true;
-      has_clock_ |= output.clock.has_value();
+      segment_.has_clock |= output.clock.has_value();
       const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
-      if (waits) graph_.policy.tick_ns = kWindowTickNs;
+      if (waits) tick_every(timed->second.takes_updates ? kTimerTickNs : kWindowTickNs);
     }
     from.time.pass_task(prompt);
     return output;
@@ -428,7 +419,7 @@ class Planner {
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
-    (traits.passes_rows ? deduplicates_ : aggregates_) = true;
+    (traits.passes_rows ? segment_.passes_rows : segment_.aggregates) = true;
     pipeline().keyed = false;
     pipeline().key = {};
     return Ok();
@@ -498,7 +489,7 @@ class Planner {
     const bool in_batches = options_.state || precedes_join();
     if (!in_batches && stage.parallel == 0) {
       planned().kind = "program, one process";
-      finish({.mode = SinkMode::kStream});
+      finish_before_program(segment(), &plan_);
       plan_.programs.push_back(spec);
       start_segment({.connector = "stdin"}, 1);
       graph_.stream = "the output of " + argv[0];
@@ -520,13 +511,13 @@ class Planner {
     planned().kind = "program, one process for each epoch";
     graph_.policy.live_min_ns = kProgramEpochNs;
     graph_.policy.live_max_ns = std::max(graph_.policy.live_max_ns, 2 * kProgramEpochNs);
-    programs_ = true;
+    segment_.batch_programs = true;
     return add_program_tasks(stage, spec, name);
   }
 
   // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
   Status whole_input_program(ProgramSpec spec, const std::string& name) {
-    spec.whole_input = pipeline().sorted = aggregates_ = true;
+    spec.whole_input = pipeline().sorted = segment_.aggregates = true;
     connect(TaskKind::kDurable, 1, {}, name);
     pipeline().time.pass_task(false);
     task(group()[0]).program = std::move(spec);
@@ -541,8 +532,8 @@ class Planner {
     RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
     planned().kind = absl::StrCat(stage.rows ? "operator on rows, " : "operator, ",
                                   pipeline().keyed ? "with state for each key" : "without keys or state");
-    if (pipeline().keyed && graph_.policy.tick_ns == 0) graph_.policy.tick_ns = kTimerTickNs;
-    operators_ = true;
+    if (pipeline().keyed) tick_every(kTimerTickNs);
+    segment_.operators = true;
     const std::string& path = stage.argv[0];
     ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
     if (stage.rows) spec.env.emplace_back(framed::kRowsVariable);
@@ -574,111 +565,6 @@ class Planner {
     return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
   }
 
-  // All tasks send there what they refuse, and the rows that are late. After a program that is one process, the next
-  // part of the job has a file of its own.
-  void add_quarantine() {
-    const bool only_late = options_.quarantine.empty();
-    const std::string& base = only_late ? options_.late_rows : options_.quarantine;
-    if (base.empty() || (only_late && !has_clock_)) return;
-    const size_t part = plan_.segments.size() + 1;
-    const SinkMode stateless = only_late ? SinkMode::kStream : SinkMode::kTemporary;
-    const SinkMode local = options_.state ? SinkMode::kAppend : stateless;
-    const std::string path = part == 1 ? base : absl::StrCat(base, ".", part);
-    add_quarantine_sink({.mode = cluster_ ? SinkMode::kToken : local, .path = path}, &graph_);
-    if (has_clock_) plan_.late_rows = path;
-    graph_.quarantines_only_late_rows = only_late;
-    RS_CHECK(options_.max_line_bytes <= kLargestLineLimitBytes, "what passes can be read");
-    if (!only_late) graph_.read_line_bytes = kLargestLineLimitBytes;
-  }
-
-  void finish(const SinkSpecPhysical& sink) {
-    RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
-    if (!aggregates_ || graph_.has_watermarks)
-      graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
-    if (plan_.segments.empty()) pace_followed_cluster();
-    add_quarantine();
-    connect(TaskKind::kSink, 1, {}, "sink");
-    task(group()[0]).sink = sink;
-    const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
-    graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
-    fit_epochs_to_sink();
-    plan_.segments.push_back(std::move(graph_));
-  }
-
-  // Tasks of the last stage that need not wait for each other, or write files of their own, have a sink each, in their
-  // own process. Else one sink puts their lines in order.
-  void finish_on_cluster() {
-    add_quarantine();
-    const bool to_folder = cluster_->output.ends_with('/');
-    const auto sink_of = [&](size_t number) {
-      const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
-      return token_sink(cluster_->output + part);
-    };
-    const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
-    const bool paired = cluster_->classic || to_folder || (group().size() == 1 && !grows);
-    processes_ = add_cluster_sinks(pipeline().end, paired, sink_of, &graph_);
-    graph_.memory_bytes = cluster_->memory_bytes;
-    pace_on_cluster();
-    fit_epochs_to_sink();
-    plan_.segments.push_back(std::move(graph_));
-  }
-
-  void fit_epochs_to_sink() {
-    const uint64_t of_each_source = job_.sink.connector().epoch_bytes / graph_.sources.size();
-    graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, of_each_source);
-  }
-
-  SinkSpecPhysical token_sink(std::string name) const {
-    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
-    sink.partitioning = table_.partitioning;
-    if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
-    return sink;
-  }
-
-  // A source that follows the cluster spaces its splits itself (connectors/watch_timer.h), so an epoch need not age.
-  void pace_followed_cluster() {
-    const auto is_paced = [](const SourceSpec& source) { return source.on_cluster() || !source.unbounded(); };
-    if (job_.unbounded() && is_paced(job_.source) && std::ranges::all_of(job_.joined, is_paced) && options_.rate == 0 &&
-        !programs_)
-      graph_.policy.live_min_ns = cluster_ && operators_ ? kClusterOperatorLiveNs : 0;
-  }
-
-  void pace_on_cluster() {
-    graph_.credit_bytes = kClusterCreditBytes;
-    SourcePolicy& policy = graph_.policy;
-    const bool counted = aggregates_ ? !emits_changes() : graph_.has_watermarks && !job_.unbounded();
-    const uint64_t bytes = counted ? kClusterCountedEpochBytes : kClusterEpochBytes;
-    if (graph_.has_watermarks) policy.epoch_made_bytes = kClusterEpochBytes;
-    policy.epoch_bytes = std::min(policy.epoch_bytes, bytes);
-    uint64_t input = 0;
-    for (size_t i = 0; i < graph_.inputs(); ++i)
-      for (const InputFile& file : graph_.files_of(i)) input += file.at_start.size;
-    input = job_.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
-    policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes, kClusterSplitBytes);
-    policy.live_min_ns = std::max(policy.live_min_ns, kClusterLiveNs);
-    policy.live_max_ns = std::max(policy.live_max_ns, kClusterLiveMostNs);
-    if (policy.rate > 0) graph_.window_epochs = kClusterShortEpochs;
-    pace_followed_cluster();
-  }
-
-  void finish_with_sink() {
-    if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
-    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
-    sink.partitioning = table_.partitioning;
-    if (job_.sink.is_stdout() || options_.sink_is_stream) {
-      sink.mode = SinkMode::kStream;
-    } else if (!options_.state) {
-      sink.mode = SinkMode::kTemporary;
-    } else if (aggregates_ && !emits_changes() && sink.partitioning.empty()) {
-      sink.mode = SinkMode::kFinal;
-    } else {
-      const bool again =
-          !aggregates_ && !programs_ && !operators_ && !deduplicates_ && job_.source.connector().repeatable;
-      sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
-    }
-    finish(sink);
-  }
-
   const JobSpec& job_;
   const std::vector<InputFile>& files_;
   const PlanOptions& options_;
@@ -687,11 +573,9 @@ class Planner {
   TableStages table_;
   JobPlan plan_;
   Graph graph_;
-  std::vector<Pipeline> pipelines_;                                 // For each input.
-  uint32_t input_ = 0;                                              // That of the current stage.
-  bool aggregates_ = false, programs_ = false, operators_ = false;  // `programs_` stands for batch programs only.
-  bool deduplicates_ = false;                                       // A stateful verb passes rows on in each epoch.
-  bool has_clock_ = false;                                          // Rows can be late in this segment.
+  std::vector<Pipeline> pipelines_;  // For each input.
+  uint32_t input_ = 0;               // That of the current stage.
+  SegmentTraits segment_;
   size_t index_ = 0;
 };
 }  // namespace

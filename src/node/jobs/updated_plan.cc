@@ -49,6 +49,27 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
   return typed;
 }
 
+// The client samples a JSON source again, and may see other keys by now. A join decides by them which input a name
+// belongs to, so the names that the old job uses keep their meaning.
+void keep_sampled_names(const std::string& old_text, JobSpec* job) {
+  StatusOr<JobSpec> old = parse_job(old_text);
+  if (!old.ok() || old->inputs() != job->inputs() || !read_table_options(&*old).ok()) return;
+  const auto is_used = [&](const std::string& name) {
+    return std::ranges::any_of(old->stages, [&](const StageSpec& stage) {
+      return std::ranges::any_of(stage.argv, [&](const std::string& word) { return word.find(name) != word.npos; });
+    });
+  };
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    const std::optional<SourceTable>& before = old->source_of(input).table;
+    std::optional<SourceTable>& table = job->source_of(input).table;
+    if (!before || !table || table->format != TableFormat::kJson) continue;
+    std::vector<std::string> names = before->names;
+    for (const std::string& name : table->names)
+      if (!names.empty() && !is_used(name) && std::ranges::count(names, name) == 0) names.push_back(name);
+    table->names = std::move(names);
+  }
+}
+
 bool emits_changes(const Graph& graph) { return std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes); }
 
 std::vector<const TaskSpec*> result_sinks(const Graph& graph) {
@@ -123,6 +144,7 @@ class UpdatePlanner {
       parsed_.source_of(input).settings = old.source_of(input).settings;
     }
     RS_RETURN_IF_ERROR(read_table_options(&parsed_));
+    if (!old_.planned_text.empty()) keep_sampled_names(old_.planned_text, &parsed_);
     for (size_t input = 0; input < parsed_.inputs(); ++input)
       old.source_of(input).table = parsed_.source_of(input).table;
     if (old_.classic && base_scaling().policy == Scaling::Policy::kMarks)
@@ -149,6 +171,15 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
     same_header_ = header_ == columns.header;
     return Ok();
+  }
+
+  // The request's text, with the names of JSON that the plan was made with.
+  std::string planned_text() const {
+    JobSpec job = parse_job(request_.text).value();
+    for (size_t input = 0; input < job.inputs(); ++input)
+      if (const std::optional<SourceTable>& table = parsed_.source_of(input).table)
+        job.source_of(input).options = words_of(*table);
+    return one_line(job);
   }
 
   const std::string& typed_text() const { return request_.typed.empty() ? request_.text : request_.typed; }
@@ -209,7 +240,7 @@ class UpdatePlanner {
   SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
     job.text = typed_text();
-    if (!parsed_.joined.empty()) job.planned_text = request_.text;
+    if (!parsed_.joined.empty()) job.planned_text = planned_text();
     job.header = header_;
     job.graph = plan.graph;
     job.processes = plan.processes;

@@ -98,6 +98,7 @@ class RowLowering {
   void read_unknown() {
     unknown_ = true;
     forget_pending_time();
+    builder().take_program({});  // This completes an earlier join.
     builder().read_source({}, {}, {});
   }
 

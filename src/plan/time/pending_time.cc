@@ -3,20 +3,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "operators/table/event_time.h"
+#include "operators/join/dedup_within.h"
 #include "plan/inputs.h"
 #include "plan/rows/spelling.h"
 
 namespace rs {
-namespace {
-bool has_within(const StageSpec& stage) {
-  for (StageWord word = next_stage_word(stage.arguments, 0); !word.text.empty();
-       word = next_stage_word(stage.arguments, word.end()))
-    if (word.text == "within") return true;
-  return false;
-}
-}  // namespace
-
 bool sets_time(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kVerb && (stage.argv[0] == "window" || stage.argv[0] == "expire");
 }
@@ -27,7 +18,8 @@ bool leads_to_timed_stage(const JobSpec& job, size_t index) {
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb == nullptr) return !stage.time.column.empty();
     if (sets_time(stage) || stage.is_join()) return true;
-    if (verb->traits.stateful || verb->name == "sort") return verb->name == "dedup" && has_within(stage);
+    if (verb->traits.stateful || verb->name == "sort")
+      return verb->name == "dedup" && has_within_clause(stage.arguments);
   }
   return false;
 }

@@ -26,6 +26,12 @@ WatermarkOrigin origin_of(const Graph& graph, ChannelId channel) {
   return {has_clock, has_clock && sender.kind == TaskKind::kSource, output->hold_back_micros};
 }
 
+// The rules of a time zone may have been updated. Windows are numbered by wall time, so their state stays valid.
+bool has_same_shape(Timing before, const Timing& after) {
+  before.windows.zone = after.windows.zone;
+  return before == after;
+}
+
 bool has_clock_on(const Graph& graph, size_t input) {
   return std::ranges::any_of(graph.tasks[0].outputs,
                              [&](const OutputSpec& output) { return output.input == input && output.clock; });
@@ -51,8 +57,8 @@ Status check_same_time(const ComparedTask& before, const ComparedTask& after, co
   if (!old_task.fold || !new_task.fold) return Ok();
   const TimedSpec *old_time = options_of<TimedSpec>(*old_task.fold), *new_time = options_of<TimedSpec>(*new_task.fold);
   if (old_time != nullptr && new_time != nullptr &&
-      (old_time->timing != new_time->timing || old_time->time.has_value() != new_time->time.has_value() ||
-       old_time->inner.index() != new_time->inner.index()))
+      (!has_same_shape(old_time->timing, new_time->timing) ||
+       old_time->time.has_value() != new_time->time.has_value() || old_time->inner.index() != new_time->inner.index()))
     return update_refused(text + " has state, so its windows cannot change");
   if (old_task.right_from == 0) return Ok();
   const auto form = [](const TaskSpec& task) { return join_facts(dynamic_cast<const Verb&>(*task.fold)).stored_form; };
