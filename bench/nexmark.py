@@ -32,10 +32,12 @@ from nexmark_report import Race, comparison, mean_verdict, peak, plot, process_v
 from nexmark_runs import Run, run_in_process, run_on_cluster, upload  # noqa: E402
 from parts import Result, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place, say  # noqa: E402
+from real_cluster import Failed, check  # noqa: E402
 from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
 
 EVENTS, WARM_UP_EVENTS = 10_000_000, 200_000
 WINDOWED = ("q5", "q7", "q8", "q11")
+RUN_OPTIONS = "--memory 512MiB"
 PLOT = "docs/nexmark.svg"
 
 
@@ -76,10 +78,9 @@ class Bench:
                 read_into_cache(self.answers.events)
                 runs = [self.flink.run(query, self.answers, options.limit, is_small=False) for _ in range(options.flink_runs)]
             known[query.name] = [dataclasses.asdict(run) for run in runs]
-            if not guard.load_objections("after"):
-                flink_file(options).parent.mkdir(exist_ok=True)
-                flink_file(options).write_text(json.dumps(saved_flink_results(options) | {query.name: known[query.name]}))
-            say(f"  {query.name:4}Flink      {progress(runs)}")
+            flink_file(options).parent.mkdir(exist_ok=True)
+            flink_file(options).write_text(json.dumps(saved_flink_results(options) | {query.name: known[query.name]}))
+            say(f"  {query.name:4}Flink      {progress(runs)}; other work: {max(run.others for run in runs):.0%} of the machine")
         return [Run(**run) for run in known[query.name]]
 
     def our_runs(self, query: Query, count: int, run: Callable[..., Run], answers: Answers | None = None) -> list[Run]:
@@ -180,8 +181,16 @@ def alone(options: argparse.Namespace) -> Result:
 
 def flink(options: argparse.Namespace) -> Result:
     """Flink without RainStorm, for --reuse-flink (only if selected)"""
+    found = {}
     with workspace(options) as bench:
-        found = {query.name: bench.flink_runs(query) for query in options.queries}
+        for query in options.queries:
+            try:
+                found[query.name] = bench.flink_runs(query)
+            except Failed as failure:  # The other queries are still worth saving.
+                say(f"  {failure}")
+                if bench.flink.process.poll() is not None:
+                    del bench.flink
+    check(len(found) == len(options.queries), "Flink did not answer all queries correctly")
     return Result(table(["query", "M events/s", "MB"],
                         [[name, rates(runs, options.events), number(peak(runs))] for name, runs in found.items()]))
 
@@ -209,15 +218,16 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=0, help="runs of RainStorm in one process, and of the latency (3)")
     parser.add_argument("--cluster-runs", type=int, default=1, help="runs of each query on the cluster (1)")
     parser.add_argument("--flink-runs", type=int, default=1, help="runs of each query on Flink (1)")
-    parser.add_argument("--limit", type=int, default=180, help="seconds after which a run of Flink is cancelled (180)")
+    parser.add_argument("--limit", type=int, default=120, help="seconds after which a run of Flink is cancelled (120)")
     parser.add_argument("--reuse-flink", action="store_true",
-                        help="take Flink's runs from earlier commands; they are saved if the machine is quiet after them")
-    parser.add_argument("--run-options", type=shlex.split, default=[], help="for run and submit, such as '--memory 300MiB'")
+                        help="take Flink's runs from earlier commands, except those during which the machine was busy")
+    parser.add_argument("--run-options", type=shlex.split, default=RUN_OPTIONS, help=f"for run and submit ({RUN_OPTIONS})")
     options = parser.parse_args()
     options.events = options.events or (WARM_UP_EVENTS if options.short else EVENTS)
     options.runs = options.runs or (1 if options.short else 3)
-    options.flink_results = saved_flink_results(options) if options.reuse_flink else {}
-    is_standard = options.events == EVENTS and options.queries == list(QUERIES.values()) and not options.run_options
+    options.flink_results = {name: runs for name, runs in saved_flink_results(options).items()
+                             if options.reuse_flink and all(run.get("others", 1) <= guard.QUIET for run in runs)}
+    is_standard = (options.events, options.queries, options.run_options) == (EVENTS, list(QUERIES.values()), RUN_OPTIONS.split())
     status = measure_parts("nexmark", options, is_standard)
     if process in options.parts:
         draw_plots(options)

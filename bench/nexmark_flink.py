@@ -1,18 +1,21 @@
 """Runs the Nexmark queries on Flink SQL, one after another in one JVM, and checks their answers."""
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 import time
 from pathlib import Path
 
+import guard
 from engines import OPENS
 from nexmark_answers import Answers
 from nexmark_inputs import PARTITIONS
 from nexmark_queries import COLUMNS, GRADES, Query
 from nexmark_runs import Run
 from place import ROOT, Place, first_value, text_of
-from real_cluster import check
+from stream_usage import cpu_seconds
+from real_cluster import Failed
 
 # The settings of the Nexmark project (nexmark-flink, conf/config.yaml), by their names in Flink 2. The sizes are those that
 # Flink derives from its 8 GB for a TaskManager. The collector is the default of Java 8, for which the options were written.
@@ -67,7 +70,8 @@ def script(query: Query, events: Path, delay: str, output: Path | None) -> str:
                   f"WATERMARK FOR ts AS ts - INTERVAL {delay}) "
                   f"WITH ('connector' = 'filesystem', 'path' = '{events / table}', 'format' = 'json')"
                   for table, columns in COLUMNS.items()]
-    sink = f"'connector' = 'filesystem', 'path' = '{output}', 'format' = 'buffered-json'" if output else "'connector' = 'blackhole'"
+    sink = (f"'connector' = 'filesystem', 'path' = '{output}', 'format' = 'buffered-json'" if output
+            else "'connector' = 'blackhole'")
     partitions = "PARTITIONED BY (dt, hm)" if query.name == "q10" else ""
     return ";\n".join([*statements,
                        "CREATE VIEW graded_bids AS SELECT *, date_format(ts, 'yyyy-MM-dd') AS `day`, "
@@ -84,7 +88,7 @@ class Flink:
         self.directory.mkdir(parents=True)
         settings = RECOMMENDED | CHANGED | {"execution.checkpointing.dir": (self.directory / "checkpoints").as_uri(),
                                             "pipeline.global-job-parameters.labels": str(labels)}
-        with open(self.errors, "wb") as errors:
+        with open(self.errors, "ab") as errors:
             self.process = subprocess.Popen(
                 ["java", *OPENS, *JVM_OPTIONS, f"-Djava.io.tmpdir={self.directory}", "-cp",
                  "peers/flink_sql/target/nexmark.jar:peers/flink_sql/lib/*", "rainstorm.Nexmark",
@@ -103,13 +107,18 @@ class Flink:
         assert self.process.stdin and self.process.stdout
         output, path = self.directory / "out", self.directory / "query.sql"
         writes = is_small or not query.key or query.emits_changes
+        shutil.rmtree(output, ignore_errors=True)
         path.write_text(script(query, answers.events, "'1' DAY" if is_small else "'4' SECONDS", output if writes else None))
         Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")  # Resets the peak of resident memory.
+        start, machine, own = time.monotonic(), text_of("/proc/stat"), cpu_seconds(self.process.pid)
         print(limit_s, path, file=self.process.stdin, flush=True)
         reply = self.process.stdout.readline().split()
-        check(len(reply) == 3, f"{query.name}: Flink failed; see {self.errors}")
+        if not reply:
+            raise Failed(f"{query.name}: Flink ended with code {self.process.wait()}; see {self.errors}")
+        own_share = (cpu_seconds(self.process.pid) - own) / (time.monotonic() - start) / (os.cpu_count() or 1)
+        others = guard.busy_share(machine, text_of("/proc/stat")) - own_share
         kibibytes = int(first_value(text_of(f"/proc/{self.process.pid}/status"), "VmHWM").split()[0])
-        run = Run(float(reply[1]), kibibytes * 1024 / 1e6, float(reply[2]) / float(reply[1]), reply[0] == "finished")
+        run = Run(float(reply[1]), kibibytes * 1024 / 1e6, float(reply[2]) / float(reply[1]), reply[0] == "finished", others)
         time.sleep(0.3)  # The job's cluster is shutting down.
         if run.finished and writes and query.name not in UNCHECKED:
             answers.check(query, output, "Flink", has_changes=bool(query.key), only_count=query.name in OPEN_TIES)

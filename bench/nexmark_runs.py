@@ -28,6 +28,7 @@ class Run:
     megabytes: float       # The peak of resident memory.
     cores: float = 0       # CPU time divided by `seconds`; not measured on a cluster.
     finished: bool = True  # If not, the job was cancelled after `seconds`.
+    others: float = 0      # The share of the machine that other work used meanwhile; measured only for Flink.
 
 
 def children_cpu_seconds() -> float:
