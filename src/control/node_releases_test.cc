@@ -42,6 +42,18 @@ TEST(NodeReleasesTest, ANodeOfTheFirstLevelResumesJobsButLacksRows) {
   EXPECT_FALSE(releases.lacks_rows(node, kAnnounceNs));
 }
 
+TEST(NodeReleasesTest, ANodeOfTheSecondLevelHasRowsButLacksTime) {
+  NodeReleases releases;
+  ClusterNode node{.node = {1, 1}, .generation = 3};
+  const std::string key = std::string(kReleaseKeys) + uuid_text(node.node);
+  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {{key, "3 2", {}}}});
+  EXPECT_FALSE(releases.lacks_rows(node, kAnnounceNs));
+  EXPECT_TRUE(releases.lacks_time(node, kAnnounceNs));
+  node.generation = 4;
+  announce(node, &releases);
+  EXPECT_FALSE(releases.lacks_time(node, kAnnounceNs));
+}
+
 TEST(NodeReleasesTest, OnlyJobsThatOlderNodesCanReadArePlacedOnThem) {
   const std::vector<ClusterNode> nodes = {{.node = {1, 1}, .name = "n1", .older = true},
                                           {.node = {2, 2}, .name = "n2"},

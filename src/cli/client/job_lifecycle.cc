@@ -139,9 +139,13 @@ class LifecycleCommand {
     body["text"] = shipped.text;
     if (shipped.text != definition.typed) body["typed"] = definition.typed;
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
-    RS_ASSIGN_OR_RETURN(accepted, change("POST", text_in(before, "job"), "/update", dumped(body)));
-    record_for_replays(accepted, definition.line);
-    return await_update(accepted);
+    const bool needs_new_node = require_time_release(definition.job, &body);
+    const StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
+    if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
+      return older_node_error(answer.status(), client_->node());
+    if (!answer.ok()) return answer.status();
+    record_for_replays(*answer, definition.line);
+    return await_update(*answer);
   }
 
   Status await_update(const Json& accepted) {

@@ -17,6 +17,7 @@
 #include "plan/job_text.h"
 #include "plan/lookup_tables.h"
 #include "plan/recognize_operators.h"
+#include "plan/time/pending_time.h"
 
 namespace rs {
 namespace {
@@ -155,6 +156,11 @@ StatusOr<Json> option_fields(const ClientCommand& command) {
   RS_RETURN_IF_ERROR(add_policy(command, &body));
   RS_RETURN_IF_ERROR(add_lifetime(command, &body));
   return body;
+}
+
+bool require_time_release(const JobSpec& job, Json* body) {
+  if (needs_time_release(job) && !body->contains("memory_bytes")) (*body)["memory_bytes"] = 0;
+  return body->contains("memory_bytes");
 }
 
 ShipOptions ship_options(const ClientCommand& command, const Console& console) {

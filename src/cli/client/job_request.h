@@ -25,6 +25,10 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
 // is as old as its options allow, and a resumed or updated job keeps its value.
 StatusOr<Json> option_fields(const ClientCommand& command);
 
+// An older node would run `expire` as a program, and write to a directory named {day}. If the job needs this release,
+// the request therefore gets a field that such a node refuses. Returns true if it has that field.
+bool require_time_release(const JobSpec& job, Json* body);
+
 ShipOptions ship_options(const ClientCommand& command, const Console& console);
 
 // Adds the programs, files and variables. Fails with kBadValue if JSON cannot carry one of them unchanged.

@@ -174,10 +174,10 @@ class Submission {
       remove_uploads(shipped, client_);
       return added;
     }
-    const bool needs_new_node = !command_.name.empty() || !command_.keep_state.empty() ||
-                                !command_.failure.retry_for.empty() || !command_.shipped_files.empty() ||
-                                !command_.env.empty() || !command_.requirements.empty() ||
-                                std::ranges::any_of(job_.stages, &StageSpec::framed);
+    const bool needs_new_node = require_time_release(job_, &body_) || !command_.name.empty() ||
+                                !command_.keep_state.empty() || !command_.failure.retry_for.empty() ||
+                                !command_.shipped_files.empty() || !command_.env.empty() ||
+                                !command_.requirements.empty() || std::ranges::any_of(job_.stages, &StageSpec::framed);
     client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.
     SentSubmission sent = send_submission(body_, needs_new_node, client_);
     if (!sent.may_use_uploads) remove_uploads(shipped, client_);

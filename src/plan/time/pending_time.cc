@@ -12,6 +12,12 @@ bool sets_time(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kVerb && (stage.argv[0] == "window" || stage.argv[0] == "expire");
 }
 
+bool needs_time_release(const JobSpec& job) {
+  for (size_t index = 0; index < job.stages.size(); ++index)
+    if (leads_to_timed_stage(job, index)) return true;
+  return !job.sink.partitions.empty();
+}
+
 bool leads_to_timed_stage(const JobSpec& job, size_t index) {
   for (; index < job.stages.size(); index = next_stage(job, index)) {
     const StageSpec& stage = job.stages[index];

@@ -9,6 +9,9 @@
 namespace rs {
 bool sets_time(const StageSpec& stage);  // It is `window` or `expire`.
 
+// True if the job has a stage or a sink that the releases before event time lack, or would take for something else.
+bool needs_time_release(const JobSpec& job);
+
 // True if the first stateful stage from this one on follows time or joins. The words alone decide.
 bool leads_to_timed_stage(const JobSpec& job, size_t index);
 
