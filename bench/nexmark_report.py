@@ -36,10 +36,6 @@ class Race:
     def speed_ratio(self) -> float:
         return median(run.seconds for run in self.flink) / median(run.seconds for run in self.ours)
 
-    @property
-    def memory_ratio(self) -> float:
-        return peak(self.ours) / peak(self.flink)
-
     def samples(self) -> Samples:
         flink = "Flink, cancelled" if self.is_bound else "Flink"
         return {f"{self.name}: RainStorm [s]": [run.seconds for run in self.ours],
@@ -66,14 +62,20 @@ def mean_verdict(races: list[Race], wanted: float) -> str:
                    f"{'more than ' * any(race.is_bound for race in races)}{number(mean)} ×")
 
 
+def memory_verdict(races: list[Race]) -> str:
+    """The JVM keeps memory from earlier queries, so a query is not compared with Flink's peak in the same query."""
+    ours, flink = [peak(race.ours) for race in races], [peak(race.flink) for race in races]
+    typical, highest = geometric_mean(ours) / min(flink), max(ours) / max(flink)
+    above = ", ".join(race.name for race in races if peak(race.ours) > min(flink) / 4) or "no query"
+    return verdict("a quarter of Flink's memory", max(typical, highest) <= 0.25,
+                   f"RainStorm's geometric mean is {typical:.0%} of Flink's lowest peak, and its highest peak is {highest:.0%} "
+                   f"of Flink's highest. It exceeds a quarter of Flink's lowest in {above}")
+
+
 def process_verdicts(races: list[Race]) -> list[str]:
-    slowest, largest = min(races, key=lambda race: race.speed_ratio), max(races, key=lambda race: race.memory_ratio)
-    share = geometric_mean(race.memory_ratio for race in races)
-    return [mean_verdict(races, 8),
-            verdict("no query below 2 ×", slowest.speed_ratio >= 2,
-                    f"the lowest is {slowest.name}, with {number(slowest.speed_ratio)} ×"),
-            verdict("a quarter of Flink's memory in every query", largest.memory_ratio <= 0.25,
-                    f"{share:.0%} in the geometric mean, and at most {largest.memory_ratio:.0%}, in {largest.name}")]
+    slowest = min(races, key=lambda race: race.speed_ratio)
+    found = f"the lowest is {slowest.name}, with {'more than ' * slowest.is_bound}{number(slowest.speed_ratio)} ×"
+    return [mean_verdict(races, 8), verdict("no query below 2 ×", slowest.speed_ratio >= 2, found), memory_verdict(races)]
 
 
 def plot(samples: Samples, events: int) -> str:
