@@ -151,9 +151,9 @@ class NodeStores::NodeSink final : public Store, public Sink {
     said_ = false;
     say(AppendSink{task_, std::move(token), std::exchange(piece_, {}), true});
   }
-  bool is_congested() override { return sent_pieces_ >= taken_pieces_ + kMostPendingPieces; }
+  bool is_congested() override { return pending_pieces() >= kMostPendingPieces; }
   uint64_t committed() override { return committed_; }
-  bool waits() const override { return committed_ < appends_ || taken_pieces_ < sent_pieces_; }
+  bool waits() const override { return committed_ < appends_ || pending_pieces() > 0; }
   Status status() override { return condition(); }
 
   void handle(NodeMessage* message) override {
@@ -173,13 +173,17 @@ class NodeStores::NodeSink final : public Store, public Sink {
  private:
   static constexpr uint64_t kMostPendingPieces = 8;
 
+  // A node of an earlier release never sends SinkTaken. It starts this program if that is installed before it restarts.
+  uint64_t pending_pieces() const { return sent_pieces_ - taken_pieces_.value_or(sent_pieces_); }
+
   void send_piece() {
     said_ = true;
     ++sent_pieces_;
     say(AppendSink{task_, "", std::exchange(piece_, {}), false});
   }
 
-  uint64_t sent_pieces_ = 0, taken_pieces_ = 0;
+  uint64_t sent_pieces_ = 0;
+  std::optional<uint64_t> taken_pieces_;
   std::string* last_token_;  // until it is open
   std::string piece_;        // written, and not said to the node
   bool said_ = false;        // pieces, since the last whole append

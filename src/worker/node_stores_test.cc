@@ -64,6 +64,7 @@ TEST_F(NodeStoresTest, AnEmptyLogGoesOnWhereItWasTrimmed) {
 
 TEST_F(NodeStoresTest, ASinkStaysOnlyAFewPiecesAheadOfItsNode) {
   const std::unique_ptr<Sink> sink = open_sink();
+  stores_.handle(SinkTaken{TaskId(2), 0});
   stores_.handle(SinkOpened{TaskId(2)});
   const auto piece = std::make_shared<const std::string>(kMaxPieceBytes, 'x');
   for (int i = 0; i < 20 && !sink->is_congested(); ++i) sink->write({piece});
@@ -72,6 +73,15 @@ TEST_F(NodeStoresTest, ASinkStaysOnlyAFewPiecesAheadOfItsNode) {
   EXPECT_FALSE(sink->is_congested());
   stores_.handle(SinkTaken{TaskId(2), 9});
   EXPECT_TRUE(absl::IsDataLoss(sink->status()));
+}
+
+TEST_F(NodeStoresTest, ASinkDoesNotWaitForANodeThatReportsNoPieces) {
+  const std::unique_ptr<Sink> sink = open_sink();
+  stores_.handle(SinkOpened{TaskId(2)});
+  sink->append("one", Sink::Bytes(10, std::make_shared<const std::string>(kMaxPieceBytes, 'x')));
+  EXPECT_FALSE(sink->is_congested());
+  stores_.handle(SinkCommitted{TaskId(2), 1});
+  EXPECT_FALSE(stores_.waits());
 }
 
 TEST_F(NodeStoresTest, ALogWithAHoleIsRefused) {

@@ -131,7 +131,10 @@ class TaskStores::TaskSink {
   TaskSink(const TaskStores& stores, TaskId task)
       : stores_(stores), task_(task), writer_(&stores.deps_.fs.caller(), options(stores, task), [this] { moved(); }) {
     writer_.open([this](const StatusOr<hydfs::Opened>& opened) {
-      if (opened.ok()) open_ = true, stores_.say_(SinkOpened{task_, opened->note});
+      if (!opened.ok()) return;
+      open_ = true;
+      stores_.say_(SinkTaken{task_, 0});  // This tells the process that it can wait for later ones.
+      stores_.say_(SinkOpened{task_, opened->note});
     });
   }
   bool is_open() const { return open_; }
