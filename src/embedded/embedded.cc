@@ -37,6 +37,7 @@ ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, i
   uint64_t bytes = options.is_memory_default ? 2 * options.memory_bytes : options.memory_bytes;
   if (!options.is_memory_default && std::ranges::any_of(plan.programs, &ProgramSpec::spills)) bytes -= bytes / 2;
   ScratchOptions scratch = divide_memory(bytes, tasks);
+  scratch.is_default = options.is_memory_default;
   scratch.directory = directory;
   scratch.path = options.temp_folder.empty() ? "/tmp" : options.temp_folder;
   return scratch;

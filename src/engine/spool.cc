@@ -40,6 +40,8 @@ StoredPtr Spool::keep(std::shared_ptr<const std::string> bytes) {
   return stored ? stored : std::make_shared<BytesInMemory>(std::move(bytes));
 }
 
+Status Spool::status() const { return status_.ok() || scratch_->has_default_limit() ? Ok() : status_; }
+
 // Returns null if the bytes stay in memory.
 StoredPtr Spool::spill(const std::shared_ptr<const std::string>& bytes) {
   if (limit_bytes_ == UINT64_MAX || !status_.ok() || admit(bytes)) return nullptr;

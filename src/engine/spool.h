@@ -15,10 +15,11 @@ class ScratchFile;
 class Spool {
  public:
   explicit Spool(Scratch* scratch);  // Without a Scratch everything stays in memory.
-  // Returns the chunk as it is, or with its payload on disk. A failed write leaves it in memory and sets status().
+  // Returns the chunk as it is, or with its payload on disk. After a failed write all chunks stay in memory.
   Chunk keep(Chunk chunk);
   StoredPtr keep(std::shared_ptr<const std::string> bytes);
-  const Status& status() const { return status_; }
+  // A failed write is an error only if the user has set the limit. Other jobs may run without temporary space.
+  Status status() const;
   uint64_t limit_bytes() const { return limit_bytes_; }  // UINT64_MAX: there is none.
 
  private:

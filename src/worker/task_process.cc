@@ -72,6 +72,7 @@ ScratchOptions scratch_options(const SubmittedJob& job, const TaskStart& start, 
   for (const TaskId task : job.processes[start.process.value]) tasks.push_back(&job.graph.tasks[task.value]);
   const uint64_t limit = job.graph.memory_bytes;
   ScratchOptions options = divide_memory(limit > 0 ? limit : deps.default_memory_bytes, tasks);
+  options.is_default = limit == 0;
   options.directory = deps.directory;
   options.path = io::folder_of(start.programs);
   return options;

@@ -20,6 +20,7 @@ struct ScratchOptions {
   uint64_t state_bytes = UINT64_MAX;   // The memory of all the task's holders together.
   uint64_t buffer_bytes = UINT64_MAX;  // What the engine may keep of the task's chunks before it spools them.
   uint64_t process_bytes = 0;          // The limit of the whole process, or 0 if there is none.
+  bool is_default = false;             // The user has set no limit.
 };
 
 class Scratch {
@@ -54,6 +55,7 @@ class Scratch {
   uint64_t state_bytes() const { return options_.state_bytes; }
   uint64_t buffer_bytes() const { return options_.buffer_bytes; }
   uint64_t process_bytes() const { return options_.process_bytes; }
+  bool has_default_limit() const { return options_.is_default; }
   uint64_t held_bytes() const { return held_; }
   uint64_t spilled_bytes() const { return spilled_; }  // The present size of all ScratchFiles.
   uint64_t written_bytes() const { return written_; }  // All that was ever appended to them.
