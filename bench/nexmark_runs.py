@@ -18,7 +18,7 @@ from job_faults import read_if_there
 from real_cluster import Cluster, check
 from real_files import rows
 
-LIMIT_S = 600
+TIMEOUT = ["timeout", "--foreground", "600"]  # In the foreground, Ctrl-C reaches the job too.
 SAMPLE_S = 0.2
 
 
@@ -42,7 +42,7 @@ def run_in_process(binary: str, query: Query, answers: Answers, directory: Path,
     directory.mkdir(parents=True)
     for name in (*COLUMNS, "labels.csv"):
         (directory / name).symlink_to(answers.events / name)
-    command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), "timeout", str(LIMIT_S),
+    command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), *TIMEOUT,
                binary, "run", "-q", "--state", "./state", *options, *query.arguments]
     start, cpu_at_start = time.monotonic(), children_cpu_seconds()
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
@@ -73,7 +73,7 @@ def run_on_cluster(cluster: Cluster, query: Query, answers: Answers, directory: 
     job = re.sub(rf"> json:{query.name}(\.jsonl|/)", "> json:hydfs:out/", job)
     nodes, megabytes = [cluster.pid(name) for name in cluster.names], 0.0
     start = time.monotonic()
-    with subprocess.Popen(["timeout", str(LIMIT_S), cluster.binary, "submit", "-q", "--name", query.name, *options, *flags, job],
+    with subprocess.Popen([*TIMEOUT, cluster.binary, "submit", "-q", "--name", query.name, *options, *flags, job],
                           cwd=answers.events, env=cluster.environment, stdin=subprocess.DEVNULL) as submit:
         ended = os.pidfd_open(submit.pid)
         while not select.select([ended], [], [], SAMPLE_S)[0]:
