@@ -67,6 +67,13 @@ void RowBuilder::set(const RowColumn& column) {
   }
 }
 
+void RowBuilder::set_leading_bounds(const RowColumn& start, const RowColumn& end) {
+  RS_CHECK(is_open() && start.name == "window_start" && end.name == "window_end", "records get the bounds of a window");
+  set(start);
+  set(end);
+  objects_.front().follows_bounds = true;
+}
+
 void RowBuilder::select(std::vector<RowColumn> columns) {
   RS_CHECK(!columns.empty(), "a stage leaves a column");
   record_.reset();
@@ -176,6 +183,14 @@ rows::Slot RowBuilder::json() {
   std::vector<rows::Slot> objects;
   objects.reserve(objects_.size());
   for (Object& object : objects_) objects.push_back(member_of(object, {}));
+  // The writer replaces these two members in place, so the bounds come first.
+  if (is_open() && objects_.front().follows_bounds) {
+    const auto text = [](std::string_view value) { return rows::constant_expression(rows::Value::of_text(value)); };
+    objects.front() =
+        compute(rows::call_expression("join_objects", {text(R"({"window_start":null,"window_end":null})"),
+                                                       rows::column_expression(objects.front(), "row"), text(""),
+                                                       text("window_start"), text("window_end")}));
+  }
   const rows::Slot slot = write(rows::Write::Kind::kJson, columns_);
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
   return slot;
@@ -236,10 +251,6 @@ bool RowBuilder::is_window_bound(rows::Slot slot) const {
 std::optional<rows::Slot> RowBuilder::inherited_window() const {
   const auto found = std::ranges::find(time_marks_, true, &TimeMark::bounds_window);
   return found == time_marks_.end() ? std::nullopt : std::optional(found->slot);
-}
-
-void RowBuilder::forget_lags() {
-  for (TimeMark& mark : time_marks_) mark.lag_micros.reset();
 }
 
 rows::Slot RowBuilder::pack() {

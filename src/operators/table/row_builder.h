@@ -75,6 +75,8 @@ class RowBuilder {
 
   void set(const RowColumn& column);            // Replaces the column with that name, or appends it.
   void select(std::vector<RowColumn> columns);  // From now on the rows have exactly these columns.
+  // Sets window_start and window_end in rows that are open, and makes them the first members of json().
+  void set_leading_bounds(const RowColumn& start, const RowColumn& end);
   // Parses the row's line. Its columns replace the present ones. `columns` names those of a format that is not open.
   void parse_line(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample = {});
   // Parses one column. The new columns are added to the present ones, and win over those of the same name.
@@ -105,7 +107,6 @@ class RowBuilder {
   // A slot with that mark if the rows are the results of fixed windows, even if `select` has dropped its column.
   std::optional<rows::Slot> inherited_window() const;
   void forget_time_marks() { time_marks_.clear(); }
-  void forget_lags();
 
   // Each of these returns a slot that holds one kText without a line feed.
   rows::Slot line();  // What a program or a plain sink sees of the row.
@@ -169,6 +170,7 @@ class RowBuilder {
     SampledNames sample = {};
     // The left and the right input, if the record is the result of a join. It then has no text of its own.
     std::vector<JoinedInput> inputs = {};
+    bool follows_bounds = false;  // See set_leading_bounds().
   };
   // Names of the form INPUT.column that do not appear in the row.
   struct QualifiedNames {

@@ -75,7 +75,7 @@ VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
   std::vector<RowColumn> columns = rows->take_keys();
   mark_bounds(spec, columns[0].slot, columns[1].slot, rows);
   if (rows->is_open()) {
-    for (const RowColumn& bound : columns) rows->set(bound);
+    rows->set_leading_bounds(columns[0], columns[1]);
   } else {
     std::ranges::remove_copy_if(rows->columns(), std::back_inserter(columns), is_bound_name);
     rows->select(std::move(columns));
