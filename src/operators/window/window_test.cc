@@ -214,7 +214,7 @@ TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
       Texts records;
       for (int64_t i = epoch; i < kWindows; i += 20) records.push_back(Event{0, 1'700'000'000 + i}.record());
       ASSERT_EQ(task.epoch({records}, {}), Texts());
-      ASSERT_LE(task.state().bytes(), kBudget);
+      ASSERT_LE(task.state().bytes(), size_t{kBudget});
     }
     const Texts lines = task.epoch({}, {kEndOfTime});
     EXPECT_EQ(std::ssize(lines), kWindows);
