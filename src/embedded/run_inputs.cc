@@ -15,6 +15,7 @@
 #include "operators/registry.h"
 #include "plan/inputs.h"
 #include "plan/job_text.h"
+#include "plan/time/pending_time.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)
@@ -29,12 +30,13 @@ Status RunInputs::sample_stdin() {
   const auto has_delay = [](const StageSpec& stage) { return stage.arguments.find("delay=") != std::string::npos; };
   const bool answers_early = deps_.options.emit_changes || std::ranges::none_of(job.stages, holds_rows_back) ||
                              std::ranges::any_of(job.stages, has_delay);
+  // Rows that wait for a full sample would all seem to arrive at once.
+  const bool patient = (!job.sink.is_stdout() || !answers_early) && std::ranges::none_of(job.stages, follows_arrival);
   for (size_t input = 0; input < count(); ++input) {
     const bool is_piped = source(input).is_stdin() && deps_.site.listed[input].files.empty();
     if (source(input).format == TableFormat::kNone || !is_piped) continue;
     RS_CHECK(!stdin_sample_, "a job reads standard input once");
-    RS_ASSIGN_OR_RETURN(sample,
-                        take_sample(*stdin_, "standard input", UINT64_MAX, !job.sink.is_stdout() || !answers_early));
+    RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, patient));
     stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
     stdin_sample_ = std::move(sample);
   }

@@ -264,6 +264,9 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   job_.sink.scheme = scheme;
   job_.sink.path = std::move(path);
   RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
+  if (job_.sink.partitions.empty() && is_partitioned_path(job_.sink.path + "/") && scheme == "file")
+    job_.notes.push_back("the braces in " + job_.sink.path +
+                         " are part of the file's name; for a file for each value, end the path with a slash");
   if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
   if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders)
     return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");

@@ -57,6 +57,11 @@ Status JobParser::second_input(size_t begin, size_t end) {
 }
 
 Status JobParser::join(TokenSpan words, StageSpec* stage) {
+  StageWord kind = next_stage_word(stage->arguments, 0);
+  if (kind.text == "left") kind = next_stage_word(stage->arguments, kind.end());
+  if (kind.text == "inner" || kind.text == "outer" || kind.text == "right" || kind.text == "full")
+    return fail(ErrorId::kVerbUse, words.front(), absl::StrCat("join: unexpected `", std::string(kind.text), "`"),
+                "write `join` for an inner join or `join left` for an outer one; for a right join, swap the inputs");
   stage->second = find_second_input(stage->arguments);
   if (stage->second.begin == stage->second.end)
     return fail(ErrorId::kVerbUse, words.front(), "join: expected the second input", kJoinExamples);

@@ -41,6 +41,8 @@ StatusOr<std::vector<PathPiece>> path_pieces(std::string_view path) {
     piece.column = inside.substr(0, colon);
     if (colon != std::string_view::npos) piece.format = inside.substr(colon + 1);
     if (piece.column.empty() || inside.ends_with(':')) return bad_partitions("a column or format in braces is empty");
+    if (!piece.format.empty() && piece.format.find('%') == std::string::npos)
+      return bad_partitions(absl::StrCat("the format ", piece.format, " has no field such as %Y, %m or %d"));
     if (pieces.size() > kMaxPlaceholders)
       return bad_partitions(absl::StrCat("the path names more than ", kMaxPlaceholders, " columns"));
     path.remove_prefix(close + 1);

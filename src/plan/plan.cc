@@ -20,6 +20,7 @@
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/task_graph.h"
+#include "plan/time/pending_time.h"
 #include "plan/time/time_flow.h"
 #include "plan/words.h"
 
@@ -42,6 +43,7 @@ class Planner {
   StatusOr<JobPlan> plan() {
     plan_.notes = job_.notes;
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
+    if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
     RS_ASSIGN_OR_RETURN(table, resolve_columns(job_, options_.former_text_rules, options_.no_chain));
     table_ = std::move(table);
     plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());

@@ -111,6 +111,9 @@ class WindowParser {
     const std::string_view name = word.text.starts_with("zone=") ? "zone=" : word.text;
     if (name == "by")
       return rows::expression_error(word.begin, "the key is a stage of its own", "write: window 1m | by KEY | count");
+    if ((name == "delay" || name == "idle" || name == "zone") && !word_.text.empty() && !word_.text.starts_with('='))
+      return rows::expression_error(word.begin, "an option and its value are one word",
+                                    "write " + std::string(name) + "=" + std::string(word_.text));
     if (name != "every" && name != "on" && name != "zone=")
       return rows::expression_error(word.begin, "expected every, on, delay=, idle= or zone=",
                                     window_.time && name.find('=') == name.npos

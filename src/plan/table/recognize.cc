@@ -173,6 +173,7 @@ class CsvRecognizer {
   Status add(const TableSample& sample) {
     table_.files.emplace_back();
     const bool blank = sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)) == std::string::npos;
+    if (blank) blank_file_ = sample.name;
     if (live_ ? !has_first_row(sample) : sample.whole && blank) return Ok();
     RS_ASSIGN_OR_RETURN(shape, find_csv_shape(sample, options_, wanted_));
     table_.files.back() = shape.layout;
@@ -221,7 +222,9 @@ class CsvRecognizer {
 
  private:
   Status begin_without_rows() {
-    if (!live_) return make_error(ErrorId::kTableUnclear, "the table is empty and has no header");
+    if (!live_)
+      return make_error(ErrorId::kTableUnclear, "the table is empty and has no header",
+                        {{"where", blank_file_}, {"next", "give it a first line with the names of its columns"}});
     if (options_.columns.empty() || options_.header > 0u)
       return make_error(ErrorId::kTableUnclear, "the table has no header yet",
                         {{"next", "wait for its first line, or name its columns: columns=a,b,c"}});
@@ -305,6 +308,7 @@ class CsvRecognizer {
   SourceTable table_;
   std::vector<MarksSeen> seen_;
   std::string literal_backslashes_;  // A file that has two backslashes in a row, and no sign of escapes.
+  std::string blank_file_;
   bool warned_of_width_ = false, warned_of_comments_ = false;
 };
 

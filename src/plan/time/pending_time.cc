@@ -4,12 +4,34 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
+#include "operators/table/event_time.h"
 #include "plan/inputs.h"
 #include "plan/rows/spelling.h"
 
 namespace rs {
 bool sets_time(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kVerb && (stage.argv[0] == "window" || stage.argv[0] == "expire");
+}
+
+bool follows_arrival(const StageSpec& stage) {
+  const auto has_word = [&](std::string_view wanted) {
+    StageWord word = next_stage_word(stage.arguments, 0);
+    while (!word.text.empty() && word.text != wanted) word = next_stage_word(stage.arguments, word.end());
+    return !word.text.empty();
+  };
+  if (stage.kind != StageSpec::Kind::kVerb) return false;
+  if (stage.argv[0] == "window") return !has_word("on");
+  const bool has_span =
+      stage.is_join() ? has_word("within") : stage.argv[0] == "dedup" && has_within_clause(stage.arguments);
+  return has_span && !has_word("of");
+}
+
+void note_arrival_times(const JobSpec& job, std::vector<std::string>* notes) {
+  if (job.unbounded() || job.reads_stdin()) return;
+  for (const StageSpec& stage : job.stages)
+    if (follows_arrival(stage))
+      notes->push_back(absl::StrCat("`", stage.text, "` uses the time at which the job reads each row; for a time in ",
+                                    "the data, add `", stage.argv[0] == "window" ? "on" : "of", " COLUMN`"));
 }
 
 bool needs_time_release(const JobSpec& job) {

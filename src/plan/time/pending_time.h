@@ -1,6 +1,8 @@
 // Makes sure that each `window` and `expire` reaches a stage that takes it.
 #pragma once
 #include <cstddef>
+#include <string>
+#include <vector>
 
 #include "base/status.h"
 #include "operators/table/row_builder.h"
@@ -8,6 +10,12 @@
 
 namespace rs {
 bool sets_time(const StageSpec& stage);  // It is `window` or `expire`.
+
+// True for a window, or a join or `dedup` with `within`, that names no time and so follows the arrival of rows.
+bool follows_arrival(const StageSpec& stage);
+
+// Adds a warning for each such stage of a job that reads only stored data, where arrival says nothing about a row.
+void note_arrival_times(const JobSpec& job, std::vector<std::string>* notes);
 
 // True if the job has a stage or a sink that the releases before event time lack, or would take for something else.
 bool needs_time_release(const JobSpec& job);

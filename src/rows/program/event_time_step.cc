@@ -8,16 +8,30 @@
 #include "base/variants.h"
 #include "rows/expr/evaluator.h"
 #include "rows/value/convert.h"
+#include "rows/value/reading.h"
 #include "rows/value/times.h"
 #include "rows/value/whole_unix_time.h"
 
 namespace rs::rows {
 namespace {
-Status no_event_time(const EventTime& step, const Value& value, bool is_missing, std::string_view line) {
+// Such a time, as syslog writes it, would open a window in kAssumedYear, and would be late from New Year on.
+bool is_yearless(const Value& time) {
+  constexpr int64_t kLatestMicros = int64_t{kAssumedYear + 10 - 1970} * 365 * kDayMicros;  // Spares recent times.
+  return time.integer < kLatestMicros && read_value(time).form == Ticks::Form::kNoYear;
+}
+
+// `time` is the result of as_time(value).
+Status no_event_time(const EventTime& step, const Value& value, const std::optional<Value>& time,
+                     std::string_view line) {
   const std::string subject = "column " + step.name;
-  if (is_missing)
-    return value_error({subject, value, "is missing, but every row needs an event time",
-                        "filter out such rows first, as in where ts is not null"},
+  if (time && time->is_null())
+    return value_error({subject, value, "is no time, but every row needs one",
+                        "filter out such rows first: where " + step.name + " is not null"},
+                       line);
+  if (time && is_yearless(*time))
+    return value_error({subject, value, "has no year",
+                        "write strptime(\"2026 \" || " + step.name + ", \"%Y %b %d %H:%M:%S\") in its place; " +
+                            "on live input, name no time, and rows have that of their arrival"},
                        line);
   const Reason reason = why_not(Type::kTime, value);
   return value_error({subject, value, reason.problem, reason.next}, line);
@@ -34,12 +48,12 @@ void EventTimeStep::read_times(std::span<Column> slots, Selected rows, Refusals*
   for (const uint32_t row : rows) {
     if (convert_whole_unix_time(from[row], &times[row])) continue;
     const std::optional<Value> time = as_time(from[row]);
-    if (time && !time->is_null() && is_valid_time(time->integer)) {
+    if (time && !time->is_null() && is_valid_time(time->integer) && !is_yearless(*time)) {
       times[row] = *time;
       continue;
     }
     times[row] = Value();
-    refusals->push_back({row, no_event_time(step_, from[row], time && time->is_null(), slots[kLineSlot][row].text())});
+    refusals->push_back({row, no_event_time(step_, from[row], time, slots[kLineSlot][row].text())});
   }
   for (const std::optional<Slot>& slot : {step_.partition, step_.sequence}) {
     if (!slot) continue;
