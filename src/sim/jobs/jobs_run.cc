@@ -183,6 +183,7 @@ class JobsRun {
     const std::set<int64_t> late = query.late_ids();
     RandomJob job{.expected = query.result(late), .quarantined = query.late_rows(late), .input_lines = query.rows()};
     job.has_late_rows = query.has_delay;
+    job.totals = true;  // A drain closes windows early, so its result is no part of the whole one.
     job.request.text = query.text(sources, knobs_.between(1, 3)) + " > hydfs:out/";
     job.request.exactly_once = true;
     const uint64_t seconds = knobs_.below(4) == 0 ? 0 : knob("seconds");
