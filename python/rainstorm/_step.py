@@ -128,7 +128,8 @@ class Step:
         while begin < len(lines):
             self.fire_until(times_us[begin] // 1000)
             timer_ms, end = clock.next_ms(), begin
-            clock.now_ms = now_ms = {}
+            now_ms: dict[str, int] = {}
+            clock.now_ms = now_ms
             while end < len(lines) and keys[end] not in now_ms and (timer_ms is None or times_us[end] < timer_ms * 1000):
                 now_ms[keys[end]] = times_us[end] // 1000
                 end += 1

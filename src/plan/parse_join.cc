@@ -11,7 +11,8 @@
 
 namespace rs {
 namespace {
-constexpr const char* kJoinExamples = "join json:users.jsonl on user=id, or join (csv:a.csv | where ok) on id";
+constexpr const char* kJoinExamples =
+    "join json:users.jsonl on user=id, or join (csv:a.csv | where ok) on id; for the program, write exec join";
 
 // The second input is one word in parentheses, or all words before `as` or `on`.
 SecondInputSpan find_second_input(std::string_view arguments) {

@@ -562,6 +562,7 @@ class Planner {
 
   // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
   std::string meant_instead(const std::vector<std::string>& argv) const {
+    if (argv[0] == "left" && argv.size() > 1 && argv[1] == "join") return "write join left, in this order";
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
     const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
     return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
