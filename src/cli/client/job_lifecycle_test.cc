@@ -146,7 +146,7 @@ TEST_F(LifecycleTest, AJobFileGivesTheNameAndOptionsThatWereNotTyped) {
   EXPECT_EQ(request.rate, 7);
   EXPECT_EQ(request.retry_for_ms, uint64_t{120'000});
   EXPECT_EQ(request.keep_state_ms, 172'800'000u);
-  EXPECT_TRUE(said("`memory` applies only to rainstorm run")) << err;
+  EXPECT_EQ(request.memory_bytes, uint64_t{1} << 30);
 }
 
 TEST_F(LifecycleTest, InvalidOptionsReachNoNode) {

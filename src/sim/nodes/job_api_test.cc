@@ -79,6 +79,7 @@ TEST_F(JobApiTest, DrainedItHasWrittenAllThatItTookIn) {
   EXPECT_EQ(done({.kind = JobOrder::Kind::kStop, .job = id, .drain = true}).state, "DRAINING");
   ASSERT_TRUE(
       eventually(1, [&](NodeCore& core) { return core.jobs().jobs().find(id)->record.state == JobState::kFinished; }));
+  pass(kSecond);  // The leader may hear of the change after this node.
   const JobInfo drained = done({.job = id});
   EXPECT_EQ(drained.state, "FINISHED");
   EXPECT_EQ(drained.tuples_in, drained.tuples_out);

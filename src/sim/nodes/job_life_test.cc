@@ -241,6 +241,7 @@ TEST_F(JobLifeCycleTest, ARemovedJobLeavesOnlyItsOutput) {
   EXPECT_EQ(done({.kind = Kind::kRemove, .job = "nightly"}).jobs.at(0).name, "nightly");
   EXPECT_EQ(files_at(""), (std::vector<std::string>{"in", "out"}));
   EXPECT_EQ(refusal({.job = "j1"}), ErrorId::kNoJob);
+  pass(kSecond);  // The key of the request is deleted after the answer.
   EXPECT_EQ(cluster.meta().table().below(kJobKeys).size(), 1U) << "only " << kSyncKey;
 }
 
