@@ -86,9 +86,13 @@ def measure(place: Place, contestants: list[Contestant], rounds: int, source: st
     return race(place, contestants, rounds, source), peaks
 
 
-def limited(options: argparse.Namespace) -> Result:
-    """Aggregates, dedup and a join under a memory limit"""
-    keys, limit = (600_000, "64MiB") if options.short else (30_000_000, "300MiB")
+def sizes(options: argparse.Namespace) -> tuple[int, str]:
+    """Returns the number of keys and the memory limit."""
+    return (600_000, "64MiB") if options.short else (30_000_000, "300MiB")
+
+
+def compare(options: argparse.Namespace, jobs: list[Job], method: str) -> Result:
+    keys, limit = sizes(options)
     rounds = rounds_of(options, 3)
     seconds: dict[str, Samples] = {}
     peaks: dict[str, Samples] = {}
@@ -96,29 +100,37 @@ def limited(options: argparse.Namespace) -> Result:
         if not options.short:
             engines.install(place, PEERS)
         place.engines = engines.find(place, PEERS)
-        for job in JOBS:
-            if options.only_task in (None, job.task):
-                paths = [input_of(place, name, keys) for name in job.inputs]
-                seconds[job.title], peaks[job.title] = measure(place, contestants_of(place, job, paths, limit), rounds, paths[0])
+        for job in jobs:
+            paths = [input_of(place, name, keys) for name in job.inputs]
+            seconds[job.title], peaks[job.title] = measure(place, contestants_of(place, job, paths, limit), rounds, paths[0])
     lines = []
     for title, times in seconds.items():
         peer = median(list(times.values())[-1])
         lines += [[title, name, spread(runs), number(median(runs) / peer), f"{max(peaks[title][name]):,.0f}"]
                   for name, runs in times.items()]
-    text = (f"The memory limit is {limit}, and each contestant ran {rounds} times. `count` reads {keys:,} distinct lines. The "
-            f"other jobs read tables of {keys // 3:,} rows, the first of which has {keys // 3 * 4 // 5:,} distinct keys. For "
-            "`dedup`, DuckDB takes the lowest row number of each key, and does not keep the order of the input. Memory is the "
-            "highest resident set of any run.\n\n"
+    text = (f"{method} The memory limit is {limit}, and each contestant ran {rounds} times. Memory is the highest resident set "
+            "of any run.\n\n"
             + table(["job", "engine", "s", "relative", "peak MiB"], lines))
     return Result(text, flattened("s", seconds) | flattened("MiB", peaks), engines.missing(place, PEERS))
 
 
+def limited(options: argparse.Namespace) -> Result:
+    """A count of more keys than fit into memory"""
+    return compare(options, JOBS[:1], f"`count` reads {sizes(options)[0]:,} distinct lines.")
+
+
+def tables(options: argparse.Namespace) -> Result:
+    """Stats, dedup and a join of tables that do not fit into memory"""
+    rows = sizes(options)[0] // 3
+    return compare(options, JOBS[1:],
+                   f"The tables have {rows:,} rows, and the first has {rows * 4 // 5:,} distinct keys. For `dedup`, DuckDB takes "
+                   "the lowest row number of each key, and does not keep the order of the input.")
+
+
 def main() -> int:
-    parser = command_line("spill", __doc__, [limited])
+    parser = command_line("spill", __doc__, [limited, tables])
     parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (3)")
-    parser.add_argument("--only-task", choices=[job.task for job in JOBS])
-    options = parser.parse_args()
-    return measure_parts("spill", options, is_standard=not options.only_task)
+    return measure_parts("spill", parser.parse_args())
 
 
 if __name__ == "__main__":
