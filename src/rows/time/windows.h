@@ -50,8 +50,6 @@ class WindowAssigner {
 
   int64_t window_start(int64_t window) const;
   int64_t window_end(int64_t window) const;
-  int64_t first_pane(int64_t window) const { return window * panes_per_step_; }
-  int64_t last_pane(int64_t window) const { return first_pane(window) + panes_per_window_ - 1; }
   int64_t first_window(int64_t pane) const;
   int64_t last_window(int64_t pane) const;
   // The first window that ends after `watermark`, which may be any number, even kNoWatermark or kEndOfTime.
