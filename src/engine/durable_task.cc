@@ -11,6 +11,7 @@
 #include "engine/framed/operator_work.h"
 #include "engine/place.h"
 #include "engine/program_work.h"
+#include "engine/spill/scratch.h"
 #include "engine/whole_input_work.h"
 
 namespace rs {
@@ -289,10 +290,19 @@ void DurableTask::snapshot() {
   RS_CHECK(!closing_, "a snapshot holds whole epochs");
   if (unwritten_ || snapshotting_ || !work_->state() || inbox_.all_final()) return;
   const bool many_records = inbox_.state().last.value - snapshot_epoch_.value >= kSnapshotEpochs;
-  const uint64_t enough =
+  const uint64_t usual =
       many_records ? snapshot_bytes_ : std::max(kSnapshotBytes, snapshot_bytes_) * (graph_.has_watermarks ? 2 : 1);
+  const uint64_t enough = std::max(usual, log_bytes_while_spilled());
   const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_;
   if (log_->keeps_records() && (has_grown || log_->wants_snapshot())) begin_snapshot(inbox_.state());
+}
+
+// A snapshot of a spilled state passes over the disk several times, so it should at least halve the log. That is the
+// rule only for finite input, which bounds the log in any case.
+uint64_t DurableTask::log_bytes_while_spilled() const {
+  for (size_t input = 0; input < graph_.inputs(); ++input)
+    if (graph_.source_of(input).endless) return 0;
+  return world_.scratch == nullptr ? 0 : 2 * world_.scratch->spilled_bytes();
 }
 
 void DurableTask::begin_snapshot(const InboxState& inbox) {

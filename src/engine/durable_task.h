@@ -85,6 +85,7 @@ class DurableTask : public Task, ChunkSink {
   void begin_snapshot(const InboxState& inbox);
   void continue_snapshot();
   bool is_congested(const SectionWriter& writer) const { return writer.is_congested(spool_.limit_bytes()); }
+  uint64_t log_bytes_while_spilled() const;
   void trim();
 
   ChunkRouter router_;
