@@ -16,6 +16,8 @@ constexpr uint64_t kCreditBytes = 32u << 20;
 constexpr uint64_t kCreditShare = 8;
 constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
 constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
+// A join keeps the rows by which one input is ahead of the other, and a split of a sparse input spans a long time.
+constexpr uint64_t kTimedJoinSplitBytes = 256u << 10;
 
 // On a cluster a commit takes about a millisecond and several syncs, and what is on its way between two tasks has to
 // fit into a socket's queue.
@@ -50,6 +52,7 @@ class SegmentFinisher {
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
     if (!traits_.aggregates || graph_.has_watermarks)
       graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
+    if (!graph_.joined.empty() && traits_.has_clock) graph_.policy.split_bytes = kTimedJoinSplitBytes;
     if (plan_.segments.empty()) pace_followed_cluster();
     add_quarantine();
     link_groups(end_, add_group(TaskKind::kSink, 1, "sink", &graph_), {}, &graph_);
