@@ -57,9 +57,27 @@ const Record* Merger::next() {
   if (heap_.empty() || allowance_ <= 0) return nullptr;
   const uint64_t rank = heap_[0].rank;
   first_is_taken_ = (heap_.size() < 2 || heap_[1].rank != rank) && (heap_.size() < 3 || heap_[2].rank != rank);
-  const Record* const record = first_is_taken_ ? &heap_[0].reader->record() : merge_first_key();
-  if (record != nullptr) allowance_ -= static_cast<int64_t>(sizeof rank + record->key.size() + record->value.size());
+  const Record* record = first_is_taken_ ? &heap_[0].reader->record() : merge_first_key();
+  if (complete_from_ != nullptr && record != nullptr && record->kind == Record::Kind::kAppend)
+    record = completed(*record);
+  if (record == nullptr) return nullptr;
+  const size_t bytes = sizeof rank + record->key.size() + record->value.size();
+  allowance_ -= static_cast<int64_t>(bytes);
+  returned_bytes_ += bytes;
+  largest_bytes_ = std::max<uint64_t>(largest_bytes_, bytes);
   return record;
+}
+
+const Record* Merger::completed(const Record& part) {
+  merged_ = {.rank = part.rank, .key = part.key, .kind = Record::Kind::kPut};
+  const StatusOr<bool> exists = complete_from_->find(merged_.rank, merged_.key, &value_, &merged_.due);
+  RS_CHECK(exists.value_or(true), "the set of all runs has each part");
+  merged_.value = value_;
+  if (exists.ok()) return &merged_;
+  status_ = exists.status();
+  first_is_taken_ = false;
+  heap_.clear();
+  return nullptr;
 }
 
 const Record* Merger::merge_first_key() {

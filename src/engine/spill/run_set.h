@@ -13,6 +13,8 @@ using Runs = std::vector<std::unique_ptr<SortedRun>>;
 // Replaces a concatenation of partial values of a key with an equivalent value, usually a shorter one.
 using Combine = std::function<Status(std::string_view key, std::string* value)>;
 
+class RunSet;
+
 // Reads several runs as one. The records of a key become one record, whose value is the concatenation of theirs since
 // the last kPut or kErase, and whose due time is the earliest of those. The runs must outlive it.
 class Merger {
@@ -24,6 +26,10 @@ class Merger {
   void pause_after(uint64_t bytes) { allowance_ = static_cast<int64_t>(bytes); }  // Also ends the present pause.
   bool done() const { return heap_.empty(); }
   const Status& status() const { return status_; }
+  // Makes next() replace the value of a kAppend record with the whole value that `all` has for its key.
+  void complete_from(RunSet* all) { complete_from_ = all; }
+  uint64_t returned_bytes() const { return returned_bytes_; }  // Of all records that next() has returned.
+  uint64_t largest_bytes() const { return largest_bytes_; }    // Of one of them.
   // Lets later readers of the runs skip most of the records that next() has returned, and no others.
   void save_position(std::span<const std::unique_ptr<SortedRun>> oldest_first) const;
 
@@ -35,11 +41,14 @@ class Merger {
   static bool before(const Head& a, const Head& b);
   void advance();
   const Record* merge_first_key();
+  const Record* completed(const Record& part);
 
   std::vector<RunReader> readers_;
   std::vector<Head> heap_;
   const Combine combine_;
+  RunSet* complete_from_ = nullptr;
   bool first_is_taken_ = false;
+  uint64_t returned_bytes_ = 0, largest_bytes_ = 0;
   int64_t allowance_ = INT64_MAX;
   std::string key_, value_;
   Record merged_;

@@ -19,6 +19,12 @@ size_t visit_step_bytes(const Scratch& scratch) {
 // The memory for reordering records. The table is empty meanwhile.
 size_t reorder_bytes(const Scratch& scratch) { return std::clamp<uint64_t>(scratch.state_bytes() / 2, 256, 32u << 20); }
 
+// A table takes several times the bytes of its records. Appended parts may repeat each other, so a key that approaches
+// the limit for one key is loaded again, which merges them.
+bool favours_appends(const spill::Merger& changes, const Scratch& scratch) {
+  return changes.returned_bytes() > scratch.state_bytes() / 16 && scratch.check_value(2 * changes.largest_bytes()).ok();
+}
+
 template <class Step>
 void run_all_steps(Step step) {
   StatusOr<bool> done = false;
@@ -57,8 +63,9 @@ SpillingState::~SpillingState() = default;
 
 Status SpillingState::fold(std::string_view payload) {
   RS_CHECK(!visit_, "the state does not change between the steps of a visit");
-  if (has_spilled() && table_->keys() == 0 && !tracking_) is_table_whole_ = false;
-  if (is_table_whole_ || tracking_) RS_RETURN_IF_ERROR(load_keys(payload));
+  const bool needs_whole_keys = tracking_ && !appends_changes_;
+  if (has_spilled() && table_->keys() == 0 && !needs_whole_keys) is_table_whole_ = false;
+  if (is_table_whole_ || needs_whole_keys) RS_RETURN_IF_ERROR(load_keys(payload));
   RS_RETURN_IF_ERROR(table_->fold(payload));
   return make_room();
 }
@@ -104,7 +111,7 @@ Status SpillingState::write_table() {
   const size_t keys = table_->keys();
   const Record::Kind kind = is_table_whole_ ? Record::Kind::kPut : Record::Kind::kAppend;
   RS_CHECK(keys == 0 || !visit_, "the table is empty during a visit");
-  if (tracking_ && is_table_whole_)
+  if (tracking_ && (is_table_whole_ || appends_changes_))
     RS_RETURN_IF_ERROR(changed_.add(keys, [&](spill::SortedRun& run) { table_->write_records(true, kind, run); }));
   RS_RETURN_IF_ERROR(runs_.add(keys, [&](spill::SortedRun& run) {
     table_->write_records(false, kind, run);
@@ -118,6 +125,7 @@ Status SpillingState::write_table() {
 void SpillingState::track_changes(bool on) {
   RS_CHECK(!visit_, "the state does not change between the steps of a visit");
   tracking_ = on;
+  appends_changes_ = false;
   changed_.clear();
   table_->track_changes(on);
 }
@@ -132,7 +140,7 @@ StatusOr<bool> SpillingState::finals_step(const Lines& sink) {
 }
 
 StatusOr<bool> SpillingState::take_changed_step(const Lines& sink) {
-  if (changed_.empty()) {
+  if (changed_.empty() && !appends_changes_) {
     const StatusOr<bool> done = table_->take_changed_step(sink);
     report_bytes();
     return done;
@@ -146,6 +154,7 @@ StatusOr<bool> SpillingState::print_step(const RunSet& runs, const Lines& sink) 
   if (!visit_) {
     RS_RETURN_IF_ERROR(write_table());
     visit_ = std::make_unique<Visit>(runs, nullptr, scratch());
+    if (&runs == &changed_) visit_->records.complete_from(&runs_);
   }
   spill::Merger& records = visit_->records;
   records.pause_after(visit_step_bytes(*scratch()));
@@ -153,8 +162,10 @@ StatusOr<bool> SpillingState::print_step(const RunSet& runs, const Lines& sink) 
   RS_RETURN_IF_ERROR(records.status());
   if (!records.done()) return false;
   RS_ASSIGN_OR_RETURN(done, visit_->sorter.emit_step(visit_step_bytes(*scratch()), sink));
-  if (done) visit_.reset();
-  return done;
+  if (!done) return false;
+  if (&runs == &changed_) appends_changes_ = table_->every_fold_is_a_change() && favours_appends(records, *scratch());
+  visit_.reset();
+  return true;
 }
 
 StatusOr<bool> SpillingState::snapshot_step(const Groups& sink) {

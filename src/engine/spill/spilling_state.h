@@ -30,6 +30,8 @@ class SpillableState : public AggregateState {
   virtual Status combine(std::string_view key, std::string* value) = 0;
   virtual Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) = 0;
 
+  // False if a key counts as changed only when it is new, which fold() can tell only if the key is loaded first.
+  virtual bool every_fold_is_a_change() const { return false; }
   virtual size_t next_growth_bytes() const { return 0; }  // What the next payload may add to bytes() at one stroke.
 };
 
@@ -74,6 +76,9 @@ class SpillingState final : public AggregateState, private Scratch::Holder {
   bool tracking_ = false;
   // Whether each key in the table includes what the runs have of it. Otherwise the table has only what came later.
   bool is_table_whole_ = true;
+  // The keys that changed in the last epoch were too large to stay in memory. Loading them would only write them back
+  // whole, so fold() appends to them, and they are read once, when the changes are taken.
+  bool appends_changes_ = false;
   std::vector<spill::Record> absent_;
 
   struct Visit;

@@ -129,6 +129,7 @@ TEST(Spilling, AggregatesOfRows) {
   for (const bool live : {false, true}) {
     expect_same_when_spilled(verb_by_k("stats", "count(), avg(x), count_distinct(x), quantile(x, 0.5), max(k)"), live);
     expect_same_when_spilled(verb_by_k("sum", "x"), live);
+    expect_same_when_spilled(verb_by_k("distinct", "x"), live);  // Only new keys are changes.
   }
   expect_same_when_spilled(verb_by_k("top", "2 x"), false);
 }

@@ -56,6 +56,7 @@ class GroupState : public SpillableState {
   void put_entries(std::string_view key, std::string_view value, std::string* payload) const final;
   Status combine(std::string_view key, std::string* value) final;
   Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) final;
+  bool every_fold_is_a_change() const final { return !reports_only_new_keys_; }
   size_t next_growth_bytes() const final;
 
   // Adds the keys in order, and returns for each whether it was new.
