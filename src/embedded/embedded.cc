@@ -58,7 +58,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
       const std::optional<SinkSpecPhysical>& sink = graph_->tasks[t].sink;
       if (sink && sink->refused && sink->mode == SinkMode::kStream)
         own.stream_out = &late_rows_.emplace(sink->path, world.directory);
-      world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
+      own.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
       tasks_[t] = make_task(*graph_, TaskId(t), self, own, woken);
     }
   }

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "engine/source_task.h"
+#include "engine/spill/scratch.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -19,6 +20,13 @@ void earlier(io::Wake* wake, int64_t at_ns) {
   if (wake->kind == io::Wake::Kind::kAgain || at_ns == kNever) return;
   if (wake->kind == io::Wake::Kind::kAt) at_ns = std::min(at_ns, wake->at_ns);
   *wake = {io::Wake::Kind::kAt, at_ns};
+}
+
+// Under a memory limit, the pacer's own combiner decides when an epoch ends (spill/budget.h). No other source may
+// therefore take much more of the epoch than the pacer does.
+bool is_ahead_of_pacer(const Pacer& pacer, size_t source) {
+  const Pacer::Plan* const plan = pacer.plan(pacer.open());
+  return plan != nullptr && plan->shares[source].splits.size() >= plan->shares[0].splits.size() + kDealtAhead;
 }
 }  // namespace
 
@@ -49,6 +57,9 @@ void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
 Status SourceTask::deal(int64_t now_ns) {
   if (!outbox_.may_open(pacer_->open())) return Ok();
   Demand demand = new_demand();
+  const Scratch* const scratch = world_.scratch;
+  const bool keeps_step =
+      scratch != nullptr && scratch->process_bytes() > 0 && !scratch->has_default_limit() && !time_.has_clocks();
   for (bool dealt = true; dealt;) {
     dealt = false;
     const size_t first = next_reader_;
@@ -56,6 +67,7 @@ Status SourceTask::deal(int64_t now_ns) {
       const size_t s = (first + turn) % peers_.size();
       const Peer& peer = peers_[s];
       if (peer.outstanding >= kDealtAhead || (s > 0 && peer.connection == 0)) continue;
+      if (keeps_step && is_ahead_of_pacer(*pacer_, s)) continue;
       demand.bytes = pacer_->room(s, now_ns, source_->is_caught_up());
       demand.reader = s;
       if (demand.bytes == 0 || !skew_.may_read(s)) continue;

@@ -212,9 +212,9 @@ void SourceTask::enter(Epoch epoch) {
   working_ = epoch;
 }
 
-// The combiners of all sources get a twentieth of the memory limit, and may reach twice that before their epoch ends.
+// The combiners of all sources get a sixteenth of the memory limit, and may reach twice that before their epoch ends.
 uint64_t SourceTask::combiner_budget() const {
-  constexpr uint64_t kShares = 20;
+  constexpr uint64_t kShares = 16;
   if (world_.scratch == nullptr || world_.scratch->process_bytes() == 0) return UINT64_MAX;
   return world_.scratch->process_bytes() / kShares / (world_.on_cluster ? 1 : graph_.sources.size());
 }
