@@ -92,7 +92,7 @@ class SpillTrial final : private Emitter {
 VerbPtr verb_by_k(const std::string& name, const std::string& arguments) {
   RowBuilder rows;
   rows.read_source({}, {}, {});
-  if (name != "dedup") rows.set_keys({rows.find("k").value()});
+  if (name != "dedup" && name != "distinct") rows.set_keys({rows.find("k").value()});
   const std::vector<std::string> argv = {name, arguments};
   const auto plan = name == "stats"   ? plan_stats
                     : name == "top"   ? plan_top
@@ -129,7 +129,7 @@ TEST(Spilling, AggregatesOfRows) {
   for (const bool live : {false, true}) {
     expect_same_when_spilled(verb_by_k("stats", "count(), avg(x), count_distinct(x), quantile(x, 0.5), max(k)"), live);
     expect_same_when_spilled(verb_by_k("sum", "x"), live);
-    expect_same_when_spilled(verb_by_k("distinct", "x"), live);  // Only new keys are changes.
+    expect_same_when_spilled(verb_by_k("distinct", "k"), live);  // Only new keys are changes.
   }
   expect_same_when_spilled(verb_by_k("top", "2 x"), false);
 }
