@@ -43,7 +43,7 @@ def notices() -> str:
         text += f"\n======== {source}\n\n" + Path("/usr/share/doc", package, "copyright").read_text("utf-8")
     for licence in ("LGPL-2.1", "GPL-3"):
         text += f"\n======== {licence}\n\n" + Path("/usr/share/common-licenses", licence).read_text("utf-8")
-    return text
+    return text + "\n" + (ROOT / "build/release/generated/ui/licenses.txt").read_text("utf-8")
 
 
 @contextlib.contextmanager

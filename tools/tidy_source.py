@@ -5,7 +5,7 @@ import subprocess
 from dataclasses import dataclass
 from functools import cached_property
 
-SKIPPED_FOLDERS = {".git", "build", "demo", "__pycache__"}
+SKIPPED_FOLDERS = {".git", "build", "demo", "node_modules", "__pycache__"}
 LITERALS = re.compile(
     r"""R"(?P<tag>[^\s()\\]{0,16})\(.*?\)(?P=tag)" | "(?:\\.|[^"\\\n])*" | (?<![0-9a-fA-F])'(?:\\.|[^'\\\n])+'
         | (?P<comment>//[^\n]* | /\*.*?\*/)""", re.X | re.S)

@@ -1,0 +1,21 @@
+// The files of the web page. The build bundles them from ui/ and embeds them in the binary (cmake/ui.cmake).
+#pragma once
+#include <span>
+#include <string_view>
+
+namespace rs {
+struct PageFile {
+  std::string_view path;  // "/" for the HTML, and "/ui/NAME" for the other files.
+  std::string_view content_type;
+  std::string_view content;
+};
+
+std::span<const PageFile> page_files();
+
+// Returns nullptr if the page has no file with this request path.
+inline const PageFile* find_page_file(std::string_view path) {
+  for (const PageFile& file : page_files())
+    if (file.path == path) return &file;
+  return nullptr;
+}
+}  // namespace rs
