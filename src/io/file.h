@@ -30,6 +30,7 @@ struct FileStat {
   uint64_t device = 0, inode = 0, size = 0;
   int64_t mtime_ns = 0;
   bool executable = false;  // By anybody.
+  int64_t ctime_ns = 0;     // The last change of the inode. No copy of the file can preserve it.
 };
 
 class File {

@@ -46,7 +46,8 @@ FileStat file_stat(const struct stat& info) {
           info.st_ino,
           static_cast<uint64_t>(info.st_size),
           int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec,
-          (info.st_mode & 0111) != 0};
+          (info.st_mode & 0111) != 0,
+          int64_t{info.st_ctim.tv_sec} * 1'000'000'000 + info.st_ctim.tv_nsec};
 }
 
 OpenFile::OpenFile(Descriptor fd, std::string path, Access access, uint64_t end)
