@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/job_diagnosis.h"
+#include "api/job_metrics.h"
 #include "base/status.h"
 
 namespace rs {
@@ -89,6 +91,7 @@ struct JobInfo {
   int64_t resumable_until_wall_ns = 0;     // Of a failed or stopped job. 0: it cannot be resumed.
   bool changing = false;                   // A rescale or an update was accepted and has not taken effect yet.
   std::optional<JobTime> event_time = {};  // Of a job that has ended, only if it has counted such rows.
+  std::optional<JobDiagnosis> why = {};
 };
 
 struct JobTask {  // a process, as people see it
@@ -121,6 +124,7 @@ struct JobOrder {
     kResume,  // Continues the failed or stopped `job` with the files and options of `request`. kNoJob, kNotResumable
     kUpdate,  // Replaces the plan of `job` with `request` between two epochs. kNoJob, kJobEnded, kUpdateRefused
     kRemove,  // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning
+    kMetrics,  // As kList for `job`, with its metrics and the history after `after_second`. kNoJob
   };
   Kind kind = Kind::kList;
   JobRequest request;
@@ -129,6 +133,7 @@ struct JobOrder {
   std::vector<std::pair<uint32_t, uint32_t>> sizes;  // numbers of tasks, of stages
   std::string node;
   int64_t pid = 0;
+  int64_t after_second = 0;  // Unix time.
 };
 
 struct JobAnswer {
@@ -136,8 +141,9 @@ struct JobAnswer {
   std::vector<JobTask> tasks;
   // What a submission did: "started", "attached", "resumed" or "finished" (the named job had already finished).
   std::string outcome;
-  std::vector<std::string> changes;   // What an update changes, one line each.
-  std::vector<std::string> warnings;  // For example, that an identical job is already running.
+  std::vector<std::string> changes;        // What an update changes, one line each.
+  std::vector<std::string> warnings;       // For example, that an identical job is already running.
+  std::optional<JobMetrics> metrics = {};  // Of kMetrics, if the leader has any.
 };
 
 class JobOperation {
@@ -151,5 +157,7 @@ class JobService {
   virtual ~JobService() = default;
   virtual std::unique_ptr<JobOperation> begin(const JobOrder& order) = 0;
   virtual bool has_live_jobs() const { return false; }  // True if a job that has not ended may be reading a stream.
+  // The failed jobs that this node knows of, oldest first. It needs no leader.
+  virtual std::vector<JobInfo> failed_jobs() const { return {}; }
 };
 }  // namespace rs

@@ -51,24 +51,20 @@ struct Shape {
   }
 };
 
+constexpr const char* kUnchainHint =
+    "list the stages with rainstorm tasks JOB; to give a chained stage its own tasks, submit it with a range: "
+    "1-16x grep";
+
+Status refused_rescale(std::string_view why, const char* next = "choose another stage from rainstorm tasks JOB") {
+  return make_error(ErrorId::kBadParallel, std::string(why), {{"next", next}});
+}
+
 Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uint32_t> group, uint32_t tasks) {
-  const auto refused = [](std::string_view why, const char* next = "choose another stage from rainstorm tasks JOB") {
-    return make_error(ErrorId::kBadParallel, std::string(why), {{"next", next}});
-  };
-  const char* const unchain =
-      "list the stages with rainstorm tasks JOB; to give a chained stage its own tasks, submit it with a range: "
-      "1-16x grep";
   if (tasks == 0 || tasks > kMostTasks)
-    return refused(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"), "specify a number in that range");
-  if (!group) return refused("the job has no such stage", unchain);
-  const TaskSpec& task = job.graph.tasks[shape.groups[*group].first];
-  if (task.kind == TaskKind::kSource) return refused("source tasks cannot be rescaled", unchain);
-  if (task.kind == TaskKind::kSink) return refused("the task that orders the output cannot be rescaled");
-  const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
-  if (task.program && task.program->whole_input)
-    return refused("sort and the programs after it always run as one task");
-  if (alone != nullptr) return refused(absl::StrCat(alone, " always runs as one task"));
-  return Ok();
+    return refused_rescale(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"),
+                           "specify a number in that range");
+  if (!group) return refused_rescale("the job has no such stage", kUnchainHint);
+  return check_rescalable(job.graph.tasks[shape.groups[*group].first]);
 }
 
 // Do the lines that a group sends carry keys? `by` sets them, and an aggregate or a program drops them.
@@ -146,6 +142,16 @@ std::vector<uint32_t> group_sizes(const Graph& graph) {
     ++sizes.back();
   }
   return sizes;
+}
+
+Status check_rescalable(const TaskSpec& task) {
+  if (task.kind == TaskKind::kSource) return refused_rescale("source tasks cannot be rescaled", kUnchainHint);
+  if (task.kind == TaskKind::kSink) return refused_rescale("the task that orders the output cannot be rescaled");
+  const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
+  if (task.program && task.program->whole_input)
+    return refused_rescale("sort and the programs after it always run as one task");
+  if (alone != nullptr) return refused_rescale(absl::StrCat(alone, " always runs as one task"));
+  return Ok();
 }
 
 StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint32_t tasks, std::string_view output) {

@@ -16,6 +16,8 @@ namespace rs {
 // Of the groups of tasks that do the same (begins_group), in their order.
 std::vector<uint32_t> group_sizes(const Graph& graph);
 
+Status check_rescalable(const TaskSpec& task);  // kBadParallel: the size of this task's stage cannot change.
+
 // The job with `tasks` tasks in one of its stages, as `rainstorm tasks` numbers them: the sources are stage 0. Sources
 // keep their ids, and so their logs. `output` is that of the job's record. If it is a folder, each added sink gets a
 // part file of its own, whose id the caller has to fill in. kBadParallel: the stage can't change.

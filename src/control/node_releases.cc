@@ -9,7 +9,6 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kReleaseLevel = 3;  // Increases with each release that writes jobs in a new format.
 constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3;
 
 std::string release_key(const Uuid& node) {
@@ -57,6 +56,12 @@ bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
 
 bool NodeReleases::lacks_time(const ClusterNode& node, int64_t now_ns) const {
   return is_below(kTimeLevel, node, now_ns);
+}
+
+bool NodeReleases::has_metrics(const ClusterNode& node) const {
+  const auto announced = announced_.find(release_key(node.node));
+  return announced != announced_.end() && announced->second.generation >= node.generation &&
+         announced->second.level >= kMetricsLevel;
 }
 
 std::optional<io::MetaTransaction> NodeReleases::announcement(const ClusterNode& self) const {

@@ -20,6 +20,8 @@ struct ClusterNode {                                       // as this node sees 
   bool older = false;       // It runs an older release, or has not announced its own yet (node_releases.h).
   bool lacks_rows = false;  // Its release cannot run the plans for which needs_release_2() is true.
   bool lacks_time = false;  // The same for needs_release_3().
+  // Its current generation has announced kMetricsLevel. Unlike the three above, this is never assumed.
+  bool has_metrics = false;
 };
 
 // The nodes that get new processes: those that are alive, not drained and not full. Without any, the drained ones do,

@@ -8,6 +8,7 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4, kTimeReportFormat = 5;
+constexpr char kMetricsReportFormat = 6;
 
 // The first three formats have no field for the kind. They encode kEveryLine as these words in the failure's text.
 FailureKind implied_kind(const ProcessReport& report) {
@@ -17,6 +18,7 @@ FailureKind implied_kind(const ProcessReport& report) {
 
 // A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
 char report_format(const ProcessReport& report) {
+  if (report.metrics) return kMetricsReportFormat;
   if (report.time.has_clocks) return kTimeReportFormat;
   if (report.failure_kind != implied_kind(report)) return kFailureFormat;
   if (report.lag_bytes > 0 || report.expiring_bytes > 0) return kLagFormat;
@@ -36,7 +38,12 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   TimeReport& time = report.time;
   f(time.watermark, time.partition, choice(time.reason, HoldReason::kDisconnected), time.late_rows, time.ahead_rows,
     time.kept_late_rows);
-  time.has_clocks = true;
+  if (format < kMetricsReportFormat) {
+    time.has_clocks = true;
+    return;
+  }
+  f(time.has_clocks, report.metrics);
+  for (TaskFacts& task : report.tasks) f(task.symptoms);
 }
 }  // namespace
 
@@ -44,6 +51,20 @@ template <class Fields>
 void fields_of(TaskFacts& facts, Fields& f) {
   f(facts.task, facts.tuples_in, facts.tuples_out, facts.bytes_in, facts.duplicates_rejected, facts.state_keys,
     facts.state_bytes, facts.busy_ns, facts.blocked_ns);
+}
+template <class Fields>
+void fields_of(WorkCounts& work, Fields& f) {
+  f(work.tuples_in, work.tuples_out, work.bytes_in, work.bytes_out, work.busy_ns, work.blocked_ns, work.commits,
+    work.commit_ns, work.age_ns, work.retries, work.spilled_bytes, work.quarantined_rows);
+}
+template <class Fields>
+void fields_of(OutputFacts& output, Fields& f) {
+  f(output.stage, choice(output.routing, Routing::kSpread), output.refused, output.tuples, output.bytes);
+}
+template <class Fields>
+void fields_of(ProcessMetrics& metrics, Fields& f) {
+  f(metrics.at_ns, metrics.stage_tasks, metrics.is_quarantine, metrics.rescalable, metrics.input, metrics.work,
+    metrics.pending_ns, metrics.outputs);
 }
 template <class Fields>
 void fields_of(ProcessReport& report, Fields& f) {
@@ -65,6 +86,12 @@ FailureKind failure_kind_of(const Status& error) {
 void drop_recent_fields(ProcessReport* report) {
   report->failure_kind = implied_kind(*report);
   report->time = {};
+  drop_metrics(report);
+}
+
+void drop_metrics(ProcessReport* report) {
+  report->metrics.reset();
+  for (TaskFacts& task : report->tasks) task.symptoms = {};
 }
 
 void encode_report(const ProcessReport& report, std::string* out) {

@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "control/job_record.h"
+#include "engine/graph.h"
 #include "engine/metrics.h"
 
 namespace rs {
@@ -18,7 +19,35 @@ struct TaskFacts {  // since its incarnation started
   uint64_t duplicates_rejected = 0;  // epochs that came again, were compared and dropped
   uint64_t state_keys = 0, state_bytes = 0;
   int64_t busy_ns = 0, blocked_ns = 0;
+  TaskSymptoms symptoms = {};  // Sent only together with ProcessReport::metrics.
   bool operator==(const TaskFacts&) const = default;
+};
+
+struct WorkCounts {  // What one incarnation of a process has done, including replays.
+  uint64_t tuples_in = 0, tuples_out = 0, bytes_in = 0, bytes_out = 0;  // Quarantined rows are not part of the output.
+  uint64_t busy_ns = 0, blocked_ns = 0;
+  uint64_t commits = 0, commit_ns = 0, age_ns = 0;  // As in CommitCounters.
+  uint64_t retries = 0, spilled_bytes = 0, quarantined_rows = 0;
+  bool operator==(const WorkCounts&) const = default;
+};
+
+struct OutputFacts {   // One OutputSpec of the first task of a process.
+  uint32_t stage = 0;  // The stage that receives it. That is the process's own if the output leads to its sink.
+  Routing routing = Routing::kOne;
+  bool refused = false;
+  uint64_t tuples = 0, bytes = 0;
+  bool operator==(const OutputFacts&) const = default;
+};
+
+struct ProcessMetrics {      // For monitoring only: no decision about the job depends on it.
+  int64_t at_ns = 0;         // When it was counted, by the clock of the process.
+  uint32_t stage_tasks = 0;  // The number of tasks in its stage.
+  bool is_quarantine = false, rescalable = false;
+  std::string input = {};  // In a source: what the job reads, for people.
+  WorkCounts work = {};
+  int64_t pending_ns = 0;  // The age of the oldest epoch that it has received but not committed. Zero: there is none.
+  std::vector<OutputFacts> outputs = {};
+  bool operator==(const ProcessMetrics&) const = default;
 };
 
 enum class FailureKind : uint8_t {
@@ -67,10 +96,12 @@ struct ProcessReport {
   uint64_t lag_bytes = 0, expiring_bytes = 0;
   FailureKind failure_kind = FailureKind::kTransient;  // Of an own failure.
   TimeReport time = {};                                // Of the clocks of its tasks.
+  std::optional<ProcessMetrics> metrics = {};          // Unset if its node or the leader runs an earlier release.
   bool operator==(const ProcessReport&) const = default;
 };
 
 void drop_recent_fields(ProcessReport* report);  // Makes the report readable by a leader of an older release.
+void drop_metrics(ProcessReport* report);  // Makes it readable by a node whose release level is below kMetricsLevel.
 
 void encode_report(const ProcessReport& report, std::string* out);  // docs/formats/job.md
 bool decode_report(class ByteReader* in, ProcessReport* report);    // false: malformed

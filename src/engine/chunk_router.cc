@@ -143,7 +143,10 @@ void ChunkRouter::keep(std::string_view line, const Status& why, uint64_t at, st
 
 // A replay may cut its batches elsewhere and refuse in another order, so the rows of a split are sorted before they
 // leave (E3).
-void ChunkRouter::keep(const QuarantineRow& row, uint64_t at) { refused_.emplace_back(at, quarantine_text(row)); }
+void ChunkRouter::keep(const QuarantineRow& row, uint64_t at) {
+  if (row.code != error_row(ErrorId::kLateRow).number) sink_->quarantined();
+  refused_.emplace_back(at, quarantine_text(row));
+}
 
 void ChunkRouter::set_place(std::optional<InputPlace> place, std::string_view text) {
   place_ = std::move(place);

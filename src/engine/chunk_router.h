@@ -16,6 +16,7 @@ class ChunkSink {
  public:
   virtual ~ChunkSink() = default;
   virtual void made(size_t out, Chunk chunk) = 0;  // out: index into the task's out-channels, in the order of outputs
+  virtual void quarantined() {}                    // A line other than a late row is on its way to the quarantine.
 };
 
 class ChunkRouter : public Emitter {

@@ -72,7 +72,7 @@ void DurableTask::inbox_discard() {
 
 void DurableTask::made(size_t out, Chunk chunk) {
   RS_CHECK(closing_.has_value(), "an operator emits only while an epoch is closing");
-  counters_.tuples_out.add(chunk.tuples);
+  count_out(out, chunk);
   closing_->outputs.emplace_back(out, spool_.keep(std::move(chunk)));
 }
 
@@ -97,6 +97,7 @@ void DurableTask::close_epoch() {
   Chunks input = std::exchange(open_, {});  // Before close() hands over chunks of the next epoch.
   if (!spec().fold) work_->seal();
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
+  commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
   closing_->epoch.progress = time_.after(closing_->epoch.progress);
   uint64_t bytes = 0;
   for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();

@@ -58,6 +58,7 @@ class DurableTask : public Task, ChunkSink {
   void inbox_discard() override;
   void outbox_acknowledged(Epoch epoch) override;
   void made(size_t out, Chunk chunk) override;
+  void quarantined() override { counters_.quarantined_rows.add(1); }
 
   std::unique_ptr<StatefulOperator> make_work();
   // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.

@@ -37,7 +37,7 @@ void LinesTask::inbox_chunk(size_t in, Chunk chunk) {
 }
 
 void LinesTask::made(size_t out, Chunk chunk) {
-  counters_.tuples_out.add(chunk.tuples);
+  count_out(out, chunk);
   outbox_.put(out, std::move(chunk));
 }
 
@@ -52,6 +52,8 @@ StatusOr<io::Wake> LinesTask::work() {
   while (inbox_.complete()) {
     arrived_ = 0;
     ClosedEpoch closed = inbox_.close();
+    commit_timer_.begin(closed.epoch, closed.time_ns);
+    commit_timer_.end(closed.epoch);  // It has no log to wait for.
     outbox_.close(closed.epoch, closed.final, closed.time_ns, watermarks_after(closed.progress, closed.final));
   }
   bool told_of_end = inbox_.all_final() && outbox_.final_epoch().value == 0;  // E18, by Welcomes alone

@@ -18,6 +18,7 @@ class LinesTask : public Task, ChunkSink {
   void outbox_base(Epoch base) override;
   void outbox_acknowledged(Epoch epoch) override { inbox_.durable(epoch); }
   void made(size_t out, Chunk chunk) override;
+  void quarantined() override { counters_.quarantined_rows.add(1); }
 
   ChunkRouter router_;
   Chain chain_;

@@ -1,12 +1,14 @@
-// What a task counts. Written by the task's thread alone, read by anybody.
+// What a task counts. Only the task's thread writes the counters, and any thread may read them.
 #pragma once
 #include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/watermark.h"
+#include "engine/symptoms.h"
 
 namespace rs {
 class Counter {
@@ -68,6 +70,17 @@ class TimeGauge {
   TimeReport report_;
 };
 
+struct OutputCounters {
+  Counter tuples, bytes;
+};
+
+struct CommitCounters {  // Written by a CommitTimer.
+  Counter commits;
+  Counter commit_ns;        // The sum of the times from the end of an epoch's input to its commit.
+  Counter age_ns;           // The sum of the times from the pacer's closing of an epoch to its commit.
+  Counter pending_wall_ns;  // When the pacer closed the oldest epoch that is not committed yet. Zero: there is none.
+};
+
 struct TaskCounters {
   Counter tuples_in, tuples_out, bytes_in;
   Counter busy_ns;                      // in steps, and while its program has an epoch
@@ -82,8 +95,12 @@ struct TaskCounters {
   Counter expiring_bytes;               // the part of it that retention will delete soon
   Counter skipped_bytes;                // input that retention had deleted, and that this incarnation skipped
   Counter discards;                     // E8
-  Counter retries, unread;  // programs: failed tries of an epoch; epochs whose input was left unread in part
-  Counter spilled_bytes;    // Written to temporary files by this incarnation, because state exceeded the memory limit.
-  TimeGauge time;           // A task that has clocks sets it after recovery and at the end of each epoch.
+  Counter retries, unread;   // programs: failed tries of an epoch; epochs whose input was left unread in part
+  Counter spilled_bytes;     // Written to temporary files by this incarnation, because state exceeded the memory limit.
+  TimeGauge time;            // A task that has clocks sets it after recovery and at the end of each epoch.
+  Counter quarantined_rows;  // Sent to the quarantine by this incarnation, not counting late rows.
+  CommitCounters commits;
+  std::vector<OutputCounters> outputs;  // One for each OutputSpec. The size is fixed before the task starts.
+  SymptomGauge symptoms;
 };
 }  // namespace rs

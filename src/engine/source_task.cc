@@ -124,7 +124,7 @@ void SourceTask::close_outbox(const SourceRecord& record) {
 }
 
 void SourceTask::made(size_t out, Chunk chunk) {
-  counters_.tuples_out.add(chunk.tuples);
+  count_out(out, chunk);
   if (pacer_ && chunk.epoch == pacer_->open()) pacer_->made(chunk.bytes());
   outbox_.put(out, std::move(chunk));
 }
@@ -196,6 +196,7 @@ void SourceTask::settle() {
   if (!recording_ || log_->durable_end() < recording_->second) return;
   failpoint("source.record-durable");
   last_recorded_ = recording_->first;
+  commit_timer_.end(last_recorded_);
   recording_.reset();
   if (pacer_) {
     pacer_->durable(last_recorded_);
@@ -284,6 +285,7 @@ void SourceTask::write_record(SourceRecord record, uint8_t done_inputs) {
   SectionWriter writer(log_.get());
   writer.source(record);
   const Epoch epoch = record.epoch;
+  commit_timer_.begin(epoch, record.time_ns);
   recording_ = {epoch, writer.end()};
   recorded_[epoch] = {std::move(record), recording_->second};
 }

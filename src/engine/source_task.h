@@ -54,6 +54,7 @@ class SourceTask : public Task, ChunkSink {
   void outbox_base(Epoch base) override;
   void outbox_acknowledged(Epoch epoch) override;
   void made(size_t out, Chunk chunk) override;
+  void quarantined() override { counters_.quarantined_rows.add(1); }
 
   // Pacer's side.
   Status pace(io::Wake* wake);

@@ -24,6 +24,12 @@ std::vector<ChannelId> channels_out(const TaskSpec& spec) {
   return channels;
 }
 
+std::vector<size_t> outputs_by_channel(const TaskSpec& spec) {
+  std::vector<size_t> outputs;
+  for (size_t i = 0; i < spec.outputs.size(); ++i) outputs.insert(outputs.end(), spec.outputs[i].channels.size(), i);
+  return outputs;
+}
+
 std::vector<ChannelSpec> specs(const Graph& graph, const std::vector<ChannelId>& channels) {
   std::vector<ChannelSpec> result;
   for (ChannelId channel : channels) result.push_back(graph.channels[channel.value]);
@@ -46,12 +52,12 @@ OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, co
   uint32_t window = graph.window_epochs;
   if (const uint32_t ahead = epochs_ahead(graph, id); ahead > 0 && kind == TaskKind::kDurable && !world.autoscales)
     window = std::min(window, ahead + 1);
-  OutboxOptions options{
-      .kind = kind, .self = self, .credit_bytes = graph.credit_bytes, .window_epochs = window, .spool = spool};
-  const std::vector<OutputSpec>& outputs = graph.tasks[id.value].outputs;
-  for (size_t i = 0; i < outputs.size(); ++i)
-    options.output_of.insert(options.output_of.end(), outputs[i].channels.size(), i);
-  return options;
+  return {.kind = kind,
+          .self = self,
+          .credit_bytes = graph.credit_bytes,
+          .window_epochs = window,
+          .output_of = outputs_by_channel(graph.tasks[id.value]),
+          .spool = spool};
 }
 }  // namespace
 
@@ -64,8 +70,11 @@ Task::Task(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& wor
       inbox_(specs(graph, spec().in), inbox_options(graph, spec(), self), this),
       outbox_(specs(graph, channels_out(spec())), outbox_options(graph, id, self, world, &spool_), world.incarnations,
               this),
+      commit_timer_(world.clock, &counters_.commits),
       woken_(std::move(woken)),
-      out_channels_(channels_out(spec())) {
+      out_channels_(channels_out(spec())),
+      output_of_(outputs_by_channel(spec())) {
+  counters_.outputs = std::vector<OutputCounters>(spec().outputs.size());
   RS_CHECK(self.value > 0, "an incarnation was minted (E11)");
 }
 
@@ -111,6 +120,7 @@ io::Wake Task::step() {
   const int64_t program_ns = program_works_ && !blocked_ ? begin_ns - left_ns_ : 0;
   waited_ns_ = 0;
   const io::Wake wake = turn();
+  commit_timer_.end(inbox_.committed());
   counters_.blocked_ns.add(static_cast<uint64_t>(before_ns + waited_ns_));
   if (world_.scratch != nullptr) counters_.spilled_bytes.set(world_.scratch->written_bytes());
   left_ns_ = world_.clock->now_ns();
@@ -134,6 +144,13 @@ std::vector<int64_t> Task::watermarks_after(const TimeProgress& progress, bool f
 void Task::count_in(const Chunk& chunk) {
   counters_.tuples_in.add(chunk.tuples);
   counters_.bytes_in.add(chunk.bytes());
+}
+
+void Task::count_out(size_t out, const Chunk& chunk) {
+  RS_CHECK(out < output_of_.size(), "a chunk leaves on a channel of this task");
+  counters_.tuples_out.add(chunk.tuples);
+  counters_.outputs[output_of_[out]].tuples.add(chunk.tuples);
+  counters_.outputs[output_of_[out]].bytes.add(chunk.bytes());
 }
 
 io::Wake Task::turn() {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/commit_timer.h"
 #include "engine/graph.h"
 #include "engine/inbox.h"
 #include "engine/message_queue.h"
@@ -56,6 +57,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   // T7: the watermark of each output that has no clock, for inputs that have reached `progress`.
   std::vector<int64_t> watermarks_after(const TimeProgress& progress, bool final) const;
   void count_in(const Chunk& chunk);
+  void count_out(size_t out, const Chunk& chunk);    // `out` is the index of an out-channel.
   void fail(Status why);                             // the first one counts; reported at the end of the step
   std::vector<Incarnation> current_senders() const;  // from the meta store
   const TaskSpec& spec() const { return graph_.tasks[id_.value]; }
@@ -69,6 +71,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   Outbox outbox_;
   std::unique_ptr<Log> log_;
   TaskCounters counters_;
+  CommitTimer commit_timer_;
   int64_t waited_ns_ = 0;             // in this step, for who reads our output
   bool program_works_ = false;        // when a step ends: until the next one
   std::vector<Incarnation> senders_;  // current when this incarnation started
@@ -81,6 +84,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void note_settled();
   void record_start();
   std::vector<ChannelId> out_channels_;
+  std::vector<size_t> output_of_;  // For each out-channel, the index of its OutputSpec.
   MessageQueue queue_;
   std::vector<Message> taken_;
   LogContents found_;  // until it is recovered from

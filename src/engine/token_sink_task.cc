@@ -138,6 +138,7 @@ void TokenSinkTask::close_epoch() {
   unlogged_ = is_empty || !sink_->keeps_tokens();  // Otherwise this append also commits the empty epochs before it.
   counters_.tuples_out.add(std::exchange(written_tuples_, 0));
   const ClosedEpoch closed = inbox_.close();
+  commit_timer_.begin(closed.epoch, closed.time_ns);
   if (is_empty) return;
   if (closed.progress.left != kNoWatermark && !closed.final) sink_->set_watermark(closed.progress.left);
   std::string token = encode_token({counters_.tuples_out.get(), inbox_.state()});

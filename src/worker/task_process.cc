@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -12,6 +11,8 @@
 #include "base/variants.h"
 #include "connectors/job_connectors.h"
 #include "control/layout.h"
+#include "control/node_releases.h"
+#include "control/task_report.h"
 #include "engine/spill/budget.h"
 #include "engine/task.h"
 #include "io/path.h"
@@ -36,28 +37,11 @@ constexpr int64_t kUnreachableNs = 10 * kSecond;
 constexpr int64_t kSilentFilesNs = 3 * kSecond;       // from then on the job says that it waits for HyDFS
 constexpr int64_t kLastWordsNs = 200 * kMillisecond;  // for the report of a failure to leave
 
-std::string sink_name(const TaskSpec& task) {
-  return writes_file(task) ? task.sink->path : task.sink->connector + ":" + task.sink->path;
-}
-
-// A task and its sink count as the task.
 ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t pid) {
-  RS_CHECK(start.process.value < job.processes.size(), "whoever starts a process has looked it up");
-  ProcessReport report{.job = job.id,
-                       .process = start.process,
-                       .incarnation = start.incarnation,
-                       .pid = pid,
-                       .endpoint = start.listen.text()};
-  for (uint32_t process = 0; process <= start.process.value; ++process) {
-    const TaskSpec& task = job.graph.tasks[job.processes[process][0].value];
-    const bool first = begins_group(task);
-    if (first && process > 0) ++report.stage;
-    report.number = first ? 1 : report.number + 1;
-    report.operation = task.sink ? "> " + sink_name(task) : absl::StrJoin(task.stages, " | ");
-    if (task.in.empty() && report.operation.empty()) report.operation = "read";
-  }
-  const auto& sink = job.graph.tasks[job.processes[start.process.value].back().value].sink;
-  report.writes_output = sink && !sink->refused;
+  ProcessReport report = describe_process(job, start.process);
+  report.incarnation = start.incarnation;
+  report.pid = pid;
+  report.endpoint = start.listen.text();
   return report;
 }
 
@@ -379,21 +363,12 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.unreachable = channels_.unreachable(now_ns - kUnreachableNs);
   report.waits_for_files = now_ns - std::min(answered_ns_, storage_.waiting_since_ns()) >= kSilentFilesNs;
   for (const Member& member : members_) {
-    const TaskCounters& counters = member.task->counters();
-    report.missing_numbers += counters.missing_numbers.get();
-    report.time.add(counters.time.get());
-    report.lag_bytes += counters.lag_bytes.get();
-    report.expiring_bytes += counters.expiring_bytes.get();
-    report.tasks.push_back({.task = member.task->id(),
-                            .tuples_in = counters.tuples_in.get(),
-                            .tuples_out = counters.tuples_out.get(),
-                            .bytes_in = counters.bytes_in.get(),
-                            .duplicates_rejected = member.duplicates,
-                            .state_keys = counters.state_keys.get(),
-                            .state_bytes = counters.state_bytes.get(),
-                            .busy_ns = static_cast<int64_t>(counters.busy_ns.get()),
-                            .blocked_ns = static_cast<int64_t>(counters.blocked_ns.get())});
+    add_counters(member.task->id(), member.task->counters(), now_ns, deps_.clock->wall_ns(), &report);
+    TaskFacts& task = report.tasks.back();
+    task.duplicates_rejected = member.duplicates;
+    task.symptoms.top_key = programs_.redact(task.symptoms.top_key);
   }
+  if (start_.node_level < kMetricsLevel) drop_metrics(&report);
   return report;
 }
 

@@ -34,6 +34,8 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   // Where the node has put the job's programs and files (shipped_programs.h). Older nodes use `programs` instead.
   std::string directory = {};
   std::vector<std::string> environment = {};  // "NAME=value" for its programs, to select the virtual environment.
+  // The kReleaseLevel of the node. It is zero if an earlier release has started this binary, as during an upgrade.
+  uint32_t node_level = 0;
 };
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);

@@ -150,6 +150,7 @@ Status SinkTask::close_epoch() {
   overlay_.clear();  // before close() hands over chunks of the next epoch
   sort_by_split(&chunks);
   ClosedEpoch closed = inbox_.close();
+  commit_timer_.begin(closed.epoch, closed.time_ns);
   const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1);
   RS_CHECK(spec().sink->header.empty() || !is_first || end_ == 0, "nothing stands before a header");
   if (is_first && !spec().sink->header.empty())  // Its origin names no task: this one's number changes with the layout.

@@ -1,0 +1,16 @@
+// Builds the report of a process from the job's graph and the counters of its tasks. Task processes use it, and so does
+// a job that runs in one process.
+#pragma once
+#include <cstdint>
+
+#include "control/process_report.h"
+#include "control/submitted_job.h"
+
+namespace rs {
+// Returns the parts of a report that follow from the plan: stage, number, operation and outputs. A task and its sink
+// count as one task. Of `job` it reads only `id`, `graph` and `processes`.
+ProcessReport describe_process(const SubmittedJob& job, ProcessId process);
+
+// Adds the counters of one task to a result of describe_process(). Call it for each task of the process, in order.
+void add_counters(TaskId task, const TaskCounters& counters, int64_t now_ns, int64_t wall_ns, ProcessReport* report);
+}  // namespace rs
