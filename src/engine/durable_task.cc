@@ -163,6 +163,7 @@ Status DurableTask::feed() {
 StatusOr<bool> DurableTask::run(io::Wake* wake) {
   Closing& closing = *closing_;
   const StatusOr<bool> done = work_->run(closing.part, wake);
+  if (work_->counts().retries > counters_.retries.get()) counters_.symptoms.note_retry(world_.clock->now_ns());
   counters_.retries.set(work_->counts().retries);
   counters_.unread.set(work_->counts().unread);
   if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());

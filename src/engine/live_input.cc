@@ -37,12 +37,16 @@ LiveInput::Piece LiveInput::pace(const Offer& offer, int64_t now_ns, int64_t wak
 StatusOr<LiveInput::Piece> LiveInput::next(int64_t now_ns, Demand demand) {
   demand.lines = allowed(now_ns);
   if (demand.lines == 0) {
+    limit_ = IntakeLimit::kRate;
     const double due_ns = static_cast<double>(taken_ + 1) / rate_ * 1e9;
     return pace({}, now_ns, std::max(started_ns_ + static_cast<int64_t>(std::ceil(due_ns)), now_ns + kNapNs / 2));
   }
   RS_ASSIGN_OR_RETURN(offer, source_.poll(demand));
   RS_CHECK(offer.kind != Offer::Kind::kSplit || offer.lines.ends_with('\n'), "a sequential source offers whole lines");
-  if (rate_ > 0) taken_ += count_newlines(offer.lines);
+  const uint64_t lines = rate_ > 0 ? count_newlines(offer.lines) : 0;
+  taken_ += lines;
+  limit_ = lines >= demand.lines ? IntakeLimit::kRate : IntakeLimit::kNone;
+  if (offer.kind == Offer::Kind::kRetry || offer.kind == Offer::Kind::kWait) limit_ = IntakeLimit::kInput;
   return pace(offer, now_ns);
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "engine/source.h"
+#include "engine/symptoms.h"
 
 namespace rs {
 class LiveInput {
@@ -16,6 +17,7 @@ class LiveInput {
   StatusOr<Piece> next(int64_t now_ns, Demand demand = {});  // It sets Demand::lines.
   StatusOr<Piece> skip_recorded(int64_t now_ns);  // As SplitEnumerator::skip_recorded; the rate does not apply.
   bool waits() const { return waits_; }           // True while it waits for input or for the rate (E1).
+  IntakeLimit limit() const { return limit_; }    // What the last call of next() ran into.
 
  private:
   uint64_t allowed(int64_t now_ns);
@@ -24,6 +26,7 @@ class LiveInput {
   SplitEnumerator& source_;
   const double rate_;
   bool waits_ = false;
+  IntakeLimit limit_ = IntakeLimit::kNone;
   int64_t started_ns_ = -1, waiting_since_ns_ = -1;
   uint64_t taken_ = 0;  // Lines since started_ns_.
 };

@@ -76,6 +76,11 @@ void Pacer::acknowledged(Epoch epoch) {
   unacknowledged_.erase(unacknowledged_.begin(), unacknowledged_.upper_bound(epoch));
 }
 
+std::optional<int64_t> Pacer::oldest_epoch_ns() const {
+  if (!unacknowledged_.empty()) return unacknowledged_.begin()->second;
+  return plans_.contains(open_) ? std::optional(opened_ns_) : std::nullopt;
+}
+
 int64_t Pacer::tick(int64_t now_ns) {
   if (policy_.tick_ns == 0 || input_done_ || plans_.contains(open_)) return kNever;
   if (!first_ && now_ns < opened_ns_ + policy_.tick_ns) return opened_ns_ + policy_.tick_ns;
@@ -126,7 +131,7 @@ SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {
   plan.time_ns = last_time_ns_ = std::max(last_time_ns_ + 1, wall_ns);
   for (size_t s = 0; s < retired_.size(); ++s) plan.shares[s].final = retired_[s];
   SourceRecord record{.epoch = open_, .time_ns = plan.time_ns, .shares = plan.shares};
-  if (ahead_ > 0) unacknowledged_[open_] = opened_ns_;
+  unacknowledged_[open_] = opened_ns_;
   first_ = false;
   open_ = open_.next();
   return record;

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "engine/graph.h"
@@ -30,6 +31,9 @@ class Pacer {
   Epoch open() const { return open_; }
   bool input_done() const { return input_done_; }
   bool ended() const { return ended_; }
+  uint64_t splits_dealt() const { return next_number_; }
+  // When the oldest epoch that is not acknowledged was opened. Epochs of earlier starts do not count.
+  std::optional<int64_t> oldest_epoch_ns() const;
   // The most bytes of the next split for this source. Zero if it gets none, or if the open epoch has to close first.
   uint64_t room(size_t source, int64_t now_ns, bool live) const;
   Split add(size_t source, const Offer& offer, int64_t now_ns);  // Numbers the split, and adds it to the open epoch.

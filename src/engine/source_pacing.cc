@@ -39,6 +39,12 @@ Status SourceTask::pace(io::Wake* wake) {
     if (outbox_.may_open(pacer_->open())) earlier(wake, pacer_->tick(now));
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
+  const IntakeLimit limit = live_ ? live_->limit() : source_->is_caught_up() ? IntakeLimit::kInput : IntakeLimit::kNone;
+  counters_.symptoms.set_intake({.limit = drain_ || pacer_->input_done() ? IntakeLimit::kNone : limit,
+                                 .splits = pacer_->splits_dealt(),
+                                 .oldest_epoch_ns = pacer_->oldest_epoch_ns(),
+                                 .rate_limit = graph_.policy.rate},
+                                now);
   return Ok();
 }
 

@@ -65,7 +65,7 @@ Status SourceTask::recover(LogContents&& contents) {
   }
   ended_ = last_recorded_;
   RS_RETURN_IF_ERROR(time_.restore(recorded_, last_recorded_));
-  if (time_.has_clocks()) counters_.time.set(time_.report());
+  report_time();
   restore_counts(*history);
   outbox_.start(base, last_recorded_);
   return Ok();
@@ -278,10 +278,17 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, PartitionC
   return Ok();
 }
 
+void SourceTask::report_time() {
+  if (!time_.has_clocks()) return;
+  TimeReport report = time_.report();
+  counters_.symptoms.set_watermarks(report.watermark, time_.highest_watermark(), world_.clock->now_ns());
+  counters_.time.set(std::move(report));
+}
+
 void SourceTask::write_record(SourceRecord record, uint8_t done_inputs) {
   RS_CHECK(!recording_, "one record at a time");
   time_.complete(&record, done_inputs);
-  if (time_.has_clocks()) counters_.time.set(time_.report());
+  report_time();
   SectionWriter writer(log_.get());
   writer.source(record);
   const Epoch epoch = record.epoch;

@@ -86,6 +86,7 @@ class SourceTask : public Task, ChunkSink {
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
   Status make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
               Counter* tuples);
+  void report_time();
   void write_record(SourceRecord record, uint8_t done_inputs);
   void close_outbox(const SourceRecord& record);
   void enter(Epoch epoch);

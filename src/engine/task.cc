@@ -144,6 +144,7 @@ std::vector<int64_t> Task::watermarks_after(const TimeProgress& progress, bool f
 void Task::count_in(const Chunk& chunk) {
   counters_.tuples_in.add(chunk.tuples);
   counters_.bytes_in.add(chunk.bytes());
+  key_sampler_.observe(chunk, counters_.busy_ns.get());
 }
 
 void Task::count_out(size_t out, const Chunk& chunk) {

@@ -11,6 +11,7 @@
 #include "engine/commit_timer.h"
 #include "engine/graph.h"
 #include "engine/inbox.h"
+#include "engine/key_sampler.h"
 #include "engine/message_queue.h"
 #include "engine/metrics.h"
 #include "engine/outbox.h"
@@ -85,6 +86,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void record_start();
   std::vector<ChannelId> out_channels_;
   std::vector<size_t> output_of_;  // For each out-channel, the index of its OutputSpec.
+  KeySampler key_sampler_{graph_, id_, &counters_.symptoms};
   MessageQueue queue_;
   std::vector<Message> taken_;
   LogContents found_;  // until it is recovered from

@@ -170,6 +170,16 @@ TimeReport Clocks::report() const {
   return all;
 }
 
+int64_t Clocks::highest_watermark() const {
+  int64_t highest = kNoWatermark;
+  for (const Input& input : inputs_) {
+    if (!input.spec || input.floor == kEndOfTime) continue;
+    for (const auto& [id, entry] : input.entries)
+      if (!entry.finished) highest = std::max(highest, held_back(entry.clock.reached, input.spec->delay_micros));
+  }
+  return highest;
+}
+
 std::string Clocks::encode() const { return encode(true); }
 
 std::string Clocks::encode(bool complete) const {

@@ -37,6 +37,7 @@ class Clocks {
   int64_t watermark(size_t input) const { return inputs_[input].floor; }  // It never decreases.
   int64_t watermark_of(size_t input, uint64_t partition) const;           // kEndOfTime if it is finished.
   TimeReport report() const;                                              // As of the last advance().
+  int64_t highest_watermark() const;                                      // Among the partitions that are not finished.
 
   // Both forms hold the watermarks and the counts of each input.
   std::string encode() const;  // The complete form, which holds every clock.

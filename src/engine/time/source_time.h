@@ -57,6 +57,7 @@ class SourceTime {
 
   int64_t watermark_of(size_t input, uint64_t partition) const { return clocks_.watermark_of(input, partition); }
   TimeReport report() const { return clocks_.report(); }
+  int64_t highest_watermark() const { return clocks_.highest_watermark(); }
   size_t input_of(const Split& split) const { return graph_.joined.empty() ? 0 : input_of_file(split.file); }
 
  private:

@@ -1,0 +1,68 @@
+#include "engine/symptoms.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/time.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kLimitMemoryNs = 2 * kSecond;
+constexpr int64_t kRetryMemoryNs = 10 * kSecond;  // It is longer than any pause between two tries.
+
+// The reader may have looked at the clock before the task did.
+uint64_t ms_since(int64_t then_ns, int64_t now_ns) {
+  return static_cast<uint64_t>(std::max<int64_t>(0, now_ns - then_ns) / kMillisecond);
+}
+}  // namespace
+
+void SymptomGauge::set_intake(const Intake& intake, int64_t now_ns) {
+  RS_CHECK(intake.limit != IntakeLimit::kRate || intake.rate_limit > 0, "only a job with a rate waits for it");
+  const std::lock_guard lock(mutex_);
+  if (!intake_ || intake_->splits != intake.splits) input_ns_ = now_ns;
+  if (intake_ && intake_->limit == IntakeLimit::kInput) starved_ns_ = now_ns;
+  if (intake_ && intake_->limit == IntakeLimit::kRate) throttled_ns_ = now_ns;
+  intake_ = intake;
+}
+
+void SymptomGauge::set_watermarks(int64_t lowest, int64_t highest, int64_t now_ns) {
+  const std::lock_guard lock(mutex_);
+  if (!watermark_ns_ || lowest != lowest_) watermark_ns_ = now_ns;
+  lowest_ = lowest;
+  highest_ = highest;
+}
+
+void SymptomGauge::set_top_key(std::string key, uint32_t percent) {
+  RS_CHECK(percent <= 100, "a key has at most all rows of a sample");
+  const std::lock_guard lock(mutex_);
+  top_key_ = std::move(key);
+  top_key_percent_ = percent;
+}
+
+void SymptomGauge::note_retry(int64_t now_ns) {
+  const std::lock_guard lock(mutex_);
+  retried_ns_ = now_ns;
+}
+
+TaskSymptoms SymptomGauge::get(int64_t now_ns) const {
+  const std::lock_guard lock(mutex_);
+  TaskSymptoms symptoms{.watermark_age_ms = ms_since(watermark_ns_.value_or(now_ns), now_ns),
+                        .highest_watermark = highest_,
+                        .top_key = top_key_,
+                        .top_key_percent = top_key_percent_,
+                        .retried = retried_ns_ && now_ns - *retried_ns_ < kRetryMemoryNs};
+  if (!intake_) return symptoms;
+  const auto met = [&](IntakeLimit limit, const std::optional<int64_t>& ended_ns) {
+    return intake_->limit == limit || (ended_ns && now_ns - *ended_ns < kLimitMemoryNs);
+  };
+  if (met(IntakeLimit::kInput, starved_ns_)) symptoms.limit = IntakeLimit::kInput;
+  // The rate wins, because a source that fetches a backlog over the network also has no input for a moment.
+  if (met(IntakeLimit::kRate, throttled_ns_)) symptoms.limit = IntakeLimit::kRate;
+  symptoms.is_pacer = true;
+  symptoms.quiet_ms = ms_since(input_ns_, now_ns);
+  symptoms.delay_ms = ms_since(intake_->oldest_epoch_ns.value_or(now_ns), now_ns);
+  symptoms.rate_limit = intake_->rate_limit;
+  return symptoms;
+}
+}  // namespace rs
