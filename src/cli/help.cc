@@ -135,6 +135,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;
+  if (topic == "why") topic = kJobsPage.topic;
   if (topic == kExitPage.topic) return exit_page();
   if (topic == "token" || topic == "key") topic = kMachinesPage.topic;
   if (topic == kErrorsPage.topic) return errors_page();

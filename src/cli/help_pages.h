@@ -19,8 +19,9 @@ inline constexpr std::string_view kShortHelp =
 Kill the second job and run it again: it resumes where it stopped.
 
 Commands: run, check, state, submit, jobs, wait, stop, resume, update, rescale,
-          events, tasks, top, node, dev, fs, status, config, logs, grep, shell,
-          stream, dlq, token, key, export, explain, help, completion, version.
+          events, tasks, top, why, node, dev, fs, status, config, logs, grep,
+          shell, stream, dlq, token, key, export, explain, help, completion,
+          version.
 More: rainstorm help
 )";
 
@@ -64,6 +65,7 @@ failure, the same command resumes where the job stopped.
   --temp-dir DIR    where to spill (default: $TMPDIR, or /tmp)
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
                     optionally draw a diagram
+  --ui[=PORT]       show the job in a browser, served on 127.0.0.1
   --engine spark[=MASTER]
                     run the job on Apache Spark (see rainstorm help spark)
   --cluster DIR, --node NODE
@@ -218,8 +220,9 @@ only grow: a rotation stops the job. With --state X, the checkpoint is kept in
 the directory X.spark.
 
 Not supported: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
---profile, --update, --retry-for, operators and limits for programs. --state and
---emit changes need tail:. See docs/using/spark.md for the full list.
+--profile, --ui, --update, --retry-for, operators and limits for programs.
+--state and --emit changes need tail:. See docs/using/spark.md for the full
+list.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'

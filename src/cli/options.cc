@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 
+#include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
@@ -29,7 +30,7 @@ struct Raw : FailureOptions {
   std::vector<std::string> words;  // positional
   bool help = false, version = false, json = false, quiet = false;
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
-  std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine;
+  std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine, ui;
   std::string config_file, folder, meta, run_cluster, run_node;
   bool detach = false, update = false, skip_missing = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
@@ -39,10 +40,10 @@ constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     
                                                         "status", "config",     "logs",    "grep",   "shell", "fs",
                                                         "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 14> kJobCommands = {"dlq",    "submit", "jobs",   "stop",  "rescale",
+constexpr std::array<std::string_view, 15> kJobCommands = {"dlq",    "submit", "jobs",   "stop",  "rescale",
                                                            "events", "tasks",  "top",    "token", "key",
-                                                           "stream", "resume", "update", "wait"};
-constexpr std::array<std::string_view, 6> kLaterCommands = {"test", "init", "demo", "tap", "why", "op"};
+                                                           "stream", "resume", "update", "wait",  "why"};
+constexpr std::array<std::string_view, 5> kLaterCommands = {"test", "init", "demo", "tap", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
 struct JobOptionRow {
@@ -96,6 +97,7 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_option("--cluster", raw->run_cluster);
   run->add_option("--node", raw->run_node);
   run->add_flag("--profile{-}", raw->profile);  // --profile, or --profile=FILE
+  run->add_flag("--ui{-}", raw->ui);
   run->add_flag("-n,--plan", raw->plan);
   run->add_flag("--fresh", raw->fresh);
   run->add_flag("--update", raw->update);
@@ -313,6 +315,7 @@ Status read_engine(const Raw& raw, Invocation* to) {
   if (to->spark_master.empty()) return raw.engine == "embedded" ? Ok() : only("--engine", raw.engine, "spark");
   const std::string other = raw.plan                 ? "--plan"
                             : !raw.profile.empty()   ? "--profile"
+                            : !raw.ui.empty()        ? "--ui"
                             : !raw.save.empty()      ? "--save"
                             : raw.update             ? "--update"
                             : raw.skip_missing       ? "--skip-missing"
@@ -321,6 +324,19 @@ Status read_engine(const Raw& raw, Invocation* to) {
   if (other.empty()) return Ok();
   return make_error(ErrorId::kOptionClash, other + " cannot be used with --engine spark",
                     {{"next", "remove one of them; to see what Spark would run, use rainstorm export spark 'JOB'"}});
+}
+
+Status read_ui(const Raw& raw, Invocation* to) {
+  if (raw.ui.empty()) return Ok();
+  if (raw.plan || !raw.save.empty())
+    return make_error(ErrorId::kOptionClash, std::string(raw.plan ? "--plan" : "--save") + " cannot be used with --ui",
+                      {{"next", "remove one of them; --ui shows a job while it runs"}});
+  uint32_t port = 0;
+  if (raw.ui != "-" && (!absl::SimpleAtoi(raw.ui, &port) || port > UINT16_MAX))
+    return make_error(ErrorId::kBadValue, "--ui=" + raw.ui + ": not a port",
+                      {{"next", "give a number up to 65535, or --ui alone for any free port"}});
+  to->ui_port = static_cast<uint16_t>(port);
+  return Ok();
 }
 
 Status read_run(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
@@ -356,6 +372,7 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   run.stdin_resend = !raw.stdin_mode.empty();
   to->plan = raw.plan;
   RS_RETURN_IF_ERROR(read_engine(raw, to));
+  RS_RETURN_IF_ERROR(read_ui(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
   to->run_cluster = raw.run_cluster;
   to->run_node = raw.run_node;

@@ -33,6 +33,7 @@ struct Invocation {
   bool json = false;
   bool quiet = false;
   bool plan = false;                   // kRun: draw it, do nothing
+  std::optional<uint16_t> ui_port;     // kRun: where to serve the page. Zero means any free port.
   std::optional<std::string> profile;  // kRun: say where the time went; a name: also as a picture, into that file
   RunOptions run;                      // kRun, kSave, kExport
   std::string spark_master;            // kRun; empty: the embedded engine runs the job

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "cli/client/job_render.h"
 #include "cli/client/job_request.h"
+#include "cli/client/why.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
@@ -32,6 +33,8 @@ class JobCommands {
       case Kind::kTasks:
         return list("/api/v1/tasks" + (command_.words.empty() ? "" : "?job=" + encode_component(command_.words[0])),
                     "tasks", tasks_table);
+      case Kind::kWhy:
+        return explain_job(command_, console_, client_);
       case Kind::kKillTask:
         return kill();
       case Kind::kDrainNode:
@@ -195,7 +198,8 @@ class JobCommands {
 bool is_about_jobs(const ClientCommand& command) {
   return command.kind == Kind::kJobs || command.kind == Kind::kStop || command.kind == Kind::kRescale ||
          command.kind == Kind::kEvents || command.kind == Kind::kTasks || command.kind == Kind::kKillTask ||
-         command.kind == Kind::kDrainNode || (command.kind == Kind::kLogs && !command.words.empty());
+         command.kind == Kind::kDrainNode || command.kind == Kind::kWhy ||
+         (command.kind == Kind::kLogs && !command.words.empty());
 }
 
 StatusOr<int> run_jobs(const ClientCommand& command, const Console& console, const ClientBackend& backend,

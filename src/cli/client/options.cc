@@ -76,6 +76,7 @@ std::vector<Form> with_job_forms(std::vector<Form> all) {
                           with_settings({"--skip-missing"})},
                          {"update", "", Kind::kUpdate, 2, 2, "update JOB 'SOURCE | STAGE | ... > SINK' [OPTIONS]",
                           with_settings({"--rate", "--skip-missing"})},
+                         {"why", "", Kind::kWhy, 1, 1, "why JOB", {}},
                          {"wait", "", Kind::kWait, 1, 1, "wait JOB [--timeout TIME]", {"--timeout"}},
                          {"jobs", "ls", Kind::kJobs, 0, 0, "jobs ls", {}},
                          {"jobs", "rm", Kind::kRemoveJobs, 1, kAny, "jobs rm JOB ...", {}},

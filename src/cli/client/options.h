@@ -67,6 +67,7 @@ struct ClientCommand {
     kRescale,
     kEvents,
     kTasks,
+    kWhy,
     kKillTask,
     kDrainNode,
     kTop,

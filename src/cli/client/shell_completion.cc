@@ -21,7 +21,8 @@ using Words = std::vector<std::string>;
 bool expects_job(const Words& plain) {
   RS_CHECK(!plain.empty(), "the line names a command");
   if (plain.size() == 2) return plain[0] == "dlq" || plain == Words{"jobs", "rm"};
-  const Words commands = {"jobs", "resume", "update", "wait", "stop", "rescale", "events", "logs", "tasks", "top"};
+  const Words commands = {"jobs",   "resume", "update", "wait", "stop", "rescale",
+                          "events", "logs",   "tasks",  "top",  "why"};
   return plain.size() == 1 && std::ranges::count(commands, plain[0]) > 0;
 }
 

@@ -1,16 +1,12 @@
 #include "cli/client/top_facts.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include "cli/client/job_render.h"
+#include "cli/client/screen.h"
 
 namespace rs {
 namespace {
-// Each connection is full for a moment now and then; a stage is held up if that takes a good part of its time.
-constexpr double kHeldUp = 0.2;
-constexpr double kFull = 0.8;  // busy for nearly all of the time
-
 TopLoad load_of(const Json& task) {
   return {.in = real_in(task, "rate"),
           .out = real_in(task, "rate_out"),
@@ -34,26 +30,10 @@ void take_average(size_t tasks, TopLoad* load) {
   load->blocked /= static_cast<double>(tasks);
 }
 
-// One task with a hot key is enough to hold all others up.
-double most(const TopStage& stage, double TopLoad::*share) {
-  double most = 0;
-  for (const TopTask& task : stage.tasks) most = std::max(most, task.load.*share);
-  return most;
-}
-
-// What is held up waits for the next stage, so the last one that is held up stands right before the one to blame. The
-// last stage of all waits for the output. Where nobody waits, a stage that works all the time sets the pace.
-void mark_bottleneck(TopJob* job) {
-  std::vector<TopStage>& stages = job->stages;
-  for (size_t i = stages.size(); i-- > 0;) {
-    if (most(stages[i], &TopLoad::blocked) < kHeldUp) continue;
-    stages[std::min(i + 1, stages.size() - 1)].bottleneck = true;
-    return;
-  }
-  const auto busiest = std::max_element(stages.begin(), stages.end(), [](const TopStage& a, const TopStage& b) {
-    return most(a, &TopLoad::busy) < most(b, &TopLoad::busy);
-  });
-  if (busiest != stages.end() && most(*busiest, &TopLoad::busy) >= kFull) busiest->bottleneck = true;
+void mark_bottleneck(const Json& why, TopJob* job) {
+  if (!flag_in(why, "bottleneck")) return;
+  job->bottleneck = printable(text_in(why, "text"));
+  for (TopStage& stage : job->stages) stage.bottleneck = stage.number == number_in(why, "stage");
 }
 
 void add_task(const Json& task, TopJob* job) {
@@ -109,22 +89,13 @@ std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks) {
     one.load.in = real_in(job, "rate");
     for (const TopStage& stage : one.stages)  // The sink of the quarantine is listed last, but writes no result.
       if (!stage.operation.ends_with("/" + one.id + "/quarantine")) one.load.out = stage.load.out;
-    if (!one.ended) mark_bottleneck(&one);
+    if (has(job, "why")) mark_bottleneck(job["why"], &one);
     all.push_back(std::move(one));
   }
   return all;
 }
 
-std::string bottleneck_text(const TopJob& job) {
-  const auto stage =
-      std::find_if(job.stages.begin(), job.stages.end(), [](const TopStage& each) { return each.bottleneck; });
-  if (stage == job.stages.end()) return "";
-  const std::string name = job.id + ": stage " + std::to_string(stage->number);
-  if (most(*stage, &TopLoad::blocked) >= kHeldUp) return name + " is waiting for the output to be written";
-  const double busy = most(*stage, &TopLoad::busy);
-  const std::string who = stage->tasks.size() > 1 ? "its busiest task" : "it";
-  return name + " limits the job; " + who + " is busy " + std::to_string(std::lround(busy * 100)) + " % of the time";
-}
+std::string bottleneck_text(const TopJob& job) { return job.bottleneck.empty() ? "" : job.id + ": " + job.bottleneck; }
 
 Json top_json(const TopJob& job) {
   Json json = {{"job", job.id}, {"state", job.state}, {"text", job.text}};

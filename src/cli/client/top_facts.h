@@ -25,7 +25,7 @@ struct TopStage {
   uint64_t number = 0;  // the sources are stage 0
   std::string operation;
   TopLoad load;
-  bool bottleneck = false;  // the others wait for it
+  bool bottleneck = false;  // The rest of the job waits for it.
   std::vector<TopTask> tasks;
 };
 
@@ -39,11 +39,12 @@ struct TopJob {
   std::string name = {};
   Json event_time = Json::object();  // The fields of the job that describe it, if it has any.
   std::vector<std::string> event_time_lines = {};
+  std::string bottleneck = {};  // The sentence of its diagnosis, if that names a bottleneck.
 };
 
 std::vector<TopJob> top_jobs(const Json& jobs, const Json& tasks);  // the whole answers, in their order
 
-// Which stage limits the job, and how that shows. Empty: none does.
+// Names the stage that limits the job, as `rainstorm why` does. Empty if no stage does.
 std::string bottleneck_text(const TopJob& job);
 
 Json top_json(const TopJob& job);

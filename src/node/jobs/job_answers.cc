@@ -5,13 +5,13 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "base/time_text.h"
 #include "control/job_life.h"
+#include "node/jobs/job_condition.h"
 #include "node/jobs/job_host.h"
 
 namespace rs {
@@ -38,56 +38,6 @@ const char* state_text(const ProcessReport* report) {
   if (report == nullptr || report->state == State::kExited) return "waiting";
   if (report->state == State::kStarting) return "starting";
   return report->state == State::kFinished ? "finished" : "running";
-}
-
-std::string name_of(const AnswerFacts& facts, const Uuid& node) {
-  for (const ClusterNode& known : facts.nodes)
-    if (known.node == node) return known.name;
-  return uuid_text(node);
-}
-
-std::string meta_remark(const Obstacles& obstacles) {
-  return obstacles.meta.empty() ? "" : absl::StrCat(" (", obstacles.meta, ")");
-}
-
-// What is known to hold HyDFS up; empty: nothing.
-std::string file_obstacles(const Obstacles& obstacles) {
-  constexpr uint8_t kSlowSync = 8;  // 128 ms or more
-  std::vector<std::string> all;
-  for (const auto& [node, disk] : obstacles.disks) {
-    if (disk.room != hydfs::Room::kEnough)
-      all.push_back(absl::StrCat("space on the disk of ", node, " (", disk.percent, " % full)"));
-    else if (disk.sync >= kSlowSync)
-      all.push_back(absl::StrCat("the slow disk of ", node));
-  }
-  if (!obstacles.meta.empty()) all.push_back("the meta store" + meta_remark(obstacles));
-  return absl::StrJoin(all, ", ");
-}
-
-// What a job that has not ended waits for; empty: nothing.
-std::string waits_for(const AnswerFacts& facts, const JobRecord& record) {
-  RS_CHECK(!has_ended(record.state), "the reason of a job that has ended is its error");
-  if (const std::string decision = facts.leader.unwritten(record); !decision.empty())
-    return absl::StrCat("the meta store, to ", decision, meta_remark(facts.obstacles));
-  for (const Assignment& process : record.processes)
-    if (const std::string node = name_of(facts, process.node); facts.leader.is_silent(process.node))
-      return absl::StrCat("a report from ", node, ", which cannot reach the leader; repair its connection, or stop ",
-                          node);
-  if (is_retrying(record)) return "a failed task to succeed on a retry: " + record.reason;
-  const std::string files = file_obstacles(facts.obstacles);
-  for (uint32_t i = 0; i < record.processes.size(); ++i) {
-    const ProcessReport* report = facts.leader.report(record, ProcessId(i));
-    const std::string node = name_of(facts, record.processes[i].node);
-    if (report == nullptr) return absl::StrCat("node ", node, " to start a task");
-    if (report->state == State::kExited) return absl::StrCat("a task that exited on ", node, " to be replaced");
-    const bool starts = report->state == State::kStarting;
-    if (starts && !report->failure.empty()) return absl::StrCat(report->failure, " on ", node);
-    if (!report->failure.empty()) return "a failing task to succeed: " + report->failure;
-    if ((starts || report->waits_for_files) && !files.empty()) return files;
-    if (starts) return absl::StrCat("the log or the output of a task on ", node, " to open");
-    if (report->waits_for_files) return absl::StrCat("HyDFS to respond to a task on ", node, "; see rainstorm status");
-  }
-  return "";
 }
 
 void add_process(const AnswerFacts& facts, const JobRecord& record, ProcessId process, JobInfo* info) {
@@ -134,6 +84,11 @@ uint64_t sum_of(const ProcessReport& report, uint64_t TaskFacts::*fact) {
 }
 }  // namespace
 
+std::string AnswerFacts::name_of(const Uuid& node) const {
+  const auto known = std::ranges::find(nodes, node, &ClusterNode::node);
+  return known != nodes.end() ? known->name : uuid_text(node);
+}
+
 JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   JobInfo info{.id = record.id, .text = record.text, .state = state_text(record.state)};
   if (record.state == JobState::kFailed) info.reason = record.reason;
@@ -160,6 +115,7 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.missing_numbers = record.totals.missing_numbers;
   if (record.totals.late_rows > 0 || record.totals.ahead_rows > 0)
     info.event_time = {.late_rows = record.totals.late_rows, .ahead_rows = record.totals.ahead_rows};
+  if (has_ended(record.state)) info.why = diagnose({info});
   return info;
 }
 
@@ -201,8 +157,10 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job) {
     if (has_ended(record->state)) continue;
     for (uint32_t i = 0; i < record->processes.size(); ++i) add_process(facts, *record, ProcessId(i), &info);
     info.event_time = event_time_of(facts, *record);
-    info.reason = waits_for(facts, *record);
-    if (!info.reason.empty() && record->state == JobState::kRunning) info.state = "WAITING";
+    const std::optional<JobWait> wait = wait_of(facts, *record);
+    if (wait) info.reason = wait->reason;
+    if (wait && record->state == JobState::kRunning) info.state = "WAITING";
+    info.why = diagnose_job(facts, *record, info, wait);
   }
   return answer;
 }
@@ -226,9 +184,12 @@ void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older
     const bool unreadable = older_leader && needs_current_release(*record);
     if (listed.contains(record->id) || (job.empty() ? !unreadable : record->id != job)) continue;
     JobInfo& info = answer->jobs.emplace_back(job_info(*record, wall_ns));
-    if (!unreadable || has_ended(record->state)) continue;
-    info.state = "WAITING";
-    info.reason = "the leader to be upgraded; it runs an older release, which cannot manage this job";
+    if (has_ended(record->state)) continue;
+    if (unreadable) {
+      info.state = "WAITING";
+      info.reason = "the leader to be upgraded; it runs an older release, which cannot manage this job";
+    }
+    info.why = diagnose({info, JobWait{JobCause::kStarting, unreadable ? info.reason : "the leader to start it"}});
   }
 }
 
@@ -238,7 +199,7 @@ JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job) {
     if (has_ended(record->state) || (!job.empty() && record->id != job)) continue;
     for (uint32_t i = 0; i < record->processes.size(); ++i) {
       const Assignment& assignment = record->processes[i];
-      const std::string node = name_of(facts, assignment.node);
+      const std::string node = facts.name_of(assignment.node);
       const ProcessReport* report = facts.leader.report(*record, ProcessId(i));
       JobTask& task = answer.tasks.emplace_back(report == nullptr ? JobTask{} : task_of(*report, node));
       task.job = record->id;
@@ -253,18 +214,14 @@ JobAnswer tasks_answer(const AnswerFacts& facts, const std::string& job) {
 
 JobAnswer unled_answer(const AnswerFacts& facts, const std::string& job) {
   JobAnswer answer = tasks_answer(facts, job);
-  std::vector<std::string> lost;
-  for (const ClusterNode& node : facts.nodes)
-    if (node.state == ClusterNode::State::kLost) lost.push_back(node.name);
+  const JobWait wait = wait_for_leader(facts);
   for (const JobRecord* record : by_age(facts.jobs)) {
     if (!job.empty() && record->id != job) continue;
     JobInfo& info = answer.jobs.emplace_back(job_info(*record, facts.wall_ns));
     if (has_ended(record->state)) continue;
     info.state = "WAITING";
-    info.reason = absl::StrCat("a new leader", meta_remark(facts.obstacles), "; running tasks continue meanwhile");
-    if (2 * lost.size() > facts.nodes.size())
-      info.reason = absl::StrCat("more nodes; down or unreachable: ", absl::StrJoin(lost, ", "),
-                                 ". Its counts are unknown until then");
+    info.reason = wait.reason;
+    info.why = diagnose_job(facts, *record, info, wait);
   }
   return answer;
 }

@@ -23,6 +23,9 @@ struct AnswerFacts {
   const std::vector<ClusterNode>& nodes;
   int64_t wall_ns = 0;
   Obstacles obstacles = {};
+  bool on_cluster = true;  // False for the job of `run --ui`.
+
+  std::string name_of(const Uuid& node) const;  // Its id, if it is not among the nodes.
 };
 // Oldest first; `job`: that one alone.
 JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job);

@@ -1,0 +1,289 @@
+#include "node/jobs/diagnosis.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <map>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/check.h"
+#include "format/text/utf8_bytes.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kNoticeableMs = 3'000;  // A shorter silence or delay is part of normal operation.
+constexpr double kSaturatedShare = 0.8;    // A task that is this busy sets the pace.
+constexpr double kWorkingShare = 0.5;      // So does one that is this busy, if nothing else explains the pace.
+constexpr double kBlockedShare = 0.2;      // Every connection is full now and then, but not for this share of the time.
+constexpr uint64_t kBacklogBytes = 64u << 20;
+constexpr uint32_t kHotKeyPercent = 40;  // Of the input of the key's task.
+constexpr double kSkewedShare = 0.6;     // The other tasks of a skewed stage are at most this busy, relative to it.
+constexpr uint64_t kFarAheadMs = 60'000;
+constexpr size_t kShownOperationBytes = 60, kShownReasonBytes = 300;
+
+// Any bytes as one short line of UTF-8. Control characters, and all high bytes of other encodings, become escapes.
+std::string shown_text(std::string_view text, size_t most_bytes = kShownReasonBytes) {
+  const bool is_text = is_utf8(text);
+  std::string shown;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (shown.size() >= most_bytes && !(is_text && (byte & 0xc0) == 0x80)) return shown + "...";
+    if (c == '\t')
+      shown += "\\t";
+    else if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_text))
+      absl::StrAppendFormat(&shown, "\\x%02x", byte);
+    else
+      shown += c;
+  }
+  return shown;
+}
+
+// The first line of a reason, as the end of a sentence.
+std::string closing_clause(std::string_view reason) {
+  const std::string clause = shown_text(reason.substr(0, reason.find('\n')));
+  return clause.ends_with('.') ? clause : clause + ".";
+}
+
+std::string rough_duration(uint64_t ms) {
+  const uint64_t seconds = ms / 1000;
+  if (seconds < 120) return absl::StrCat(std::max<uint64_t>(seconds, 1), " s");
+  if (seconds < 2 * 3600) return absl::StrCat(seconds / 60, " min");
+  return seconds < 48 * 3600 ? absl::StrCat(seconds / 3600, " h") : absl::StrCat(seconds / (24 * 3600), " days");
+}
+
+std::string share_text(double share) { return absl::StrCat(std::lround(std::clamp(share, 0.0, 1.0) * 100), " %"); }
+
+struct StageCondition {
+  uint32_t number = 0;
+  size_t tasks = 0;
+  const TaskCondition* busiest = nullptr;
+  double total_busy = 0, most_blocked = 0;
+  bool retried = false;
+};
+
+class Diagnostician {
+ public:
+  explicit Diagnostician(const JobCondition& condition);
+  JobDiagnosis diagnose() const;
+
+ private:
+  JobDiagnosis ended() const;
+  JobDiagnosis waiting(const JobWait& wait) const;
+  bool keeps_up() const;
+  std::optional<JobDiagnosis> held_watermark() const;
+  JobDiagnosis limited_by_intake() const;
+  std::optional<JobDiagnosis> bottleneck() const;
+  JobDiagnosis slow(const StageCondition& stage) const;
+  JobDiagnosis without_bottleneck() const;
+  std::string more_tasks(const StageCondition& stage) const;
+  std::string name_of(uint32_t stage) const;  // "stage 1 (grep x)"
+  std::string command(const char* verb) const { return absl::StrCat("rainstorm ", verb, " ", job_.id); }
+
+  const JobCondition& condition_;
+  const JobInfo& job_;
+  std::map<uint32_t, StageCondition> stages_;
+  const StageCondition* busiest_ = nullptr;  // Null if no task has reported.
+  const TaskSymptoms* pacer_ = nullptr;      // Null until the job reads input.
+};
+
+Diagnostician::Diagnostician(const JobCondition& condition) : condition_(condition), job_(condition.job) {
+  for (const TaskCondition& task : condition.tasks) {
+    StageCondition& stage = stages_[task.stage];
+    stage.number = task.stage;
+    ++stage.tasks;
+    if (stage.busiest == nullptr || task.busy > stage.busiest->busy) stage.busiest = &task;
+    stage.total_busy += task.busy;
+    stage.most_blocked = std::max(stage.most_blocked, task.blocked);
+    stage.retried |= task.symptoms.retried;
+    if (task.symptoms.is_pacer && task.stage == 0) pacer_ = &task.symptoms;
+  }
+  for (const auto& [number, stage] : stages_)
+    if (busiest_ == nullptr || stage.busiest->busy >= busiest_->busiest->busy) busiest_ = &stage;
+}
+
+// What stops the job comes first, then what it waits for by design, and then the slowest stage.
+JobDiagnosis Diagnostician::diagnose() const {
+  if (job_.state == "FINISHED" || job_.state == "FAILED" || job_.state == "CANCELED") return ended();
+  if (condition_.wait) return waiting(*condition_.wait);
+  if (keeps_up()) return held_watermark().value_or(limited_by_intake());
+  return bottleneck().value_or(without_bottleneck());
+}
+
+std::string Diagnostician::name_of(uint32_t stage) const {
+  const auto known = stages_.find(stage);
+  if (known == stages_.end() || known->second.busiest->operation.empty()) return absl::StrCat("stage ", stage);
+  std::string_view operation = known->second.busiest->operation;
+  // A prefix such as "4x" is out of date after a rescale.
+  if (const size_t end = operation.find_first_not_of("0123456789-"); end > 0 && end != std::string_view::npos)
+    if (operation.substr(end).starts_with("x ")) operation.remove_prefix(end + 2);
+  return absl::StrCat("stage ", stage, " (", shown_text(operation, kShownOperationBytes), ")");
+}
+
+JobDiagnosis Diagnostician::ended() const {
+  const std::string resume = job_.resumable_until_wall_ns != 0 ? command("resume") : "";
+  if (job_.state == "CANCELED")
+    return {JobCause::kStopped, "The job was stopped.", resume.empty() ? "" : "continue it with " + resume};
+  if (job_.state == "FINISHED")
+    return {JobCause::kFinished,
+            job_.partial ? "The job was drained before the end of its input." : "The job has finished."};
+  const std::optional<uint32_t> stage = stage_in_reason(job_.reason);
+  std::string next = condition_.on_cluster ? "see the details with " + command("jobs") : "";
+  if (!resume.empty()) next += "; fix the cause, and continue with " + resume;
+  return {JobCause::kFailed,
+          absl::StrCat("The job has failed", stage ? " in " + name_of(*stage) : "", ": ", closing_clause(job_.reason)),
+          next, stage};
+}
+
+JobDiagnosis Diagnostician::waiting(const JobWait& wait) const {
+  RS_CHECK(!wait.reason.empty(), "a job waits for something");
+  JobDiagnosis why{.cause = wait.cause, .stage = wait.stage, .subject = wait.node};
+  why.text =
+      absl::StrCat(wait.stage ? name_of(*wait.stage) : "the job", " is waiting for ", closing_clause(wait.reason));
+  why.bottleneck = wait.stage && wait.cause == JobCause::kRetries;
+  if (wait.cause == JobCause::kRetries) why.next = "see the error with " + command("logs");
+  if (wait.cause == JobCause::kFullDisk) why.next = "free space or add a node; rainstorm fs du shows what is stored";
+  if (wait.cause == JobCause::kMissingNode) why.next = "see which nodes are down with rainstorm node ls";
+  if (wait.cause == JobCause::kMetaStore) why.next = "check the meta store with rainstorm status";
+  if (wait.cause == JobCause::kSlowStorage) why.next = "check the disks with rainstorm status";
+  return why;
+}
+
+// Busy time alone cannot tell: a batch program is always busy while input flows, because it gets smaller batches when
+// it has time to spare. The job keeps up if the pacer runs out of work and its epochs are committed promptly.
+bool Diagnostician::keeps_up() const {
+  if (pacer_ == nullptr || pacer_->limit == IntakeLimit::kNone || pacer_->delay_ms >= kNoticeableMs) return false;
+  RS_CHECK(busiest_ != nullptr, "the pacer is a task of stage 0");
+  if (pacer_->quiet_ms >= kNoticeableMs && busiest_->busiest->busy >= kSaturatedShare) return false;
+  if (pacer_->limit == IntakeLimit::kRate) return true;
+  // A source also has nothing to offer while it fetches a backlog from another node.
+  const uint64_t unread = job_.bytes_total - std::min(job_.bytes_total, job_.bytes_in);
+  return job_.endless ? job_.lag_bytes < kBacklogBytes : unread == 0;
+}
+
+// When all partitions fall silent, one of them is the lowest by chance. It is blamed only if the others went on
+// without it, or are far ahead.
+std::optional<JobDiagnosis> Diagnostician::held_watermark() const {
+  RS_CHECK(pacer_ != nullptr, "the job keeps up");
+  if (!job_.event_time) return std::nullopt;
+  const JobTime& time = *job_.event_time;
+  const bool is_disconnected = time.partition_state == "disconnected";
+  if ((time.partition_state != "waiting" && !is_disconnected) || pacer_->watermark_age_ms < kNoticeableMs)
+    return std::nullopt;
+  const int64_t lowest = time.watermark_micros.value_or(kNoWatermark), highest = pacer_->highest_watermark;
+  const uint64_t ahead_ms =
+      highest > lowest ? (static_cast<uint64_t>(highest) - static_cast<uint64_t>(lowest)) / 1000 : 0;
+  const bool others_went_on = highest > lowest && pacer_->quiet_ms + kNoticeableMs / 2 < pacer_->watermark_age_ms;
+  if (!is_disconnected && !others_went_on && ahead_ms < kFarAheadMs) return std::nullopt;
+  JobDiagnosis why{.cause = JobCause::kWatermark, .stage = 0, .subject = time.partition};
+  why.text = absl::StrCat("Partition ", shown_text(time.partition), " of ", name_of(0), " has held the watermark for ",
+                          rough_duration(pacer_->watermark_age_ms), ", because ",
+                          is_disconnected ? "its shipper is disconnected" : "it has no newer rows");
+  if (time.watermark_micros && ahead_ms > 0)
+    absl::StrAppend(&why.text, "; others are ", rough_duration(ahead_ms), " ahead");
+  why.text += ".";
+  why.next = is_disconnected ? "restart its shipper" : "check its producer, or let quiet partitions pass with idle=";
+  return why;
+}
+
+JobDiagnosis Diagnostician::limited_by_intake() const {
+  RS_CHECK(pacer_ != nullptr && pacer_->limit != IntakeLimit::kNone, "the job keeps up");
+  if (pacer_->limit == IntakeLimit::kRate)
+    return {JobCause::kRateLimit,
+            absl::StrFormat("%s is held to the job's rate limit of %.10g %s per second.", name_of(0),
+                            pacer_->rate_limit, pacer_->rate_limit == 1 ? "line" : "lines"),
+            condition_.on_cluster ? "change the limit with " + command("update") + " 'JOB TEXT' --rate N"
+                                  : "raise --rate, or leave it out",
+            0};
+  if (pacer_->quiet_ms < kNoticeableMs) return {JobCause::kKeepingUp, "The job keeps up with its input."};
+  return {JobCause::kNoInput, absl::StrCat(name_of(0), " has had no input for ", rough_duration(pacer_->quiet_ms), "."),
+          "if you expect input, check its producer", 0};
+}
+
+// A saturated task sets the pace. Without one, the last stage that is blocked stands right before the culprit.
+std::optional<JobDiagnosis> Diagnostician::bottleneck() const {
+  if (busiest_ == nullptr) return std::nullopt;
+  if (busiest_->busiest->busy >= kSaturatedShare) return slow(*busiest_);
+  const StageCondition* after = nullptr;
+  for (auto entry = stages_.rbegin(); entry != stages_.rend(); after = &entry->second, ++entry) {
+    const StageCondition& stage = entry->second;
+    if (stage.most_blocked < kBlockedShare) continue;
+    if (after != nullptr && after->busiest->busy >= kBlockedShare) return slow(*after);
+    if (after != nullptr && after->busiest->operation.ends_with("/quarantine")) after = nullptr;
+    const uint32_t number = after != nullptr ? after->number : stage.number;
+    return JobDiagnosis{JobCause::kSlowStorage,
+                        name_of(number) + " limits the job: it is waiting for its results to be written.",
+                        condition_.on_cluster ? "check the disks with rainstorm status" : "", number, true};
+  }
+  return busiest_->busiest->busy >= kWorkingShare ? std::optional(slow(*busiest_)) : std::nullopt;
+}
+
+JobDiagnosis Diagnostician::slow(const StageCondition& stage) const {
+  RS_CHECK(stage.tasks > 0 && stage.busiest != nullptr, "a stage is known by its tasks");
+  const TaskCondition& task = *stage.busiest;
+  JobDiagnosis why{.cause = JobCause::kSlowStage, .stage = stage.number, .bottleneck = true};
+  why.text = name_of(stage.number) + " limits the job: ";
+  if (stage.retried) {
+    why.cause = JobCause::kRetries;
+    why.text += "its program keeps failing and is retried.";
+    if (condition_.on_cluster) why.next = "see the error with " + command("logs");
+    return why;
+  }
+  const double others = stage.tasks > 1 ? (stage.total_busy - task.busy) / static_cast<double>(stage.tasks - 1) : 1;
+  const bool is_skewed = others <= kSkewedShare * task.busy;
+  if (is_skewed && task.symptoms.top_key_percent >= kHotKeyPercent) {
+    why.cause = JobCause::kHotKey;
+    why.subject = task.symptoms.top_key;
+    absl::StrAppend(&why.text, "the hot key \"", shown_text(why.subject), "\" is ", task.symptoms.top_key_percent,
+                    " % of the input of task ", task.number, ", which is busy ", share_text(task.busy),
+                    " of the time while the others average ", share_text(others), ".");
+    why.next = "more tasks will not help; filter that key out, or use a key with more values";
+    return why;
+  }
+  const std::string who = stage.tasks == 1 ? "it" : absl::StrCat("the busiest of its ", stage.tasks, " tasks");
+  absl::StrAppend(&why.text, who, " is busy ", share_text(task.busy), " of the time.");
+  why.next = more_tasks(stage);
+  return why;
+}
+
+std::string Diagnostician::more_tasks(const StageCondition& stage) const {
+  if (stage.number == 0)
+    return "if one of its steps is costly, give that step tasks of its own with a prefix such as 4x";
+  if (!condition_.on_cluster) return absl::StrCat("give it more tasks with a prefix such as ", 2 * stage.tasks, "x");
+  return absl::StrCat("give it more tasks: ", command("rescale"), " ", stage.number, " ", 2 * stage.tasks);
+}
+
+JobDiagnosis Diagnostician::without_bottleneck() const {
+  const bool measured = std::ranges::all_of(condition_.tasks, &TaskCondition::measured);
+  if (pacer_ != nullptr && measured && pacer_->delay_ms >= kNoticeableMs)
+    return {JobCause::kSlowStorage,
+            absl::StrCat("No stage is busy, but the input of ", name_of(0), " has waited ",
+                         rough_duration(pacer_->delay_ms), " to be committed, so a disk or a connection is slow."),
+            condition_.on_cluster ? "check the nodes and their disks with rainstorm status" : "", 0};
+  if (job_.changing) return {JobCause::kStarting, "The job is finishing its input in flight before it changes."};
+  if (pacer_ == nullptr || !measured) return {JobCause::kStarting, "The job's tasks are starting."};
+  return {JobCause::kKeepingUp, "The job is running, and no stage is busy enough to limit it."};
+}
+}  // namespace
+
+JobDiagnosis diagnose(const JobCondition& condition) {
+  JobDiagnosis why = Diagnostician(condition).diagnose();
+  RS_CHECK(why.text.ends_with('.') && why.text.find('\n') == std::string::npos, "a diagnosis is one sentence");
+  RS_CHECK(why.stage || !why.bottleneck, "the bottleneck is a stage");
+  why.text[0] = absl::ascii_toupper(static_cast<unsigned char>(why.text[0]));
+  return why;
+}
+
+std::optional<uint32_t> stage_in_reason(std::string_view reason) {
+  constexpr std::string_view kTaskLine = "\ntask: ", kStage = " of stage ";
+  const size_t begin = reason.find(kTaskLine);
+  if (begin == std::string_view::npos) return std::nullopt;
+  const std::string_view line = reason.substr(begin + 1, reason.find('\n', begin + 1) - begin - 1);
+  const size_t at = line.rfind(kStage);
+  uint32_t stage = 0;
+  if (at == std::string_view::npos) return std::nullopt;
+  const auto read = std::from_chars(line.data() + at + kStage.size(), line.data() + line.size(), stage);
+  return read.ec == std::errc() ? std::optional(stage) : std::nullopt;
+}
+}  // namespace rs

@@ -1,0 +1,42 @@
+// Names the stage and the cause that hold a job back, in one sentence. It is a pure function of what the job's tasks
+// report, and the only place that decides which stage is the bottleneck (docs/design/0055-diagnosis.md).
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/job_diagnosis.h"
+#include "api/job_service.h"
+#include "engine/symptoms.h"
+
+namespace rs {
+// Something that stops a job until it is resolved.
+struct JobWait {
+  JobCause cause = JobCause::kStarting;
+  std::string reason = {};  // It completes "is waiting for". Lines after the first are details.
+  std::optional<uint32_t> stage = {};
+  std::string node = {};  // The node that is missing or full, if there is one.
+};
+
+struct TaskCondition {
+  uint32_t stage = 0, number = 1;
+  std::string operation = {};
+  bool measured = true;          // False during its first second, when the two shares are not known yet.
+  double busy = 0, blocked = 0;  // Recent shares of its time.
+  TaskSymptoms symptoms = {};
+};
+
+struct JobCondition {
+  const JobInfo& job;
+  std::optional<JobWait> wait = {};
+  std::vector<TaskCondition> tasks = {};  // Those that have reported.
+  bool on_cluster = true;                 // Otherwise the advice names no cluster commands.
+};
+
+JobDiagnosis diagnose(const JobCondition& condition);
+
+// The stage that the reason of a failed or retrying job names (control/job_decision.h), if it names one.
+std::optional<uint32_t> stage_in_reason(std::string_view reason);
+}  // namespace rs
