@@ -22,7 +22,14 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
 endif()
 
 add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers -fno-omit-frame-pointer
-                    -fstack-protector-strong -fcf-protection)
+                    -fstack-protector-strong)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-fcf-protection)
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # A task that is replayed on another node must produce the same bytes. As on x86-64, char is therefore signed, and a
+  # multiplication is rounded before its result is added.
+  add_compile_options(-mbranch-protection=standard -fsigned-char -ffp-contract=off -Wno-psabi)
+endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options(-O2)
   add_compile_definitions(_FORTIFY_SOURCE=2 _GLIBCXX_ASSERTIONS)
