@@ -50,15 +50,34 @@ FollowedLog::FollowedLog(LogMark mark, TailContext* context) : context_(*context
 }
 
 // Files that are not queued are left out. They are newer than the floor, so a restart finds them again.
-LogMark FollowedLog::mark() {
-  std::vector<TailMark> marks = log_.files;  // Those of closed files.
+LogMark FollowedLog::mark(bool whole) {
+  std::vector<TailMark> marks;
+  if (std::exchange(closed_changed_, false) || whole) marks = log_.files;
   for (FollowedFile& file : files_) {
     if (&file != present_) remember_path(file);
     if (file.queued) marks.push_back(file.mark);
   }
-  LogMark mark = log_;
-  mark.files = std::move(marks);
-  return mark;
+  return {log_.name, log_.target, log_.old_folder, log_.floor_ns, std::move(marks)};
+}
+
+// A failure is not repeated: the job would run without these fingerprints just as well.
+void FollowedLog::survey() {
+  RS_CHECK(needs_survey(), "the floor is known");
+  const size_t before = log_.files.size();
+  surveyed_ = !absl::IsUnavailable(remember_older_files(&log_, &context_));
+  if (log_.files.size() != before) changed = closed_changed_ = true;
+}
+
+bool FollowedLog::has_read(FollowedFile& other) {
+  return other.mark.head_bytes >= kStartBytes && find_original(other, log_, files_) != nullptr;
+}
+
+bool FollowedLog::starts_like(FollowedFile& other) const {
+  const auto is_alike = [&](const TailMark& mark) {
+    return mark.head_bytes >= kStartBytes && mark.start_crc == other.mark.start_crc &&
+           compare_with_mark(*other.text(), mark).value_or(Likeness::kOther) == Likeness::kSame;
+  };
+  return std::ranges::any_of(log_.files, is_alike) || std::ranges::any_of(files_, is_alike, &FollowedFile::mark);
 }
 
 void FollowedLog::note_once(const std::string& text) {
@@ -278,11 +297,12 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
       absl::StrAppend(&unreadable, unreadable.empty() ? "" : ", ", found.path);
       continue;
     }
+    const NameOrder order = order_by_name(found.age(), last, rotated, log_.floor_ns);
     FollowedFile file{TailMark{}};
     RS_RETURN_IF_ERROR(file.attach(std::move(found), context_.now_ns));
     RS_ASSIGN_OR_RETURN(known, file.is_blank() ? true : is_known(file));
-    RS_ASSIGN_OR_RETURN(old,
-                        known ? true : resume_closed(file, last.name && !numbered_after, &log_, &context_, &files_));
+    RS_ASSIGN_OR_RETURN(old, known ? true : skip_or_resume(file, order, &log_, &context_, &files_));
+    closed_changed_ |= old && !known;
     if (!old) missed.push_back(std::move(file));
   }
   if (!foreign.empty())

@@ -48,8 +48,16 @@ class FollowedLog {
   std::string place(FollowedFile& file, uint64_t offset) const;
   // Whether `other` only repeats the beginning of the present file, as it does between copy and truncation.
   StatusOr<bool> is_copy_of_present(FollowedFile& other);
+  bool has_read(FollowedFile& other);           // Whether `other` is a complete copy of one of its rotated files.
+  bool starts_like(FollowedFile& other) const;  // Whether `other` begins with all that was read of one of its files.
 
-  LogMark mark();
+  // Once after each start, takes the fingerprints of old rotated files. It lists the log's directory.
+  bool needs_survey() const { return !surveyed_ && !queue_due_; }
+  void survey();
+
+  // Unless `whole` is set, the mark lists the closed files only if they have changed since the last call.
+  LogMark mark(bool whole);
+  size_t closed_files() const { return log_.files.size(); }
   bool changed = true;  // Since its mark was last recorded.
 
  private:
@@ -84,7 +92,7 @@ class FollowedLog {
   Files files_;
   FollowedFile* present_ = nullptr;  // The one that has the name.
   std::string next_target_;          // Where a link leads now; the old target's folder is searched once more.
-  bool exists_ = false;
+  bool exists_ = false, surveyed_ = false, closed_changed_ = false;
   bool queue_due_ = true;                    // Files may have been rotated unseen.
   int64_t looked_ns_ = -1, opened_ns_ = -1;  // The last look, and the last one at which the name led to an open file.
   std::string last_note_;

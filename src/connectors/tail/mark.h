@@ -43,7 +43,9 @@ struct LogMark {
 
 // A part of the source's record of an epoch.
 struct TailRecord {
-  bool whole = false;       // `logs` has all logs. Otherwise it has those that changed since the record before.
+  // Whether `logs` has all logs. Otherwise it has those that changed since the previous record, and a log that lists no
+  // closed files keeps those that it had.
+  bool whole = false;
   int64_t searched_ns = 0;  // The wall time of the last search for new logs.
   std::vector<LogMark> logs;
   std::map<uint64_t, std::string> texts;  // The lines of small splits, by split number.

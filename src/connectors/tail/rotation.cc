@@ -37,9 +37,11 @@ std::optional<RotatedName> rotated_name(std::string_view name, std::string_view 
   return parse_number(name.substr(stem.size(), name.size() - log.size()), true);
 }
 
+bool is_date(const RotatedName& name) { return name.number >= kFirstDate; }
+
 bool is_numbered_after(const FileAge& one, const FileAge& other) {
   if (!one.name || !other.name) return false;
-  return one.name->number >= kFirstDate ? one.name->number > other.name->number : one.name->number < other.name->number;
+  return is_date(*one.name) ? one.name->number > other.name->number : one.name->number < other.name->number;
 }
 
 bool is_written_after(const FileAge& one, const FileAge& other) {

@@ -14,6 +14,7 @@ struct RotatedName {
   bool typical = false;  // A date, or a dot and a small number. server.8081.log and worker-1 may be logs of their own.
 };
 std::optional<RotatedName> rotated_name(std::string_view name, std::string_view log);
+bool is_date(const RotatedName& name);
 
 std::string_view without_compression(std::string_view name);  // app.log.1 for app.log.1.gz
 inline std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }

@@ -178,7 +178,10 @@ void FollowedLog::close_finished() {
     RS_CHECK(&*file != present_, "the file that has the name stays open");
     log_.floor_ns = std::max(log_.floor_ns, file->mark.mtime_ns);
     changed = true;
-    if (file->mark.stage == FileStage::kSucceeded) remember_closed(file->mark, &log_);
+    if (file->mark.stage == FileStage::kSucceeded) {
+      remember_closed(file->mark, &log_);
+      closed_changed_ = true;
+    }
     file = files_.erase(file);
   }
 }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "connectors/tail/closed_files.h"
 #include "connectors/tail/content.h"
 #include "io/file.h"
 
@@ -14,8 +15,9 @@ namespace {
 // The pauses grow with the number of logs, so that watching takes a small, fixed share of a core.
 constexpr int64_t kLookNsPerLog = 200'000, kSearchNs = 200'000'000, kSearchNsPerPath = 1'000'000;
 constexpr size_t kJoinsAtOnce = 64;
-constexpr int kMatchedSearches = 3;  // One search can miss a file that is being renamed.
-constexpr uint64_t kTextShare = 16;  // A record holds lines up to this fraction of a live epoch: 64 KiB.
+constexpr int kMatchedSearches = 3;        // One search can miss a file that is being renamed.
+constexpr uint64_t kTextShare = 16;        // A record holds lines up to this fraction of a live epoch: 64 KiB.
+constexpr size_t kClosedFilesPerMark = 5;  // So many fingerprints take the room of one log's mark.
 
 using LogMarks = std::map<std::string, LogMark>;
 
@@ -67,6 +69,16 @@ void restore_former(const TailEpoch& epoch, LogMark* log) {
     log->floor_ns = mark.mtime_ns;
     log->files.push_back(std::move(mark));
   }
+}
+
+// A mark without closed files leaves them as an earlier record had them.
+void update_mark(const LogMark& log, LogMark* known) {
+  const auto is_closed = [](const TailMark& file) { return file.number == kClosedFile; };
+  std::vector<TailMark> closed = std::move(known->files);
+  *known = log;
+  if (std::ranges::any_of(log.files, is_closed)) return;
+  std::erase_if(closed, std::not_fn(is_closed));
+  known->files.insert(known->files.begin(), closed.begin(), closed.end());
 }
 
 Status explain_file_limit(const Status& status) {
@@ -121,7 +133,7 @@ Tail::Tail(const Graph& graph, const std::vector<TailEpoch>& epochs, io::Directo
     if (!record && !marks.empty()) restore_former(epoch, &marks.begin()->second);
     if (!record || broken(Variant::kTailFromStart)) continue;
     if (record->whole) marks.clear();
-    for (const LogMark& log : record->logs) marks[log.name] = log;
+    for (const LogMark& log : record->logs) update_mark(log, &marks[log.name]);
     searched_ns_ = record->searched_ns;
   }
   for (const auto& [name, mark] : marks) {
@@ -153,6 +165,9 @@ Status Tail::look(int64_t now_ns, int64_t wall_ns) {
   if (status.ok() && graph_.find_logs && now_ns >= next_search_ns_) status = search_for_logs(wall_ns);
   if (!status.ok()) return absl::IsUnavailable(status) ? Ok() : explain_file_limit(status);
   for (auto& [name, log] : logs_) log.close_finished();
+  // A survey lists a directory, so the logs take turns.
+  const auto due = std::ranges::find_if(logs_, [](const auto& log) { return log.second.needs_survey(); });
+  if (due != logs_.end()) due->second.survey();
   return Ok();
 }
 
@@ -169,9 +184,21 @@ StatusOr<bool> Tail::may_join(const std::string& path, const io::FileStat& stat,
   if (origin == logs_.end()) return true;
   FollowedFile file{TailMark{}};
   RS_RETURN_IF_ERROR(file.attach({.path = path, .stat = stat, .text = *std::move(opened)}, context_.now_ns));
-  RS_ASSIGN_OR_RETURN(copy, file.is_blank() ? true : origin->second.is_copy_of_present(file));
+  RS_ASSIGN_OR_RETURN(
+      copy, file.is_blank() || origin->second.has_read(file) ? true : origin->second.is_copy_of_present(file));
   if (!copy) suspects_.insert(path);
   return !copy && suspects.contains(path);
+}
+
+// A copy under a name that is not a rotated one, such as app.log.bak, is a log of its own.
+void Tail::warn_of_copy(FollowedLog& joined) {
+  if (joined.files().empty() || !joined.files().back().text()) return;
+  for (const auto& [name, log] : logs_) {
+    if (&log == &joined || !log.starts_like(joined.files().back())) continue;
+    context_.note(absl::StrCat(joined.name(), " starts with the same lines as a file of ", name,
+                               "; reading it as a separate log, which repeats them"));
+    return;
+  }
 }
 
 Status Tail::search_for_logs(int64_t wall_ns) {
@@ -202,6 +229,7 @@ Status Tail::search_for_logs(int64_t wall_ns) {
       const LogMark mark{.name = path, .floor_ns = searched_ns_};
       FollowedLog& log = logs_.try_emplace(path, mark, &context_).first->second;
       RS_RETURN_IF_ERROR(log.look());
+      warn_of_copy(log);
       // A job that has never seen a log has recorded no time, so no rotated file is known to be older than the job.
       if (searched_ns_ == 0 && log.files().size() > 1)
         context_.note(path + " appeared while the job was stopped; all its rotated files are read too");
@@ -261,9 +289,11 @@ TailRecord Tail::close_epoch() {
   TailRecord record{
       .whole = changes >= marks_until_whole_, .searched_ns = searched_ns_, .texts = std::exchange(texts_, {})};
   text_bytes_ = 0;
-  marks_until_whole_ = record.whole ? logs_.size() : marks_until_whole_ - changes;
-  for (auto& [name, log] : logs_)
-    if (std::exchange(log.changed, false) || record.whole) record.logs.push_back(log.mark());
+  marks_until_whole_ = record.whole ? 0 : marks_until_whole_ - changes;
+  for (auto& [name, log] : logs_) {
+    if (std::exchange(log.changed, false) || record.whole) record.logs.push_back(log.mark(record.whole));
+    if (record.whole) marks_until_whole_ += 1 + log.closed_files() / kClosedFilesPerMark;
+  }
   return record;
 }
 

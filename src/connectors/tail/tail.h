@@ -51,6 +51,7 @@ class Tail {
   std::pair<FollowedLog*, FollowedFile*> find(uint32_t file);
   Status look_at_logs();
   Status search_for_logs(int64_t wall_ns);
+  void warn_of_copy(FollowedLog& joined);
   StatusOr<bool> may_join(const std::string& path, const io::FileStat& stat, const std::set<std::string>& suspects);
 
   const Graph& graph_;
