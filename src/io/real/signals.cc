@@ -14,15 +14,21 @@
 #include <atomic>
 #include <cerrno>
 #include <climits>
-#include <fstream>
 
 #include "base/check.h"
 #include "io/path.h"
+#include "io/real/cgroup_limits.h"
 #include "io/real/os_error.h"
 
 namespace rs::io {
 namespace {
 std::atomic<int> signals_caught{0}, hangups{0}, newest{0}, interrupts{0};
+
+// The limits are read once, so that all parts of a process plan with the same figures.
+const CgroupLimits& own_cgroup_limits() {
+  static const CgroupLimits limits = read_cgroup_limits();
+  return limits;
+}
 
 // A second INT or TERM means "at once", and a task may hang in a write to a stream that nobody reads: it gets a second.
 void note(int signal) {
@@ -85,15 +91,13 @@ bool process_lives(int64_t pid) { return ::kill(static_cast<pid_t>(pid), 0) == 0
 uint32_t core_count() {
   cpu_set_t set;
   if (::sched_getaffinity(0, sizeof set, &set) != 0) return 1;
-  return static_cast<uint32_t>(std::max(1, CPU_COUNT(&set)));
+  return std::min(static_cast<uint32_t>(std::max(1, CPU_COUNT(&set))), own_cgroup_limits().cores);
 }
 
 uint64_t memory_size() {
   const uint64_t all =
       static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-  uint64_t allowed = all;
-  std::ifstream("/sys/fs/cgroup/memory.max") >> allowed;  // "max", or no such file: as it was
-  return allowed == 0 ? all : std::min(all, allowed);
+  return std::min(all, own_cgroup_limits().memory_bytes);
 }
 
 StatusOr<std::string> follow_links(const std::string& path) {

@@ -17,8 +17,9 @@ int interrupts_so_far();
 void nap_ns(int64_t ns);
 int64_t own_pid();
 bool process_lives(int64_t pid);
+// The cores and bytes of memory that this process may use: the machine's, within its CPU affinity and cgroup limits.
 uint32_t core_count();
-uint64_t memory_size();                                       // of the machine, or what the control group leaves of it
+uint64_t memory_size();
 std::optional<std::string> stdin_file();                      // the path of stdin, if that is a regular file
 StatusOr<std::string> follow_links(const std::string& path);  // kNotFound: nothing there
 // Of an absolute path, whose last name, or that of a link that stands there, may be of nothing yet.
