@@ -1,12 +1,58 @@
 #include "io/real/descriptor.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
 
 #include "base/check.h"
 #include "io/real/os_error.h"
 
 namespace rs::io {
+namespace {
+void close_descriptor(int fd, Closing when) {
+  if (when == Closing::kNow) {
+    ::close(fd);
+  } else {
+    ::fcntl(fd, F_SETFD, FD_CLOEXEC);
+  }
+}
+
+// Returns false if /proc cannot list the open descriptors.
+bool close_listed_descriptors(int first, Closing when) {
+  const Descriptor list(::open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!list.valid()) return false;
+  alignas(dirent64) char entries[4096];
+  for (;;) {
+    const ssize_t bytes = ::getdents64(list.get(), entries, sizeof entries);
+    if (bytes <= 0) return bytes == 0;
+    for (ssize_t at = 0; at < bytes;) {
+      const auto* entry = reinterpret_cast<const dirent64*>(entries + at);
+      const char* name = entries + at + offsetof(dirent64, d_name);
+      int fd = -1;  // It stays so for "." and "..".
+      std::from_chars(name, name + std::strlen(name), fd);
+      if (fd >= first && fd != list.get()) close_descriptor(fd, when);
+      at += entry->d_reclen;
+    }
+  }
+}
+}  // namespace
+
+void close_descriptors_from(int first, Closing when) {
+  RS_CHECK(first > STDERR_FILENO, "0, 1 and 2 stay open");
+  if (::close_range(static_cast<unsigned>(first), ~0U, when == Closing::kNow ? 0 : CLOSE_RANGE_CLOEXEC) == 0) return;
+  if (close_listed_descriptors(first, when)) return;
+  constexpr rlim_t kMostTried = 1 << 20;  // Some containers allow a billion descriptors.
+  rlimit limit{};
+  RS_CHECK(::getrlimit(RLIMIT_NOFILE, &limit) == 0, "getrlimit of a known resource");
+  const int end = static_cast<int>(std::min(limit.rlim_max, kMostTried));
+  for (int fd = first; fd < end; ++fd) close_descriptor(fd, when);
+}
+
 int write_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t n = ::write(fd, bytes.data(), bytes.size());

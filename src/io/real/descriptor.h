@@ -53,5 +53,10 @@ enum class PipeSize { kUsual, kLarge };  // large: 1 MiB, or what the system gra
 StatusOr<Pipe> make_pipe(PipeSize size);
 int set_nonblocking(int fd);  // 0, or errno
 
+// Closes all descriptors from `first` on, at once or at the next exec. It also works where close_range is missing
+// (before Linux 5.9, or 5.11 for kAtExec) or forbidden. It allocates nothing, so it is safe between fork and exec.
+enum class Closing { kNow, kAtExec };
+void close_descriptors_from(int first, Closing when);
+
 std::vector<char*> exec_words(const std::vector<std::string>& words);  // as exec wants them; valid as long as `words`
 }  // namespace rs::io

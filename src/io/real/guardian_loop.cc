@@ -35,7 +35,7 @@ Descriptor keep_only(Descriptor socket) {
     RS_CHECK(::dup3(socket.get(), kFirst, O_CLOEXEC) == kFirst, "dup3 takes any number below the limit");
     socket = Descriptor(kFirst);
   }
-  RS_CHECK(::close_range(kFirst + 1, ~0U, 0) == 0, "the kernel is older than 5.9");
+  close_descriptors_from(kFirst + 1, Closing::kNow);
   Descriptor null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   RS_CHECK(null.valid(), "there is no /dev/null");
   RS_CHECK(::dup2(null.get(), STDIN_FILENO) >= 0 && ::dup2(null.get(), STDOUT_FILENO) >= 0, "dup2 onto 0 and 1");
@@ -106,7 +106,8 @@ class Guardian {
 Guardian::Guardian(Descriptor orders, std::string scratch)
     : orders_(std::move(orders)), scratch_(std::move(scratch)), limits_(OperatorLimits::of_this_process()) {
   raise_descriptor_limit();
-  RS_CHECK(::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0, "the kernel is older than 3.4");
+  // qemu-user does not implement this. Programs still run there, but processes that they leave behind are not killed.
+  RS_CHECK(::prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 || errno == EINVAL, "the guardian may become a subreaper");
   sigset_t chld;
   ::sigemptyset(&chld);
   ::sigaddset(&chld, SIGCHLD);

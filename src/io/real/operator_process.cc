@@ -21,7 +21,7 @@ void set_descriptors(const StartOrder& order) {
     RS_CHECK(from[to] > STDERR_FILENO, "the guardian keeps 0, 1 and 2 taken");
     RS_CHECK(::dup2(from[to], to) == to, "dup2 onto an open descriptor");
   }
-  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);  // they all are already; this makes sure
+  close_descriptors_from(STDERR_FILENO + 1, Closing::kAtExec);
 }
 
 void reset_signals() {

@@ -35,12 +35,41 @@ int signal_of(ProcessOrder order) {
   RS_CHECK(false, "all orders are known");
 }
 
+// Refers to a process by a pidfd, which never means a later process with the same pid. Where pidfd_open is missing
+// (before Linux 5.3) or forbidden, the pid has to do.
+class ProcessHandle {
+ public:
+  explicit ProcessHandle(pid_t pid)
+      : pid_(pid), fd_(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))), gone_(!fd_.valid() && errno == ESRCH) {
+    RS_CHECK(pid > 0, "kill would take this pid for a group");
+  }
+
+  bool send(int signal) const {
+    return (fd_.valid() ? ::syscall(SYS_pidfd_send_signal, fd_.get(), signal, nullptr, 0) : ::kill(pid_, signal)) == 0;
+  }
+
+  bool has_exited() const {
+    if (gone_) return true;
+    pollfd ready = {fd_.get(), POLLIN, 0};
+    if (fd_.valid()) return ::poll(&ready, 1, 0) > 0;
+    std::string status;
+    std::getline(std::ifstream("/proc/" + std::to_string(pid_) + "/stat"), status, '\0');
+    const size_t name_end = status.rfind(')');
+    return name_end == std::string::npos || status.substr(name_end).starts_with(") Z");
+  }
+
+ private:
+  const pid_t pid_;
+  const Descriptor fd_;
+  const bool gone_;
+};
+
 // In the grandchild: whoever started us is not its parent, and no terminal is its own.
 [[noreturn]] void become_detached(const std::vector<char*>& argv, int err, int report) {
   const int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
   if (null < 0 || ::dup2(null, STDIN_FILENO) < 0 || ::dup2(null, STDOUT_FILENO) < 0 || ::dup2(err, STDERR_FILENO) < 0)
     ::_exit(EXIT_FAILURE);
-  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  close_descriptors_from(STDERR_FILENO + 1, Closing::kAtExec);
   for (int number = 1; number < NSIG; ++number) ::signal(number, SIG_DFL);
   ::execvp(argv[0], argv.data());
   const int error = errno;
@@ -88,16 +117,15 @@ Status order_holder(const std::string& path, ProcessOrder order, const std::vect
   const StatusOr<int64_t> holder = lock_holder(path);
   if (!holder.ok()) return holder.status();
   if (*holder <= 0) return absl::NotFoundError("no process holds " + path);
-  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, static_cast<pid_t>(*holder), 0)));
+  const ProcessHandle process(static_cast<pid_t>(*holder));
   const bool verified = *holder != ::getpid() && has_file_open(*holder, path) && has_arguments(*holder, arguments);
   const StatusOr<int64_t> again = lock_holder(path);
   if (!again.ok()) return again.status();
-  if (!process.valid() || *again != *holder)
+  if (process.has_exited() || *again != *holder)
     return absl::NotFoundError("the process that held " + path + " has exited");
   if (!verified) return absl::FailedPreconditionError(path + " names process " + std::to_string(*holder));
-  const auto send = [&](int signal) { return ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0); };
-  if (send(signal_of(order)) != 0) return os_error(errno, "signal process", std::to_string(*holder));
-  if (order == ProcessOrder::kEnd) send(SIGCONT);
+  if (!process.send(signal_of(order))) return os_error(errno, "signal process", std::to_string(*holder));
+  if (order == ProcessOrder::kEnd) process.send(SIGCONT);
   return Ok();
 }
 
@@ -126,13 +154,10 @@ StatusOr<std::function<bool()>> start_detached(const std::vector<std::string>& a
   uninterrupted([&] { return ::waitpid(child, &status, 0); });
   if (status != 0 || ::read(number->read.get(), &pid, sizeof pid) != sizeof pid)
     return absl::UnavailableError("start " + argv[0] + ": fork failed");
-  const auto process = std::make_shared<Descriptor>(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
+  const auto process = std::make_shared<ProcessHandle>(pid);
   const ssize_t n = uninterrupted([&] { return ::read(report->read.get(), &error, sizeof error); });
   if (n == sizeof error) return os_error(error, "start", argv[0]);
-  return [process] {  // it has no number any more, or it is dead
-    pollfd ready = {process->get(), POLLIN, 0};
-    return !process->valid() || ::poll(&ready, 1, 0) > 0;
-  };
+  return [process] { return process->has_exited(); };
 }
 
 StatusOr<std::string> own_program() { return follow_links("/proc/self/exe"); }
