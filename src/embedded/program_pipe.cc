@@ -66,7 +66,7 @@ class ProgramPipe::Output : public Stream {
 
 StatusOr<std::unique_ptr<ProgramPipe>> ProgramPipe::start(const ProgramSpec& spec, io::Children* children,
                                                           bool line_by_line, const ProgramLimits& limits) {
-  io::ChildSpec command{.argv = spec.argv, .env = spec.env};
+  io::ChildSpec command{.argv = spec.argv, .env = spec.env, .gnu_tool = gnu_tool_of(spec)};
   // As in a shell's pipe there are no limits unless the user sets some. The verb sort keeps to --memory.
   if ((limits.memory_bytes > 0 || limits.processes > 0) && !spec.spills) command.limits = child_limits(limits);
   StatusOr<std::unique_ptr<io::Child>> child = children->start(line_by_line ? line_buffered(command) : command);

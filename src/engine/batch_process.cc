@@ -14,8 +14,9 @@ io::ChildLimits child_limits(const ProgramLimits& limits) {
 }
 
 io::ChildSpec batch_command(const ProgramSpec& program, const ProgramLimits& limits) {
-  if (limits == ProgramLimits()) return {.argv = program.argv, .env = program.env};
-  io::ChildSpec command{.argv = program.argv, .env = program.env, .limits = child_limits(limits)};
+  io::ChildSpec command{.argv = program.argv, .env = program.env, .gnu_tool = gnu_tool_of(program)};
+  if (limits == ProgramLimits()) return command;
+  command.limits = child_limits(limits);
   if (limits.timeout_ms == 0) command.limits->idle_ns = kHungMinutes * 60 * kSecond;
   return command;
 }

@@ -8,6 +8,9 @@
 namespace rs {
 constexpr int64_t kHungMinutes = 10;  // Without --batch-timeout, a program that uses no CPU time for so long is killed.
 
+// Returns the name of the GNU tool if `program` runs one in place of a verb, and an empty string otherwise.
+std::string gnu_tool_of(const ProgramSpec& program);
+
 std::string left_unread(const ProgramSpec& program);  // a note, of one that ended well
 bool ended_well(const ProgramSpec& program, const io::ChildExit& exit);
 std::string how_it_ended(const io::ChildExit& exit);

@@ -15,7 +15,7 @@
 namespace rs::io {
 // For a child together with all that it forks. At a limit all of them are killed.
 struct ChildLimits {
-  uint64_t memory_bytes = 0;  // 0: half of the machine's
+  uint64_t memory_bytes = 0;  // 0 means half of the memory that this process may use.
   uint64_t processes = 4096;  // Threads count too.
   int64_t idle_ns = 0;        // How long it may use no CPU time once it has got input. 0: for ever.
 };
@@ -31,6 +31,7 @@ struct ChildSpec {
   std::string working_directory = {};  // A relative argv[0] is resolved there. Empty: that of this process.
   bool python_package = false;         // Python programs can `import rainstorm`: the package comes first in PYTHONPATH.
   std::vector<std::string> secrets = {};  // Replaced in all that the child writes to stderr (base/redact.h).
+  std::string gnu_tool = {};              // The program whose GNU version the arguments are written for, if any.
 };
 
 struct ChildExit {
@@ -40,6 +41,7 @@ struct ChildExit {
   uint64_t written = 0;                     // bytes that it gave to disks, as near as the kernel counts them
   int64_t cpu_ns = 0;                       // 0 if it was killed
   std::optional<ChildLimit> exceeded = {};  // Then its output may be incomplete, whatever its exit code.
+  bool not_gnu = false;                     // It reported an error, and ChildSpec::gnu_tool is another implementation.
 };
 
 class Child {  // destroyed while running = killed with its process group

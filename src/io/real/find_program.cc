@@ -51,4 +51,17 @@ StatusOr<ProgramFile> find_program(const std::string& name) {
   }
   return why;
 }
+
+bool is_non_gnu_binary(const std::string& name) {
+  constexpr size_t kLargestGnuTool = 4 << 20;
+  const StatusOr<ProgramFile> file = find_program(name);
+  if (!file.ok() || !file->is_elf) return false;
+  std::string bytes(kLargestGnuTool, '\0');
+  std::ifstream binary(file->path, std::ios::binary);
+  binary.read(bytes.data(), std::ssize(bytes));
+  bytes.resize(static_cast<size_t>(binary.gcount()));
+  const auto has = [&](std::string_view text) { return bytes.find(text) != std::string::npos; };
+  // BusyBox and toybox contain the sentence "This is not GNU sed".
+  return has("not GNU sed") || !(has("GNU coreutils") || has("GNU " + name));
+}
 }  // namespace rs::io

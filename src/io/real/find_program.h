@@ -16,6 +16,10 @@ struct ProgramFile {
 // be executed.
 StatusOr<ProgramFile> find_program(const std::string& name);
 
+// True if `name` is a binary other than GNU's grep, sed or coreutils. False for a script, which may wrap the GNU tool.
+// It reads the binary, so it is meant for explaining a failure.
+bool is_non_gnu_binary(const std::string& name);
+
 // The files that `name` may mean, in the order of PATH.
 std::vector<std::string> program_candidates(const std::string& name);
 Status missing_interpreter(const std::string& name);

@@ -27,7 +27,8 @@ class GuardedChild final : public Child {
         file_(std::move(ends.file)),
         out_(std::move(ends.out)),
         line_(std::move(ends.line)),
-        stderr_(std::move(ends.err), spec.stderr_path, spec.stderr_tail_bytes, spec.secrets) {}
+        stderr_(std::move(ends.err), spec.stderr_path, spec.stderr_tail_bytes, spec.secrets),
+        gnu_tool_(spec.gnu_tool) {}
 
   StatusOr<size_t> write(std::string_view bytes) override;
   void close_stdin() override {
@@ -51,6 +52,7 @@ class GuardedChild final : public Child {
   Descriptor out_;
   Descriptor line_;  // closing it kills the group
   StderrPump stderr_;
+  const std::string gnu_tool_;
   const std::unique_ptr<Clock> clock_ = real_clock();
   ChildExit exit_;
   bool has_input_ = false;
@@ -112,6 +114,8 @@ void GuardedChild::take(const EndReport& end) {
     exit_.code = WEXITSTATUS(end.status);
     exit_.written = static_cast<uint64_t>(end.blocks_out) * 512;
     exit_.cpu_ns = end.cpu_ns;
+    const int first_error = gnu_tool_ == "grep" ? 2 : 1;  // grep exits with 1 if no line matches.
+    exit_.not_gnu = !gnu_tool_.empty() && exit_.code >= first_error && is_non_gnu_binary(gnu_tool_);
   }
 }
 

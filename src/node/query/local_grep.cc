@@ -9,6 +9,7 @@
 
 namespace rs {
 namespace {
+constexpr char kInstallGnuGrep[] = "; install GNU grep on that node, and put it first in the node's PATH";
 constexpr size_t kOpenFiles = 128;
 constexpr uint64_t kFirstLines = 200;
 constexpr size_t kPrograms = 2;    // while one is read the next one starts, and fills its pipe
@@ -59,11 +60,12 @@ std::optional<LocalGrep::Program> LocalGrep::start(LogFile log, bool first_lines
   const std::string label = command_.label(node_, log.name);
   io::ChildSpec spec;
   spec.argv = first_lines ? command_.first_lines_argv(label, kFirstLines) : command_.argv(label);
+  spec.gnu_tool = "grep";
   spec.stdin_file = log.file.get();
   spec.stderr_path = "/dev/null";  // whoever asked is told; this node's own errors are others
   auto child = deps_.children->start(spec);
   if (child.ok()) return Program{std::move(log), std::move(*child), MatchCount(command_, label), first_lines};
-  fail(std::string(child.status().message()), kPartialExit);
+  fail(absl::StrCat(child.status().message(), absl::IsNotFound(child.status()) ? kInstallGnuGrep : ""), kPartialExit);
   return std::nullopt;
 }
 
@@ -148,6 +150,7 @@ void LocalGrep::judge(const io::ChildExit& exit, const Program& program, const s
   if (exit.code == 0) found_ = true;
   if (exit.code < 2 && remark_.empty()) remark_ = words;
   if (exit.code < 2) return;
+  if (exit.not_gnu) return fail(absl::StrCat("its grep is not GNU grep", kInstallGnuGrep), kPartialExit);
   // It reads its stdin alone, so what it complains of before it has printed a byte is the question.
   result_.refused = first && !program.printed;
   fail(words.empty() ? absl::StrCat("grep ended with exit code ", exit.code) : words, kError);
