@@ -2,6 +2,8 @@
 #include <functional>
 
 #include "api/handlers.h"
+#include "api/job_diagnosis_json.h"
+#include "api/job_metrics_json.h"
 #include "api/job_request.h"
 #include "api/json.h"
 #include "base/check.h"
@@ -44,6 +46,7 @@ Json json_of(const JobInfo& job) {
   if (job.resumable_until_wall_ns != 0) json["resumable_until"] = time_text(job.resumable_until_wall_ns);
   if (job.changing) json["changing"] = true;
   if (job.event_time) add_event_time(*job.event_time, &json);
+  if (job.why) json["why"] = diagnosis_json(*job.why);
   return json;
 }
 
@@ -62,7 +65,8 @@ Json json_of(const JobTask& task) {
           {"busy", task.busy},
           {"blocked", task.blocked},
           {"state_keys", task.state_keys},
-          {"state_bytes", task.state_bytes}};
+          {"state_bytes", task.state_bytes},
+          {"address", task.address}};
 }
 
 Json tasks_json(const JobAnswer& answer) {
@@ -165,6 +169,20 @@ StatusOr<ApiReply> delete_job(const ApiRequest& request, const NodeService& node
 
 StatusOr<ApiReply> get_job(const ApiRequest& request, const NodeService& node) {
   return begin(node, {.kind = JobOrder::Kind::kList, .job = request.words.at(0)}, one_job);
+}
+
+StatusOr<ApiReply> get_job_metrics(const ApiRequest& request, const NodeService& node) {
+  JobOrder order{.kind = JobOrder::Kind::kMetrics, .job = request.words.at(0)};
+  if (const std::string* after = request.parameter("after")) {
+    RS_ASSIGN_OR_RETURN(second, read_number("after", *after));
+    order.after_second = static_cast<int64_t>(std::min<uint64_t>(second, INT64_MAX));
+  }
+  return begin(node, order, [](const JobAnswer& answer) -> StatusOr<ApiReply> {
+    if (answer.jobs.empty()) return one_job(answer);
+    Json json = {{"job", json_of(answer.jobs[0])}};
+    json.update(metrics_json(answer.jobs[0], answer.metrics.value_or(JobMetrics())));
+    return json_reply(json);
+  });
 }
 
 StatusOr<ApiReply> post_stop(const ApiRequest& request, const NodeService& node) {

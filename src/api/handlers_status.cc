@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/metric_sheet.h"
@@ -27,6 +29,16 @@ Json json_of(const FilesHealth& health) {
                               {"waits_for", group.waits_for}});
   for (const FilesHealth::Disk& disk : health.disks) json["disks"].push_back(json_of(disk));
   if (!health.silent.empty()) json["silent"] = health.silent;
+  return json;
+}
+
+Json failed_jobs_json(const std::vector<JobInfo>& jobs) {
+  constexpr size_t kMaxListed = 100;  // The newest are listed.
+  Json json = Json::array();
+  for (size_t i = jobs.size() - std::min(jobs.size(), kMaxListed); i < jobs.size(); ++i) {
+    json.push_back({{"job", jobs[i].id}, {"reason", jobs[i].reason}, {"ended", time_text(jobs[i].ended_wall_ns)}});
+    if (!jobs[i].name.empty()) json.back()["name"] = jobs[i].name;
+  }
   return json;
 }
 
@@ -88,16 +100,17 @@ StatusOr<ApiReply> get_status(const ApiRequest&, const NodeService& node) {
   }
   Json warnings = Json::array();
   for (const std::string& warning : status.warnings) warnings.push_back(warning);
-  const Json json = {{"node", rs::json_of(node.members.self())},
-                     {"version", status.version},
-                     {"pid", status.pid},
-                     {"started", time_text(status.started_wall_ns)},
-                     {"folder", status.folder},
-                     {"meta", {{"store", status.meta.store}, {"at", status.meta.at}}},
-                     {"nodes", counts},
-                     {"protocol", {{"mode", mode_name(protocol.mode)}, {"suspicion", protocol.suspicion}}},
-                     {"drop", node.protocol.drop()},
-                     {"warnings", warnings}};
+  Json json = {{"node", rs::json_of(node.members.self())},
+               {"version", status.version},
+               {"pid", status.pid},
+               {"started", time_text(status.started_wall_ns)},
+               {"folder", status.folder},
+               {"meta", {{"store", status.meta.store}, {"at", status.meta.at}}},
+               {"nodes", counts},
+               {"protocol", {{"mode", mode_name(protocol.mode)}, {"suspicion", protocol.suspicion}}},
+               {"drop", node.protocol.drop()},
+               {"warnings", warnings}};
+  if (node.jobs != nullptr) json["failed_jobs"] = failed_jobs_json(node.jobs->failed_jobs());
   if (node.files == nullptr) return json_reply(json);
   ApiReply reply;
   reply.late = std::make_unique<StatusReply>(

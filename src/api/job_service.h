@@ -107,6 +107,7 @@ struct JobTask {  // a process, as people see it
   double rate_out = 0;                       // the same of what it passes on
   double busy = 0, blocked = 0;              // shares of the last second: it worked; a receiver had no room
   uint64_t state_keys = 0, state_bytes = 0;  // that it keeps, as of its last epoch
+  std::string address = {};                  // Where its process listens for the job's other tasks.
 };
 
 struct JobOrder {

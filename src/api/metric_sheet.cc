@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "api/json.h"
 #include "base/check.h"
 
 namespace rs {
@@ -27,11 +28,17 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
+// Prometheus rejects a whole scrape if one label is not UTF-8, so invalid bytes become U+FFFD.
+std::string as_utf8(const std::string& text) {
+  if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) return text;
+  return Json::parse(json_line(text)).get<std::string>();
+}
+
 std::string label_text(const MetricLabels& labels) {
   std::string out;
   for (const auto& [name, value] : labels) {
     RS_CHECK(is_name(name), "labels have lower-case names");
-    out += (out.empty() ? "{" : ",") + name + "=\"" + escaped(value) + "\"";
+    out += (out.empty() ? "{" : ",") + name + "=\"" + escaped(as_utf8(value)) + "\"";
   }
   return out.empty() ? out : out + "}";
 }

@@ -32,7 +32,7 @@ bool matches(std::string_view pattern, std::string_view path, std::vector<std::s
 std::vector<Route> with_stream_routes(std::vector<Route> all) {
   all.insert(
       all.end(),
-      {{"POST", "/api/v1/storage", Access::kUser, kStorageRequestBytes, {}, post_storage},
+      {{"POST", "/api/v1/storage", Access::kReader, kStorageRequestBytes, {}, post_storage},
        {"GET", "/api/v1/streams", Access::kUser, 0, {}, get_streams},
        {"GET", "/api/v1/streams/{name}", Access::kUser, 0, {}, get_stream},
        {"PUT", "/api/v1/streams/{name}", Access::kUser, kBody, {}, put_stream},
@@ -47,10 +47,20 @@ std::vector<Route> with_stream_routes(std::vector<Route> all) {
        {"GET", "/api/v1/streams/{name}/lines", Access::kUser, 0, {"from", "offset", "follow"}, get_stream_lines}});
   return all;
 }
+
+std::vector<Route> with_page_routes(std::vector<Route> all) {
+  constexpr size_t kLoginBytes = 1024;
+  all.insert(all.end(), {{"GET", "/", Access::kAnybody, 0, {}, get_page_file},
+                         {"GET", "/ui/{file}", Access::kAnybody, 0, {}, get_page_file},
+                         {"GET", "/api/v1/whoami", Access::kUser, 0, {}, get_whoami},
+                         {"POST", "/api/v1/login-codes", Access::kReader, 0, {}, post_login_code},
+                         {"POST", "/api/v1/login", Access::kAnybody, kLoginBytes, {}, post_login}});
+  return all;
+}
 }  // namespace
 
 std::span<const Route> api_routes() {
-  static const std::vector<Route> kRoutes = with_stream_routes({
+  static const std::vector<Route> kRoutes = with_page_routes(with_stream_routes({
       {"GET", "/healthz", Access::kAnybody, 0, {}, get_health},
       {"GET", "/metrics", Access::kUser, 0, {}, get_metrics},
       {"GET", "/api/v1/node", Access::kUser, 0, {}, get_self},
@@ -72,7 +82,7 @@ std::span<const Route> api_routes() {
       {"GET", "/api/v1/status", Access::kUser, 0, {}, get_status},
       {"GET", "/api/v1/config", Access::kUser, 0, {}, get_config},
       {"POST", "/api/v1/meta/recover", Access::kUser, kBody, {}, post_recover_meta},
-      {"POST", "/api/v1/grep", Access::kUser, kBody, {}, post_grep},
+      {"POST", "/api/v1/grep", Access::kReader, kBody, {}, post_grep},
       {"GET", "/api/v1/logs", Access::kUser, 0, {"lines", "follow"}, get_logs},
       {"GET", "/api/v1/files", Access::kUser, 0, {"prefix", "store"}, get_files},
       {"GET", "/api/v1/files/{name}", Access::kUser, 0, {}, get_file},
@@ -96,6 +106,7 @@ std::span<const Route> api_routes() {
       {"GET", "/api/v1/jobs", Access::kUser, 0, {}, get_jobs},
       {"POST", "/api/v1/jobs", Access::kUser, kJobRequestBytes, {}, post_job},
       {"GET", "/api/v1/jobs/{job}", Access::kUser, 0, {}, get_job},
+      {"GET", "/api/v1/jobs/{job}/metrics", Access::kUser, 0, {"after"}, get_job_metrics},
       {"DELETE", "/api/v1/jobs/{job}", Access::kUser, 0, {}, delete_job},
       {"POST", "/api/v1/jobs/{job}/resume", Access::kUser, kJobRequestBytes, {}, post_resume},
       {"POST", "/api/v1/jobs/{job}/update", Access::kUser, kJobRequestBytes, {}, post_update},
@@ -103,7 +114,7 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/jobs/{job}/rescale", Access::kUser, kBody, {}, post_rescale},
       {"GET", "/api/v1/tasks", Access::kUser, 0, {"job"}, get_tasks},
       {"POST", "/api/v1/tasks/kill", Access::kUser, kBody, {}, post_kill},
-  });
+  }));
   return kRoutes;
 }
 

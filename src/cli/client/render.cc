@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "cli/client/screen.h"
 #include "cli/format.h"
 #include "cli/table.h"
 
@@ -123,6 +124,20 @@ std::string file_warnings(const Json& files) {
     if (node.is_string()) shown += "warning: " + node.get<std::string>() + " has not reported the state of its files\n";
   return shown;
 }
+
+// Shows the newest first, each with the first line of its error.
+std::string failed_job_warnings(const Json& jobs) {
+  constexpr size_t kShownJobs = 5;
+  std::string shown;
+  for (size_t i = 0; jobs.is_array() && i < std::min(jobs.size(), kShownJobs); ++i) {
+    const Json& job = jobs[jobs.size() - 1 - i];
+    const std::string name = job.contains("name") ? " (" + text(job, "name") + ")" : "", reason = text(job, "reason");
+    shown += "warning: job " + text(job, "job") + name +
+             " has failed: " + printable(reason.substr(0, reason.find('\n'))) + "\n";
+  }
+  if (jobs.size() > kShownJobs) shown += "warning: more jobs have failed; rainstorm jobs lists them\n";
+  return shown;
+}
 }  // namespace
 
 StatusOr<std::string> nodes_text(std::string_view json) {
@@ -184,7 +199,8 @@ StatusOr<std::string> status_text(std::string_view json) {
                 {"directory", text(*answer, "folder")},
                 {"meta store", meta_text(part(*answer, "meta"))}};
   add_files(part(*answer, "files"), &rows);
-  std::string shown = aligned(rows) + file_warnings(part(*answer, "files"));
+  std::string shown =
+      aligned(rows) + file_warnings(part(*answer, "files")) + failed_job_warnings(part(*answer, "failed_jobs"));
   for (const Json& warning : part(*answer, "warnings"))
     if (warning.is_string()) shown += "warning: " + warning.get<std::string>() + "\n";
   return shown;

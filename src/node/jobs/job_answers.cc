@@ -136,7 +136,8 @@ JobTask task_of(const ProcessReport& report, const std::string& node) {
           .state = state_text(&report),
           .incarnation = report.incarnation.value,
           .state_keys = sum_of(report, &TaskFacts::state_keys),
-          .state_bytes = sum_of(report, &TaskFacts::state_bytes)};
+          .state_bytes = sum_of(report, &TaskFacts::state_bytes),
+          .address = report.endpoint};
 }
 
 std::vector<const JobRecord*> by_age(const KnownJobs& jobs) {

@@ -157,6 +157,17 @@ void drain_node(JobHost* host, const JobOrder& order, const JobHost::Answered& d
     done(tasks_assigned_to(drained, host->jobs()));
   });
 }
+
+void list_jobs(JobHost* host, const JobOrder& order, const JobHost::Answered& done) {
+  const auto kind = order.kind == JobOrder::Kind::kMetrics ? NodeQuestion::Kind::kMetrics : NodeQuestion::Kind::kList;
+  const auto listed = [host, job = order.job, done](StatusOr<JobAnswer> given) {
+    if (given.ok())
+      merge_own_records(host->jobs(), job, host->has_older_leader(), host->deps().clock.wall_ns(), &*given);
+    if (given.ok() && given->jobs.empty() && !job.empty()) given = no_job(job);
+    done(std::move(given));
+  };
+  host->ask({.kind = kind, .job = order.job, .after_second = order.after_second}, "", listed);
+}
 }  // namespace
 
 std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
@@ -201,18 +212,22 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
       host_.ask({.kind = NodeQuestion::Kind::kKill, .pid = order.pid}, order.node, done);
       break;
     case JobOrder::Kind::kList:
-    case JobOrder::Kind::kTasks: {
-      const bool lists = order.kind == JobOrder::Kind::kList;
-      const auto listed = [answer, &host = host_, order, lists](StatusOr<JobAnswer> given) {
-        if (lists && given.ok())
-          merge_own_records(host.jobs(), order.job, host.has_older_leader(), host.deps().clock.wall_ns(), &*given);
-        if (lists && given.ok() && given->jobs.empty() && !order.job.empty()) given = no_job(order.job);
-        answer->emplace(std::move(given));
-      };
-      host_.ask({.kind = lists ? NodeQuestion::Kind::kList : NodeQuestion::Kind::kTasks, .job = order.job}, "", listed);
-    }
+    case JobOrder::Kind::kMetrics:
+      list_jobs(&host_, order, done);
+      break;
+    case JobOrder::Kind::kTasks:
+      host_.ask({.kind = NodeQuestion::Kind::kTasks, .job = order.job}, "", done);
   }
   return std::make_unique<Operation>(host_, answer, [] {});
+}
+
+std::vector<JobInfo> JobApi::failed_jobs() const {
+  std::map<std::string, std::string> names = host_.jobs().names();
+  std::vector<JobInfo> failed;
+  for (const JobRecord* record : by_age(host_.jobs()))
+    if (record->state == JobState::kFailed)
+      failed.emplace_back(job_info(*record, host_.deps().clock.wall_ns())).name = names[record->id];
+  return failed;
 }
 
 bool JobApi::has_live_jobs() const {

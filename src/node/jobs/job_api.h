@@ -10,6 +10,7 @@ class JobApi final : public JobService {
   explicit JobApi(JobHost& host) : host_(host) {}
   std::unique_ptr<JobOperation> begin(const JobOrder& asked) override;
   bool has_live_jobs() const override;
+  std::vector<JobInfo> failed_jobs() const override;
 
  private:
   JobHost& host_;

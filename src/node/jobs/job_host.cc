@@ -12,6 +12,7 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "io/address.h"
+#include "node/jobs/job_families.h"
 #include "node/jobs/job_log_files.h"
 #include "node/jobs/job_scaling.h"
 
@@ -63,7 +64,7 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
         commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
       }) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");
-  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys, kReleaseKeys})
+  for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys, kCutKeys, kReleaseKeys})
     deps_.meta.watch(std::string(prefix));
 }
 
@@ -158,6 +159,7 @@ bool JobHost::take_meta() {
     if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) known_.take(*snapshot);
     if (const auto* change = std::get_if<io::MetaChange>(&event)) known_.take(*change);
     drained_.take(event);
+    cuts_.take(event);
     releases_.take(event);
     last_job_ = last_job_of(event, last_job_);
     if (const auto* lease = std::get_if<io::MetaLease>(&event); lease && granting_ == lease->call) {
@@ -217,10 +219,18 @@ void JobHost::see_drains_and_disks(int64_t now_ns) {
     node.drained = drained_.contains(node.node);
     node.full = is_full(node.node);
   }
+  cuts_.mark(&nodes_);
   std::optional<io::MetaTransaction> end = now_ns < undrain_ns_ ? std::nullopt : drained_.end_former_drain();
   if (!end) return;
   undrain_ns_ = kNever;
   commit(*std::move(end), [this](const Status&) { undrain_ns_ = this->now_ns() + kSecond; });
+}
+
+void JobHost::see_cuts(const std::set<Uuid>& peers) {
+  std::optional<io::MetaTransaction> announcement = cuts_.announcement(options_.node, peers);
+  if (!announcement || now_ns() < announce_cuts_ns_) return;
+  announce_cuts_ns_ = kNever;
+  commit(*std::move(announcement), [this](const Status&) { announce_cuts_ns_ = now_ns() + kSecond; });
 }
 
 void JobHost::see_releases(int64_t now_ns) {
@@ -229,6 +239,7 @@ void JobHost::see_releases(int64_t now_ns) {
     node.older = !is_self && releases_.is_older(node, now_ns);
     node.lacks_rows = !is_self && releases_.lacks_rows(node, now_ns);
     node.lacks_time = !is_self && releases_.lacks_time(node, now_ns);
+    node.has_metrics = is_self || releases_.has_metrics(node);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
     if (!announcement) continue;
@@ -239,6 +250,11 @@ void JobHost::see_releases(int64_t now_ns) {
 
 bool JobHost::is_older(const Uuid& node) const {
   return std::ranges::any_of(nodes_, [&](const ClusterNode& each) { return each.node == node && each.older; });
+}
+
+bool JobHost::has_metrics(const Uuid& node) const {
+  return node == options_.node ||
+         std::ranges::any_of(nodes_, [&](const ClusterNode& each) { return each.node == node && each.has_metrics; });
 }
 
 bool JobHost::has_older_leader() const {
@@ -269,7 +285,7 @@ const ClusterNode* JobHost::node_named(const std::string& name) const {
 }
 
 std::vector<std::string> JobHost::warnings() const {
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings = cuts_.warnings(nodes_);
   for (const ClusterNode& node : nodes_)
     if (node.drained && node.state != ClusterNode::State::kLost)
       warnings.push_back(absl::StrCat(node.name, " is drained: it accepts no tasks until it is restarted"));
@@ -285,6 +301,19 @@ Obstacles JobHost::obstacles() const {
 
 JobAnswer JobHost::answer_without_leader(const std::string& job) const {
   return unled_answer({known_, Leader(io::Revision()), nodes_, deps_.clock.wall_ns(), obstacles()}, job);
+}
+
+void JobHost::measure(MetricSheet* sheet) const {
+  sheet->gauge("jobs_leader", "1 if this node leads the jobs. Only that node exports their metrics.", leader_ ? 1 : 0);
+  if (!leader_) return;
+  std::vector<JobInfo> jobs = jobs_answer({known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()}, "").jobs;
+  std::map<std::string, std::string> names = known_.names();
+  for (JobInfo& job : jobs) job.name = names[job.id];
+  const auto metrics_of = [this](const std::string& job) {
+    const JobMonitor* const monitor = monitors_.find(job);
+    return monitor == nullptr ? nullptr : &monitor->current();
+  };
+  measure_jobs(jobs, metrics_of, sheet);
 }
 
 // ------------------------------------------------------------------------------------------------ leading
@@ -322,16 +351,18 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   if (!leadership_.leads()) {
     cleanup_.stop();
     scaling_.reset();
+    monitors_ = {};
     return leader_.reset();
   }
   const io::Revision term = leadership_.key()->modified;
   if (!leader_ || leader_->term() != term) {
     leader_.emplace(term);
-    scaling_ = std::make_unique<JobScaling>(this);
+    scaling_ = std::make_unique<JobScaling>(this, &monitors_);
     lead_ns_ = 0;
     leader_->hear(options_.node, worker_.report(known_), now_ns);
     log_event(LogLevel::kInfo, "node leads", {{"term", term.value}});
   }
+  next_ns_ = std::min(next_ns_, monitors_.step(known_, *leader_, now_ns, deps_.clock.wall_ns(), now_ns >= lead_ns_));
   if (now_ns < lead_ns_) {
     next_ns_ = std::min(next_ns_, lead_ns_);
     return;
@@ -446,7 +477,8 @@ Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, c
                         .log_bytes = own_log.rotate_bytes,
                         .log_files = static_cast<uint32_t>(own_log.kept_files),
                         .directory = found.directory,
-                        .environment = found.environment};
+                        .environment = found.environment,
+                        .node_level = kReleaseLevel};
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));
@@ -493,15 +525,26 @@ void JobHost::tell_processes() {
 void JobHost::report(int64_t now_ns) {
   if (!leadership_.key() || !leadership_.key()->holder) return;
   NodeReport report = worker_.report(known_);
+  for (const ProcessReport& process : report.processes) dial_unreachable(process);
   const Uuid leader = *leadership_.key()->holder;
   if (leader != options_.node) {
     if (is_older(leader))
       for (ProcessReport& process : report.processes) drop_recent_fields(&process);
+    if (!has_metrics(leader))
+      for (ProcessReport& process : report.processes) drop_metrics(&process);
     send(leader, {kReportFrame, encode(report)});
   } else if (leader_) {
     leader_->hear(options_.node, std::move(report), now_ns);
     lead_ns_ = 0;
   }
+}
+
+// Two nodes notice a cut only if one dials the other, which in a large cluster they may have no other reason to do.
+void JobHost::dial_unreachable(const ProcessReport& process) {
+  const KnownJob* job = process.unreachable.empty() ? nullptr : known_.find(process.job);
+  if (job == nullptr) return;
+  for (const Assignment& peer : job->record.processes)
+    if (peer.node != options_.node) links_.want(peer.node);
 }
 
 // ------------------------------------------------------------------------------------------------ between nodes
@@ -538,6 +581,8 @@ void JobHost::receive(const Uuid& from, const io::Frame& frame) {
   } else if (frame.type == kQuestionFrame && decode(frame.body, &question)) {
     answer = this->answer(question);
     if (is_older(from)) drop_recent_fields(&answer);
+    // A node that asks for metrics can read them, even if its announcement has not arrived here yet.
+    if (!has_metrics(from) && question.kind != NodeQuestion::Kind::kMetrics) drop_metrics(&answer);
     send(from, {kAnswerFrame, encode(answer)});
   } else if (frame.type == kAnswerFrame && decode(frame.body, &answer)) {
     answered(std::move(answer));
@@ -554,6 +599,7 @@ void JobHost::ask(const NodeQuestion& asked, const std::string& name, Answered d
   if (!node) return done(answer_without_leader(asked.job));
   NodeQuestion question = asked;
   question.id = ++last_question_;
+  if (question.kind == NodeQuestion::Kind::kMetrics && !has_metrics(*node)) question.kind = NodeQuestion::Kind::kList;
   questions_[question.id] = {std::move(done), question.kind, question.job, *node, now_ns() + kQuestionPatienceNs};
   if (*node == options_.node) return answered(answer(question));
   send(*node, {kQuestionFrame, encode(question)});
@@ -572,8 +618,11 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
     answer.trouble = "another node leads the jobs now";
   } else {
     const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()};
-    answer.answer = question.kind == NodeQuestion::Kind::kList ? jobs_answer(facts, question.job)
-                                                               : tasks_answer(facts, question.job);
+    answer.answer = question.kind == NodeQuestion::Kind::kTasks ? tasks_answer(facts, question.job)
+                                                                : jobs_answer(facts, question.job);
+    const JobMonitor* const monitor = monitors_.find(question.job);
+    if (question.kind == NodeQuestion::Kind::kMetrics && monitor != nullptr)
+      answer.answer.metrics = monitor->metrics(question.after_second);
   }
   return answer;
 }

@@ -7,11 +7,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "base/error.h"
+#include "control/cut_links.h"
 #include "control/drained_nodes.h"
 #include "control/leader.h"
 #include "control/leadership.h"
@@ -22,12 +24,14 @@
 #include "node/jobs/job_children.h"
 #include "node/jobs/job_cleanup.h"
 #include "node/jobs/job_files.h"
+#include "node/jobs/job_monitors.h"
 #include "node/jobs/node_question.h"
 #include "node/jobs/task_links.h"
 #include "storage/service.h"
 
 namespace rs {
 class JobScaling;
+class MetricSheet;
 
 struct JobHostOptions {
   Uuid node;
@@ -61,6 +65,7 @@ class JobHost {
   bool handle(const io::NetEvent& event);      // false: others may want to know of it
   int64_t step();                              // the next time to call it, or after any other call
   bool has_news() const { return has_news_; }  // Then step() is due at once.
+  void see_cuts(const std::set<Uuid>& peers);  // The nodes that this one reaches only through a relay.
 
   // For the API. `done` is called once, on a later step or at once.
   using Answered = std::function<void(StatusOr<JobAnswer>)>;
@@ -84,6 +89,8 @@ class JobHost {
   // Returns kPeerVersion if a node is alive whose release lacks the feature.
   Status check_releases(std::string_view feature, bool ClusterNode::*lacks = &ClusterNode::older) const;
   bool has_older_leader() const;
+  bool has_metrics(const Uuid& node) const;  // See ClusterNode::has_metrics. It is always true of this node.
+  void measure(MetricSheet* sheet) const;    // Adds the metrics of jobs if this node leads.
   // The number of the last job that was ever submitted, and the revision at which that was so; nullopt: not known yet.
   const std::optional<std::pair<uint64_t, io::Revision>>& last_job() const { return last_job_; }
   const Deps& deps() const { return deps_; }
@@ -123,6 +130,7 @@ class JobHost {
   Status spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known);
   void tell_processes();
   void report(int64_t now_ns);
+  void dial_unreachable(const ProcessReport& process);
   void receive(const Uuid& from, const io::Frame& frame);
   NodeAnswer answer(const NodeQuestion& question);
   void answered(NodeAnswer answer);
@@ -145,11 +153,14 @@ class JobHost {
   NodeWorker worker_;
   DrainedNodes drained_;
   int64_t undrain_ns_ = 0;  // when it may try again to end the drain of its former life
+  CutLinks cuts_;
+  int64_t announce_cuts_ns_ = 0;  // When this node may next update its list of cuts.
   NodeReleases releases_;
   int64_t announce_ns_ = 0;  // When this node may next announce its release.
   Leadership leadership_;
   std::optional<Leader> leader_;
-  int64_t lead_ns_ = 0;  // when it has to look at all jobs again; 0: it has news
+  JobMonitors monitors_;  // Empty unless it leads.
+  int64_t lead_ns_ = 0;   // when it has to look at all jobs again; 0: it has news
   std::optional<std::pair<uint64_t, io::Revision>> last_job_;
   io::LeaseId lease_;
   std::optional<io::MetaCall> granting_;

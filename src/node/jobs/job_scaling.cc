@@ -15,6 +15,8 @@ void JobScaling::step(const Leader& leader, std::vector<LeaderOrders::Event>* lo
     LayoutChange::Sizes sizes;
     for (const ScaleOrder::Stage& stage : order.stages) {
       sizes.emplace_back(stage.stage, stage.tasks);
+      monitors_.note_decision(
+          order.job, {host_.deps().clock.wall_ns(), stage.stage, stage.before, stage.tasks, stage.why, order.dry_run});
       log->push_back({order.dry_run ? "stage would get other tasks" : "stage gets other tasks",
                       {{"job", order.job},
                        {"stage", stage.stage},

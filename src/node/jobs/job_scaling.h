@@ -13,7 +13,7 @@
 namespace rs {
 class JobScaling {
  public:
-  explicit JobScaling(JobHost* host) : host_(*host) {}  // borrowed
+  JobScaling(JobHost* host, JobMonitors* monitors) : host_(*host), monitors_(*monitors) {}  // Both are borrowed.
   void step(const Leader& leader, std::vector<LeaderOrders::Event>* log);
 
  private:
@@ -22,6 +22,7 @@ class JobScaling {
     std::optional<Status> outcome;  // nullopt: it is under way
   };
   JobHost& host_;
+  JobMonitors& monitors_;
   Autoscaler autoscaler_;
   std::map<std::string, Change> changes_;  // by job
 };

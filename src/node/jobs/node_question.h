@@ -9,11 +9,12 @@
 
 namespace rs {
 struct NodeQuestion {
-  enum class Kind : uint8_t { kList, kTasks, kKill };
-  uint64_t id = 0;  // of the asker
+  enum class Kind : uint8_t { kList, kTasks, kKill, kMetrics };  // Only a node with kMetricsLevel reads kMetrics.
+  uint64_t id = 0;                                               // of the asker
   Kind kind = Kind::kList;
-  std::string job;  // kList, kTasks: this one alone; empty: all
-  int64_t pid = 0;  // kKill
+  std::string job;           // kList, kTasks, kMetrics: this one alone; empty: all
+  int64_t pid = 0;           // kKill
+  int64_t after_second = 0;  // kMetrics: as in JobOrder.
 };
 struct NodeAnswer {
   uint64_t id = 0;
@@ -23,6 +24,7 @@ struct NodeAnswer {
 constexpr uint32_t kMaxQuestionBytes = 4u << 10, kMaxAnswerBytes = 8u << 20;
 
 void drop_recent_fields(NodeAnswer* answer);  // Makes the answer readable by a node of an older release.
+void drop_metrics(NodeAnswer* answer);        // Makes it readable by a node whose release level is below kMetricsLevel.
 
 std::string encode(const NodeQuestion& question);
 std::string encode(const NodeAnswer& answer);
