@@ -8,7 +8,8 @@ inline constexpr HelpPage kNodeRunPage = {"node-run", "run a node in the foregro
 
 Runs a node in the foreground. On SIGINT or SIGTERM, the node leaves the cluster
 and exits; a second signal makes it exit immediately. On SIGHUP, it reloads its
-configuration, logs which changes need a restart, and reopens its log file.
+configuration and certificate, logs which changes need a restart, and reopens
+its log file.
 
   --config FILE       read settings from this file
   --dir DIR           the cluster directory, which holds the key, the token and
@@ -18,6 +19,7 @@ configuration, logs which changes need a restart, and reopens its log file.
                       address but loopback needs a key (rainstorm help machines)
   --join A:1,B:2      seed nodes, which are tried until one responds
   --api HOST:PORT     serve the API over TCP as well as on DIR/NAME/api.sock
+                      (rainstorm help https)
   --json              print a JSON object once the node is listening
 
 Every setting is also an option (rainstorm help node-config). Exit codes follow
@@ -34,6 +36,7 @@ The file is given by --config, or else is config.yaml in the node's directory.
 `rainstorm config show --origin` shows where each value comes from.
 
 Each entry lists the setting, its option and its variable, then its default.
+Every address may have a host name instead of an IP address.
 
   dir              --dir, RAINSTORM_CLUSTER
                    ~/.local/state/rainstorm-cluster. The cluster directory
@@ -44,7 +47,13 @@ Each entry lists the setting, its option and its variable, then its default.
   join             --join, RAINSTORM_JOIN
                    none. Seed nodes; without any, the node waits to be joined
   api              --api, RAINSTORM_API
-                   none. TCP address of the API, besides the Unix socket
+                   none. TCP addresses of the API; '*:PORT' means all
+  tls.cert         --tls-cert, RAINSTORM_TLS_CERT
+                   the node's own. PEM file with the certificate for HTTPS
+  tls.key          --tls-key, RAINSTORM_TLS_KEY
+                   none. PEM file with the private key of tls.cert
+  tls.names        --tls-names, RAINSTORM_TLS_NAMES
+                   none. Further names for the node's own certificate
   task-ports       --task-ports, RAINSTORM_TASK_PORTS
                    7100-7499. Ports for tasks, unless listen is on loopback
   cluster-name     --cluster-name, RAINSTORM_CLUSTER_NAME
@@ -52,7 +61,19 @@ Each entry lists the setting, its option and its variable, then its default.
   meta.host        --meta-host, RAINSTORM_META_HOST
                    chosen by the nodes. The node that hosts the meta store
   meta.etcd        --meta-etcd, RAINSTORM_META_ETCD
-                   none. Members of an etcd (3.4 or later) to use as meta store
+                   none. Members of an etcd (3.4 or later) to use as meta store,
+                   such as https://m1:2379,https://m2:2379
+  meta.etcd-ca     --meta-etcd-ca, RAINSTORM_META_ETCD_CA
+                   the system's. PEM file with the authorities that verify etcd
+  meta.etcd-cert   --meta-etcd-cert, RAINSTORM_META_ETCD_CERT
+                   none. PEM file with the client certificate for etcd
+  meta.etcd-key    --meta-etcd-key, RAINSTORM_META_ETCD_KEY
+                   none. PEM file with the key of that certificate
+  meta.etcd-user   --meta-etcd-user, RAINSTORM_META_ETCD_USER
+                   none. The user as which the node logs in to etcd
+  meta.etcd-password-file
+                   --meta-etcd-password-file, RAINSTORM_META_ETCD_PASSWORD_FILE
+                   none. File with that user's password
   files.copies     --files-copies, RAINSTORM_FILES_COPIES
                    3. Replicas per file, 3 or 1; the first node's value applies
   files.copy-rate  --files-copy-rate, RAINSTORM_FILES_COPY_RATE
@@ -61,6 +82,8 @@ Each entry lists the setting, its option and its variable, then its default.
                    2GiB. Free disk space required to create a file
   files.full       --files-full, RAINSTORM_FILES_FULL
                    85% 95%. Disk usage at which new files, then appends, fail
+  files.moved      --files-moved, RAINSTORM_FILES_MOVED
+                   false. True trusts the replicas in a moved directory
   protocol         --protocol, RAINSTORM_PROTOCOL
                    ping suspect. Applies until `node protocol` switches it
   log.level        --log-level, RAINSTORM_LOG_LEVEL
@@ -70,7 +93,7 @@ Each entry lists the setting, its option and its variable, then its default.
   log.files        --log-files, RAINSTORM_LOG_FILES
                    4. Number of rotated logs to keep
 
-SIGHUP applies changes to log.* immediately. Other changes need a restart, which
+SIGHUP applies changes to log.* and tls.*. Other changes need a restart, which
 the log and `rainstorm status` point out. An example file:
 
   listen: 127.0.0.1:7002

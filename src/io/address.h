@@ -8,8 +8,10 @@
 #include "io/network.h"
 
 namespace rs::io {
-// True if other machines can reach it. Connections to and at such an endpoint use TLS.
+// True if other machines can reach it, or if it is a name that may resolve to such an address. Connections to and at
+// such an endpoint use TLS.
 inline bool is_remote(const Endpoint& at) {
+  if (at.is_name()) return !at.loopback_only;
   return at.kind != Endpoint::Kind::kUnix && at.host != "::1" && !at.host.starts_with("127.");
 }
 

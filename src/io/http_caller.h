@@ -30,6 +30,10 @@ class HttpCaller {  // one owner thread; its end hangs up
   virtual std::vector<HttpHeard> take() = 0;
 };
 
-// `wake` comes from any thread, when there is something to take; it must not call the caller.
-std::unique_ptr<HttpCaller> real_http_caller(std::function<void()> wake);
+class TlsTrust;
+using TrustSource = std::function<std::shared_ptr<const TlsTrust>()>;  // Called by the owner thread for each call.
+
+// `wake` is called from any thread when there is something to take, and must not call the caller. With `trust`, all
+// calls use TLS. A call to a host name tries each of its addresses, and the name is looked up again after a failure.
+std::unique_ptr<HttpCaller> real_http_caller(std::function<void()> wake, TrustSource trust = nullptr);
 }  // namespace rs::io

@@ -22,6 +22,12 @@ void Contacts::start(int64_t now_ns, std::vector<io::Endpoint> seeds) {
   reunion_ns_ = now_ns + jittered(timing_.reunion_ns);
 }
 
+void Contacts::set_seeds(int64_t now_ns, std::vector<io::Endpoint> seeds) {
+  seeds_ = std::move(seeds);
+  joining_ &= !seeds_.empty();
+  seed_ns_ = now_ns;
+}
+
 void Contacts::stop() {
   running_ = joining_ = false;
   open_.clear();

@@ -19,6 +19,7 @@ class Contacts {
 
   void start(int64_t now_ns, std::vector<io::Endpoint> seeds);  // own address not among them
   void stop();                                                  // a leaver looks for nobody
+  void set_seeds(int64_t now_ns, std::vector<io::Endpoint> seeds);
   void joined() { joining_ = false; }
   bool joining() const { return joining_; }
 

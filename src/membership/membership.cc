@@ -72,6 +72,13 @@ Status Membership::join(int64_t now_ns, std::vector<io::Endpoint> seeds) {
   return Ok();
 }
 
+void Membership::set_seeds(int64_t now_ns, std::vector<io::Endpoint> seeds) {
+  std::erase(seeds, options_.address);
+  seeds_ = std::move(seeds);
+  contacts_.set_seeds(now_ns, seeds_);
+  if (member_ && seeds_.empty()) arrive();  // The only seed has turned out to be this node.
+}
+
 void Membership::seek_new_id(int64_t now_ns, Generation above) {
   used_ = std::max(used_, above).next();
   awaited_ = effects_.persist = used_;

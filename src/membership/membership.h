@@ -55,6 +55,8 @@ class Membership {
   // they are not in its list: that is how halves meet that forgot each other. No seeds: it waits to be found.
   // kFailedPrecondition: it is a member, or on its way in or out.
   Status join(int64_t now_ns, std::vector<io::Endpoint> seeds);
+  // Replaces the seeds of the last join(), whose host names now resolve to other addresses.
+  void set_seeds(int64_t now_ns, std::vector<io::Endpoint> seeds);
   Status leave(int64_t now_ns);  // kFailedPrecondition: it is no member. Out within leave_ns; then it may join again
   // Of the whole cluster. kFailedPrecondition: not in yet, so it does not know what is set there.
   Status switch_protocol(int64_t now_ns, Protocol protocol);

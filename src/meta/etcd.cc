@@ -1,8 +1,10 @@
 #include "meta/etcd.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -36,6 +38,17 @@ bool flag(const Json& object, const char* name) { return field(object, name) == 
 
 std::string base64(const std::string& bytes) { return absl::Base64Escape(bytes); }
 
+// etcd's codes for these errors differ between versions. Most are kInvalidArgument, which would be taken for the
+// outcome of a transaction, so they are recognized by their texts.
+std::optional<Status> access_error(const std::string& why) {
+  const auto says = [&why](const char* words) { return absl::StrContains(why, words); };
+  if (says("user name is empty")) return absl::UnauthenticatedError("it requires a login; set meta.etcd-user");
+  if (says("invalid auth token") || says("revision of auth store is old") || says("revision in header is old"))
+    return absl::UnauthenticatedError(why);
+  if (says("authentication failed")) return absl::PermissionDeniedError("wrong user or password");
+  return std::nullopt;
+}
+
 Status trouble(int http_status, const Json& body) {
   const Json& error = field(body, "error");  // an object in a stream, else a text
   std::string why = error.is_object() ? text(error, "message") : text(body, "error");
@@ -43,6 +56,7 @@ Status trouble(int http_status, const Json& body) {
   if (why.empty())
     return absl::UnavailableError(
         absl::StrCat("unexpected response (HTTP ", http_status, "); etcd 3.4 or later is required"));
+  if (std::optional<Status> refused = access_error(why)) return *std::move(refused);
   const uint64_t code = error.is_object() ? number(error, "grpc_code") : number(body, "code");
   constexpr auto kLast = static_cast<uint64_t>(StatusCode::kUnauthenticated);
   return {code == 0 || code > kLast ? StatusCode::kUnavailable : static_cast<StatusCode>(code), why};  // gRPC's
@@ -50,6 +64,10 @@ Status trouble(int http_status, const Json& body) {
 
 // The first line: the whole answer, or the one message of a stream that ended.
 StatusOr<Json> read(int http_status, std::string_view body) {
+  if (body.starts_with("CommonName"))  // This refusal is plain text.
+    return absl::PermissionDeniedError(
+        "with authentication enabled, its HTTP gateway refuses a client certificate that has a common name; use a "
+        "certificate without a CN, and set meta.etcd-user");
   Json json = Json::parse(body, nullptr, false);
   if (http_status != kOk || !json.is_object() || json.contains("error")) return trouble(http_status, json);
   if (json.contains("result")) return Json(json["result"]);
@@ -109,6 +127,26 @@ bool settles(const MetaQuestion& question, const Status& said) {
   const bool of_lease = std::holds_alternative<MetaKeep>(question) || std::holds_alternative<MetaRevoke>(question);
   if (said.code() == StatusCode::kNotFound) return transact || of_lease;
   return transact && (said.code() == StatusCode::kFailedPrecondition || said.code() == StatusCode::kInvalidArgument);
+}
+
+EtcdCall etcd_login_call(const std::string& user, const std::string& password) {
+  const Json login = {{"name", user}, {"password", password}};
+  return {"/v3/auth/authenticate", login.dump(-1, ' ', false, Json::error_handler_t::replace)};
+}
+
+StatusOr<std::string> etcd_token(int http_status, std::string_view body) {
+  const StatusOr<Json> said = read(http_status, body);
+  if (absl::StrContains(said.status().message(), "authentication is not enabled")) return std::string();
+  RS_RETURN_IF_ERROR(said.status());
+  const std::string token = text(*said, "token");
+  const bool fits_header = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
+  if (token.empty() || !fits_header) return absl::UnavailableError("invalid response to a login");
+  return token;
+}
+
+bool etcd_wants_login(int http_status, std::string_view body) {
+  const bool is_error = http_status != kOk || body.starts_with(R"({"error")");
+  return is_error && absl::IsUnauthenticated(read(http_status, body).status());
 }
 
 std::string EtcdWords::key(std::string_view key) const {

@@ -34,6 +34,13 @@ struct EtcdNews {  // a line of a watch's answer
 
 bool settles(const MetaQuestion& question, const Status& said);  // what became of it
 
+EtcdCall etcd_login_call(const std::string& user, const std::string& password);
+// Returns the token in the response to a login, or "" if etcd has authentication disabled. Fails with kPermissionDenied
+// if the user or the password is wrong.
+StatusOr<std::string> etcd_token(int http_status, std::string_view body);
+// True if etcd did not execute a request because its token is missing or no longer valid.
+bool etcd_wants_login(int http_status, std::string_view body);
+
 class EtcdWords {
  public:
   explicit EtcdWords(std::string prefix) : prefix_(std::move(prefix)) {}

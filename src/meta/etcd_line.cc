@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "meta/serve.h"
@@ -68,7 +69,11 @@ void EtcdLine::answered(uint64_t turn) {
 void EtcdLine::lost(uint64_t turn, const Status& why) {
   if (turn != turn_) return;  // it was left already
   const std::string at = options_.at[turn_ % options_.at.size()].text();
-  trouble_ = absl::UnavailableError(absl::StrCat("the meta store (etcd at ", at, ") is unreachable: ", why.message()));
+  const bool refused = absl::IsPermissionDenied(why) || absl::IsUnauthenticated(why);
+  const bool lacks_role = absl::StrContains(why.message(), "etcdserver: permission denied");
+  trouble_ = absl::UnavailableError(absl::StrCat(
+      "the meta store (etcd at ", at, refused ? ") refuses this node: " : ") is unreachable: ", why.message(),
+      lacks_role ? "; grant the user read and write access to the prefix " + options_.prefix : ""));
   ++turn_;
   answers_ = false;
   for (const auto& [id, watch] : std::exchange(watches_, {})) {

@@ -1,6 +1,9 @@
 #include "node/client_machine.h"
 
+#include <algorithm>
+
 #include "base/time.h"
+#include "io/address.h"
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -11,7 +14,12 @@ StatusOr<std::vector<std::string>> local_nodes(const ClusterFolder& cluster) {
   return node_names(cluster, io::real_directory().get());
 }
 
-StatusOr<io::Endpoint> resolve_api(const std::string& text) { return io::resolve_endpoint(text, kDefaultApiPort); }
+StatusOr<io::Endpoint> resolve_api(const std::string& text) {
+  RS_ASSIGN_OR_RETURN(api, io::parse_server_address(io::with_default_port(text, kDefaultApiPort)));
+  RS_ASSIGN_OR_RETURN(addresses, io::resolve(api));
+  api.loopback_only = api.is_name() && std::ranges::none_of(addresses, io::is_remote);
+  return api;
+}
 
 void nap_ms(int64_t ms) { io::nap_ns(ms * kMillisecond); }
 

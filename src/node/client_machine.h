@@ -12,7 +12,8 @@
 
 namespace rs {
 StatusOr<std::vector<std::string>> local_nodes(const ClusterFolder& cluster);  // node_names() of the real folder
-StatusOr<io::Endpoint> resolve_api(const std::string& text);                   // HOST[:PORT]; may ask the DNS
+// Parses HOST[:PORT]. A name is looked up, to learn whether it needs TLS, but stays a name.
+StatusOr<io::Endpoint> resolve_api(const std::string& text);
 void nap_ms(int64_t ms);
 int64_t now_ms();
 io::Directory* local_directory();  // any thread

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -13,8 +14,10 @@
 #include "base/suggest.h"
 #include "io/address.h"
 #include "io/durable_file.h"
+#include "io/real/host.h"
 #include "io/settings_file.h"
 #include "membership/member.h"
+#include "node/seeds.h"
 
 namespace rs {
 namespace {
@@ -32,10 +35,11 @@ Status not_an_endpoint(const Status& why) {
 }
 
 Status set_listen(const std::string& text, NodeConfig* to) {
-  const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
+  const StatusOr<io::Endpoint> endpoint = io::parse_address(text);
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
   if (endpoint->kind == io::Endpoint::Kind::kUnix) return bad(text + ": expected an address with a port");
   to->listen = *endpoint;
+  if (endpoint->is_name()) to->listen_name = endpoint->host;
   return Ok();
 }
 
@@ -43,7 +47,7 @@ Status set_endpoints(const std::string& text, std::vector<io::Endpoint>* to) {
   to->clear();
   for (const auto word : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
     const std::string each(absl::StripAsciiWhitespace(word));
-    const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(each);
+    const StatusOr<io::Endpoint> endpoint = io::parse_address(each);
     if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
     if (endpoint->kind != io::Endpoint::Kind::kUnix && endpoint->port == 0) return bad(each + ": missing port");
     to->push_back(*endpoint);
@@ -53,6 +57,7 @@ Status set_endpoints(const std::string& text, std::vector<io::Endpoint>* to) {
 
 // Members tell each other their addresses, and loopback means a different machine to each.
 Status check_same_reach(const io::Endpoint& other, const NodeConfig& config) {
+  if (other.is_name() || config.listen.is_name()) return Ok();  // They are compared once they are resolved.
   if (io::is_remote(other) == io::is_remote(config.listen) &&
       (!io::is_remote(other) || other.kind == config.listen.kind))
     return Ok();
@@ -81,26 +86,73 @@ Status set_api(const std::string& text, NodeConfig* to) {
 
 Status set_meta_host(const std::string& text, NodeConfig* to) {
   if (text.empty()) return to->meta_host.reset(), Ok();
-  const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
+  const StatusOr<io::Endpoint> endpoint = io::parse_address(text);
   if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
   if (endpoint->port == 0) return bad(text + ": expected a node's address with a port");
   to->meta_host = *endpoint;
   return check_same_reach(*endpoint, *to);
 }
 
+Status add_etcd_member(std::string_view url, EtcdSettings* to) {
+  const size_t mark = url.find("://");
+  const std::string_view scheme = mark == url.npos ? "" : url.substr(0, mark);
+  std::string_view address = mark == url.npos ? url : url.substr(mark + 3);
+  if (!scheme.empty() && address.ends_with('/')) address.remove_suffix(1);
+  const std::string text(url);
+  if (!scheme.empty() && address.find('@') != address.npos)
+    return bad("a URL cannot contain a login; set meta.etcd-user and meta.etcd-password-file");
+  if (!scheme.empty() && scheme != "http" && scheme != "https")
+    return bad(text + ": expected https://HOST:PORT or http://HOST:PORT");
+  StatusOr<io::Endpoint> member = to->tls ? io::parse_server_address(address) : io::parse_address(address);
+  if (!member.ok()) return not_an_endpoint(member.status());
+  const bool is_socket = member->kind == io::Endpoint::Kind::kUnix;
+  if (!is_socket && member->port == 0) return bad(text + ": missing port");
+  if (to->tls && (is_socket || scheme == "http"))
+    return bad(text + " does not use TLS, and so cannot be combined with https://, meta.etcd-ca or meta.etcd-cert");
+  if (!to->tls && scheme.empty()) member->loopback_only = member->is_name();
+  if (!to->tls && scheme.empty() && io::is_remote(*member))
+    return make_error(ErrorId::kNodeWide, text + " is on another machine: write https://" + text +
+                                              ", or accept an unencrypted connection with http://" + text);
+  to->members.push_back(*member);
+  return Ok();
+}
+
+// The other etcd settings have been read.
 Status set_meta_etcd(const std::string& text, NodeConfig* to) {
-  const std::string bare = absl::StrReplaceAll(text, {{"http://", ""}});
-  if (bare.find("://") != bare.npos)
-    return bad(text + ": only plain HTTP is supported for etcd, such as 127.0.0.1:2379");
-  RS_RETURN_IF_ERROR(set_endpoints(bare, &to->meta_etcd));
-  for (const io::Endpoint& at : to->meta_etcd)
-    if (io::is_remote(at) && text.find("http://" + at.text()) == text.npos)
-      return make_error(
-          ErrorId::kNodeWide,
-          "TLS to etcd is not supported: use a member on this machine, or allow plain HTTP by writing http://" +
-              at.text());
-  if (to->meta_etcd.empty() || !to->meta_host) return Ok();
+  EtcdSettings& etcd = to->etcd;
+  etcd.tls = absl::StrContains(text, "https://") || !etcd.ca_file.empty() || !etcd.cert_file.empty();
+  for (const auto word : absl::StrSplit(text, ',', absl::SkipWhitespace()))
+    RS_RETURN_IF_ERROR(add_etcd_member(std::string(absl::StripAsciiWhitespace(word)), &etcd));
+  if (etcd.members.size() > kMostEndpoints) return bad(absl::StrCat("more than ", kMostEndpoints, " addresses"));
+  if (etcd.members.empty() && (etcd.tls || !etcd.user.empty())) return bad("required by the other etcd settings");
+  if (etcd.members.empty() || !to->meta_host) return Ok();
   return bad("cannot be combined with meta.host: a cluster has one meta store");
+}
+
+Status set_etcd_ca(const std::string& text, NodeConfig* to) {
+  to->etcd.ca_file = text;
+  return Ok();
+}
+
+Status set_etcd_cert(const std::string& text, NodeConfig* to) {
+  to->etcd.cert_file = text;
+  return Ok();
+}
+
+Status set_etcd_key(const std::string& text, NodeConfig* to) {
+  to->etcd.key_file = text;
+  return text.empty() == to->etcd.cert_file.empty() ? Ok() : bad("must be set together with meta.etcd-cert");
+}
+
+Status set_etcd_user(const std::string& text, NodeConfig* to) {
+  to->etcd.user = text;
+  // etcdctl accepts USER:PASSWORD, but settings are shown to every holder of a token.
+  return absl::StrContains(text, ':') ? bad("expected only a name; put the password in meta.etcd-password-file") : Ok();
+}
+
+Status set_etcd_password_file(const std::string& text, NodeConfig* to) {
+  to->etcd.password_file = text;
+  return text.empty() == to->etcd.user.empty() ? Ok() : bad("must be set together with meta.etcd-user");
 }
 
 Status set_name(const std::string& text, NodeConfig* to) {
@@ -109,6 +161,12 @@ Status set_name(const std::string& text, NodeConfig* to) {
   return bad("\"" + text +
              "\" is not a valid node name: use 1-64 of A-Z a-z 0-9 . _ : -, with no leading dot; "
              "key, token, etcd and dev.lock are reserved");
+}
+
+Status set_files_moved(const std::string& text, NodeConfig* to) {
+  if (text != "true" && text != "false") return bad("\"" + text + "\": expected true or false");
+  to->files_moved = text == "true";
+  return Ok();
 }
 
 Status set_file_copies(const std::string& text, NodeConfig* to) {
@@ -238,11 +296,17 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"log.size", set_log_size},
                                {"log.files", set_log_files},
                                {"meta.host", set_meta_host},
+                               {"meta.etcd-ca", set_etcd_ca},
+                               {"meta.etcd-cert", set_etcd_cert},
+                               {"meta.etcd-key", set_etcd_key},
+                               {"meta.etcd-user", set_etcd_user},
+                               {"meta.etcd-password-file", set_etcd_password_file},
                                {"meta.etcd", set_meta_etcd},
                                {"files.copies", set_file_copies},
                                {"files.copy-rate", set_file_copy_rate},
                                {"files.free", set_file_free},
-                               {"files.full", set_file_full}};
+                               {"files.full", set_file_full},
+                               {"files.moved", set_files_moved}};
 
 struct Given {
   std::string text, origin;
@@ -349,7 +413,7 @@ class ConfigReader {
 }  // namespace
 
 const std::vector<SettingRow>& setting_rows() {
-  // listen stands before name, which takes its default from it; meta.host before meta.etcd, which excludes it.
+  // Settings are read in this order. `name` depends on `listen`, and each meta.* setting on those before it.
   static const auto& rows = *new std::vector<SettingRow>{
       {"dir", "RAINSTORM_CLUSTER", "", false, "cluster directory"},
       {"listen", "RAINSTORM_LISTEN", "127.0.0.1:7001", false,
@@ -360,6 +424,11 @@ const std::vector<SettingRow>& setting_rows() {
       {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "port range for tasks, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes with a different cluster name are ignored"},
       {"meta.host", "RAINSTORM_META_HOST", "", false, "node that hosts the meta store; default: the nodes elect one"},
+      {"meta.etcd-ca", "RAINSTORM_META_ETCD_CA", "", false, "file with the authorities of etcd; default: the system's"},
+      {"meta.etcd-cert", "RAINSTORM_META_ETCD_CERT", "", false, "file with the client certificate for etcd"},
+      {"meta.etcd-key", "RAINSTORM_META_ETCD_KEY", "", false, "file with the key of that certificate"},
+      {"meta.etcd-user", "RAINSTORM_META_ETCD_USER", "", false, "user name for etcd"},
+      {"meta.etcd-password-file", "RAINSTORM_META_ETCD_PASSWORD_FILE", "", false, "file with that user's password"},
       {"meta.etcd", "RAINSTORM_META_ETCD", "", false,
        "etcd endpoints to use as the meta store; default: a node hosts it"},
       {"files.copies", "RAINSTORM_FILES_COPIES", "3", false,
@@ -368,6 +437,7 @@ const std::vector<SettingRow>& setting_rows() {
       {"files.free", "RAINSTORM_FILES_FREE", "2GiB", false, "free disk space below which new files are rejected"},
       {"files.full", "RAINSTORM_FILES_FULL", "85% 95%", false,
        "disk usage at which new files, then appends, are rejected"},
+      {"files.moved", "RAINSTORM_FILES_MOVED", "false", false, "trust the replicas in a directory that was moved"},
       {"protocol", "RAINSTORM_PROTOCOL", "ping suspect", false,
        "initial protocol; change it with rainstorm node protocol"},
       {"log.level", "RAINSTORM_LOG_LEVEL", "info", true, "debug, info, warn, error"},
@@ -382,6 +452,21 @@ std::string option_of(const SettingRow& row) { return "--" + absl::StrReplaceAll
 StatusOr<NodeConfig> read_config(const ConfigSources& sources) {
   RS_CHECK(sources.environment && sources.directory, "the sources are whole");
   return ConfigReader(sources).read();
+}
+
+Status resolve_listen(NodeConfig* config) {
+  if (!config->listen.is_name()) return Ok();
+  const StatusOr<std::vector<io::Endpoint>> local = io::local_addresses(config->listen);
+  if (!local.ok()) {
+    const ErrorReport why = report_of(local.status());
+    return make_error(ErrorId::kNodeListen, "could not listen on " + config->listen.text() + ": " + why.message,
+                      why.details);
+  }
+  std::vector<io::Endpoint> peers = config->join;
+  if (config->meta_host) peers.push_back(*config->meta_host);
+  RS_ASSIGN_OR_RETURN(address, choose_listen_address(*local, peers));
+  config->listen = address;
+  return Ok();
 }
 
 void NodeConfig::take_live(const NodeConfig& newer) {

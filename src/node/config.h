@@ -15,6 +15,7 @@
 #include "io/file.h"
 #include "membership/settings.h"
 #include "node/cluster_folder.h"
+#include "node/etcd_settings.h"
 
 namespace rs {
 constexpr uint16_t kDefaultNodePort = 7001, kDefaultApiPort = 7080;
@@ -32,14 +33,16 @@ std::string option_of(const SettingRow& row);  // "--log-level"
 struct NodeConfig {
   ClusterFolder cluster;
   std::string name;
-  io::Endpoint listen;                    // of datagrams and connections of nodes
+  io::Endpoint listen;                    // For other nodes. Like the addresses below, it may be a host name.
+  std::string listen_name;                // The host name in the setting `listen`, if it has one.
   std::vector<io::Endpoint> join;         // seeds
   std::optional<io::Endpoint> api;        // besides the socket in the node's folder
   std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the nodes agree on one
-  std::vector<io::Endpoint> meta_etcd;    // members of the etcd that is the meta store; empty: the embedded one
+  EtcdSettings etcd;
   uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only
   std::string cluster_name;
   size_t file_copies = 3;
+  bool files_moved = false;  // The directory was moved rather than copied, so its replicas are trusted (H19).
   hydfs::RoomLimits file_room;
   uint64_t file_copy_bytes_per_s = 0;
   membership::Protocol protocol;
@@ -62,6 +65,9 @@ struct ConfigSources {
 
 // kNodeConfig, kNodeWide: the message begins with the place.
 StatusOr<NodeConfig> read_config(const ConfigSources& sources);
+
+// Makes config->listen numeric. Blocks while a host name is looked up. Fails with kNodeListen or kNodeWide.
+Status resolve_listen(NodeConfig* config);
 
 struct ConfigChange {
   std::string name, before, after;

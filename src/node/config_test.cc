@@ -90,11 +90,8 @@ TEST_F(ConfigTest, TheFileInTheNodesFolderIsRead) {
 TEST_F(ConfigTest, TheMetaStoreIsAnEtcdOrOnANode) {
   auto config = file("meta: { etcd: [127.0.0.1:2379, 'unix:/s'] }\n");
   ASSERT_TRUE(config.ok()) << config.status();
-  ASSERT_EQ(config->meta_etcd.size(), 2u);
-  EXPECT_EQ(config->meta_etcd[1].text(), "unix:/s");
-  EXPECT_EQ(said(file("meta: { etcd: 'https://127.0.0.1:2379' }\n")),
-            "/w/node.yaml:1:15: meta.etcd: https://127.0.0.1:2379: only plain HTTP is supported for etcd, such as "
-            "127.0.0.1:2379");
+  ASSERT_EQ(config->etcd.members.size(), 2u);
+  EXPECT_EQ(config->etcd.members[1].text(), "unix:/s");
   EXPECT_EQ(said(file("meta:\n  host: 127.0.0.1:1\n  etcd: 127.0.0.1:2\n")),
             "/w/node.yaml:3:9: meta.etcd: cannot be combined with meta.host: a cluster has one meta store");
 }
@@ -133,6 +130,43 @@ TEST_F(ConfigTest, HostileFilesAreErrors) {
   EXPECT_NE(said(file("? [x]\n: 1\n")), "fine");
   EXPECT_NE(said(file(std::string("name: \"a\\0b\"\n"))), "fine");
   EXPECT_NE(said(file("\xff: 1\n")), "fine");
+}
+
+TEST_F(ConfigTest, HostNamesAreKeptAndNotResolved) {
+  const auto config =
+      file("listen: M1.invalid:7001\njoin: [2nd.invalid:7001, 10.0.0.3:7001]\nmeta.host: m1.invalid:1\n");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->name, "m1.invalid:7001");
+  EXPECT_EQ(config->listen_name, "m1.invalid");
+  EXPECT_TRUE(config->join[0].is_name() && !config->join[1].is_name() && config->meta_host->is_name());
+  EXPECT_EQ(file("listen: localhost:7001\n").value().name, "127.0.0.1:7001") << "the directory of an existing node";
+}
+
+TEST_F(ConfigTest, EtcdUsesTlsOrLoopbackUnlessPlainHttpIsWritten) {
+  const EtcdSettings tls = file("meta.etcd: [https://m1:2379/, localhost:2379]\n").value().etcd;
+  EXPECT_TRUE(tls.tls);
+  EXPECT_EQ(tls.members[1].text(), "localhost:2379") << "the certificate is checked against the name";
+  EXPECT_TRUE(file("meta: { etcd: 10.0.0.1:2379, etcd-ca: ca.pem }\n").value().etcd.tls);
+  const EtcdSettings plain = file("meta.etcd: [http://m1:2379, m2:2379]\n").value().etcd;
+  EXPECT_TRUE(!plain.tls && !plain.members[0].loopback_only && plain.members[1].loopback_only);
+}
+
+TEST_F(ConfigTest, ContradictoryEtcdSettingsAreRefusedWithoutRepeatingPasswords) {
+  const std::pair<std::string, std::string> kCases[] = {
+      {"etcd: [https://m1:1, http://m2:1]", "http://m2:1 does not use TLS"},
+      {"etcd: 'unix:/s', etcd-ca: a", "unix:/s does not use TLS"},
+      {"etcd: grpc://m1:1", "expected https://HOST:PORT"},
+      {"etcd: https://m1", "missing port"},
+      {"etcd: 'https://me:secret@m1:1'", "a URL cannot contain a login"},
+      {"etcd: m1:1, etcd-user: 'me:secret'", "expected only a name"},
+      {"etcd: m1:1, etcd-user: me", "meta.etcd-password-file: must be set together with meta.etcd-user"},
+      {"etcd: m1:1, etcd-key: k", "meta.etcd-key: must be set together with meta.etcd-cert"},
+      {"etcd-ca: a", "meta.etcd: required by the other etcd settings"}};
+  for (const auto& [settings, expected] : kCases) {
+    const std::string message = said(file("meta: { " + settings + " }\n"));
+    EXPECT_NE(message.find(expected), message.npos) << message;
+    EXPECT_EQ(message.find("secret"), message.npos) << message;
+  }
 }
 
 TEST_F(ConfigTest, ValuesOutsideOfWhatIsMeantAreRefused) {

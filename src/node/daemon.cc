@@ -24,11 +24,13 @@
 #include "node/node_core.h"
 #include "node/node_meta.h"
 #include "node/node_metrics.h"
+#include "node/seeds.h"
 #include "node/storage/stream_api.h"
 
 namespace rs {
 namespace {
 constexpr int64_t kSignalPollNs = 100'000'000;
+constexpr int64_t kFirstLookupNs = 2'000'000'000;
 
 Status cannot_listen(const io::Endpoint& at, const Status& why) {
   if (absl::IsResourceExhausted(why)) return why;  // The disk has no room for a socket.
@@ -54,6 +56,7 @@ class Daemon final : public io::Loop, public StatusService {
     io::catch_signals();
     RS_RETURN_IF_ERROR(open_node_log());
     RS_RETURN_IF_ERROR(open_network());
+    look_up_seeds();
     if (const StatusOr<bool> copy = wait_if_copy(); !copy.ok() || *copy) return copy.status();
     if (const Status opened = open_services(); !opened.ok()) {
       close_disks();
@@ -74,13 +77,18 @@ class Daemon final : public io::Loop, public StatusService {
     RS_CHECK(api_ && core_ && lock_, "the node's services are open and its folder is locked before the first step");
     heed_signals();
     heap_.step(clock_->now_ns());
-    for (io::NetEvent& event : network_->take())
+    if (seeds_->step(*core_->members().view())) use_new_seeds();
+    for (io::NetEvent& event : relaying_->take())
       if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
     const int64_t meta_ns = meta_->step(*core_->members().view());
     if (stopping_ && (stop_now_ || core_->members().view()->presence == membership::Presence::kOut))
       return close_disks();
     if (!files().host().disk().ok()) return disk_failed();
+    if (files().host().replaced()) {
+      failed_ = report_replaced(paths_);
+      return close_disks();
+    }
     return sooner(core, std::min({meta_ns, access_->step(), clock_->now_ns() + kSignalPollNs}));
   }
 
@@ -92,6 +100,7 @@ class Daemon final : public io::Loop, public StatusService {
                    .meta = meta_->where(),
                    .warnings = restart_needed_};
     for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
+    for (std::string& warning : seeds_->warnings()) now.warnings.push_back(std::move(warning));
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("dropping ", drop * 100, " % of received datagrams"));
@@ -119,6 +128,7 @@ class Daemon final : public io::Loop, public StatusService {
     StatusOr<NodeConfig> config = read_config(options_.sources);
     if (!config.ok()) return config.status();
     config_ = *std::move(config);
+    RS_RETURN_IF_ERROR(resolve_listen(&config_));
     paths_ = config_.cluster.node(config_.name);
     RS_RETURN_IF_ERROR(require_key(config_, directory_.get()));
     StatusOr<ClusterSecrets> secrets = open_secrets(config_.cluster, directory_.get(), random_.get());
@@ -152,10 +162,12 @@ class Daemon final : public io::Loop, public StatusService {
   Status open_network() {
     io::NetworkOptions options{.self = {config_.cluster_name, identity_->uuid(), config_.name, "node"},
                                .cluster_key = secrets_.key};
+    const io::Peer self = options.self;
     options.limits.frame_bytes = node_frame_bounds();
     options.wake = [this] { runner_->wake(this); };
     keys_.of_nodes.set(secrets_.ring.keys);
     network_ = io::real_network(std::move(options), random_.get(), {keys_.of_nodes.source(), keys_.of_nodes.source()});
+    relaying_.emplace(network_.get(), self, clock_.get());
     const StatusOr<io::Endpoint> listens = network_->listen(config_.listen);
     if (!listens.ok()) return cannot_listen(config_.listen, listens.status());
     const StatusOr<io::Endpoint> bound = network_->bind_datagrams(*listens);
@@ -168,6 +180,21 @@ class Daemon final : public io::Loop, public StatusService {
     return Ok();
   }
 
+  // Seeds may know that the meta store is outdated, so the node gives the DNS a moment before it looks for the store.
+  void look_up_seeds() {
+    seeds_.emplace(Seeds::Options{listens_, config_.listen_name, config_.join, config_.meta_host}, resolver_.get(),
+                   clock_.get());
+    const int64_t until_ns = clock_->now_ns() + kFirstLookupNs;
+    for (; !seeds_->has_first_results() && clock_->now_ns() < until_ns; io::nap_ns(kFirstLookupNs / 1000))
+      seeds_->step({});
+  }
+
+  void use_new_seeds() {
+    core_->members().set_seeds(seeds_->requested());
+    meta_->set_addresses(seeds_->configured(), seeds_->meta_host());
+    access_->set_seeds(seeds_->configured());
+  }
+
   // Returns true, after INT or TERM, if this folder is a copy of that of a running node.
   StatusOr<bool> wait_if_copy() {
     membership::Codec codec(config_.cluster_name, secrets_.key);
@@ -175,7 +202,7 @@ class Daemon final : public io::Loop, public StatusService {
     const membership::Member self{{identity_->uuid(), listens_, membership::Generation(1)}, config_.name};
     CopyCheck check{paths_, self, codec, *network_, *directory_};
     RS_ASSIGN_OR_RETURN(original, check.find_original());
-    if (original) check.stay_out(*original, config_.join, options_.waits);
+    if (original) check.stay_out(*original, seeds_->configured(), options_.waits);
     return original.has_value();
   }
 
@@ -184,7 +211,7 @@ class Daemon final : public io::Loop, public StatusService {
     RS_RETURN_IF_ERROR(open_meta());
     RS_RETURN_IF_ERROR(open_core());
     RS_RETURN_IF_ERROR(open_api());
-    return core_->members().join(config_.join);
+    return core_->members().join(seeds_->configured());
   }
 
   Status open_core() {
@@ -192,30 +219,33 @@ class Daemon final : public io::Loop, public StatusService {
     const StatusOr<std::string> program = io::own_program();
     if (!program.ok()) return program.status();
     RS_CHECK(meta_ && listens_.port != 0, "others reach a member where it says that it listens");
-    const NodeCoreOptions options{.member = {.cluster = config_.cluster_name,
-                                             .cluster_key = secrets_.key,
-                                             .node = identity_->uuid(),
-                                             .name = config_.name,
-                                             .address = listens_,
-                                             .last_generation = membership::Generation(identity_->generation()),
-                                             .protocol = config_.protocol},
-                                  .files = {identity_->uuid(), folder, config_.file_copies, config_.file_room,
-                                            config_.file_copy_bytes_per_s, io::real_disk_gauge(folder)},
-                                  .jobs = {identity_->uuid(),
-                                           config_.name,
-                                           paths_.folder + "/tasks",
-                                           paths_.log_root,
-                                           *program,
-                                           {listens_.kind, listens_.host, config_.first_task_port},
-                                           config_.last_task_port,
-                                           config_.cluster.key()}};
+    const io::Endpoint host{.host = config_.listen_name.empty() ? listens_.host : config_.listen_name};
+    RS_ASSIGN_OR_RETURN(home, identify_home(paths_, host, directory_.get()));
+    const NodeCoreOptions options{
+        .member = {.cluster = config_.cluster_name,
+                   .cluster_key = secrets_.key,
+                   .node = identity_->uuid(),
+                   .name = config_.name,
+                   .address = listens_,
+                   .last_generation = membership::Generation(identity_->generation()),
+                   .protocol = config_.protocol},
+        .files = {identity_->uuid(), folder, config_.file_copies, config_.file_room, config_.file_copy_bytes_per_s,
+                  io::real_disk_gauge(folder), home, config_.files_moved},
+        .jobs = {identity_->uuid(),
+                 config_.name,
+                 paths_.folder + "/tasks",
+                 paths_.log_root,
+                 *program,
+                 {listens_.kind, listens_.host, config_.first_task_port},
+                 config_.last_task_port,
+                 config_.cluster.key()}};
     const NodeCoreDeps deps{*clock_,
                             *random_,
                             *directory_,
                             *logs_,
                             *children_,
                             *runner_,
-                            *network_,
+                            *relaying_,
                             meta_->of_files(),
                             meta_->of_jobs(),
                             [this](const SubmittedJob& job) { return network_of(job); },
@@ -271,7 +301,8 @@ class Daemon final : public io::Loop, public StatusService {
     RS_ASSIGN_OR_RETURN(access, open_access(config_, self, secrets_.ring,
                                             {*clock_, *random_, *directory_, *network_, core_->members(), keys_}));
     access_ = std::move(access);
-    member_api_.emplace(core_->members(), book_, *clock_, config_.join);
+    access_->set_seeds(seeds_->configured());
+    member_api_.emplace(core_->members(), book_, *clock_, *seeds_);
     log_api_.emplace(core_->queries(), core_->members(), paths_.log, directory_.get());
     job_api_.emplace(core_->jobs());
     api_.emplace(*http_,
@@ -285,15 +316,15 @@ class Daemon final : public io::Loop, public StatusService {
     const NodeMetaOptions options{.node = identity_->uuid(),
                                   .name = config_.name,
                                   .cluster = config_.cluster_name,
-                                  .etcd = config_.meta_etcd,
+                                  .etcd = config_.etcd,
                                   .self = listens_,
-                                  .seeds = config_.join,
-                                  .host = config_.meta_host,
+                                  .seeds = seeds_->configured(),
+                                  .host = seeds_->meta_host(),
                                   .folder = paths_.folder,
                                   .wake = [this] { runner_->wake(this); },
                                   .unknown_to = [this](const auto& keys) { return files().host().unknown_to(keys); }};
     StatusOr<std::unique_ptr<NodeMeta>> meta =
-        NodeMeta::open(options, {clock_.get(), random_.get(), directory_.get(), network_.get(), runner_.get()});
+        NodeMeta::open(options, {clock_.get(), random_.get(), directory_.get(), &*relaying_, runner_.get()});
     if (!meta.ok()) return folder_refused(options.folder, meta.status());
     meta_ = *std::move(meta);
     return Ok();
@@ -384,7 +415,10 @@ class Daemon final : public io::Loop, public StatusService {
   MemberBook book_;
   const std::unique_ptr<io::Runner> runner_ = io::thread_runner(*clock_);
   std::unique_ptr<io::Network> network_;
+  std::optional<RelayingNetwork> relaying_;
   io::Endpoint listens_;
+  const std::unique_ptr<io::Resolver> resolver_ = io::real_resolver([this] { runner_->wake(this); });
+  std::optional<Seeds> seeds_;
   std::unique_ptr<NodeMeta> meta_;
   std::unique_ptr<io::HttpServer> http_;
   std::unique_ptr<io::Subtree> logs_;
@@ -409,6 +443,11 @@ Status run_daemon(DaemonOptions options) {
     auto daemon = std::make_unique<Daemon>(options, guardian->get());
     const Status end = daemon->run();
     const NodePaths paths = daemon->paths();
+    if (error_id(end) == ErrorId::kNodeReplaced) {
+      daemon.reset();
+      stay_replaced(paths, end, options.waits);
+      return Ok();
+    }
     if (!absl::IsResourceExhausted(end) || daemon->has_served() || paths.folder.empty()) return end;
     daemon.reset();
     const auto tell = [&](const Status& why) {

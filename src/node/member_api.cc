@@ -55,17 +55,18 @@ std::vector<NodeInfo> MemberApi::nodes() {
 Status MemberApi::join(const std::vector<std::string>& seeds) {
   std::vector<io::Endpoint> endpoints;
   for (const std::string& text : seeds) {
-    const StatusOr<io::Endpoint> seed = io::parse_endpoint(text);
+    const StatusOr<io::Endpoint> seed = io::parse_address(text);
     if (!seed.ok() || seed->port == 0)
       return make_error(ErrorId::kApiRequest,
                         "seeds: " + (seed.ok() ? text + " has no port" : std::string(seed.status().message())));
-    if (io::is_remote(*seed) != io::is_remote(host_.view()->self.id.address))
+    if (!seed->is_name() && io::is_remote(*seed) != io::is_remote(host_.view()->self.id.address))
       return make_error(ErrorId::kApiRequest, "seeds: " + text + ": all nodes are on loopback, or none is",
                         {{"next", "rainstorm help machines"}});
     endpoints.push_back(*seed);
   }
-  return refused(host_.join(seeds.empty() ? seeds_ : endpoints),
-                 "leave first: rainstorm node leave, with the same --node");
+  const Status joined = host_.join(endpoints.empty() ? seeds_.configured() : seeds_.addresses(endpoints));
+  if (joined.ok()) seeds_.request(std::move(endpoints));
+  return refused(joined, "leave first: rainstorm node leave, with the same --node");
 }
 
 Status MemberApi::leave() { return refused(host_.leave(), "to rejoin: rainstorm node join, with the same --node"); }

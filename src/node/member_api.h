@@ -3,13 +3,14 @@
 #include "api/node_service.h"
 #include "node/member_book.h"
 #include "node/member_host.h"
+#include "node/seeds.h"
 
 namespace rs {
 class MemberApi final : public MemberService, public ProtocolService {
  public:
-  // Borrowed; `seeds` are taken by a join that names none.
-  MemberApi(MemberHost& host, const MemberBook& book, io::Clock& clock, std::vector<io::Endpoint> seeds)
-      : host_(host), book_(book), clock_(clock), seeds_(std::move(seeds)) {}
+  // All arguments are borrowed.
+  MemberApi(MemberHost& host, const MemberBook& book, io::Clock& clock, Seeds& seeds)
+      : host_(host), book_(book), clock_(clock), seeds_(seeds) {}
 
   NodeInfo self() override;
   std::vector<NodeInfo> nodes() override;
@@ -30,6 +31,6 @@ class MemberApi final : public MemberService, public ProtocolService {
   MemberHost& host_;
   const MemberBook& book_;
   io::Clock& clock_;
-  const std::vector<io::Endpoint> seeds_;
+  Seeds& seeds_;
 };
 }  // namespace rs

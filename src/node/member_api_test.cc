@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "io/sim/wire.h"
+#include "io/test_resolver.h"
 #include "node/frame_types.h"
 #include "node/node_metrics.h"
 
@@ -24,7 +25,7 @@ class MemberDeskTest : public testing::Test {
         .cluster = "test", .cluster_key = "key", .node = identity_->uuid(), .name = "n1", .address = address_};
     const MemberHost::Deps deps{world_.clock, process_.random, *network_, *identity_};
     host_.emplace(member, deps, [this](const membership::Event& event) { book_.add(event, 0); });
-    api_.emplace(*host_, book_, world_.clock, std::vector<io::Endpoint>{});
+    api_.emplace(*host_, book_, world_.clock, seeds_);
   }
   void step(int seconds = 0) {
     for (int i = 0; i <= seconds; ++i) {
@@ -38,6 +39,8 @@ class MemberDeskTest : public testing::Test {
   io::SimWire wire_{&world_};
   io::SimProcess process_ = world_.boot();
   const io::Endpoint address_{io::Endpoint::Kind::kIp4, "127.0.0.1", 7001};
+  io::TestResolver resolver_;
+  Seeds seeds_{{.self = address_}, &resolver_, &world_.clock};
   std::optional<NodeIdentity> identity_;
   std::unique_ptr<io::Network> network_;
   MemberBook book_;
@@ -71,6 +74,16 @@ TEST_F(MemberDeskTest, JoinsAndLeavesAndJoinsAgain) {
   step();
   EXPECT_EQ(api_->self().generation, 2u);
   EXPECT_EQ(api_->last_event(), 3u);
+}
+
+TEST_F(MemberDeskTest, ANodeKeepsJoiningUntilItsOnlySeedResolvesToItself) {
+  ASSERT_TRUE(api_->join({"first:7001"}).ok());
+  step(3);
+  EXPECT_EQ(api_->self().presence, "joining");
+  resolver_.hosts["first"] = {"127.0.0.1"};
+  ASSERT_TRUE(seeds_.step(*host_->view()));
+  host_->set_seeds(seeds_.requested());
+  EXPECT_EQ(api_->self().presence, "in");
 }
 
 TEST_F(MemberDeskTest, SeedsAreReadBeforeTheyAreUsed) {

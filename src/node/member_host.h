@@ -27,6 +27,7 @@ class MemberHost {
   int64_t step();                          // does what is due; the next time to call it, or after any other call
 
   Status join(const std::vector<io::Endpoint>& seeds) { return membership_.join(now_ns(), seeds); }
+  void set_seeds(const std::vector<io::Endpoint>& seeds) { membership_.set_seeds(now_ns(), seeds); }
   void set_keys(const std::vector<std::string>& keys) { membership_.set_keys(keys); }
   Status leave() { return membership_.leave(now_ns()); }
   Status switch_protocol(membership::Protocol protocol) { return membership_.switch_protocol(now_ns(), protocol); }

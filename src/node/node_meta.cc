@@ -10,7 +10,6 @@
 #include "control/leadership.h"
 #include "hydfs/authority.h"
 #include "io/durable_file.h"
-#include "meta/etcd_line.h"
 
 namespace rs {
 namespace {
@@ -38,9 +37,12 @@ NodeMeta::NodeMeta(const NodeMetaOptions& options, const Deps& deps)
 StatusOr<std::unique_ptr<NodeMeta>> NodeMeta::open(const NodeMetaOptions& options, const Deps& deps) {
   RS_CHECK(options.wake && options.node != Uuid() && !options.cluster.empty(), "a meta belongs to a node of a cluster");
   std::unique_ptr<NodeMeta> meta(new NodeMeta(options, deps));
+  if (!options.etcd.members.empty()) {
+    RS_ASSIGN_OR_RETURN(etcd, EtcdAccess::open(options.etcd, {*deps.clock, *deps.directory, options.wake}));
+    meta->etcd_ = std::move(etcd);
+  }
   const bool has_store = !meta->retired_ && deps.directory->stat(meta->store_folder_ + "/journal").ok();
-  if (options.etcd.empty() && (options.host ? options.host == options.self : has_store))
-    RS_RETURN_IF_ERROR(meta->open_store());
+  if (!meta->etcd_ && (options.host ? options.host == options.self : has_store)) RS_RETURN_IF_ERROR(meta->open_store());
   StatusOr<std::unique_ptr<io::MetaCopy>> copy = io::MetaCopy::open(
       options.folder, {deps.directory, deps.runner, io::real_disk_gauge(options.folder), options.wake});
   if (!copy.ok()) return copy.status();
@@ -58,15 +60,21 @@ StatusOr<std::unique_ptr<NodeMeta>> NodeMeta::open(const NodeMetaOptions& option
 }
 
 void NodeMeta::use_etcd() {
-  RS_CHECK(!http_ && !chosen_, "a node has one line to its etcd");
-  http_ = io::real_http_caller(options_.wake);
-  io::EtcdLineOptions etcd{.at = options_.etcd, .prefix = "rainstorm/" + options_.cluster + "/"};
-  guard_->use(std::make_unique<io::EtcdLine>(std::move(etcd), http_.get()),
-              "etcd at " + absl::StrJoin(where().at, ","));
+  RS_CHECK(etcd_ && !uses_etcd_ && !chosen_, "a node has one line to its etcd");
+  uses_etcd_ = true;
+  guard_->use(etcd_->line(options_.cluster), "etcd at " + absl::StrJoin(where().at, ","));
+}
+
+void NodeMeta::set_addresses(std::vector<io::Endpoint> seeds, std::optional<io::Endpoint> host) {
+  RS_CHECK(seeds.empty() == options_.seeds.empty() && host.has_value() == options_.host.has_value(),
+           "addresses change, but the settings do not");
+  options_.seeds = std::move(seeds);
+  options_.host = std::move(host);
+  search_ns_ = 0;
 }
 
 Status NodeMeta::open_store() {
-  RS_CHECK(!journal_ && options_.etcd.empty(), "an embedded store is opened once");
+  RS_CHECK(!journal_ && !etcd_, "an embedded store is opened once");
   RS_RETURN_IF_ERROR(make_durably(store_folder_, deps_.directory));
   StatusOr<io::MetaJournal::Recovered> recovered =
       io::MetaJournal::recover({.folder = store_folder_, .space = io::real_disk_gauge(store_folder_)}, deps_.directory);
@@ -103,7 +111,7 @@ int64_t NodeMeta::step(const membership::MemberView& view) {
 io::MetaOffer NodeMeta::offer() const {
   using Founder = io::MetaOffer::Founder;
   io::MetaOffer offer{.node = options_.node, .uses = guard_->accepted(), .hosts = host_ && !retired_};
-  if (options_.etcd.empty() && !options_.host)
+  if (!etcd_ && !options_.host)
     offer.founder =
         options_.seeds.empty() || options_.seeds[0] == options_.self ? Founder::kFirstSeed : Founder::kWilling;
   if (const auto own = io::identity_in(copy_->keys()); own && io::has_key_below(copy_->keys(), hydfs::kGroupPrefix))
@@ -126,7 +134,7 @@ io::MetaOffer NodeMeta::offer() const {
 void NodeMeta::search(const membership::MemberView& view) {
   const int64_t now_ns = deps_.clock->now_ns();
   const bool settled = guard_->accepted() && chosen_ != options_.self;
-  const bool elects = options_.etcd.empty() && !settled;
+  const bool elects = !etcd_ && !settled;
   std::set<io::Endpoint> nodes;
   if (elects || !settled || !io::has_key_below(copy_->keys(), hydfs::kGroupPrefix))
     nodes.insert(options_.seeds.begin(), options_.seeds.end());
@@ -144,7 +152,8 @@ void NodeMeta::search(const membership::MemberView& view) {
     expected = std::max(expected, io::MetaOfPeers{other.expects, other.progress});
   guard_->peers_expect(expected);
   if (elects) elect();
-  if (!options_.etcd.empty() && !http_ && survey_.complete()) use_etcd();
+  if (etcd_) etcd_->reload();
+  if (etcd_ && !uses_etcd_ && survey_.complete()) use_etcd();
   if (settled && host_ && !retired_) retired_ = replace_durably(store_folder_, kRetiredFile, "", deps_.directory).ok();
 }
 
@@ -167,7 +176,7 @@ void NodeMeta::elect() {
 }
 
 Status NodeMeta::choose(const io::Endpoint& host) {
-  RS_CHECK(options_.etcd.empty(), "an etcd is configured, and never chosen");
+  RS_CHECK(!etcd_, "an etcd is configured, and never chosen");
   if (host == chosen_) return Ok();
   std::unique_ptr<io::MetaLine> line;
   if (host == options_.self) {
@@ -197,7 +206,7 @@ Status NodeMeta::choose(const io::Endpoint& host) {
 }
 
 Status NodeMeta::recover(const std::vector<std::string>& without) {
-  if (!guard_->connected() && (!options_.etcd.empty() || options_.host))
+  if (!guard_->connected() && (etcd_ || options_.host))
     return make_error(ErrorId::kMetaAway, report_of(guard_->health()).message,
                       {{"next", "start the meta store first; an empty one will do"}});
   for (const std::string& name : without)
@@ -236,8 +245,8 @@ Status NodeMeta::absence(const io::MetaElection& election) const {
 }
 
 MetaWhere NodeMeta::where() const {
-  MetaWhere where{options_.etcd.empty() ? "embedded" : "etcd", {}};
-  for (const io::Endpoint& at : options_.etcd) where.at.push_back(at.text());
+  MetaWhere where{etcd_ ? "etcd" : "embedded", {}};
+  for (const io::Endpoint& at : options_.etcd.members) where.at.push_back(at.text());
   if (chosen_) where.at.push_back(chosen_->text());
   return where;
 }
@@ -245,6 +254,8 @@ MetaWhere NodeMeta::where() const {
 std::string NodeMeta::warning() {
   if (journal_ && journal_->waits_for_room())
     return "the meta store is waiting for free space on this disk: " + store_folder_;
+  if (etcd_ && !etcd_->health().ok())
+    return absl::StrCat("could not reload ", etcd_->health().message(), "; the former contents are still used");
   const Status health = of_files().health();
   const bool judged = error_id(health) == ErrorId::kMetaRefused ||
                       (guard_->connected() && !guard_->accepted() && io::identity_in(copy_->keys()));

@@ -12,7 +12,6 @@
 #include "io/clock.h"
 #include "io/endpoint.h"
 #include "io/file.h"
-#include "io/http_caller.h"
 #include "io/runner.h"
 #include "membership/view.h"
 #include "meta/client.h"
@@ -21,12 +20,13 @@
 #include "meta/journal.h"
 #include "meta/remote.h"
 #include "meta/survey.h"
+#include "node/etcd_access.h"
 
 namespace rs {
 struct NodeMetaOptions {
   Uuid node;
   std::string name, cluster;
-  std::vector<io::Endpoint> etcd;  // Its members; empty: the store is embedded.
+  EtcdSettings etcd;
   io::Endpoint self;
   std::vector<io::Endpoint> seeds;
   std::optional<io::Endpoint> host;  // Of the embedded store; nullopt: the nodes agree on one.
@@ -44,11 +44,14 @@ class NodeMeta {
     io::Network* network;
     io::Runner* runner;
   };
-  // kDataLoss, kFailedPrecondition: the journal can't be used; else what the system says of its folder.
+  // Fails with kDataLoss or kFailedPrecondition if the journal cannot be used, with kNodeConfig if a file of the etcd
+  // settings cannot, and otherwise with the system's error for the directory.
   static StatusOr<std::unique_ptr<NodeMeta>> open(const NodeMetaOptions& options, const Deps& deps);
 
   bool handle(const io::NetEvent& event);            // false: it belongs to another connection
   int64_t step(const membership::MemberView& view);  // the next time that something is due
+  // Replaces the two options when a host name resolves to other addresses.
+  void set_addresses(std::vector<io::Endpoint> seeds, std::optional<io::Endpoint> host);
   io::MetaStore& of_files() { return *clients_[0]; }
   io::MetaStore& of_jobs() { return *clients_[1]; }
   // As io::MetaGuard::recover. If no node keeps an embedded store, this one does from now on.
@@ -68,7 +71,7 @@ class NodeMeta {
   Status choose(const io::Endpoint& host);
   Status absence(const io::MetaElection& election) const;
 
-  const NodeMetaOptions options_;
+  NodeMetaOptions options_;
   const Deps deps_;
   const std::string store_folder_;
   const int64_t opened_ns_;
@@ -85,7 +88,8 @@ class NodeMeta {
   std::set<std::string> living_;  // Names and UUIDs of the members.
   int64_t search_ns_ = 0;
 
-  std::unique_ptr<io::HttpCaller> http_;  // To an etcd.
+  std::unique_ptr<EtcdAccess> etcd_;      // Null if the store is embedded.
+  bool uses_etcd_ = false;                // The guard has its line.
   io::RemoteMetaLine* remote_ = nullptr;  // The guard's line, if it leads to another node.
   std::unique_ptr<io::MetaCopy> copy_;
   std::optional<io::MetaGuard> guard_;

@@ -41,6 +41,12 @@ class MachineCommand {
   static constexpr int64_t kChangeMs = 40'000;  // The node waits up to 30 s for the others.
   static constexpr size_t kMostKeyFileBytes = 4096;
 
+  // The node runs in another directory, so these paths are saved as absolute ones.
+  static bool names_file(const std::string& setting) {
+    return setting == "tls.cert" || setting == "tls.key" ||
+           (setting.starts_with("meta.etcd-") && setting != "meta.etcd-user");
+  }
+
   bool given(const std::string& option) const { return command_.given.contains(option); }
 
   int say(const Json& json, const std::string& text) const {
@@ -87,6 +93,8 @@ class MachineCommand {
     MachineSetup setup{.cluster = cluster, .seeds = command_.words, .key = key, .version = RAINSTORM_VERSION};
     for (const SettingRow& row : setting_rows())
       if (given(option_of(row))) setup.settings[std::string(row.name)] = command_.given.at(option_of(row));
+    for (auto& [name, value] : setup.settings)
+      if (names_file(name) && !value.empty()) value = io::absolute_path(value, console_.working_directory);
     RS_ASSIGN_OR_RETURN(report, set_up_machine(setup));
     RS_CHECK(joins == !report.members.empty(), "a seed names at least itself");
 
@@ -97,7 +105,9 @@ class MachineCommand {
                     "\n");
     absl::StrAppend(&text, "  nodes   ", report.address, ", TCP and UDP\n  tasks   TCP ports ", report.task_ports,
                     "\n");
-    if (!report.api.empty()) absl::StrAppend(&text, "  API     ", report.api, ", with a token\n");
+    if (!report.api.empty()) absl::StrAppend(&text, "  API     ", report.api, ", HTTPS with a token\n");
+    const bool own_certificate = !report.api.empty() && !given("--tls-cert");
+    if (own_certificate) absl::StrAppend(&text, "  CA      ", cluster.authority(), ", for curl and browsers\n");
     absl::StrAppend(&text, "  log     ", report.log, "\n");
     if (joins) {
       absl::StrAppend(&text, "joined ", absl::StrJoin(report.members, ", "), "\n");
@@ -113,6 +123,7 @@ class MachineCommand {
                  {"config", cluster.machine_config()},
                  {"members", report.members},
                  {"warnings", report.warnings}});
+    if (own_certificate) json["ca_file"] = cluster.authority();
     say(json, text);
     for (const std::string& warning : report.warnings) warn(warning);
     return 0;
@@ -154,8 +165,9 @@ class MachineCommand {
   }
 
   StatusOr<int> create_token() {
-    RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/tokens",
-                                       dumped({{"name", command_.words[0]}, {"read_only", given("--read-only")}})));
+    Json wanted = {{"name", command_.words[0]}, {"read_only", given("--read-only")}};
+    if (given("--append-to")) wanted["append_to"] = command_.given.at("--append-to");
+    RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/tokens", dumped(wanted)));
     console_.out((command_.json ? dumped(answer) : text_in(answer, "token")) + "\n");
     if (!command_.json && !command_.quiet)
       console_.err(
@@ -178,9 +190,10 @@ class MachineCommand {
     for (const Json& token : list_in(answer, "tokens")) {
       const auto is = [&](const char* flag) { return has(token, flag) && token[flag] == true; };
       rows.push_back({text_in(token, "name"),
-                      is("revoked")     ? "revoked"
-                      : is("read_only") ? "read-only"
-                                        : "full",
+                      is("revoked")             ? "revoked"
+                      : is("read_only")         ? "read-only"
+                      : has(token, "append_to") ? "append:" + text_in(token, "append_to")
+                                                : "full",
                       text_in(token, "created")});
       if (command_.json) console_.out(dumped(token) + "\n");
     }
@@ -192,6 +205,8 @@ class MachineCommand {
     RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/key", dumped({{"force", given("--force")}})));
     say(answer,
         "replaced the key on " + names_in(answer, "confirmed") + "; the new one is " + text_in(answer, "key") + "\n");
+    if (!command_.json && !command_.quiet)
+      console_.err("HTTPS clients that trust the cluster's ca.pem need a new copy of that file.\n");
     return warn_of_missing(answer, "to let a node rejoin, copy the key file to it");
   }
 
@@ -209,7 +224,7 @@ bool is_machine_command(const ClientCommand& command, const Console& console, co
     if (is_setup_option(option)) return true;
   if (command.words.empty() || !command.node.empty() || !console.environment("RAINSTORM_NODE").value_or("").empty())
     return false;
-  const auto seed = io::parse_endpoint(command.words[0]);
+  const auto seed = io::parse_address(command.words[0]);
   const auto cluster = find_cluster(command.cluster, console.environment, console.working_directory);
   if (!cluster.ok() || (seed.ok() && !io::is_remote(*seed))) return false;
   if (!seed.ok() && backend.directory->stat(cluster->machine_config()).ok()) return true;  // It says "set up already".

@@ -24,22 +24,42 @@ struct Form {
 const std::initializer_list<std::string_view> kReplayOptions = {
     "--print", "--through", "--batch-timeout", "--program-memory", "--program-processes",
     "--file",  "--env",     "--requirements"};
-constexpr std::array<std::string_view, 8> kSetupOptions = {
-    "--key", "--listen", "--name", "--api", "--task-ports", "--meta-etcd", "--files-copies", "--cluster-name"};
+constexpr std::array<std::string_view, 16> kSetupOptions = {"--key",
+                                                            "--listen",
+                                                            "--name",
+                                                            "--api",
+                                                            "--task-ports",
+                                                            "--meta-etcd",
+                                                            "--meta-etcd-ca",
+                                                            "--meta-etcd-cert",
+                                                            "--meta-etcd-key",
+                                                            "--meta-etcd-user",
+                                                            "--meta-etcd-password-file",
+                                                            "--files-copies",
+                                                            "--cluster-name",
+                                                            "--tls-cert",
+                                                            "--tls-key",
+                                                            "--tls-names"};
 
 constexpr size_t kAny = 1000;
 
 std::vector<Form> with_machine_forms(std::vector<Form> all) {
   const std::vector<std::string_view> setup(kSetupOptions.begin(), kSetupOptions.end());
-  all.insert(all.end(),
-             {{"node", "init", Kind::kInitNode, 0, 0, "node init [--listen HOST[:PORT]]", setup},
-              {"node", "join", Kind::kJoin, 0, kAny, "node join [HOST:PORT ...] [--key FILE]", setup},
-              {"node", "start", Kind::kStartNode, 0, 0, "node start", {}},
-              {"node", "stop", Kind::kStopNode, 0, 0, "node stop", {}},
-              {"token", "create", Kind::kCreateToken, 1, 1, "token create NAME [--read-only]", {"--read-only"}},
-              {"token", "ls", Kind::kListTokens, 0, 0, "token ls", {}},
-              {"token", "revoke", Kind::kRevokeToken, 1, 1, "token revoke NAME", {}},
-              {"key", "replace", Kind::kReplaceKey, 0, 0, "key replace [--force]", {"--force"}}});
+  all.insert(all.end(), {{"node", "init", Kind::kInitNode, 0, 0, "node init [--listen HOST[:PORT]]", setup},
+                         {"node", "join", Kind::kJoin, 0, kAny, "node join [HOST:PORT ...] [--key FILE]", setup},
+                         {"node", "start", Kind::kStartNode, 0, 0, "node start", {}},
+                         {"node", "stop", Kind::kStopNode, 0, 0, "node stop", {}},
+                         {"token",
+                          "create",
+                          Kind::kCreateToken,
+                          1,
+                          1,
+                          "token create NAME [--read-only | --append-to STREAM]",
+                          {"--read-only", "--append-to"}},
+                         {"ui", "", Kind::kUi, 0, 0, "ui [--print]", {"--print"}},
+                         {"token", "ls", Kind::kListTokens, 0, 0, "token ls", {}},
+                         {"token", "revoke", Kind::kRevokeToken, 1, 1, "token revoke NAME", {}},
+                         {"key", "replace", Kind::kReplaceKey, 0, 0, "key replace [--force]", {"--force"}}});
   return all;
 }
 
@@ -150,7 +170,7 @@ constexpr std::array<std::string_view, 16> kWithValue = {
     "--keep",  "--from",    "--producer", "--through", "--cluster", "--node", "--lines",     "--files",
     "--nodes", "--command", "--replica",  "--via",     "--rate",    "--emit", "--autoscale", "--plot"};
 // These refuse an empty value, which usually comes from an unset variable and must not pass for an absent option.
-constexpr std::array<std::string_view, 6> kWithNonEmptyValue = {"--name",         "--file",       "--env",
+constexpr std::array<std::string_view, 7> kWithNonEmptyValue = {"--append-to",    "--name",       "--file",   "--env",
                                                                 "--requirements", "--keep-state", "--timeout"};
 
 Status usage(std::string_view message, std::string_view next) {

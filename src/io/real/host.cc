@@ -7,10 +7,12 @@
 #include <nss.h>
 
 #include <cstring>
+#include <set>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "io/address.h"
 #include "io/real/os_error.h"
 #include "io/real/sockets.h"
@@ -24,19 +26,44 @@ Endpoint endpoint_of_sockaddr(const sockaddr* from, size_t length) {
   return address.endpoint();
 }
 
-// Prefers IPv4.
-StatusOr<Endpoint> look_up_host(const std::string& name) {
+std::vector<Endpoint> addresses_of_interfaces(unsigned required_flags) {
+  std::vector<Endpoint> addresses;
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return addresses;
+  for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
+    if (each->ifa_addr == nullptr || (each->ifa_flags & required_flags) != required_flags) continue;
+    const int family = each->ifa_addr->sa_family;
+    if (family == AF_INET) addresses.push_back(endpoint_of_sockaddr(each->ifa_addr, sizeof(sockaddr_in)));
+    if (family == AF_INET6) addresses.push_back(endpoint_of_sockaddr(each->ifa_addr, sizeof(sockaddr_in6)));
+  }
+  ::freeifaddrs(all);
+  return addresses;
+}
+
+StatusOr<std::set<Endpoint>> look_up_host(const std::string& name) {
+  // RFC 6761 reserves this name for loopback, whatever /etc/hosts says.
+  if (name == "localhost")
+    return std::set<Endpoint>{{Endpoint::Kind::kIp4, "127.0.0.1"}, {Endpoint::Kind::kIp6, "::1"}};
   // These two services are part of libc. A static binary could not load any other that nsswitch.conf names.
   [[maybe_unused]] static const int configured = ::__nss_configure_lookup("hosts", "files dns");
+  addrinfo hints{};  // Without AI_ADDRCONFIG, which hides a whole IP version if it is only configured on loopback.
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(name.c_str(), nullptr, nullptr, &found);
-  if (error != 0) return absl::NotFoundError(absl::StrCat(name, ": ", ::gai_strerror(error)));
-  const addrinfo* best = found;
-  for (const addrinfo* each = found; each != nullptr && best->ai_family != AF_INET; each = each->ai_next)
-    if (each->ai_family == AF_INET) best = each;
-  const Endpoint endpoint = endpoint_of_sockaddr(best->ai_addr, best->ai_addrlen);
+  if (const int error = ::getaddrinfo(name.c_str(), nullptr, &hints, &found); error != 0)
+    return absl::UnavailableError(::gai_strerror(error));
+  std::set<Endpoint> addresses;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    // Parsing drops wildcards, with which a DNS server blocks a name, and IPv4 addresses in IPv6 form.
+    const StatusOr<Endpoint> address = parse_endpoint(endpoint_of_sockaddr(each->ai_addr, each->ai_addrlen).text());
+    if (address.ok()) addresses.insert(*address);
+  }
   ::freeaddrinfo(found);
-  return endpoint;
+  if (addresses.empty()) return absl::UnavailableError("it has no usable address");
+  return addresses;
+}
+
+std::string hosts_text(const std::vector<Endpoint>& addresses) {
+  return absl::StrJoin(addresses, ", ", [](std::string* out, const Endpoint& each) { *out += each.host; });
 }
 }  // namespace
 
@@ -46,27 +73,32 @@ std::optional<std::string> canonical_ip6(const std::string& host) {
   return SocketAddress(Endpoint{Endpoint::Kind::kIp6, host, 0}).endpoint().host;
 }
 
-std::string host_name() {
+std::string full_host_name() {
   char name[256] = {};
   RS_CHECK(::gethostname(name, sizeof name - 1) == 0, "a host name has at most 64 bytes");
-  return std::string(name, std::strcspn(name, "."));
+  return name;
+}
+
+std::string host_name() {
+  const std::string name = full_host_name();
+  return name.substr(0, name.find('.'));
 }
 
 std::vector<std::string> host_addresses() {
   std::vector<std::string> hosts;
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return hosts;
-  for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
-    if (each->ifa_addr == nullptr || each->ifa_addr->sa_family != AF_INET || !(each->ifa_flags & IFF_RUNNING)) continue;
-    const Endpoint endpoint = endpoint_of_sockaddr(each->ifa_addr, sizeof(sockaddr_in));
-    if (is_remote(endpoint)) hosts.push_back(endpoint.host);
-  }
-  ::freeifaddrs(all);
+  for (const Endpoint& each : addresses_of_interfaces(IFF_RUNNING))
+    if (each.kind == Endpoint::Kind::kIp4 && is_remote(each)) hosts.push_back(each.host);
+  return hosts;
+}
+
+std::vector<std::string> interface_addresses() {
+  std::vector<std::string> hosts;
+  for (const Endpoint& each : addresses_of_interfaces(0)) hosts.push_back(each.host);
   return hosts;
 }
 
 StatusOr<Endpoint> source_address(const Endpoint& to) {
-  RS_CHECK(to.kind != Endpoint::Kind::kUnix, "only IP addresses have routes");
+  RS_CHECK(to.kind != Endpoint::Kind::kUnix && !to.is_name(), "only IP addresses have routes");
   const SocketAddress peer(to);
   SocketAddress own;
   const Descriptor socket(::socket(peer.storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
@@ -76,15 +108,32 @@ StatusOr<Endpoint> source_address(const Endpoint& to) {
   return own.endpoint();
 }
 
-StatusOr<Endpoint> resolve_endpoint(const std::string& text, uint16_t default_port) {
-  const bool has_port = text.find(':') != text.npos && !text.ends_with(']');
-  const std::string whole = has_port ? text : absl::StrCat(text, ":", default_port);
-  StatusOr<Endpoint> parsed = parse_endpoint(whole);
-  const size_t colon = whole.rfind(':');
-  const bool is_name = absl::ascii_isalpha(static_cast<unsigned char>(whole[0])) && !whole.starts_with("unix:");
-  if (parsed.ok() || !is_name || whole.find(':') != colon) return parsed;
-  RS_ASSIGN_OR_RETURN(found, look_up_host(whole.substr(0, colon)));
-  const std::string digits = found.text();
-  return parse_endpoint(digits.substr(0, digits.rfind(':')) + whole.substr(colon));
+StatusOr<std::vector<Endpoint>> resolve(const Endpoint& at) {
+  constexpr size_t kMostAddresses = 64;
+  if (!at.is_name()) return std::vector{at};
+  const StatusOr<std::set<Endpoint>> found = look_up_host(at.host);
+  if (!found.ok())
+    return make_error(ErrorId::kHostName, absl::StrCat("could not resolve ", at.host, ": ", found.status().message()),
+                      {{"next", "check the name with `getent ahosts " + at.host + "`"}});
+  std::vector<Endpoint> addresses;
+  for (const Endpoint& each : *found)
+    if (addresses.size() < kMostAddresses && !(at.loopback_only && is_remote(each)))
+      addresses.push_back({each.kind, each.host, at.port});
+  if (!addresses.empty()) return addresses;
+  return make_error(ErrorId::kHostName, absl::StrCat(at.host, " resolves to ", found->begin()->host,
+                                                     ", which is not a loopback address and so requires TLS"));
+}
+
+StatusOr<std::vector<Endpoint>> local_addresses(const Endpoint& at) {
+  RS_ASSIGN_OR_RETURN(addresses, resolve(at));
+  RS_CHECK(!addresses.empty(), "a name without addresses is an error");
+  if (!at.is_name()) return addresses;
+  std::vector<Endpoint> local;
+  for (const Endpoint& each : addresses)
+    if (datagram_socket({each.kind, each.host, 0}).ok()) local.push_back(each);
+  if (!local.empty()) return local;
+  return make_error(ErrorId::kHostName,
+                    absl::StrCat(at.host, " resolves to ", hosts_text(addresses), ", which is not on this machine"),
+                    {{"next", "use a name or an address of this machine"}});
 }
 }  // namespace rs::io

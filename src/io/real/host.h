@@ -9,9 +9,14 @@
 namespace rs::io {
 std::string host_name();                                // without the domain
 std::vector<std::string> host_addresses();              // IPv4, of the connected interfaces, without loopback
+std::string full_host_name();                           // With the domain, if the kernel's name has one.
+std::vector<std::string> interface_addresses();         // IPv4 and IPv6, of all interfaces.
 StatusOr<Endpoint> source_address(const Endpoint& to);  // by the routing table; nothing is sent
 
-// Like parse_endpoint(), for what a person typed: the port may be left out, and the host may be a name. Blocks while
-// /etc/hosts and the DNS are asked.
-StatusOr<Endpoint> resolve_endpoint(const std::string& text, uint16_t default_port);
+// Returns all addresses of a host name, sorted and IPv4 first, and any other endpoint as it is. Blocks while /etc/hosts
+// and the DNS are consulted; event loops use io/resolver.h. The result is never empty. Fails with kHostName.
+StatusOr<std::vector<Endpoint>> resolve(const Endpoint& at);
+
+// Like resolve(), but keeps only those addresses of a name at which this machine can listen. Fails if there are none.
+StatusOr<std::vector<Endpoint>> local_addresses(const Endpoint& at);
 }  // namespace rs::io

@@ -6,20 +6,25 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <chrono>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "io/address_book.h"
 #include "io/real/http_parser.h"
 #include "io/real/http_text.h"
 #include "io/real/sockets.h"
+#include "io/real/tls.h"
+#include "io/real/tls_trust.h"
 
 namespace rs::io {
 namespace {
@@ -70,29 +75,33 @@ struct Exchange {  // what all calls share
   // The thread's own.
   std::map<HttpCallId, std::shared_ptr<Talk>> talks;
   std::set<HttpCallId> paused;
+  AddressBook* book = nullptr;
 };
 
 class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler of Asio keeps it until it has run
  public:
-  Talk(Exchange* exchange, HttpCallId id, const Endpoint& to, HttpCall call, HttpForm form)
+  Talk(Exchange* exchange, HttpCallId id, const Endpoint& to, HttpCall call, HttpForm form,
+       std::shared_ptr<const TlsTrust> trust)
       : exchange_(*exchange),
         id_(id),
         to_(to),
         call_(std::move(call)),
         form_(form),
-        head_(call_head(call_)),
+        trust_(std::move(trust)),
         socket_(exchange->context),
         timer_(exchange->context) {}
 
   void begin() {
     expect_within(call_.answer_ms);
-    const SocketAddress address(to_);
-    socket_.async_connect({address.get(), address.length}, [self = shared_from_this()](const Error& error) {
-      if (self->over_) return;
-      if (error) return self->fail(absl::UnavailableError(absl::StrCat("connect: ", error.message())));
-      self->write();
-      self->read();
-    });
+    addresses_ = exchange_.book->find(to_);
+    if (!addresses_.empty()) connect();
+  }
+
+  void resolved(const Resolved& result) {
+    if (over_ || !addresses_.empty() || result.name != to_) return;
+    if (!result.addresses.ok()) return fail(absl::UnavailableError(result.addresses.status().message()));
+    addresses_ = exchange_.book->find(to_);
+    connect();
   }
 
   void read() {
@@ -103,8 +112,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
     socket_.async_read_some(asio::buffer(block_), [self = shared_from_this()](const Error& error, size_t bytes) {
       if (self->over_) return;
       if (error && error != asio::error::eof) return self->fail(absl::UnavailableError("read: " + error.message()));
-      self->input_.append(self->block_.data(), bytes);
-      self->parse(error == asio::error::eof);
+      self->received({self->block_.data(), bytes}, error == asio::error::eof);
       if (!self->over_) self->read();
     });
   }
@@ -119,10 +127,58 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
   }
 
  private:
-  // A server that refuses may answer before it has read all, so only the answer tells what became of the call.
+  void connect() {
+    RS_CHECK(!addresses_.empty() && !tls_, "an address is left, and nothing has been sent");
+    const SocketAddress address(addresses_.front());
+    socket_.async_connect({address.get(), address.length}, [self = shared_from_this()](const Error& error) {
+      if (!self->over_) error ? self->try_next_address(error) : self->connected();
+    });
+  }
+
+  void try_next_address(const Error& error) {
+    if (addresses_.size() == 1) return fail(absl::UnavailableError("connect: " + error.message()));
+    exchange_.book->failed(to_, addresses_.front());
+    addresses_.erase(addresses_.begin());
+    Error ignored;
+    socket_.close(ignored);
+    connect();
+  }
+
+  void connected() {
+    Error ignored;  // A Unix socket has no delay to switch off.
+    socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
+    request_ = call_head(call_, to_.is_name() || trust_ ? to_.text() : "localhost") + call_.body;
+    if (trust_) tls_.emplace(trust_->new_connection(to_));
+    write();
+    read();
+  }
+
+  // A server may refuse a request before it has read all of it, so write errors are ignored: the response decides.
   void write() {
-    const std::array<asio::const_buffer, 2> request{asio::buffer(head_), asio::buffer(call_.body)};
-    asio::async_write(socket_, request, [self = shared_from_this()](const Error&, size_t) {});
+    if (tls_ && tls_->established() && !request_.empty())
+      tls_->encrypt(std::array<std::string_view, 1>{std::exchange(request_, {})});
+    std::string& output = tls_ ? tls_->output() : request_;
+    if (output.empty() || !writing_.empty()) return;
+    writing_ = std::exchange(output, {});
+    asio::async_write(socket_, asio::buffer(writing_), [self = shared_from_this()](const Error& error, size_t) {
+      if (error || self->over_) return;
+      self->writing_.clear();
+      self->write();
+    });
+  }
+
+  void received(std::string_view bytes, bool end_of_input) {
+    if (!tls_) {
+      input_ += bytes;
+      return parse(end_of_input);
+    }
+    const Status decrypted = tls_->decrypt_all(bytes, &input_);
+    end_of_input |= absl::IsUnavailable(decrypted);  // The server has sent its closing alert.
+    if (end_of_input && !request_.empty())
+      return fail(absl::UnavailableError("connection closed during the TLS handshake; the server may not use TLS"));
+    write();
+    parse(end_of_input);
+    if (!over_ && !decrypted.ok()) fail(decrypted);
   }
 
   void expect_within(int64_t ms) {  // 0: for ever
@@ -131,11 +187,13 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
     if (ms == 0) return;
     timer_.expires_after(std::chrono::milliseconds(ms));
     timer_.async_wait([self = shared_from_this(), wait](const Error& error) {
-      if (!error && !self->over_ && self->waits_ == wait) self->fail(absl::DeadlineExceededError("timed out"));
+      if (error || self->over_ || self->waits_ != wait) return;
+      self->fail(absl::DeadlineExceededError(self->addresses_.empty() ? "the name lookup timed out" : "timed out"));
     });
   }
 
   void fail(Status why) {
+    if (!addresses_.empty()) exchange_.book->failed(to_, addresses_.front());
     exchange_.news.put({id_, std::move(why), answer_.status, {}, true});
     end();
   }
@@ -183,7 +241,10 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
   const Endpoint to_;
   const HttpCall call_;
   const HttpForm form_;
-  const std::string head_;
+  const std::shared_ptr<const TlsTrust> trust_;  // Null: plain HTTP.
+  std::vector<Endpoint> addresses_;  // The one in use, then those not tried yet. Empty while the name is looked up.
+  std::optional<Tls> tls_;
+  std::string request_, writing_;
   asio::generic::stream_protocol::socket socket_;
   asio::steady_timer timer_;
   HttpAnswerParser parser_;
@@ -196,8 +257,9 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
 
 class RealHttpCaller final : public HttpCaller {
  public:
-  explicit RealHttpCaller(std::function<void()> wake)
-      : exchange_{.news = News(std::move(wake))},
+  RealHttpCaller(std::function<void()> wake, TrustSource trust)
+      : trust_(std::move(trust)),
+        exchange_{.news = News(std::move(wake)), .book = &book_},
         work_(asio::make_work_guard(exchange_.context)),
         thread_([this] { exchange_.context.run(); }) {}
   ~RealHttpCaller() override {
@@ -209,8 +271,10 @@ class RealHttpCaller final : public HttpCaller {
   HttpCallId call(const Endpoint& to, HttpCall call, HttpForm form) override {
     RS_CHECK(call.answer_ms > 0, "no call waits for ever for an answer to begin");
     last_ = last_.next();
-    asio::post(exchange_.context, [this, id = last_, to, call = std::move(call), form]() mutable {
-      const auto talk = std::make_shared<Talk>(&exchange_, id, to, std::move(call), form);
+    const std::shared_ptr<const TlsTrust> trust = trust_ ? trust_() : nullptr;
+    RS_CHECK(!trust_ || trust, "a caller that uses TLS never falls back to plain HTTP");
+    asio::post(exchange_.context, [this, id = last_, to, call = std::move(call), form, trust]() mutable {
+      const auto talk = std::make_shared<Talk>(&exchange_, id, to, std::move(call), form, trust);
       exchange_.talks[id] = talk;
       talk->begin();
     });
@@ -241,7 +305,17 @@ class RealHttpCaller final : public HttpCaller {
     for (const HttpCallId id : std::exchange(exchange_.paused, {})) exchange_.talks.at(id)->read();
   }
 
+  void take_addresses() {
+    for (const Resolved& result : book_.take())
+      for (const auto& [id, talk] : std::map(exchange_.talks)) talk->resolved(result);  // A talk may remove itself.
+  }
+
+  const TrustSource trust_;
   Exchange exchange_;
+  // After exchange_, because it posts to the context until it is destroyed.
+  const std::unique_ptr<Resolver> resolver_ =
+      real_resolver([this] { asio::post(exchange_.context, [this] { take_addresses(); }); });
+  AddressBook book_{resolver_.get()};
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   HttpCallId last_;
   std::set<HttpCallId> open_;  // of which more is to be heard
@@ -249,8 +323,8 @@ class RealHttpCaller final : public HttpCaller {
 };
 }  // namespace
 
-std::unique_ptr<HttpCaller> real_http_caller(std::function<void()> wake) {
+std::unique_ptr<HttpCaller> real_http_caller(std::function<void()> wake, TrustSource trust) {
   RS_CHECK(wake, "the owner hears when there is something to take");
-  return std::make_unique<RealHttpCaller>(std::move(wake));
+  return std::make_unique<RealHttpCaller>(std::move(wake), std::move(trust));
 }
 }  // namespace rs::io

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "io/address.h"
 #include "io/http.h"
+#include "io/real/dial.h"
 #include "io/real/http_parser.h"
 #include "io/real/http_text.h"
 #include "io/real/os_error.h"
@@ -31,10 +32,8 @@ class Call {
   StatusOr<HttpAnswer> run() {
     if (is_remote(to_) && call_.tls_key.empty()) return needs_tls_key(to_);
     set_deadline(call_.answer_ms);
-    auto socket = dialled_socket(to_);
-    if (!socket.ok()) return socket.status();
-    socket_ = *std::move(socket);
-    RS_RETURN_IF_ERROR(connected());
+    RS_ASSIGN_OR_RETURN(socket, dial(to_, [this](std::span<pollfd> sockets, int64_t ms) { return wait(sockets, ms); }));
+    socket_ = std::move(socket);
     RS_RETURN_IF_ERROR(!call_.tls_key.empty() ? send_encrypted() : send(call_head(call_), call_.body));
     RS_RETURN_IF_ERROR(receive());
     return std::move(answer_);
@@ -47,16 +46,24 @@ class Call {
   }
 
   Status wait(short events) {
+    pollfd socket = {socket_.get(), events, 0};
+    return wait({&socket, 1}, 0);
+  }
+
+  // An AwaitSockets that also observes the deadline and the cancellation.
+  Status wait(std::span<pollfd> sockets, int64_t most_ms) {
+    const auto ms_until = [](steady_clock::time_point time) -> int64_t {
+      return std::chrono::ceil<std::chrono::milliseconds>(time - steady_clock::now()).count();
+    };
+    const steady_clock::time_point until = steady_clock::now() + std::chrono::milliseconds(most_ms);
     for (;;) {
       if (cancelled_ && cancelled_()) return absl::CancelledError("cancelled");
-      int64_t nap = cancelled_ ? kAskCancelledMs : -1;
-      if (timed_) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - steady_clock::now()).count();
-        if (left <= 0) return absl::DeadlineExceededError(to_.text() + " did not respond in time");
-        nap = nap < 0 ? left : std::min<int64_t>(nap, left);
-      }
-      pollfd ready = {socket_.get(), events, 0};
-      const int count = ::poll(&ready, 1, static_cast<int>(std::min<int64_t>(nap, INT32_MAX)));
+      int64_t nap_ms = cancelled_ ? kAskCancelledMs : INT32_MAX;
+      if (timed_) nap_ms = std::min(nap_ms, ms_until(deadline_));
+      if (nap_ms <= 0) return absl::DeadlineExceededError(to_.text() + " did not respond in time");
+      if (most_ms > 0) nap_ms = std::min(nap_ms, ms_until(until));
+      if (nap_ms <= 0) return Ok();
+      const int count = ::poll(sockets.data(), sockets.size(), static_cast<int>(nap_ms));
       if (count > 0) return Ok();
       if (count < 0 && errno != EINTR) return os_error(errno, "wait for", to_.text());
     }
@@ -64,14 +71,6 @@ class Call {
 
   Status broken(int error) const {
     return absl::UnavailableError(std::string(os_error(error, "communicate with", to_.text()).message()));
-  }
-
-  Status connected() {
-    RS_RETURN_IF_ERROR(wait(POLLOUT));
-    int error = 0;
-    socklen_t size = sizeof error;
-    ::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-    return error == 0 ? Ok() : absl::UnavailableError(std::string(os_error(error, "connect to", to_.text()).message()));
   }
 
   // A server that refuses may answer before it has read all: then its answer tells why.
@@ -196,6 +195,8 @@ class Call {
 StatusOr<HttpAnswer> http_call(const Endpoint& to, const HttpCall& call, const HttpReader& reader,
                                const std::function<bool()>& cancelled) {
   RS_CHECK(call.answer_ms > 0, "no call waits for ever for an answer to begin");
-  return Call(to, call, reader, cancelled).run();
+  StatusOr<HttpAnswer> answer = Call(to, call, reader, cancelled).run();
+  if (!answer.ok()) forget_addresses(to);
+  return answer;
 }
 }  // namespace rs::io

@@ -67,11 +67,11 @@ std::string chunk_text(std::string_view bytes) {
   return out.append(bytes).append("\r\n");
 }
 
-std::string call_head(const HttpCall& call) {
+std::string call_head(const HttpCall& call, const std::string& host) {
   RS_CHECK(call.target.starts_with('/') && call.target.find_first_of(" \r\n") == std::string::npos,
            "a target is a path");
   std::string out =
-      absl::StrCat(call.method, " ", call.target, " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n");
+      absl::StrCat(call.method, " ", call.target, " HTTP/1.1\r\nHost: ", host, "\r\nConnection: close\r\n");
   for (const auto& [name, value] : call.headers) put_header(&out, name, value);
   if (!call.body.empty() || call.method != "GET") put_header(&out, "Content-Length", std::to_string(call.body.size()));
   return out + "\r\n";

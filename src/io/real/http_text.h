@@ -14,7 +14,8 @@ std::string chunk_text(std::string_view bytes);  // of at least one byte; an emp
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
 inline constexpr std::string_view kContinueText = "HTTP/1.1 100 Continue\r\n\r\n";
 
-std::string call_head(const HttpCall& call);  // of a request, with the empty line; its body follows
+// Returns the head of a request, including the empty line before the body.
+std::string call_head(const HttpCall& call, const std::string& host = "localhost");
 
 // problem+json for what the server itself refuses.
 inline constexpr int kForbidden = 403;

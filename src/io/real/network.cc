@@ -56,7 +56,8 @@ class RealNetwork final : public Network {
 
   void send_datagram(const Endpoint& to, std::string_view bytes) override {
     RS_CHECK(datagrams_ >= 0 && bytes.size() <= kMaxDatagramBytes, "a bound socket, and a datagram within its bound");
-    if (!sent_datagram(datagrams_, to, bytes)) return NetworkMetrics::add(&metrics_.datagrams_dropped, 1);
+    if (to.is_name() || !sent_datagram(datagrams_, to, bytes))
+      return NetworkMetrics::add(&metrics_.datagrams_dropped, 1);
     NetworkMetrics::add(&metrics_.datagrams_out, 1);
     NetworkMetrics::add(&metrics_.datagram_bytes_out, bytes.size());
   }

@@ -29,9 +29,11 @@ int family_of(Endpoint::Kind kind) {
     case Endpoint::Kind::kIp6:
       return AF_INET6;
     case Endpoint::Kind::kUnix:
+      return AF_UNIX;
+    case Endpoint::Kind::kName:
       break;
   }
-  return AF_UNIX;
+  RS_CHECK(false, "a host name is resolved before a socket is made");
 }
 
 Status cannot(std::string_view act, const Endpoint& at) {
@@ -94,6 +96,8 @@ SocketAddress::SocketAddress(const Endpoint& endpoint) {
       length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + endpoint.host.size() + 1);
       break;
     }
+    case Endpoint::Kind::kName:  // family_of() has rejected it.
+      break;
   }
 }
 
@@ -120,6 +124,8 @@ StatusOr<BoundSocket> listening_socket(const Endpoint& at) {
   } else {
     const int on = 1;  // or a restart waits for connections of its predecessor
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    const int off = 0;  // [::] includes IPv4, whatever the system's default is.
+    if (at.host == "::") ::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   }
   Status bound = bind_to(*socket);
   if (absl::IsAlreadyExists(bound) && at.kind == Endpoint::Kind::kUnix && is_left_over(at)) {

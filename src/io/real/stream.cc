@@ -40,6 +40,7 @@ Stream::Stream(Switchboard* board, std::shared_ptr<Line> line, StreamSocket sock
 
 void Stream::dial(const Endpoint& to) {
   dialled_ = true;
+  if (to.is_name()) return end(absl::UnavailableError(to.host + " has not been resolved"));
   if (is_remote(to) && !surface_.tls_keys) return end(needs_tls_key(to));
   const SocketAddress address(to);
   const asio::generic::stream_protocol::endpoint peer(address.get(), address.length);

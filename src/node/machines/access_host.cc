@@ -56,6 +56,11 @@ void AccessHost::write_peers() {
   if (deps_.write(options_.peers_file, text).ok()) saved_peers_ = peers_;  // Else it is tried again in a second.
 }
 
+void AccessHost::set_seeds(std::vector<io::Endpoint> seeds) {
+  seeds_ = std::move(seeds);
+  view_ = nullptr;  // The next step chooses again whom to check.
+}
+
 int64_t AccessHost::step() {
   if (deps_.clock.now_ns() >= read_key_ns_) {
     read_key_file();
@@ -144,8 +149,8 @@ void AccessHost::see_members() {
   // On loopback there is no firewall and one clock, so members are checked only if there are credentials to send.
   const bool check_members = io::is_remote(self) || credentials_.ring.step > 0 || !credentials_.tokens.empty();
   std::map<io::Endpoint, PeerChecks::Target> targets;
-  for (const io::Endpoint& seed : options_.seeds)
-    if (seed != self && view_->presence == membership::Presence::kJoining) targets[seed] = {};
+  for (const io::Endpoint& seed : seeds_)
+    if (seed != self && !seed.is_name() && view_->presence == membership::Presence::kJoining) targets[seed] = {};
   for (const auto& [address, member] : members_) {
     if (check_members && member.standing.state != membership::State::kLeft)
       targets[address] = {member.name, lives(member) ? member.id.generation.value : 0};
@@ -247,7 +252,9 @@ std::vector<TokenInfo> AccessHost::tokens() {
   return list;
 }
 
-StatusOr<std::string> AccessHost::create_token(const std::string& name, bool read_only) {
+StatusOr<std::string> AccessHost::create_token(const TokenInfo& wanted) {
+  RS_CHECK(!wanted.revoked && (!wanted.read_only || wanted.append_to.empty()), "a token has one kind of access");
+  const std::string& name = wanted.name;
   if (!membership::valid_name(name))
     return make_error(ErrorId::kApiRequest, "invalid token name: use 1-64 of A-Z a-z 0-9 . _ : -");
   for (const StoredToken& token : credentials_.tokens)
@@ -258,10 +265,12 @@ StatusOr<std::string> AccessHost::create_token(const std::string& name, bool rea
     return make_error(ErrorId::kTokenExists, absl::StrCat("a cluster can create at most ", kMostTokens, " tokens"));
   const std::string token = io::new_secret(&deps_.random);
   Credentials newer = credentials_;
-  newer.merge({.tokens = {{token_verifier(token), {name, read_only, deps_.clock.wall_ns()}}}});
+  newer.merge(
+      {.tokens = {{token_verifier(token), {name, wanted.read_only, deps_.clock.wall_ns(), false, wanted.append_to}}}});
   RS_RETURN_IF_ERROR(save(newer));
   RS_CHECK(tokens_in_doubt_ || authenticate(token), "a new token works at once on this node");
-  log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", read_only ? "read-only" : "full"}});
+  const std::string access = wanted.read_only ? "read-only" : wanted.append_to.empty() ? "full" : "append:";
+  log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", access + wanted.append_to}});
   return token;
 }
 

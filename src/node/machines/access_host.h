@@ -17,7 +17,6 @@ class AccessHost final : public AccessService {
     MachineFacts self;
     io::KeyRing ring;  // from key_file
     std::string key_file, tokens_file, peers_file;
-    std::vector<io::Endpoint> seeds;
     std::vector<std::pair<std::string, std::string>> settings;  // that a machine takes over when it joins
   };
   struct Deps {
@@ -33,12 +32,13 @@ class AccessHost final : public AccessService {
   AccessHost(Options options, Deps deps);
 
   bool handle(const io::NetEvent& event) { return checks_.handle(event); }
-  int64_t step();  // the next time to call it
+  void set_seeds(std::vector<io::Endpoint> seeds);  // They are checked while the node is joining.
+  int64_t step();                                   // the next time to call it
   std::vector<std::string> warnings() const;
 
   std::optional<TokenInfo> authenticate(std::string_view token) override;
   std::vector<TokenInfo> tokens() override;
-  StatusOr<std::string> create_token(const std::string& name, bool read_only) override;
+  StatusOr<std::string> create_token(const TokenInfo& wanted) override;
   Status revoke_token(const std::string& name) override;
   Status replace_key(bool force) override;
   KeyInfo key() override;
@@ -58,6 +58,7 @@ class AccessHost final : public AccessService {
 
   const Options options_;
   const Deps deps_;
+  std::vector<io::Endpoint> seeds_;
   Credentials credentials_;  // as they are on disk
   std::string digest_;
   std::map<std::string, TokenInfo> valid_;  // by verifier

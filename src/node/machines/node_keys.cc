@@ -10,8 +10,7 @@ StatusOr<std::unique_ptr<AccessHost>> open_access(const NodeConfig& config, Mach
   RS_ASSIGN_OR_RETURN(task_address, listen_at_task_port(config, &deps.network));
   self.task_address = task_address;
   const std::string folder = config.cluster.node(config.name).folder;
-  AccessHost::Options options{std::move(self),   ring,       config.cluster.key(), folder + "/tokens",
-                              folder + "/peers", config.join};
+  AccessHost::Options options{std::move(self), ring, config.cluster.key(), folder + "/tokens", folder + "/peers"};
   for (const ConfigValue& value : config.values) {
     const bool shared = value.name.starts_with("meta.") || value.name == "files.copies";
     if (shared && value.origin != "default") options.settings.emplace_back(value.name, value.value);

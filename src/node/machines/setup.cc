@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "api/access_service.h"
 #include "base/check.h"
 #include "base/time.h"
@@ -18,7 +19,9 @@
 #include "io/real/real.h"
 #include "io/real/secret_file.h"
 #include "io/real/signals.h"
+#include "meta/identity.h"
 #include "node/client_machine.h"
+#include "node/etcd_access.h"
 #include "node/machines/join_check.h"
 
 namespace rs {
@@ -34,6 +37,12 @@ bool holds_within(int64_t ms, const std::function<bool()>& condition) {
 
 StatusOr<NodeConfig> config_of(const SettingTexts& settings, const std::string& file = "") {
   return read_config({settings, [](const std::string&) { return std::nullopt; }, file, "/", local_directory()});
+}
+
+StatusOr<NodeConfig> resolved_config_of(const SettingTexts& settings) {
+  RS_ASSIGN_OR_RETURN(config, config_of(settings));
+  RS_RETURN_IF_ERROR(resolve_listen(&config));
+  return config;
 }
 
 StatusOr<NodeConfig> saved_config(const ClusterFolder& cluster) {
@@ -75,11 +84,11 @@ bool joins_within(int64_t ms, const NodePaths& node) {
 }
 
 StatusOr<io::Endpoint> typed_address(const std::string& text, uint16_t default_port) {
-  StatusOr<io::Endpoint> address = io::resolve_endpoint(text, default_port);
+  StatusOr<io::Endpoint> address = io::parse_address(io::with_default_port(text, default_port));
   if (address.ok() && address->port != 0) return address;
   return make_error(ErrorId::kBadValue,
                     address.ok() ? text + ": a fixed port is required" : std::string(address.status().message()),
-                    {{"next", "write the address as HOST or HOST:PORT, such as 10.0.0.1"}});
+                    {{"next", "write the address as HOST or HOST:PORT, such as m1 or 10.0.0.1"}});
 }
 
 StatusOr<io::Endpoint> own_address(const SettingTexts& settings, const std::optional<io::Endpoint>& seed) {
@@ -101,11 +110,6 @@ StatusOr<io::Endpoint> own_address(const SettingTexts& settings, const std::opti
 StatusOr<SettingTexts> with_defaults(const MachineSetup& setup, const std::optional<io::Endpoint>& seed) {
   SettingTexts settings = setup.settings;
   RS_ASSIGN_OR_RETURN(address, own_address(settings, seed));
-  if (address == seed)
-    return make_error(
-        ErrorId::kUsage, address.text() + " is this machine's own address",
-        {{"next",
-          "specify a machine that is already in the cluster; on the first machine, run `rainstorm node init`"}});
   settings["dir"] = setup.cluster.path;
   settings["listen"] = address.text();
   settings.try_emplace("name", io::host_name());
@@ -148,12 +152,16 @@ StatusOr<io::KeyRing> key_of(const MachineSetup& setup, bool* is_new) {
   return io::KeyRing{0, {io::new_secret(io::real_random().get())}};
 }
 
-// The settings with which to join through this seed. Notes the members and the harmless problems in *report.
-StatusOr<SettingTexts> settings_from(const std::string& typed, const MachineSetup& setup, const io::KeyRing& ring,
+// Returns the settings with which to join through this numeric address. Adds the members and warnings to *report.
+StatusOr<SettingTexts> settings_from(const io::Endpoint& seed, const MachineSetup& setup, const io::KeyRing& ring,
                                      MachineReport* report) {
-  RS_ASSIGN_OR_RETURN(seed, typed_address(typed, kDefaultNodePort));
   RS_ASSIGN_OR_RETURN(settings, with_defaults(setup, seed));
-  RS_ASSIGN_OR_RETURN(config, config_of(settings));
+  RS_ASSIGN_OR_RETURN(config, resolved_config_of(settings));
+  if (config.listen == seed)
+    return make_error(
+        ErrorId::kUsage, seed.text() + " is this machine's own address",
+        {{"next",
+          "specify a machine that is already in the cluster; on the first machine, run `rainstorm node init`"}});
   RS_ASSIGN_OR_RETURN(found, check_before_join(config, seed, ring, setup.version));
   RS_CHECK(found.answer && found.problems, "the seed has answered");
   if (std::ranges::count(found.answer->names, config.name) > 0)
@@ -167,6 +175,48 @@ StatusOr<SettingTexts> settings_from(const std::string& typed, const MachineSetu
   return settings;
 }
 
+// Tries each address of each seed. Host names are saved before the members' addresses, and stay valid if those change.
+StatusOr<SettingTexts> settings_to_join(const MachineSetup& setup, const io::KeyRing& ring, MachineReport* report) {
+  constexpr size_t kMostSeeds = 64;  // As in the configuration.
+  std::vector<std::string> join;
+  StatusOr<SettingTexts> settings;
+  Status failure;
+  for (const std::string& typed : setup.seeds) {
+    RS_ASSIGN_OR_RETURN(seed, typed_address(typed, kDefaultNodePort));
+    if (seed.is_name()) join.push_back(seed.text());
+    if (settings.ok()) continue;
+    const StatusOr<std::vector<io::Endpoint>> addresses = io::resolve(seed);
+    failure = addresses.status();
+    for (const io::Endpoint& address : addresses.value_or(std::vector<io::Endpoint>())) {
+      if (!settings.ok()) settings = settings_from(address, setup, ring, report);
+      failure.Update(settings.status());
+    }
+  }
+  RS_CHECK(settings.ok() || !failure.ok(), "at least one seed was tried");
+  if (!settings.ok()) return failure;
+  for (const auto member : absl::StrSplit(settings->at("join"), ',')) join.emplace_back(member);
+  join.resize(std::min(join.size(), kMostSeeds));
+  (*settings)["join"] = absl::StrJoin(join, ",");
+  return settings;
+}
+
+// Reads one key as the node does. The error explains why no member of the etcd can be used.
+Status check_etcd(const NodeConfig& config) {
+  const std::unique_ptr<io::Clock> clock = io::real_clock();
+  RS_ASSIGN_OR_RETURN(etcd, EtcdAccess::open(config.etcd, {*clock, *local_directory(), [] {}}));
+  const std::unique_ptr<io::MetaLine> line = etcd->line(config.cluster_name);
+  for (size_t tries = 1; tries <= config.etcd.members.size(); ++tries) {
+    RS_CHECK(line->send({io::MetaAskId(tries), io::MetaRead{io::kMetaIdKey}}), "a read is always sent");
+    std::vector<io::MetaReply> replies;
+    for (; replies.empty(); nap_ms(5)) {  // Each call has a time limit.
+      line->step();
+      replies = line->take();
+    }
+    if (std::get<io::MetaAnswer>(replies[0]).status.ok()) return Ok();
+  }
+  return line->health();
+}
+
 Status write_machine(const ClusterFolder& cluster, const io::KeyRing& ring, const SettingTexts& settings) {
   RS_RETURN_IF_ERROR(make_durably(cluster.path, local_directory()));
   RS_RETURN_IF_ERROR(io::replace_secret(cluster.key(), ring.text()));
@@ -178,12 +228,12 @@ StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
   RS_RETURN_IF_ERROR(check_unused(setup.cluster));
   MachineReport found;
   RS_ASSIGN_OR_RETURN(ring, key_of(setup, &found.new_key));
-  StatusOr<SettingTexts> settings;
-  if (setup.seeds.empty()) settings = with_defaults(setup, std::nullopt);
-  for (const std::string& seed : setup.seeds)
-    if (!settings.ok()) settings = settings_from(seed, setup, ring, &found);
+  StatusOr<SettingTexts> settings =
+      setup.seeds.empty() ? with_defaults(setup, std::nullopt) : settings_to_join(setup, ring, &found);
   RS_RETURN_IF_ERROR(settings.status());
-  RS_ASSIGN_OR_RETURN(config, config_of(*settings));
+  RS_ASSIGN_OR_RETURN(config, resolved_config_of(*settings));
+  const Status etcd = config.etcd.members.empty() ? Ok() : check_etcd(config);
+  if (error_id(etcd) == ErrorId::kNodeConfig) return etcd;
   RS_RETURN_IF_ERROR(folder_refused(setup.cluster.path, write_machine(setup.cluster, ring, *settings)));
 
   StatusOr<MachineReport> report = start_machine(setup.cluster);
@@ -196,15 +246,10 @@ StatusOr<MachineReport> set_up_machine(const MachineSetup& setup) {
                       {{"next", "run `rainstorm status` to see why"}});
   report->key = key_fingerprint(ring.keys[0]);
   report->new_key = found.new_key;
-  report->embedded_meta = config.meta_etcd.empty();
+  report->embedded_meta = config.etcd.members.empty();
   report->members = found.members;
   report->warnings = found.warnings;
-  const auto is_down = [](const io::Endpoint& at) {
-    return absl::IsUnavailable(io::http_call(at, {.target = "/version", .answer_ms = 1000}).status());
-  };
-  if (!setup.seeds.empty() && !config.meta_etcd.empty() && std::ranges::all_of(config.meta_etcd, is_down))
-    report->warnings.push_back("the cluster's etcd is not responding at " + config.meta_etcd[0].text() +
-                               " on this machine");
+  if (!etcd.ok()) report->warnings.emplace_back(etcd.message());
   if (!io::is_remote(config.listen))
     report->warnings.push_back(config.listen.host + " is loopback: no other machine can join");
   return report;
