@@ -9,7 +9,7 @@
 
 #include "engine/chunk.h"
 #include "engine/graph.h"
-#include "engine/symptoms.h"
+#include "engine/symptom_metrics.h"
 
 namespace rs {
 constexpr size_t kMaxShownKeyBytes = 80;  // A longer key is reported as a prefix, followed by "...".

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/watermark.h"
-#include "engine/symptoms.h"
+#include "engine/symptom_metrics.h"
 
 namespace rs {
 class Counter {

@@ -1,4 +1,4 @@
-#include "engine/symptoms.h"
+#include "engine/symptom_metrics.h"
 
 #include <algorithm>
 #include <utility>
