@@ -120,6 +120,7 @@ class Daemon final : public io::Loop, public StatusService {
     measure_membership(*core_->members().view(), core_->members().metrics(), sheet);
     measure_network(network_->metrics(), sheet);
     measure_files(files::local_health(core_->file_deps()), sheet);
+    core_->jobs().measure(sheet);
     api_->measure(sheet);
   }
 
@@ -219,8 +220,7 @@ class Daemon final : public io::Loop, public StatusService {
     const StatusOr<std::string> program = io::own_program();
     if (!program.ok()) return program.status();
     RS_CHECK(meta_ && listens_.port != 0, "others reach a member where it says that it listens");
-    const io::Endpoint host{.host = config_.listen_name.empty() ? listens_.host : config_.listen_name};
-    RS_ASSIGN_OR_RETURN(home, identify_home(paths_, host, directory_.get()));
+    RS_ASSIGN_OR_RETURN(home, identify_home(paths_, listens_, directory_.get()));
     const NodeCoreOptions options{
         .member = {.cluster = config_.cluster_name,
                    .cluster_key = secrets_.key,
