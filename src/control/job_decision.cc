@@ -151,6 +151,7 @@ std::string reason_to_move(const JobFacts& facts, const Uuid& node, const Proces
   if (std::ranges::count(facts.usable, node) > 0) return "";
   if (facts.older.contains(node) && needs_current_release(facts.record)) return "its node runs an older release";
   if (facts.drained.contains(node)) return "its node is drained";
+  if (facts.cut_off.contains(node)) return "its node cannot connect to another node";
   const bool unstarted = report != nullptr && report->pid == 0;
   return unstarted && facts.full.contains(node) ? "the disk of its node is full" : "";
 }

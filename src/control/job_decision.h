@@ -25,6 +25,7 @@ struct JobFacts {
   std::set<Uuid> older = {};               // Nodes of older releases that are not lost.
   // By ProcessId: for how long each report has had its present state. Empty: all have had it for long.
   std::vector<int64_t> state_ages_ns = {};
+  std::set<Uuid> cut_off = {};  // Nodes that cannot connect to some of the usable ones (L11).
 };
 
 struct ReplacedProcess {

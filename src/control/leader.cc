@@ -135,6 +135,7 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
     if (node.state == ClusterNode::State::kLost) around.lost.insert(node.node);
     if (node.drained) around.drained.insert(node.node);
     if (node.full) around.full.insert(node.node);
+    if (node.cut_off) around.cut_off.insert(node.node);
     if (node.older && node.state != ClusterNode::State::kLost) around.older.insert(node.node);
   }
   for (const auto& [id, job] : facts.jobs.all()) count_processes(job.record, &around.running);
@@ -152,7 +153,7 @@ void Leader::note_returns(const LeaderFacts& facts) {
   std::set<std::pair<Uuid, uint64_t>> usable;
   bool returned = false;
   for (const ClusterNode& node : facts.nodes) {
-    if (node.state == ClusterNode::State::kLost || node.drained || node.full) continue;
+    if (node.state == ClusterNode::State::kLost || node.drained || node.full || node.cut_off) continue;
     usable.emplace(node.node, node.generation);
     // A new leader takes over the returns that its predecessor had no time to act on.
     returned |= begun_ ? !usable_.contains({node.node, node.generation}) : facts.now_ns - node.since_ns < kProbationNs;
@@ -189,6 +190,7 @@ void Leader::decide_job(const KnownJob& known, const Around& around, const Leade
   const std::vector<Uuid> usable = usable_nodes(facts.nodes, record);
   JobFacts about{record,        reports(record), usable,      around.lost, around.running,
                  facts.wall_ns, around.drained,  around.full, balances,    around.older};
+  about.cut_off = around.cut_off;
   for (uint32_t i = 0; i < record.processes.size(); ++i)
     about.state_ages_ns.push_back(facts.now_ns - job.state_since_ns[ProcessId(i)]);
   if (is_retrying(record)) orders->next_ns = std::min(orders->next_ns, facts.now_ns + kRetryStepNs);

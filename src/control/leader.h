@@ -73,7 +73,7 @@ class Leader {
 
  private:
   struct Around {  // the cluster, as step() finds it
-    std::set<Uuid> lost, drained, full, older;
+    std::set<Uuid> lost, drained, full, older, cut_off;
     ProcessCounts running;
   };
   struct Job {

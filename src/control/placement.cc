@@ -14,10 +14,10 @@ uint32_t processes_at(const ProcessCounts& counts, const Uuid& node) {
 }  // namespace
 
 std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes) {
-  std::map<std::pair<bool, bool>, std::vector<Uuid>> ranks;
+  std::map<std::tuple<bool, bool, bool>, std::vector<Uuid>> ranks;
   for (const ClusterNode& node : nodes)
     if (node.state == ClusterNode::State::kAlive)
-      ranks[{node.full, node.drained && !broken(Variant::kDrainedTakesTasks)}].push_back(node.node);
+      ranks[{node.full, node.drained && !broken(Variant::kDrainedTakesTasks), node.cut_off}].push_back(node.node);
   return ranks.empty() ? std::vector<Uuid>() : ranks.begin()->second;
 }
 

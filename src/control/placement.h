@@ -22,10 +22,11 @@ struct ClusterNode {                                       // as this node sees 
   bool lacks_time = false;  // The same for needs_release_3().
   // Its current generation has announced kMetricsLevel. Unlike the three above, this is never assumed.
   bool has_metrics = false;
+  bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).
 };
 
-// The nodes that get new processes: those that are alive, not drained and not full. Without any, the drained ones do,
-// and then the full ones.
+// The nodes that get new processes: those that are alive and neither cut off, drained nor full. If there are none, the
+// cut-off ones are used, then the drained ones, and then the full ones.
 std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes);
 
 // The same for one job: a job that older nodes cannot read is never placed on them.

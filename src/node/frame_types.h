@@ -6,6 +6,7 @@
 #include "io/network.h"
 #include "membership/codec.h"
 #include "node/machines/peer_message.h"
+#include "node/relay/relay_message.h"
 
 namespace rs {
 enum class NodeFrame : uint16_t {
@@ -20,6 +21,7 @@ inline std::map<uint16_t, uint32_t> frame_bounds() {
   return {{static_cast<uint16_t>(NodeFrame::kExchange), membership::kMaxExchangeBytes},
           {static_cast<uint16_t>(NodeFrame::kExchangeAnswer), membership::kMaxExchangeBytes},
           {kPeerRequestFrame, kMostPeerMessageBytes},
-          {kPeerAnswerFrame, kMostPeerMessageBytes}};
+          {kPeerAnswerFrame, kMostPeerMessageBytes},
+          {kRelayFrame, kMaxRelayFrameBytes}};
 }
 }  // namespace rs

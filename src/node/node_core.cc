@@ -46,7 +46,9 @@ io::Wake NodeCore::step(const std::function<bool()>& serve) {
   queries_.step();
   files_->see(members_.view());
   int64_t next_ns = files_->step();
+  if (files_->files().host().replaced()) return {};  // H19: the node's tasks belong to the copy now.
   storage_->step();
+  jobs_->see_cuts(deps_.network.cut());
   const int64_t jobs_ns = jobs_->step();
   const bool more = serve() || jobs_->has_news();
   const bool asked = files_->files().caller().due_ns() <= deps_.clock.now_ns();  // by tasks: they wait for their logs
@@ -55,6 +57,7 @@ io::Wake NodeCore::step(const std::function<bool()>& serve) {
   next_ns = std::min({next_ns, storage_ns, files_->files().caller().due_ns()});
   const io::Wake queries = queries_.step();  // their streams were read
   next_ns = std::min({next_ns, jobs_ns, members_.step()});
+  next_ns = std::min(next_ns, deps_.network.step(*members_.view()));
   if (more || news_ || queries.kind == io::Wake::Kind::kAgain) return {io::Wake::Kind::kAgain};
   if (queries.kind == io::Wake::Kind::kAt) next_ns = std::min(next_ns, queries.at_ns);
   return next_ns == INT64_MAX ? io::Wake{} : io::Wake{io::Wake::Kind::kAt, next_ns};

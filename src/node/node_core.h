@@ -13,6 +13,7 @@
 #include "node/member_host.h"
 #include "node/node_files.h"
 #include "node/query/host.h"
+#include "node/relay/relaying_network.h"
 #include "node/storage/node_storage.h"
 
 namespace rs {
@@ -30,7 +31,7 @@ struct NodeCoreDeps {  // borrowed
   io::Subtree& logs;  // below the node's log root
   io::Children& children;
   io::Runner& runner;  // ends after close(), and before this object
-  io::Network& network;
+  RelayingNetwork& network;
   io::MetaStore& files_meta;                                                     // nobody else takes its events
   io::MetaStore& jobs_meta;                                                      // the same
   std::function<std::unique_ptr<io::Network>(const SubmittedJob&)> job_network;  // JobHost::Deps
