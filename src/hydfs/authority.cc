@@ -19,9 +19,13 @@ constexpr char kFounded[] = "hydfs/founded";
 constexpr char kCopies[] = "hydfs/copies";
 constexpr char kReplicaPrefix[] = "hydfs/replica/";
 constexpr char kStorePrefix[] = "hydfs/store/";
+constexpr char kHomePrefix[] = "hydfs/home/";
+constexpr char kFirstHome[] = "first ", kLaterHome[] = "moved ";
+static_assert(sizeof(kFirstHome) == sizeof(kLaterHome));
 
 std::string group_key(GroupId group) { return absl::StrCat(kGroupPrefix, group.value); }
 std::string store_key(const Uuid& node) { return absl::StrCat(kStorePrefix, uuid_text(node)); }
+std::string home_key(const Uuid& node) { return absl::StrCat(kHomePrefix, uuid_text(node)); }
 std::string replica_key(GroupId group, const Uuid& node) {
   return absl::StrCat(kReplicaPrefix, group.value, "/", uuid_text(node));
 }
@@ -84,6 +88,7 @@ std::set<GroupId> Authority::take(const io::MetaSnapshot& snapshot) {
   ready_ = true;
   values_.clear();
   records_.clear();
+  moves_.clear();
   for (const io::MetaEntry& entry : snapshot.entries) set(entry, &changed);
   for (uint16_t group = 0; group < kGroups; ++group) changed.insert(GroupId(group));
   return changed;
@@ -125,7 +130,25 @@ void Authority::look_again(const std::string& key, std::set<GroupId>* changed) {
     if (const std::optional<GroupId> group = group_in(rest)) changed->insert(*group);
   } else if (absl::ConsumePrefix(&rest, kStorePrefix)) {
     for (uint16_t group = 0; group < kGroups; ++group) changed->insert(GroupId(group));
+  } else if (absl::ConsumePrefix(&rest, kHomePrefix)) {
+    const std::optional<Uuid> node = parse_uuid(std::string_view(rest.data(), rest.size()));
+    const auto found = values_.find(key);
+    if (node && found != values_.end() && found->second.bytes.starts_with(kLaterHome))
+      moves_[*node] = found->second.modified;
   }
+}
+
+std::string Authority::home(const Uuid& node) const {
+  const auto found = values_.find(home_key(node));
+  if (found == values_.end()) return "";
+  return found->second.bytes.substr(std::min(found->second.bytes.size(), sizeof(kFirstHome) - 1));
+}
+
+std::set<Uuid> Authority::moved_members(GroupId group) const {
+  std::set<Uuid> moved;
+  for (const auto& [node, revision] : moves_)
+    if (record(group).member(node) != nullptr && revision > unchanged(group_key(group)).modified) moved.insert(node);
+  return moved;
 }
 
 const ViewRecord& Authority::record(GroupId group) const {
@@ -179,12 +202,25 @@ io::MetaCompare Authority::unchanged(const std::string& key) const {
   return {key, found == values_.end() ? io::Revision() : found->second.modified};
 }
 
+bool Authority::holds(const io::MetaCompare& compare) const {
+  return unchanged(compare.key).modified == compare.modified;
+}
+
 io::MetaTransaction Authority::register_store(const Uuid& node, const Uuid& store, size_t copies) const {
   RS_CHECK(copies > 0, "a file is stored somewhere");
   io::MetaTransaction transaction{{unchanged(store_key(node))}, {{store_key(node), uuid_text(store), {}}}};
   if (this->copies() > 0) return transaction;
   transaction.compares.push_back(unchanged(kCopies));
   transaction.writes.push_back({kCopies, std::to_string(copies), {}});
+  return transaction;
+}
+
+io::MetaTransaction Authority::register_home(const Uuid& node, const std::string& home) const {
+  RS_CHECK(!home.empty() && home != this->home(node), "a home is registered when it changes");
+  const bool moves = !this->home(node).empty();
+  io::MetaTransaction transaction{{unchanged(home_key(node))},
+                                  {{home_key(node), (moves ? kLaterHome : kFirstHome) + home, {}}}};
+  if (moves) transaction.compares.push_back(unchanged(kFounded));
   return transaction;
 }
 

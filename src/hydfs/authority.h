@@ -5,6 +5,8 @@
 //   hydfs/group/GROUP           the record: view, primary, members
 //   hydfs/founded               rewritten whenever a group gets its first record
 //   hydfs/copies                n, as the first node that came said it
+//   hydfs/home/NODE             identifies the directory from which the node runs, and whether it replaced another
+//   (H19)
 //
 // A replica that never was a learner acts under a UUID that follows from its store's (initial_replica), so an empty
 // store is one registration and not 256. What a session key says counts only while its store is the registered one.
@@ -42,6 +44,12 @@ class Authority {
   Uuid replica(GroupId group, const Uuid& node) const;
   std::map<Uuid, Uuid> registered(GroupId group) const;  // by node
 
+  std::string home(const Uuid& node) const;  // Empty if the node has registered none.
+  // The members of the group whose nodes have changed their home since its view was written.
+  std::set<Uuid> moved_members(GroupId group) const;
+  // Fails if the node's home has changed or a group was founded in the meantime.
+  io::MetaTransaction register_home(const Uuid& node, const std::string& home) const;
+
   // nullopt: what is known already says that it would fail.
   // `copies` counts if no node has come before.
   io::MetaTransaction register_store(const Uuid& node, const Uuid& store, size_t copies) const;
@@ -49,7 +57,8 @@ class Authority {
   std::optional<io::MetaTransaction> swap(GroupId group, const Swap& swap) const;
   std::optional<io::MetaTransaction> start_copy(GroupId group, const Uuid& node, ViewNumber view,
                                                 const Uuid& fresh) const;
-  io::MetaTransaction nothing_founded() const;  // succeeds if no group got its first record since
+  io::MetaTransaction nothing_founded() const;       // succeeds if no group got its first record since
+  bool holds(const io::MetaCompare& compare) const;  // As far as this node has heard.
 
  private:
   struct Value {
@@ -64,5 +73,6 @@ class Authority {
   bool ready_ = false;
   std::map<std::string, Value> values_;
   std::map<GroupId, ViewRecord> records_;  // decoded
+  std::map<Uuid, io::Revision> moves_;     // When each node that has ever moved did so last.
 };
 }  // namespace rs::hydfs

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/variants.h"
 #include "hydfs/placement.h"
 
 namespace rs::hydfs {
@@ -35,6 +36,7 @@ Host::Host(const HostOptions& options, const HostDeps& deps, Recovered found)
       links_(&deps.network, &deps.clock, &deps.random),
       recovered_(std::move(found.groups)),
       cache_(kCacheBytes),
+      tail_was_cut_(found.tail_was_cut),
       copying_(options.copy_bytes_per_s) {
   RS_CHECK(options.node != Uuid() && options.copies >= 1, "a node, and at least one copy");
   for (const auto& [group, disk] : recovered_) bad_records_ += disk.holes.size();
@@ -177,23 +179,20 @@ NodeHealth Host::health() {
 
 void Host::hear_meta() {
   for (const io::MetaEvent& event : deps_.meta.take()) {
+    std::set<GroupId> changed;
     if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) {
-      const std::set<GroupId> all = authority_.take(*snapshot);
+      changed = authority_.take(*snapshot);
       registered_ &= authority_.store(options_.node) != Uuid();  // A node without files may change its store (L7).
-      learn(all);
     }
-    if (const auto* change = std::get_if<io::MetaChange>(&event)) learn(authority_.take(*change));
-    if (const auto* committed = std::get_if<io::MetaCommitted>(&event)) hear_meta(*committed);
+    if (const auto* change = std::get_if<io::MetaChange>(&event)) changed = authority_.take(*change);
+    // H19: this comes before any view that the copy has caused, so the two never act in the same one.
+    const std::string home = authority_.home(options_.node);
+    replaced_ = at_home_ && !home.empty() && home != options_.home && !broken(Variant::kHydfsOriginalContinues);
+    if (replaced_) return;
+    learn(changed);
+    if (const auto* committed = std::get_if<io::MetaCommitted>(&event)) proposals_.hear(*committed);
   }
-  if (authority_.ready() && !registered_) register_store();
-}
-
-void Host::hear_meta(const io::MetaCommitted& committed) {
-  const auto found = calls_.find(committed.call);
-  if (found == calls_.end()) return;
-  const auto done = std::move(found->second);
-  calls_.erase(found);
-  done(committed.revision);
+  if (authority_.ready() && !registered_ && register_home()) register_store();
 }
 
 // H2: before any replica of an empty store acts, the store is registered; then whoever knew the old one knows that it
@@ -211,8 +210,8 @@ void Host::register_store() {
   }
   if (registering_) return;
   registering_ = true;
-  const io::MetaCall call = deps_.meta.commit(authority_.register_store(options_.node, store_, options_.copies));
-  calls_[call] = [this](const StatusOr<io::Revision>&) { registering_ = false; };
+  proposals_.add(authority_.register_store(options_.node, store_, options_.copies), Proposals::Priority::kNormal,
+                 [this](const Status&) { registering_ = false; });
 }
 
 void Host::learn(const std::set<GroupId>& changed) {
@@ -242,17 +241,15 @@ void Host::found_group(GroupId group) {
   if (!registered_ || nodes.size() < std::min<size_t>(copies(), 2)) return;
   if (proposing_.contains(group) || (nodes.size() < copies() && expects_more_nodes(group, nodes.size()))) return;
   const std::vector<Uuid> first(nodes.begin(), nodes.begin() + static_cast<int64_t>(std::min(nodes.size(), copies())));
-  propose(group, authority_.found(group, first));
+  propose(group, authority_.found(group, first), Proposals::Priority::kAwaited);
 }
 
 // Proposals are repeated until they succeed. Unless a group has only one under way, the repetitions come faster than a
 // slow meta store works them off, and every other transaction of the node waits behind them.
-void Host::propose(GroupId group, std::optional<io::MetaTransaction> record) {
+void Host::propose(GroupId group, std::optional<io::MetaTransaction> record, Proposals::Priority priority) {
   if (!record) return;
   RS_CHECK(proposing_.insert(group).second, "a group has one proposal under way");
-  calls_[deps_.meta.commit(*std::move(record))] = [this, group](const StatusOr<io::Revision>&) {
-    proposing_.erase(group);
-  };
+  proposals_.add(*std::move(record), priority, [this, group](const Status&) { proposing_.erase(group); });
 }
 
 void Host::confirm_unfounded(std::function<void(bool)> done) {
@@ -263,12 +260,12 @@ void Host::confirm_unfounded(std::function<void(bool)> done) {
 // One transaction answers all who asked before it began: a list asks for every group.
 void Host::confirm_next() {
   confirming_ = true;
-  const io::MetaCall call = deps_.meta.commit(authority_.nothing_founded());
-  calls_[call] = [this, asked = std::exchange(unconfirmed_, {})](const StatusOr<io::Revision>& outcome) {
+  auto confirmed = [this, asked = std::exchange(unconfirmed_, {})](const Status& outcome) {
     confirming_ = false;
     for (const auto& done : asked) done(outcome.ok());
     if (!confirming_ && !unconfirmed_.empty()) confirm_next();
   };
+  proposals_.add(authority_.nothing_founded(), Proposals::Priority::kAwaited, std::move(confirmed));
 }
 
 // ------------------------------------------------------------------------------------------------ around
@@ -312,6 +309,9 @@ Around Host::around(GroupId group) const {
     return drags(disk_of(node), others);
   };
   around.unreachable_since_ns = [this](const Uuid& node) { return links_.unreachable_since_ns(node); };
+  const std::set<Uuid> moved = authority_.moved_members(group);
+  around.member_moved = !moved.empty() && !broken(Variant::kHydfsCopyClearedEarly);
+  around.self_moved = around.member_moved && moved.contains(options_.node);
   return around;
 }
 
@@ -392,6 +392,7 @@ void Host::hear_store() {
     if (const auto* durable = std::get_if<Durable>(&event)) {
       std::map<GroupId, uint64_t> upto;
       disk_moved_ns_ = deps_.clock.now_ns();
+      durable_ = durable->upto;
       for (; !written_.empty() && written_.front().id <= durable->upto; written_.pop_front())
         upto[written_.front().group] = written_.front().count;
       for (const auto& [group, count] : upto) {
@@ -479,7 +480,9 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
     if (proposing_.contains(group)) return;
     log_event(LogLevel::kInfo, "view proposed",
               {{"group", group.value}, {"view", swap->next.view.value}, {"members", swap->next.members.size()}});
-    return propose(group, authority_.swap(group, *swap));
+    // Without a primary, the group serves nobody until the swap is done.
+    const auto priority = cell->replica.leads() ? Proposals::Priority::kNormal : Proposals::Priority::kAwaited;
+    return propose(group, authority_.swap(group, *swap), priority);
   }
   const Register& asked = std::get<Register>(output);
   if (cell->registering) return;  // a start that came twice is one session
@@ -487,13 +490,14 @@ void Host::perform(GroupId group, Cell* cell, Output output) {
   std::optional<io::MetaTransaction> transaction = authority_.start_copy(group, options_.node, asked.view, fresh);
   if (!transaction) return;
   cell->registering = true;
-  calls_[deps_.meta.commit(*std::move(transaction))] = [this, group, asked, fresh](const StatusOr<io::Revision>& done) {
-    Cell& learner = cells_.at(group);
-    learner.registering = false;
-    if (!done.ok()) return;
-    learner.replica.registered(asked, fresh);
-    learner.due.dirty = true;
-  };
+  proposals_.add(*std::move(transaction), Proposals::Priority::kNormal,
+                 [this, group, asked, fresh](const Status& done) {
+                   Cell& learner = cells_.at(group);
+                   learner.registering = false;
+                   if (!done.ok()) return;
+                   learner.replica.registered(asked, fresh);
+                   learner.due.dirty = true;
+                 });
 }
 
 void Host::dispatch(GroupId group, Cell* cell, Send send) {
@@ -603,12 +607,15 @@ void Host::tick(GroupId group, Cell* cell) {
 }
 
 int64_t Host::step() {
+  if (replaced_) return INT64_MAX;
   hear_meta();
+  if (replaced_) return INT64_MAX;
   hear_store();
   hear_links();
   tell_disk();
   operations_.step(deps_.clock.now_ns());
   for (const GroupId group : copying_.due(deps_.clock.now_ns())) cells_.at(group).due.dirty = true;
+  proposals_.send(&deps_.meta, [this](const io::MetaCompare& compare) { return authority_.holds(compare); });
   int64_t next_ns = std::min(links_.step(), deps_.meta.step());
   const int64_t now_ns = deps_.clock.now_ns();
   const bool decides = registered_ && !ending_;

@@ -22,6 +22,7 @@
 #include "hydfs/links.h"
 #include "hydfs/operations.h"
 #include "hydfs/payload_cache.h"
+#include "hydfs/proposals.h"
 #include "hydfs/replica.h"
 #include "hydfs/room.h"
 #include "hydfs/store/store.h"
@@ -39,6 +40,9 @@ struct HostOptions {
   RoomLimits room;
   size_t window_bytes = size_t{8} << 20;            // sent to one peer of one group, not acknowledged
   uint64_t copy_bytes_per_s = uint64_t{100} << 20;  // to all learners together (H14)
+  // H19: differs between the node's directory and every copy of it. Empty if the directory cannot be copied.
+  std::string home;
+  bool trust_moved = false;  // The operator has declared that the directory was moved, and lacks nothing.
 };
 
 struct HostDeps {  // borrowed
@@ -80,6 +84,8 @@ class Host {
   Links& links() { return links_; }
   const Authority& authority() const { return authority_; }
   const Status& disk() const { return disk_; }  // H16: not OK, and the process must end
+  // H19: true once another directory has been registered for this node. The host then does nothing, and must be closed.
+  bool replaced() const { return replaced_; }
   std::string waits_for(GroupId group) const;
   NodeHealth health();
   uint64_t disk_bytes() const { return deps_.store.space().disk_bytes; }
@@ -125,9 +131,12 @@ class Host {
   std::string reason(const Keeper& keeper) const;
   void confirm_next();
   void hear_meta();
-  void hear_meta(const io::MetaCommitted& committed);
   void learn(const std::set<GroupId>& changed);
   void register_store();
+  bool register_home();
+  void doubt_replicas();
+  void trust_replicas();
+  void rewrite_row(GroupId group, const ReplicaRow& row);
   void hear_store();
   void hear_links();
   void hear_closed(io::ConnectionId connection);
@@ -145,7 +154,7 @@ class Host {
   void tick(GroupId group, Cell* cell);
   bool expects_more_nodes(GroupId group, size_t targets) const;
   bool lives(const Uuid& node) const;
-  void propose(GroupId group, std::optional<io::MetaTransaction> record);
+  void propose(GroupId group, std::optional<io::MetaTransaction> record, Proposals::Priority priority);
   Around around(GroupId group) const;
 
   const HostOptions options_;
@@ -163,10 +172,13 @@ class Host {
   int64_t disk_moved_ns_ = 0;  // when the first of these was asked for, or some became durable
   std::map<ReadId, Loaded> reads_;
   PayloadCache cache_;
-  std::map<io::MetaCall, std::function<void(const StatusOr<io::Revision>&)>> calls_;
+  Proposals proposals_;
   std::vector<std::function<void(bool)>> unconfirmed_;  // who asks whether groups have no record
   bool confirming_ = false;                             // a transaction for others is under way
   bool registering_ = false, registered_ = false, ending_ = false;
+  bool at_home_ = false, replaced_ = false;  // The meta store has named this directory; and then another one.
+  const bool tail_was_cut_;
+  WriteId rewritten_, durable_;  // The last write of rewrite_row(), and the last write that is durable.
   int64_t registered_ns_ = 0;
   std::set<GroupId> proposing_;  // A record of each of these is on its way to the meta store.
   Status disk_;

@@ -212,6 +212,8 @@ void Keeper::keep_in_touch(Replica* replica, const Around& around) {
 void Keeper::improve(Replica* replica, const Around& around, const std::set<Uuid>& bad_ones,
                      const std::set<Uuid>& well) {
   const std::set<Uuid> members = nodes_of(replica->record());
+  // H19: a copied replica stays in doubt until the next view, which its original cannot adopt.
+  if (around.member_moved) return propose(replica, around, members, false);
   const bool drops = !bad_ones.empty() && few_since_ns_ == 0 && !replica->pending();  // commits wait for no copy
   if (drops) propose(replica, around, well, false);
   const bool short_of_one = newcomer(*replica, around, well).has_value();
@@ -413,7 +415,9 @@ void Keeper::take_over(Replica* replica, const Around& around) {
 void Keeper::recover(Replica* replica, const Around& around) {
   const bool whole = replica->log().sound();
   if (whole ? replica->vouch() : replica->cut_hole()) return;
-  if (due(&recovered_ns_, around.now_ns, timing_.ask_ns * 2)) whole ? replica->ask_end() : replica->ask_entry();
+  const bool original_may_acknowledge = whole && around.self_moved;  // H19
+  if (!original_may_acknowledge && due(&recovered_ns_, around.now_ns, timing_.ask_ns * 2))
+    whole ? replica->ask_end() : replica->ask_entry();
   ask(replica, around);
   waits_for_ = "waiting for another replica to verify this one";
 }

@@ -1,10 +1,12 @@
 #include "node/copied_node.h"
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "io/durable_file.h"
+#include "io/real/real.h"
 #include "io/real/signals.h"
 #include "membership/duplicates.h"
 #include "node/refusing_api.h"
@@ -64,5 +66,33 @@ void CopyCheck::stay_out(const membership::Member& original, std::vector<io::End
     for (const io::Endpoint& to : seeds) network.send_datagram(to, datagram);
     take_introductions(&network, codec);
   } while (api.serve(400 * kMillisecond));
+}
+
+// The file `home` is never written again, so only a copy changes its inode. A clone of the whole disk keeps the inode,
+// but needs another host to run beside its original. The port is left out, because `dev cluster` picks new ones.
+StatusOr<std::string> identify_home(const NodePaths& paths, const io::Endpoint& listens, io::Directory* directory) {
+  const std::string path = paths.folder + "/home";
+  if (absl::IsNotFound(directory->stat(path).status()))
+    RS_RETURN_IF_ERROR(replace_durably(paths.folder, "/home", "", directory));
+  const StatusOr<io::FileStat> file = directory->stat(path);
+  if (!file.ok()) return folder_refused(paths.folder, file.status());
+  return absl::StrCat(listens.host, " inode ", file->inode, " of ", file->ctime_ns);
+}
+
+Status report_replaced(const NodePaths& paths) {
+  log_event(LogLevel::kError, "a copy of this node's directory has taken over; leaving the cluster");
+  return make_error(ErrorId::kNodeReplaced,
+                    "a copy of " + paths.folder + " has taken over this node: this process stays out of the cluster",
+                    {{"next", "stop this process; to use this directory again, stop the copy and restart the node"}});
+}
+
+void stay_replaced(const NodePaths& paths, const Status& why, const std::function<void(const Status&)>& tell) {
+  RS_CHECK(error_id(why) == ErrorId::kNodeReplaced, "only a replaced node waits to be stopped");
+  const auto lock = lock_node(paths, io::real_directory().get());
+  if (!lock.ok()) return;
+  RefusingApi api(paths, why);
+  if (tell) tell(why);
+  while (api.serve(kSecond)) {
+  }
 }
 }  // namespace rs

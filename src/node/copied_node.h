@@ -1,5 +1,5 @@
-// Keeps a copy of a running node out of the cluster. Its replicas have the original's ids but older logs, so it could
-// cut acknowledged appends. The folder remembers the node's address; a start elsewhere first asks who lives there.
+// Handles copies of a node's directory. A node that starts at a new address first looks for its original at the former
+// one, and stays out of the cluster if it finds it. Otherwise it takes over, and the original stays out (rule H19).
 #pragma once
 #include <functional>
 #include <optional>
@@ -22,4 +22,12 @@ struct CopyCheck {
   void stay_out(const membership::Member& original, std::vector<io::Endpoint> seeds,
                 const std::function<void(const Status&)>& tell);
 };
+
+// Returns a text that changes when the directory is copied or restored, or is used on another host (HostOptions::home).
+StatusOr<std::string> identify_home(const NodePaths& paths, const io::Endpoint& listens, io::Directory* directory);
+
+Status report_replaced(const NodePaths& paths);  // Logs that a copy has taken over, and returns kNodeReplaced.
+// Refuses all requests until INT or TERM. If the process exited, a service manager would restart it, and the two
+// processes would keep replacing each other.
+void stay_replaced(const NodePaths& paths, const Status& why, const std::function<void(const Status&)>& tell);
 }  // namespace rs

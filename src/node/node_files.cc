@@ -29,7 +29,9 @@ StatusOr<std::unique_ptr<NodeFiles>> NodeFiles::open(const Options& options, con
   const hydfs::HostOptions host{.node = options.node,
                                 .copies = options.copies,
                                 .room = options.room,
-                                .copy_bytes_per_s = options.copy_bytes_per_s};
+                                .copy_bytes_per_s = options.copy_bytes_per_s,
+                                .home = options.home,
+                                .trust_moved = options.trust_moved};
   files->files_.emplace(host, hydfs::HostDeps{deps.clock, deps.random, deps.network, deps.meta, *files->store_},
                         std::move(found));
   deps.runner.start(files->store_.get(), "hydfs");
@@ -43,6 +45,8 @@ std::vector<std::string> NodeFiles::warnings() {
     warnings.push_back(absl::StrCat("the cluster keeps ", host.copies(), host.copies() == 1 ? " replica" : " replicas",
                                     " of each file, as set at its creation; files.copies ", host.options().copies,
                                     " on this node is ignored"));
+  if (host.options().trust_moved)
+    warnings.emplace_back("files.moved is set, so a copy of this node's directory could lose data: remove the setting");
   const hydfs::DiskState disk = host.disk_of(host.options().node);
   if (disk.room != hydfs::Room::kEnough)
     warnings.push_back(absl::StrCat("the disk is ", disk.percent, " % full: accepting no new files",

@@ -19,6 +19,8 @@ class NodeFiles {
     hydfs::RoomLimits room;
     uint64_t copy_bytes_per_s = 0;
     io::DiskGauge space;  // of the folder's disk
+    std::string home;     // As in hydfs::HostOptions.
+    bool trust_moved = false;
   };
   struct Deps {  // borrowed; the runner ends after this
     io::Clock& clock;
