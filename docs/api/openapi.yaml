@@ -292,6 +292,7 @@ paths:
       parameters:
         - { name: prefix, in: query, description: "list only names with this prefix, in byte order", schema: { type: string } }
         - { name: store, in: query, description: "list only the files on this node; cannot be combined with prefix", schema: { type: boolean }, allowEmptyValue: true }
+        - { name: limit, in: query, description: "list at most this many files; the last line still counts all", schema: { type: integer } }
       responses:
         "200": { description: rows, content: { application/jsonl: { schema: { oneOf: [{ $ref: "#/components/schemas/File" }, { $ref: "#/components/schemas/FileProblem" }, { $ref: "#/components/schemas/FileEnd" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -612,6 +613,19 @@ paths:
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/metrics:
+    get:
+      summary: Get a job with the metrics of its stages and edges, its rescales, and the last ten minutes of its history.
+      description: >-
+        The leader measures once a second and keeps the results in memory. The lists are empty while there is no leader,
+        and for a job that ended before the leader's term or before the 20 that ended last.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: after, in: query, description: "return only the history after this Unix time", schema: { type: integer } }
+      responses:
+        "200": { description: the metrics, content: { application/json: { schema: { $ref: "#/components/schemas/JobMetrics" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/resume:
     post:
       summary: Continue a failed or stopped job exactly where it was.
@@ -760,6 +774,7 @@ components:
         ring_id: { type: string, description: "ring position of its placement group, as 16 hexadecimal digits" }
         size: { type: integer }
         appends: { type: integer, description: "number of appends, counting the create" }
+        nodes: { type: array, items: { type: string }, description: "in a listing: the nodes that store its placement group" }
         replicas: { type: array, description: "the nodes that report storing it; omitted in listings", items: { $ref: "#/components/schemas/Replica" } }
         problems: { type: array, description: "nodes that did not respond", items: { $ref: "#/components/schemas/FileProblem" } }
     Replica:
@@ -942,6 +957,117 @@ components:
         blocked: { type: number, description: "fraction of the last second spent under backpressure" }
         state_keys: { type: integer, description: "number of keys in its state, as of its last epoch" }
         state_bytes: { type: integer, description: "size of its state" }
+        address: { type: string, description: "where its process listens for the job's other tasks; empty if not known" }
+    JobMetrics:
+      type: object
+      required: [job, rate_out, latency_seconds, lag_bytes, state_bytes, spilled_bytes, late_rows, quarantined_rows, stages, edges, rescales, history]
+      properties:
+        job: { $ref: "#/components/schemas/Job" }
+        rate_out: { type: number, description: "tuples per second that reach the output" }
+        latency_seconds: { type: [number, "null"], description: "the highest lag_seconds of its stages" }
+        lag_bytes: { type: integer, description: "input that exists and has not been processed" }
+        state_bytes: { type: integer }
+        spilled_bytes: { type: integer }
+        late_rows: { type: integer }
+        quarantined_rows: { type: integer, description: "without the late rows" }
+        rate_limit: { type: number, description: "tuples per second; present if the job has --rate" }
+        scaling:
+          type: object
+          description: present if the job autoscales
+          required: [policy, dry_run]
+          properties:
+            policy: { enum: [marks, busy] }
+            low: { type: integer, description: "LW, in tuples per second and task" }
+            high: { type: integer, description: "HW, in tuples per second and task" }
+            dry_run: { type: boolean }
+        stages: { type: array, items: { $ref: "#/components/schemas/StageMetrics" } }
+        edges:
+          type: array
+          description: "two edges can join the same stages, as before a join"
+          items:
+            type: object
+            required: [from, to, routing, quarantine, tuples, bytes, rate, byte_rate]
+            properties:
+              from: { type: integer }
+              to: { type: integer }
+              routing: { enum: [one, hash, rotate, spread] }
+              quarantine: { type: boolean, description: "it carries refused lines and late rows" }
+              tuples: { type: integer }
+              bytes: { type: integer }
+              rate: { type: number }
+              byte_rate: { type: number }
+        rescales:
+          type: array
+          description: "the last 100, oldest first"
+          items:
+            type: object
+            required: [time, stage, from, to, reason, dry_run]
+            properties:
+              time: { type: string, format: date-time }
+              stage: { type: integer }
+              from: { type: integer, description: "tasks before" }
+              to: { type: integer, description: "tasks after" }
+              reason: { type: string }
+              dry_run: { type: boolean, description: "the stage has kept its tasks" }
+        history:
+          type: object
+          description: "columns of equal length, with a point for each second; null means unknown"
+          required: [time, rate, rate_out, lag_bytes, watermark, latency_seconds, state_bytes, stages]
+          properties:
+            time: { $ref: "#/components/schemas/Series", description: "Unix time" }
+            rate: { $ref: "#/components/schemas/Series" }
+            rate_out: { $ref: "#/components/schemas/Series" }
+            lag_bytes: { $ref: "#/components/schemas/Series" }
+            watermark: { $ref: "#/components/schemas/Series", description: "Unix time" }
+            latency_seconds: { $ref: "#/components/schemas/Series" }
+            state_bytes: { $ref: "#/components/schemas/Series" }
+            stages:
+              type: array
+              items:
+                type: object
+                required: [stage, tasks, rate, busy]
+                properties:
+                  stage: { type: integer }
+                  tasks: { $ref: "#/components/schemas/Series" }
+                  rate: { $ref: "#/components/schemas/Series", description: "of the whole stage" }
+                  busy: { $ref: "#/components/schemas/Series" }
+    Series: { type: array, items: { type: [number, "null"] } }
+    StageMetrics:
+      type: object
+      description: "counts include input that is processed again after a restart; rates are per second"
+      required: [stage, operator, role, tasks, task_states, rescalable, tuples_in, tuples_out, bytes_in, bytes_out, rate, rate_out]
+      properties:
+        stage: { type: integer, description: "numbered as in Task" }
+        operator: { type: string }
+        role: { enum: [source, stage, quarantine] }
+        source: { type: string, description: "in stage 0: what the job reads" }
+        output: { type: string, description: "present if the stage writes the job's result" }
+        tasks: { type: integer }
+        task_states: { type: object, description: "the number of tasks that are running, starting, waiting and finished; all 0 once the job has ended" }
+        rescalable: { type: boolean }
+        min_tasks: { type: integer, description: "present if the stage autoscales" }
+        max_tasks: { type: integer }
+        tuples_in: { type: integer }
+        tuples_out: { type: integer, description: "before an aggregate, each combined key counts as one tuple" }
+        bytes_in: { type: integer }
+        bytes_out: { type: integer }
+        rate: { type: number }
+        rate_out: { type: number }
+        byte_rate: { type: number }
+        byte_rate_out: { type: number }
+        busy: { type: number, description: "the mean fraction of time that its tasks work" }
+        blocked: { type: number, description: "the mean fraction of time under backpressure" }
+        max_busy: { type: number, description: "of its busiest task" }
+        max_blocked: { type: number }
+        commit_seconds: { type: [number, "null"], description: "from the end of an epoch's input to its commit, in its slowest task" }
+        lag_seconds: { type: [number, "null"], description: "how far its slowest task is behind the sources; null while no epoch passes" }
+        restarts: { type: integer }
+        retries: { type: integer, description: "failed attempts of its program" }
+        state_keys: { type: integer }
+        state_bytes: { type: integer }
+        spilled_bytes: { type: integer }
+        late_rows: { type: integer }
+        quarantined_rows: { type: integer }
     Node:
       type: object
       required: [name, id, uuid, address, state, generation, refutation, updated]
@@ -1017,6 +1143,17 @@ components:
         protocol: { $ref: "#/components/schemas/Protocol" }
         drop: { type: number }
         warnings: { type: array, items: { type: string } }
+        failed_jobs:
+          type: array
+          description: "the newest 100 that are neither resumed nor removed, oldest first"
+          items:
+            type: object
+            required: [job, reason, ended]
+            properties:
+              job: { type: string }
+              name: { type: string }
+              reason: { type: string }
+              ended: { type: string, format: date-time }
         files: { $ref: "#/components/schemas/FilesHealth" }
     FilesHealth:
       type: object
@@ -1075,6 +1212,7 @@ components:
         lines_appended: { type: integer, description: "since the stream was created" }
         oldest: { type: string, format: date-time, description: "append time of the first retained line" }
         newest: { type: string, format: date-time }
+        replicas: { type: array, items: { type: string }, description: "in a listing: the nodes that store it" }
         writers:
           type: array
           description: the 256 most recent ones

@@ -34,6 +34,8 @@ struct FileInfo {
   uint64_t size = 0;                  // bytes
   uint64_t appends = 0;               // 1 for a file that was created only
   std::vector<FileReplica> replicas;  // in the order of the ring; kList leaves them out
+  // Only of kList: the members of its placement group, by name. Unlike `replicas`, they have not been asked.
+  std::vector<std::string> nodes = {};
 };
 
 struct RingMember {

@@ -21,11 +21,16 @@ Json json_of(const FileProblem& problem) {
   return json;
 }
 
-// An object a line, and a last one that tells the end.
+struct RowFormat {
+  bool with_replicas = true;
+  uint64_t limit = UINT64_MAX;  // Files after this many are counted in the last line, but not listed.
+};
+
+// Writes one object on each line. The last one has the totals and the outcome.
 class RowSource final : public BodySource {
  public:
-  RowSource(std::unique_ptr<FileOperation> operation, bool with_replicas)
-      : operation_(std::move(operation)), with_replicas_(with_replicas) {}
+  RowSource(std::unique_ptr<FileOperation> operation, const RowFormat& format)
+      : operation_(std::move(operation)), format_(format) {}
 
   State pull(size_t at_most, std::string* to) override {
     const size_t limit = to->size() + at_most;
@@ -49,7 +54,7 @@ class RowSource final : public BodySource {
       case FileStep::Kind::kFile:
         ++files_;
         bytes_ += step.file.size;
-        pending_ = json_line(rs::json_of(step.file, with_replicas_));
+        if (files_ <= format_.limit) pending_ = json_line(rs::json_of(step.file, format_.with_replicas));
         return true;
       case FileStep::Kind::kUsage:
         files_ += step.usage.files;
@@ -78,7 +83,7 @@ class RowSource final : public BodySource {
   }
 
   const std::unique_ptr<FileOperation> operation_;
-  const bool with_replicas_;
+  const RowFormat format_;
   std::string pending_;  // one row
   size_t at_ = 0;        // of it: what is handed out
   bool ended_ = false;
@@ -88,22 +93,22 @@ class RowSource final : public BodySource {
 // Rows as they come. An error that comes at once is the answer's status; a later one stands in the last line.
 class RowsReply final : public LateReply {
  public:
-  RowsReply(std::unique_ptr<FileOperation> operation, bool with_replicas)
-      : operation_(std::move(operation)), with_replicas_(with_replicas) {}
+  RowsReply(std::unique_ptr<FileOperation> operation, const RowFormat& format)
+      : operation_(std::move(operation)), format_(format) {}
 
   std::optional<StatusOr<ApiReply>> poll(int64_t waited_ms) override {
     RS_CHECK(operation_ != nullptr, "it is asked until it has answered");
     const FileStep first = operation_->next();
     if (first.kind == FileStep::Kind::kNothing && waited_ms < kErrorMs) return std::nullopt;
     if (first.kind == FileStep::Kind::kEnd && !first.status.ok()) return first.status;
-    auto rows = std::make_unique<RowSource>(std::move(operation_), with_replicas_);
+    auto rows = std::make_unique<RowSource>(std::move(operation_), format_);
     rows->take(first);
     return ApiReply{200, "application/jsonl", "", std::move(rows), "\n"};
   }
 
  private:
   std::unique_ptr<FileOperation> operation_;
-  const bool with_replicas_;
+  const RowFormat format_;
 };
 
 // The one file that the order is about, with what was wrong on the way.
@@ -146,9 +151,13 @@ StatusOr<ApiReply> rows(const ApiRequest& request, const NodeService& node, File
   const auto files = files_of(node);
   if (!files.ok()) return files.status();
   const std::string* prefix = request.parameter("prefix");
+  RowFormat format{.with_replicas = kind != FileOrder::Kind::kList};
+  if (const std::string* given = request.parameter("limit")) {
+    RS_ASSIGN_OR_RETURN(limit, read_number("limit", *given));
+    format.limit = limit;
+  }
   ApiReply reply;
-  reply.late = std::make_unique<RowsReply>((*files)->begin({.kind = kind, .name = prefix ? *prefix : ""}),
-                                           kind != FileOrder::Kind::kList);
+  reply.late = std::make_unique<RowsReply>((*files)->begin({.kind = kind, .name = prefix ? *prefix : ""}), format);
   return reply;
 }
 
@@ -187,7 +196,7 @@ StatusOr<ApiReply> post_merge(const ApiRequest& request, const NodeService& node
   if (!files.ok()) return files.status();
   ApiReply reply;
   reply.late = std::make_unique<RowsReply>(
-      (*files)->begin({.kind = FileOrder::Kind::kMerge, .name = request.words.at(0)}), true);
+      (*files)->begin({.kind = FileOrder::Kind::kMerge, .name = request.words.at(0)}), RowFormat());
   return reply;
 }
 

@@ -73,6 +73,7 @@ class StreamListReply final : public LateReply {
       if (!reply) return std::nullopt;
       if (reply->ok()) {
         streams_.push_back(json_of_stream(name, std::get<storage::Info>(**reply), false));
+        streams_.back()["replicas"] = rows_.front().nodes;
       } else if (error_id(reply->status()) != ErrorId::kStreamMissing) {
         streams_.push_back({{"name", name}, {"error", problem_json(reply->status())}});
       }
@@ -84,6 +85,7 @@ class StreamListReply final : public LateReply {
  private:
   struct Row {
     std::string name;
+    std::vector<std::string> nodes;  // All files of a stream lie in the placement group of its definition.
     storage::PendingReply stat;
   };
 
@@ -97,6 +99,7 @@ class StreamListReply final : public LateReply {
       const std::string name = step.file.name.substr(step.file.name.find('/') + 1);
       if (step.kind != FileStep::Kind::kFile || !storage::check_stream_name(name).ok()) continue;
       rows_.emplace_back().name = name;
+      rows_.back().nodes = step.file.nodes;
       rows_.back().stat.send(service_, storage::Stat{{.name = name}});
     }
     return Ok();

@@ -59,6 +59,7 @@ Json json_of(const NodeInfo& node) {
 Json json_of(const FileInfo& file, bool with_replicas) {
   Json json = {
       {"name", file.name}, {"id", file.id}, {"ring_id", file.ring_id}, {"size", file.size}, {"appends", file.appends}};
+  if (!file.nodes.empty()) json["nodes"] = file.nodes;
   if (!with_replicas) return json;
   json["replicas"] = Json::array();
   for (const FileReplica& replica : file.replicas)

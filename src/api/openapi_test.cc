@@ -106,7 +106,7 @@ TEST_F(OpenApi, DescribesTheAnswersOfWholeRoutes) {
                      std::string(route.path));
     ++described;
   }
-  EXPECT_EQ(described, 14);
+  EXPECT_EQ(described, 15);
 }
 }  // namespace
 }  // namespace rs

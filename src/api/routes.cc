@@ -53,7 +53,7 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
   all.insert(all.end(), {{"GET", "/", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/ui/{file}", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/api/v1/whoami", Access::kUser, 0, {}, get_whoami},
-                         {"POST", "/api/v1/login-codes", Access::kReader, 0, {}, post_login_code},
+                         {"POST", "/api/v1/login-codes", Access::kReader, 0, {"local"}, post_login_code},
                          {"POST", "/api/v1/login", Access::kAnybody, kLoginBytes, {}, post_login}});
   return all;
 }
@@ -84,7 +84,7 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/meta/recover", Access::kUser, kBody, {}, post_recover_meta},
       {"POST", "/api/v1/grep", Access::kReader, kBody, {}, post_grep},
       {"GET", "/api/v1/logs", Access::kUser, 0, {"lines", "follow"}, get_logs},
-      {"GET", "/api/v1/files", Access::kUser, 0, {"prefix", "store"}, get_files},
+      {"GET", "/api/v1/files", Access::kUser, 0, {"prefix", "store", "limit"}, get_files},
       {"GET", "/api/v1/files/{name}", Access::kUser, 0, {}, get_file},
       {"DELETE", "/api/v1/files/{name}", Access::kUser, 0, {}, delete_file},
       {"POST", "/api/v1/files/{name}/merge", Access::kUser, 0, {}, post_merge},

@@ -18,6 +18,12 @@ class FakeJobs final : public JobService {
     return std::make_unique<Operation>(*this, failure.ok() ? answer(order) : failure);
   }
 
+  std::vector<JobInfo> failed_jobs() const override {
+    std::vector<JobInfo> failed = jobs;
+    std::erase_if(failed, [](const JobInfo& job) { return job.state != "FAILED"; });
+    return failed;
+  }
+
   // One that runs, and its only task.
   JobInfo& add(const JobRequest& request) {
     JobInfo job;
@@ -37,6 +43,7 @@ class FakeJobs final : public JobService {
 
   std::vector<JobInfo> jobs;
   std::vector<JobTask> tasks;
+  std::optional<JobMetrics> metrics;  // Of every job.
   std::vector<JobOrder> orders;
   std::string output;                          // of each new job; empty: a file of its own
   Status failure;                              // what everything ends with
@@ -81,6 +88,7 @@ class FakeJobs final : public JobService {
     if (order.kind == Kind::kResume) return resume(job);
     if (order.kind == Kind::kUpdate) return update(job, order.request);
     if (order.kind == Kind::kRemove) return remove(*job);
+    if (order.kind == Kind::kMetrics) return JobAnswer{.jobs = {*job}, .metrics = metrics};
     JobAnswer all;
     if (order.kind == Kind::kList) all.jobs = job ? std::vector<JobInfo>{*job} : jobs;
     for (const JobTask& task : tasks)

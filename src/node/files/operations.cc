@@ -1,6 +1,7 @@
 // List, stat, remove, merge, check, usage: a few questions to the replicas, and rows.
 #include <algorithm>
 #include <deque>
+#include <map>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -103,12 +104,23 @@ class List final : public Walk {
       if (here_) {
         info.replicas.push_back(replica_of(deps_, deps_.fs.host().options().node));
         info.replicas.back().bytes = fact.size;
+      } else {
+        info.nodes = member_names(hydfs::group_of(fact.name));
       }
       row(std::move(info));
     }
     end(Ok());
   }
+  const std::vector<std::string>& member_names(hydfs::GroupId group) {
+    const auto [names, is_new] = names_.try_emplace(group);
+    if (!is_new) return names->second;
+    const hydfs::ViewRecord record = deps_.fs.host().authority().record(group);
+    for (const hydfs::Member& member : record.members) names->second.push_back(replica_of(deps_, member.node).node);
+    std::ranges::sort(names->second);
+    return names->second;
+  }
   const bool here_;
+  std::map<hydfs::GroupId, std::vector<std::string>> names_;
 };
 
 // One file: what it is, and who holds it.
