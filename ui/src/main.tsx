@@ -1,3 +1,13 @@
 import { render } from "preact";
 
-render(<h1>RainStorm</h1>, document.body);
+import { App } from "./app";
+import { Session } from "./session";
+import { startTheme } from "./theme";
+
+startTheme();
+render(
+  <Session>
+    <App />
+  </Session>,
+  document.body,
+);

@@ -1,0 +1,104 @@
+// Requests to the node that served the page. This is the only file that calls fetch or handles the token.
+
+const TOKEN_KEY = "rainstorm.token";
+// A node fails an operation after 15 s without progress, so a longer silence means that the node itself is gone.
+const TIMEOUT_MS = 25_000;
+
+export interface Problem {
+  detail: string;
+  code?: string;
+  details?: Record<string, string>;
+}
+
+export class ApiError extends Error {
+  /** `status` is the HTTP status, or 0 if the node did not respond. */
+  constructor(
+    readonly status: number,
+    readonly problem: Problem,
+  ) {
+    super(problem.detail);
+  }
+}
+
+export function asApiError(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  return new ApiError(0, { detail: "The node does not respond." });
+}
+
+// sessionStorage is private to this tab and this origin. A cookie would also be sent to other ports of the host.
+export const token = {
+  get: () => sessionStorage.getItem(TOKEN_KEY),
+  set: (value: string) => sessionStorage.setItem(TOKEN_KEY, value),
+  clear: () => sessionStorage.removeItem(TOKEN_KEY),
+};
+
+/** Dispatches "rejected" when the node no longer accepts the token. */
+export const tokenEvents = new EventTarget();
+
+/** A template tag that percent-encodes its values, and puts the API's prefix first. */
+export function route(parts: TemplateStringsArray, ...values: (string | number)[]): string {
+  return `api/v1${String.raw(parts, ...values.map(encodeURIComponent))}`;
+}
+
+async function problemOf(response: Response): Promise<Problem> {
+  if (response.headers.get("Content-Type")?.includes("problem+json")) return (await response.json()) as Problem;
+  return { detail: `The node responded with HTTP status ${response.status}.` };
+}
+
+interface Request {
+  body?: object;
+  signal?: AbortSignal;
+}
+
+async function send<T>(path: string, { body, signal }: Request, read: (response: Response) => Promise<T>): Promise<T> {
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  const timer = setTimeout(abort, TIMEOUT_MS);
+  signal?.addEventListener("abort", abort);
+  const secret = token.get();
+  try {
+    signal?.throwIfAborted();
+    const response = await fetch(path, {
+      method: body ? "POST" : "GET",
+      headers: { ...(secret && { Authorization: `Bearer ${secret}` }), ...(body && { "Content-Type": "application/json" }) },
+      body: body && JSON.stringify(body),
+      cache: "no-store",
+      signal: controller.signal,
+    });
+    if (response.ok) return await read(response);
+    throw new ApiError(response.status, await problemOf(response));
+  } catch (error) {
+    const isRejected = error instanceof ApiError && error.status === 401 && path !== route`/login`;
+    if (isRejected && secret === token.get()) tokenEvents.dispatchEvent(new Event("rejected"));
+    throw asApiError(error);
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+export function get<T>(path: string, signal?: AbortSignal): Promise<T> {
+  return send(path, { signal }, (response) => response.json() as Promise<T>);
+}
+
+export function post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
+  return send(path, { body, signal }, (response) => response.json() as Promise<T>);
+}
+
+/** Reads the first `limit` objects of a response in JSON Lines, and cancels the rest. */
+export function getLines<T>(path: string, limit: number, signal?: AbortSignal): Promise<T[]> {
+  return send(path, { signal }, async (response) => {
+    const objects: T[] = [];
+    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+    let partial = "";
+    while (reader && objects.length < limit) {
+      const { done, value } = await reader.read();
+      if (done) return objects;
+      const lines = (partial + value).split("\n");
+      partial = lines.pop() ?? "";
+      for (const line of lines) if (line) objects.push(JSON.parse(line) as T);
+    }
+    await reader?.cancel();
+    return objects.slice(0, limit);
+  });
+}

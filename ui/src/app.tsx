@@ -1,0 +1,118 @@
+// The frame of the page: the navigation, the state of the connection, and the view that the URL names.
+import { useCallback, useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
+
+import { connectionEvents } from "./api/poll";
+import { ClusterView } from "./cluster/cluster_view";
+import { Icon } from "./components/icon";
+import { Notice } from "./components/notice";
+import { EditorView } from "./editor/editor_view";
+import { clock } from "./format";
+import { JobList } from "./job/job_list";
+import { JobView } from "./job/job_view";
+import { href, useSegments } from "./router";
+import { signOut, useSession } from "./session";
+import { ShortcutsDialog, useShortcuts } from "./shortcuts";
+import { toggleTheme } from "./theme";
+
+const SECTIONS = { jobs: "Jobs", cluster: "Cluster", new: "New job" };
+// The id of the job of `run --ui`.
+const SINGLE_JOB = "j1";
+
+function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
+  const { name, node, read_only, single_job } = useSession();
+  return (
+    <header class="top-bar">
+      <a class="brand" href={href()} aria-label="RainStorm">
+        <img src="ui/icon.svg" width="24" height="24" alt="" />
+        <span class="optional">RainStorm</span>
+      </a>
+      {!single_job && (
+        <nav aria-label="Sections">
+          {Object.entries(SECTIONS).map(([path, title]) => (
+            <a key={path} href={href(path)} aria-current={path === section ? "page" : undefined}>
+              {title}
+            </a>
+          ))}
+        </nav>
+      )}
+      <div class="tools">
+        <span class="muted optional">{single_job ? "one process" : [name, node].filter(Boolean).join(" at ")} · times in UTC</span>
+        {read_only && !single_job && <span class="badge">read-only</span>}
+        <button class="plain optional" aria-label="Keyboard shortcuts" title="Keyboard shortcuts" onClick={onHelp}>
+          <Icon name="keyboard" />
+        </button>
+        <button class="plain" aria-label="Dark or light" title="Dark or light" onClick={toggleTheme}>
+          <Icon name="theme" />
+        </button>
+        {!single_job && (
+          <button class="plain" aria-label="Sign out" title="Sign out" onClick={signOut}>
+            <Icon name="exit" />
+          </button>
+        )}
+      </div>
+    </header>
+  );
+}
+
+function ConnectionNotice() {
+  const { node, single_job } = useSession();
+  const [lostAt, setLostAt] = useState<number>();
+  useEffect(() => {
+    const controller = new AbortController();
+    connectionEvents.addEventListener("lost", () => setLostAt((since) => since ?? Date.now() / 1000), controller);
+    connectionEvents.addEventListener("found", () => setLostAt(undefined), controller);
+    return () => controller.abort();
+  }, []);
+  if (lostAt === undefined) return null;
+  return (
+    <div role="status" class="connection">
+      {single_job ? (
+        <Notice tone="info">The run has ended. The page shows its last state.</Notice>
+      ) : (
+        <Notice tone="error">
+          <p>
+            Node {node} has not responded since {clock(lostAt)}, so this page is out of date. It keeps trying.
+          </p>
+          <p class="notice-detail">
+            To use another node, run <code>rainstorm ui --node NAME</code>.
+          </p>
+        </Notice>
+      )}
+    </div>
+  );
+}
+
+function View({ section, id, tab }: { section: string; id?: string; tab?: string }) {
+  const { single_job } = useSession();
+  const [failure] = useErrorBoundary() as [unknown, unknown];
+  if (failure) {
+    const cause = failure instanceof Error ? failure.message : "unknown error";
+    return <Notice tone="error">This view failed ({cause}). Reload the page, since the node may have been upgraded.</Notice>;
+  }
+  if (single_job) return <JobView id={SINGLE_JOB} tab={tab} />;
+  if (section === "cluster") return <ClusterView />;
+  if (section === "new") return <EditorView />;
+  return id === undefined ? <JobList /> : <JobView id={id} tab={tab} />;
+}
+
+export function App() {
+  const [section = "jobs", id, tab] = useSegments();
+  const [showsHelp, setShowsHelp] = useState(false);
+  const showHelp = useCallback(() => setShowsHelp(true), []);
+  const main = useRef<HTMLElement>(null);
+  useShortcuts(showHelp);
+  // A link that the new view has replaced would otherwise leave the focus at the top of the page.
+  useEffect(() => {
+    if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
+  }, [section, id]);
+  return (
+    <>
+      <TopBar section={section} onHelp={showHelp} />
+      <main ref={main} tabIndex={-1}>
+        <ConnectionNotice />
+        <View key={`${section}/${id ?? ""}`} section={section} id={id} tab={tab} />
+      </main>
+      {showsHelp && <ShortcutsDialog onClose={() => setShowsHelp(false)} />}
+    </>
+  );
+}

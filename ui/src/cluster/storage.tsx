@@ -1,0 +1,127 @@
+// The streams and files of the cluster.
+import { useState } from "preact/hooks";
+
+import { ApiError, get, getLines, route } from "../api/client";
+import type { FileListingLine, StoredFile, Stream } from "../api/cluster";
+import { useJson, usePoll } from "../api/poll";
+import { Card, Filter } from "../components/display";
+import { Loaded, Warnings } from "../components/notice";
+import { type Column, compare, numberColumn, Table } from "../components/table";
+import { bytes, count, moment, UNKNOWN } from "../format";
+
+const LISTED_FILES = 500;
+const FILES_PER_PAGE = 10;
+
+interface FileListing {
+  files: StoredFile[];
+  problems: string[];
+  isComplete: boolean;
+}
+
+export async function listFiles(prefix: string, signal: AbortSignal): Promise<FileListing> {
+  const lines = await getLines<FileListingLine>(route`/files?prefix=${prefix}`, LISTED_FILES, signal);
+  const end = lines.find((line) => "end" in line);
+  if (end?.error) throw new ApiError(500, end.error);
+  return {
+    files: lines.filter((line) => "size" in line),
+    problems: lines.flatMap((line) => ("problem" in line ? [line.problem] : [])),
+    isComplete: end !== undefined,
+  };
+}
+
+function Replicas({ nodes, wanted }: { nodes?: string[]; wanted: number }) {
+  if (!nodes) return <>{UNKNOWN}</>;
+  return (
+    <span class="replicas">
+      {[...nodes].sort(compare).map((node) => (
+        <span key={node} class="badge">
+          {node}
+        </span>
+      ))}
+      {nodes.length < wanted && (
+        <span class="badge warning">
+          {nodes.length} of {wanted}
+        </span>
+      )}
+    </span>
+  );
+}
+
+// A browser has six connections to a host. These requests take turns, so that they never delay the others.
+let replicaRequests: Promise<unknown> = Promise.resolve();
+
+/** Listings omit the replicas, so each visible row asks for its own. */
+function FileReplicas({ name, wanted }: { name: string; wanted: number }) {
+  const { data } = usePoll<StoredFile>(name, 10_000, (signal) => {
+    const request = replicaRequests.then(() => get<StoredFile>(route`/files/${name}`, signal));
+    replicaRequests = request.catch(() => undefined);
+    return request;
+  });
+  return <Replicas nodes={data?.replicas?.map(({ node }) => node)} wanted={wanted} />;
+}
+
+/** `copies` is the number of replicas that each file should have. */
+export function Files({ copies }: { copies: number }) {
+  const [prefix, setPrefix] = useState("");
+  const listing = usePoll<FileListing>(prefix, 10_000, (signal) => listFiles(prefix, signal));
+  const columns: Column<StoredFile>[] = [
+    { title: "Name", value: (file) => file.name, class: "data text wide" },
+    { title: "Replicas", cell: (file) => <FileReplicas name={file.name} wanted={copies} /> },
+    numberColumn("Appends", (file) => file.appends, count, "optional"),
+    numberColumn("Size", (file) => file.size, bytes),
+  ];
+  const note = listing.data?.isComplete === false ? `the first ${LISTED_FILES}; type a prefix to see others` : "kept until removed";
+  return (
+    <Card title="Files" note={note} tools={<Filter label="Prefix of the name" value={prefix} onChange={setPrefix} />}>
+      <Loaded from={listing}>
+        {({ files, problems }) => (
+          <>
+            <Warnings warnings={problems.slice(0, 3)} />
+            <Table
+              label="Files"
+              columns={columns}
+              rows={files}
+              rowKey={(file) => file.name}
+              pageSize={FILES_PER_PAGE}
+              empty={prefix ? "No name starts with this prefix." : "The cluster has no files."}
+            />
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function Streams({ copies }: { copies: number }) {
+  const listing = useJson<{ streams: Stream[]; problems: string[] }>(route`/streams`, 5000);
+  const columns: Column<Stream>[] = [
+    {
+      title: "Name",
+      value: (stream) => stream.name,
+      class: "data text wide",
+      cell: ({ name, error }) => (
+        <>
+          {name} {error && <span class="error">{error.detail}</span>}
+        </>
+      ),
+    },
+    { title: "Replicas", cell: (stream) => <Replicas nodes={stream.replicas} wanted={copies} /> },
+    { title: "Retention", value: (stream) => stream.keep },
+    { title: "Oldest", value: (stream) => stream.oldest, cell: (stream) => moment(stream.oldest), class: "number optional" },
+    { title: "Newest", value: (stream) => stream.newest, cell: (stream) => moment(stream.newest), class: "number optional" },
+    numberColumn("Lines", (stream) => stream.lines, count, "optional"),
+    numberColumn("Size", (stream) => stream.bytes, bytes),
+  ];
+  return (
+    <Card title="Streams">
+      <Loaded from={listing}>
+        {({ streams, problems }) => (
+          <>
+            <Warnings warnings={problems.slice(0, 3)} />
+            <Table label="Streams" columns={columns} rows={streams} pageSize={10} empty="The cluster has no streams." />
+          </>
+        )}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,182 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import uPlot from "uplot";
+
+import type { Samples } from "../api/jobs";
+import { clock, dateTime, UNKNOWN } from "../format";
+import { useTheme } from "../theme";
+
+export interface Series {
+  label: string;
+  values: Samples;
+}
+
+/** A horizontal line with a label, such as a threshold. */
+export interface Mark {
+  label: string;
+  value: number;
+}
+
+export interface PlotProps {
+  time: number[];
+  series: Series[];
+  format: (value: number) => string;
+  /** "steps" is for whole numbers, "time" for values that are times, and "points" marks each value. */
+  kind?: "line" | "steps" | "time" | "points";
+  marks?: Mark[];
+  /** The axis reaches at least this value, so that a series of zeros has a sensible scale. */
+  leastTop?: number;
+  height?: number;
+}
+
+export const SERIES_COLORS = 8;
+const DAY = 86400;
+const FONT = "11px system-ui, sans-serif";
+const WHOLE_STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
+const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 43200].concat(
+  [1, 2, 7, 30, 90, 365, 3650, 36500].map((days) => days * DAY),
+);
+
+const cssColor = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+
+function timeLabels(_plot: uPlot, ticks: number[], _axis: number, _space: number, step: number): string[] {
+  if (step >= DAY) return ticks.map((tick) => dateTime(tick).slice(0, 10));
+  if (step >= 3600) return ticks.map((tick) => dateTime(tick).slice(5, 16));
+  return ticks.map((tick) => clock(tick).slice(0, step >= 60 ? 5 : 8));
+}
+
+function valueRange({ kind, marks = [], leastTop = 1 }: PlotProps, min: number | null, max: number | null): [number, number] {
+  if (kind === "time") return min === null || max === null ? [0, 1] : [min - 2, max + 2];
+  const top = Math.max(max ?? 0, ...marks.map((mark) => mark.value));
+  return [Math.min((min ?? 0) * 1.15, 0), Math.max(top * 1.15, leastTop)];
+}
+
+function drawMarks(plot: uPlot, marks: Mark[]): void {
+  const { ctx, bbox } = plot;
+  ctx.save();
+  ctx.strokeStyle = ctx.fillStyle = cssColor("--warning");
+  ctx.lineWidth = devicePixelRatio;
+  ctx.setLineDash([4 * devicePixelRatio, 4 * devicePixelRatio]);
+  ctx.font = `600 ${11 * devicePixelRatio}px system-ui, sans-serif`;
+  ctx.textAlign = "left";
+  ctx.textBaseline = "bottom";
+  for (const { label, value } of marks) {
+    const y = Math.round(plot.valToPos(value, "y", true)) + 0.5;
+    ctx.beginPath();
+    ctx.moveTo(bbox.left, y);
+    ctx.lineTo(bbox.left + bbox.width, y);
+    ctx.stroke();
+    ctx.fillText(label, bbox.left + 4 * devicePixelRatio, y - 2 * devicePixelRatio);
+  }
+  ctx.restore();
+}
+
+/** `props` returns the latest properties, since the plot outlives the render that created it. */
+function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: number) => void): uPlot.Options {
+  const { series, kind, height = 116 } = props();
+  const axis = { stroke: cssColor("--muted"), font: FONT, ticks: { show: false }, gap: 6 };
+  const lines = series.map((_, i): uPlot.Series => {
+    const color = cssColor(`--series-${i % SERIES_COLORS}`);
+    return {
+      stroke: color,
+      fill: i === 0 && kind !== "time" && kind !== "points" ? `${color}1c` : undefined,
+      width: 1.5,
+      paths: kind === "steps" ? uPlot.paths.stepped?.({ align: 1 }) : undefined,
+      points: kind === "points" ? { size: 5, fill: color, space: 6 } : { show: false },
+    };
+  });
+  return {
+    width,
+    height,
+    padding: [8, 14, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { size: 6 }, sync: { key: kind === "points" ? "rows" : "history" } },
+    scales: {
+      x: { time: false, range: (_, min, max) => [Math.min(min, max - (kind === "points" ? 1 : 30)), max] },
+      y: { range: (_, min, max) => valueRange(props(), min, max) },
+    },
+    axes: [
+      { ...axis, size: 24, space: 84, incrs: TIME_STEPS, values: timeLabels, grid: { show: false } },
+      {
+        ...axis,
+        size: kind === "time" ? 72 : 56,
+        space: 24,
+        grid: { stroke: cssColor("--grid"), width: 1 },
+        values: kind === "time" ? timeLabels : (_, ticks) => ticks.map((tick) => props().format(tick)),
+        ...(kind === "time" && { incrs: TIME_STEPS }),
+        ...(kind === "steps" && { incrs: WHOLE_STEPS }),
+      },
+    ],
+    series: [{}, ...lines],
+    hooks: {
+      draw: [(plot) => drawMarks(plot, props().marks ?? [])],
+      setCursor: [(plot) => onCursor(plot.cursor.idx ?? undefined)],
+    },
+  };
+}
+
+const plotData = ({ time, series }: PlotProps): uPlot.AlignedData => [time, ...series.map(({ values }) => values)];
+
+function Plot(props: PlotProps & { onCursor: (index?: number) => void }) {
+  const element = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>();
+  const latest = useRef(props);
+  latest.current = props;
+  const theme = useTheme();
+
+  useEffect(() => {
+    const container = element.current;
+    if (!container) return;
+    const options = plotOptions(() => latest.current, container.clientWidth, latest.current.onCursor);
+    const created = new uPlot(options, plotData(latest.current), container);
+    const observer = new ResizeObserver(() => created.setSize({ width: container.clientWidth, height: options.height }));
+    observer.observe(container);
+    plot.current = created;
+    return () => {
+      observer.disconnect();
+      created.destroy();
+    };
+  }, [theme, props.series.length, props.kind]);
+
+  useEffect(() => plot.current?.setData(plotData(latest.current)), [props.time]);
+
+  return <div class="plot" ref={element} style={{ height: props.height ?? 116 }} />;
+}
+
+interface ChartProps extends PlotProps {
+  title: string;
+  note?: string;
+  tools?: ComponentChildren;
+  /** Replaces the plot while no value is known. */
+  empty?: string;
+}
+
+/** A plot under its latest values, or under those at the pointer. The values are text, so screen readers get them too. */
+export function Chart({ title, note, tools, empty = "No data yet", ...plot }: ChartProps) {
+  const [cursor, setCursor] = useState<number>();
+  const index = cursor ?? plot.time.length - 1;
+  const hasData = plot.series.some(({ values }) => values.some((value) => value !== null));
+  const time = plot.time[index];
+  return (
+    <figure class="chart" aria-label={title}>
+      <figcaption>
+        <h3>{title}</h3>
+        <span class="muted">{cursor !== undefined && time !== undefined ? `${dateTime(time)} UTC` : note}</span>
+        {tools}
+      </figcaption>
+      <div class="legend">
+        {plot.series.map(({ label, values }, i) => {
+          const value = values[index] ?? null;
+          return (
+            <span key={i} title={label}>
+              {plot.series.length > 1 && <i style={{ background: `var(--series-${i % SERIES_COLORS})` }} />}
+              <b>{value === null ? UNKNOWN : plot.format(value)}</b>
+              <span class="muted">{label}</span>
+            </span>
+          );
+        })}
+      </div>
+      {hasData ? <Plot {...plot} onCursor={setCursor} /> : <div class="empty plot">{empty}</div>}
+    </figure>
+  );
+}

@@ -1,0 +1,42 @@
+// Colours the text of a job. This is only for display: the node decides what the text means.
+
+interface Token {
+  text: string;
+  kind: "space" | "pipe" | "verb" | "address" | "string" | "word";
+}
+
+const TOKEN = /\s+|\|\||\||"(?:\\.|[^"\\])*"|'[^']*'|[^\s|"']+|["']/gs;
+const ADDRESS = /^[a-z]+:/;
+const TASK_COUNT = /^\d+(-\d+)?x$/;
+
+function tokenize(text: string): Token[] {
+  const words = text.match(TOKEN) ?? [];
+  let startsStep = true;
+  return words.map((word, i) => {
+    if (word.trim() === "") return { text: word, kind: "space" };
+    if (word === "|" || (word === ">" && ADDRESS.test(words[i + 2] ?? ""))) {
+      startsStep = true;
+      return { text: word, kind: "pipe" };
+    }
+    if (!startsStep || TASK_COUNT.test(word)) return { text: word, kind: /^["']/.test(word) ? "string" : "word" };
+    startsStep = false;
+    return { text: word, kind: ADDRESS.test(word) ? "address" : "verb" };
+  });
+}
+
+/** Splits a pipeline into its source, its stages and its sink. */
+export function steps(text: string): string[] {
+  const parts = [""];
+  for (const token of tokenize(text)) parts.push(token.kind === "pipe" ? "" : `${parts.pop() ?? ""}${token.text}`);
+  return parts.map((part) => part.trim()).filter(Boolean);
+}
+
+export function JobText({ text }: { text: string }) {
+  return (
+    <>
+      {tokenize(text).map(({ text, kind }, i) =>
+        kind === "space" || kind === "word" ? text : <span key={i} class={`token-${kind}`}>{text}</span>,
+      )}
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+import type { ComponentChildren } from "preact";
+
+import type { ApiError, Problem } from "../api/client";
+import type { Polled } from "../api/poll";
+import { sentence } from "../format";
+import { Icon } from "./icon";
+
+export type Tone = "ok" | "info" | "warning" | "error";
+
+export function Notice({ tone, children }: { tone: Tone; children: ComponentChildren }) {
+  return (
+    <div class={`notice ${tone}`}>
+      <Icon name={tone} />
+      <div>{children}</div>
+    </div>
+  );
+}
+
+export function ProblemNotice({ problem, tone = "error" }: { problem: Problem; tone?: Tone }) {
+  return (
+    <Notice tone={tone}>
+      <p role="alert">
+        {sentence(problem.detail)} {problem.code && <span class="error-code">{problem.code}</span>}
+      </p>
+      {Object.entries(problem.details ?? {}).map(([name, value]) => (
+        <p key={name} class="notice-detail">
+          <b>{name}</b> {value}
+        </p>
+      ))}
+    </Notice>
+  );
+}
+
+export function ErrorNotice({ error }: { error?: ApiError }) {
+  return error ? <ProblemNotice problem={error.problem} /> : null;
+}
+
+export function Warnings({ warnings = [] }: { warnings?: string[] }) {
+  return (
+    <>
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          {sentence(warning)}
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+export function Empty({ children }: { children: ComponentChildren }) {
+  return <div class="empty">{children}</div>;
+}
+
+/** Shows polled data. If the last request failed, the error appears above the older data. */
+export function Loaded<T>({ from, children }: { from: Polled<T>; children: (data: T) => ComponentChildren }) {
+  const { data, error } = from;
+  if (data === undefined) return error ? <ErrorNotice error={error} /> : <div class="empty loading">Loading…</div>;
+  // The frame of the page reports a lost connection once for all views.
+  const isReported = error !== undefined && error.status !== 0;
+  return (
+    <>
+      {isReported && <ProblemNotice tone="warning" problem={error.problem} />}
+      {children(data)}
+    </>
+  );
+}

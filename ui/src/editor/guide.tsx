@@ -1,0 +1,62 @@
+// What helps to start a job: the cluster's sources, and the common verbs. A click adds one to the text.
+import { route } from "../api/client";
+import type { Stream } from "../api/cluster";
+import { useJson, usePoll } from "../api/poll";
+import { listFiles } from "../cluster/storage";
+import { JobText } from "../components/job_text";
+
+const SHOWN_SOURCES = 5;
+
+const VERBS: [example: string, meaning: string][] = [
+  ["parse json", "also combined, logfmt, syslog, regex"],
+  ["grep ERROR", "lines that match"],
+  ["where status >= 500", "rows for which this is true"],
+  ["select path, kb = bytes / 1000", "keep or compute columns"],
+  ["by path", "set the key"],
+  ["window 1m on time", "aggregate for each minute"],
+  ["stats n=count()", "also sum, avg, quantile, …"],
+  ["top 10 n", "the largest rows"],
+];
+
+const quoted = (name: string) => (/^[\w./-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`);
+
+interface GuideProps {
+  onSource: (source: string) => void;
+  onStage: (stage: string) => void;
+}
+
+export function Guide({ onSource, onStage }: GuideProps) {
+  const streams = useJson<{ streams: Stream[] }>(route`/streams`, undefined).data?.streams ?? [];
+  const files = usePoll("files", undefined, (signal) => listFiles("", signal)).data?.files ?? [];
+  const sources = [
+    ...streams.slice(0, SHOWN_SOURCES).map(({ name }) => `stream:${quoted(name)}`),
+    ...files.slice(0, SHOWN_SOURCES).map(({ name }) => `hydfs:${quoted(name)}`),
+  ];
+  return (
+    <aside class="card guide" aria-label="Sources and stages">
+      <h2>Sources</h2>
+      {sources.map((source) => (
+        <button key={source} onClick={() => onSource(source)}>
+          <code class="token-address">{source}</code>
+        </button>
+      ))}
+      {sources.length === 0 && (
+        <p class="muted">
+          Add data with <code>rainstorm fs put</code> or <code>rainstorm stream create</code>.
+        </p>
+      )}
+      <h2>Stages</h2>
+      {VERBS.map(([example, meaning]) => (
+        <button key={example} onClick={() => onStage(example)}>
+          <code>
+            <JobText text={example} />
+          </code>
+          <span class="muted">{meaning}</span>
+        </button>
+      ))}
+      <p class="muted">
+        <code>rainstorm help verbs</code> lists them all.
+      </p>
+    </aside>
+  );
+}

@@ -1,0 +1,123 @@
+// One job: its state and diagnosis, above a tab for each kind of detail.
+import type { JSX } from "preact";
+
+import { get, route } from "../api/client";
+import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
+import { usePoll } from "../api/poll";
+import { StateBadge } from "../components/display";
+import { JobText } from "../components/job_text";
+import { Loaded, Notice } from "../components/notice";
+import { compact, count, duration, moment, percent, sentence } from "../format";
+import { href, useTitle } from "../router";
+import { useSession } from "../session";
+import { Actions } from "./actions";
+import { appendHistory } from "./history";
+import { LogsTab } from "./logs";
+import { OverviewTab } from "./overview";
+import { RefusedTab, ResultsTab } from "./results";
+import { ScalingTab } from "./scaling";
+import { TasksTab } from "./tasks";
+
+interface Snapshot extends JobMetrics {
+  /** False if the stages are from an earlier response, because the last one had none. */
+  isCurrent: boolean;
+}
+
+async function loadSnapshot(id: string, signal: AbortSignal, previous?: Snapshot): Promise<Snapshot> {
+  const after = Math.floor(previous?.history.time.at(-1) ?? 0);
+  const metrics = await get<JobMetrics>(route`/jobs/${id}/metrics?after=${after}`, signal);
+  if (previous?.job.job !== metrics.job.job) return { ...metrics, isCurrent: true };
+  if (metrics.stages.length === 0) return { ...previous, job: metrics.job, isCurrent: false };
+  return { ...metrics, history: appendHistory(previous.history, metrics.history), isCurrent: true };
+}
+
+interface Tab {
+  path: string;
+  title: string;
+  count?: number;
+  needsCluster?: boolean;
+  view: JSX.Element;
+}
+
+function tabsOf(metrics: Snapshot): Tab[] {
+  const { job, quarantined_rows: quarantined, late_rows: late } = metrics;
+  return [
+    { path: "overview", title: "Overview", view: <OverviewTab metrics={metrics} isCurrent={metrics.isCurrent} /> },
+    { path: "results", title: "Results", view: <ResultsTab job={job} /> },
+    { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: <TasksTab job={job} /> },
+    { path: "scaling", title: "Scaling", needsCluster: true, view: <ScalingTab metrics={metrics} /> },
+    { path: "logs", title: "Logs", needsCluster: true, view: <LogsTab job={job} /> },
+    {
+      path: "quarantine",
+      title: "Quarantine",
+      count: quarantined,
+      needsCluster: true,
+      view: <RefusedTab job={job} kind="refused" total={quarantined} />,
+    },
+    { path: "late", title: "Late rows", count: late, needsCluster: true, view: <RefusedTab job={job} kind="late" total={late} /> },
+  ];
+}
+
+function Diagnosis({ job }: { job: Job }) {
+  const text = job.why?.text ?? job.reason;
+  if (!text) return null;
+  const severity = job.why?.severity ?? (job.state === "FAILED" ? "error" : "warning");
+  return (
+    <section aria-label="Diagnosis">
+      <Notice tone={severity === "ok" && job.state === "CANCELED" ? "info" : severity}>
+        <p>{text}</p>
+        {job.why?.next && <p class="notice-detail">{sentence(job.why.next)}</p>}
+      </Notice>
+    </section>
+  );
+}
+
+function summaryOf(job: Job): string[] {
+  return [
+    job.name && job.job,
+    job.delivery,
+    hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
+    !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,
+    `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
+    job.resumable_until && `resumable until ${moment(job.resumable_until)}`,
+  ].filter((part) => typeof part === "string");
+}
+
+function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?: string }) {
+  const { single_job } = useSession();
+  const { job } = metrics;
+  const tabs = tabsOf(metrics).filter(({ needsCluster }) => !(needsCluster && single_job));
+  const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
+  return (
+    <>
+      <div class="job-head">
+        <header class="title">
+          <h1>{jobTitle(job)}</h1>
+          <StateBadge state={job.state} />
+          {job.changing && <span class="badge info">changing</span>}
+          <span class="muted summary">{summaryOf(job).join(" · ")}</span>
+          {!single_job && <Actions metrics={metrics} />}
+        </header>
+        <pre class="job-text">
+          <JobText text={job.text} />
+        </pre>
+      </div>
+      <Diagnosis job={job} />
+      <nav class="tabs" aria-label="Details of the job">
+        {tabs.map((each) => (
+          <a key={each.path} href={href("jobs", id, each.path)} aria-current={each === current ? "page" : undefined}>
+            {each.title}
+            {each.count ? <span class="badge">{compact(each.count)}</span> : null}
+          </a>
+        ))}
+      </nav>
+      {current?.view}
+    </>
+  );
+}
+
+export function JobView({ id, tab }: { id: string; tab?: string }) {
+  const polled = usePoll<Snapshot>(id, 1000, (signal, previous) => loadSnapshot(id, signal, previous));
+  useTitle(polled.data ? jobTitle(polled.data.job) : id);
+  return <Loaded from={polled}>{(metrics) => <JobDetails id={id} metrics={metrics} tab={tab} />}</Loaded>;
+}
