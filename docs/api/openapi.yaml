@@ -934,6 +934,19 @@ components:
         late_rows: { type: integer, description: "for a job in event time, the rows that came too late for their window or join" }
         ahead_rows: { type: integer, description: "for a job in event time, the rows dated more than an hour ahead, which do not advance the watermark" }
         missing_numbers: { type: integer, description: "for a finished job, the lines that aggregates skipped for lack of a number, if any" }
+        why: { $ref: "#/components/schemas/Diagnosis" }
+    Diagnosis:
+      type: object
+      description: "what holds the job back (docs/using/why.md); absent if the leader runs an older release"
+      required: [cause, severity, text, bottleneck]
+      properties:
+        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed] }
+        severity: { type: string, enum: [ok, warning, error] }
+        text: { type: string, description: "one sentence" }
+        next: { type: string, description: "what the user can do about it" }
+        stage: { type: integer, description: "numbered as in Task; absent if the cause concerns the whole job" }
+        bottleneck: { type: boolean, description: "whether the rest of the job waits for that stage" }
+        subject: { type: string, description: "the key, partition or node that the cause names" }
     Tasks:
       type: object
       required: [tasks]
