@@ -14,6 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     RS_CHECK(rs::decode_peer_message(rs::encode_peer_message(*message)).has_value(), "what was read can be sent");
   if (const auto endpoint = rs::io::parse_endpoint(bytes); endpoint.ok())
     RS_CHECK(rs::io::parse_endpoint(endpoint->text()).value() == *endpoint, "an endpoint has one spelling");
+  if (const auto address = rs::io::parse_server_address(bytes); address.ok())
+    RS_CHECK(rs::io::parse_server_address(address->text()).value() == *address, "a host name has one spelling");
   using rs::io::Tls;
   Tls tls(size % 2 ? Tls::Role::kClient : Tls::Role::kServer, [] { return std::vector<std::string>{"key"}; });
   std::string plain;

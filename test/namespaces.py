@@ -64,7 +64,8 @@ class Machine:
     def boot(self) -> None:
         self.system = Holder(*self.network.in_network, "unshare", "--uts", "--pid", "--kill-child", "--mount-proc",
                              setup=f"hostname {self.name}; mount --bind {self.disk} {self.lab.home};"
-                                   f"mount --bind {self.lab.folder}/hosts /etc/hosts")
+                                   "for file in hosts host.conf resolv.conf; do test ! -e /etc/$file ||"
+                                   f"mount --bind {self.lab.folder}/$file /etc/$file; done")
         self.lab.switch.configure(f"ip link set dev {self.name} up")
         eventually("the link is up", lambda: "state UP" in self.network.configure("ip link show eth0"))
 
@@ -72,6 +73,10 @@ class Machine:
         """The link goes first, so that no peer hears a connection close. The page cache survives, unlike a real one."""
         self.lab.switch.configure(f"ip link set dev {self.name} down")
         self.system.end()
+
+    def move(self, address: str) -> None:
+        self.network.configure(f"ip address del {self.address}/24 dev eth0; ip address add {address}/24 dev eth0")
+        self.address = address
 
     def start(self, script: str) -> subprocess.Popen[str]:
         check(self.system.process.poll() is None, f"{self.name} is on")
@@ -132,7 +137,7 @@ class Machine:
 
 
 class Lab:
-    """Machines with `rainstorm` installed. Their `scp HOST:FILE TO` copies from the other machine's home folder."""
+    """Machines with `rainstorm` installed. Their `scp [-r] HOST:FILE TO` copies from the other machine's home folder."""
 
     def __init__(self, binary: str) -> None:
         self.folder = tempfile.mkdtemp(prefix="rs-lab-")
@@ -141,12 +146,19 @@ class Lab:
         os.mkdir(f"{self.folder}/bin")
         os.symlink(os.path.abspath(binary), f"{self.folder}/bin/rainstorm")
         with open(f"{self.folder}/bin/scp", "w", encoding="ascii") as file:
-            file.write(f'#!/bin/bash\nexec cp "{self.folder}/${{1/://}}" "$2"\n')
+            file.write(f'#!/bin/bash\ntest "$1" != -r || shift\nexec cp -r "{self.folder}/${{1/://}}" "$2"\n')
             os.fchmod(file.fileno(), 0o755)
-        with open(f"{self.folder}/hosts", "w", encoding="ascii") as file:
-            file.write("127.0.0.1 localhost\n" + "".join(f"10.0.0.{i} m{i}\n" for i in range(1, 11)))
+        self.set_hosts(*(f"10.0.0.{i} m{i}" for i in range(1, 11)))
+        for name, text in (("host.conf", "multi on\n"), ("resolv.conf", "nameserver 127.0.0.1\noptions timeout:30\n")):
+            with open(f"{self.folder}/{name}", "w", encoding="ascii") as file:
+                file.write(text)
         self.switch = Holder("unshare", "--net", setup="ip link add name sw type bridge; ip link set sw up")
         self.machines: dict[str, Machine] = {}
+
+    def set_hosts(self, *lines: str) -> None:
+        """Replaces /etc/hosts on all machines. Other names go to the machine's own port 53, where nothing listens."""
+        with open(f"{self.folder}/hosts", "w", encoding="ascii") as file:
+            file.write("".join(f"{line}\n" for line in ("127.0.0.1 localhost", *lines)))
 
     def __getitem__(self, name: str) -> Machine:
         """m1 to m10, and laptop."""

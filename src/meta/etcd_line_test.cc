@@ -2,33 +2,13 @@
 
 #include <gtest/gtest.h>
 
-#include <set>
-
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "meta/test_http.h"
 
 namespace rs::io {
 namespace {
 using absl::StatusCode;
-
-class FakeHttp final : public HttpCaller {
- public:
-  struct Called {
-    HttpCallId id;
-    std::string to;
-    HttpCall call;
-  };
-  HttpCallId call(const Endpoint& to, HttpCall call, HttpForm) override {
-    calls.push_back({HttpCallId(calls.size() + 1), to.text(), std::move(call)});
-    return calls.back().id;
-  }
-  void hang_up(HttpCallId id) override { hung_up.insert(id); }
-  std::vector<HttpHeard> take() override { return std::exchange(heard, {}); }
-
-  std::vector<Called> calls;
-  std::set<HttpCallId> hung_up;
-  std::vector<HttpHeard> heard;
-};
 
 std::string kv(const std::string& key, const std::string& value, int revision) {
   return absl::StrCat(R"({"key":")", absl::Base64Escape("p/" + key), R"(","value":")", absl::Base64Escape(value),
@@ -103,6 +83,13 @@ TEST_F(EtcdLineTest, ARefusalThatProvesNothingLeavesTheOutcomeOpen) {
   replies = say(ask(4, MetaRead{"s"}), "404 page not found\n", 404);
   EXPECT_EQ(std::get<MetaAnswer>(replies.at(0)).status.code(), StatusCode::kUnavailable);
   EXPECT_NE(line_.health().message().find("3.4"), std::string::npos) << "an older etcd, or none";
+}
+
+TEST_F(EtcdLineTest, AMissingLoginIsNotTheOutcomeOfATransaction) {
+  know();
+  const auto replies = say(ask(2, write_), R"({"error":"etcdserver: user name is empty","code":3})", 400);
+  EXPECT_EQ(std::get<MetaAnswer>(replies.at(0)).status.code(), StatusCode::kUnavailable);
+  EXPECT_NE(line_.health().message().find("meta.etcd-user"), std::string::npos);
 }
 
 TEST_F(EtcdLineTest, ASnapshotComesInPagesOfOneRevision) {

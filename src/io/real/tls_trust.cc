@@ -14,7 +14,7 @@ SSL_CTX* new_client_context() {
   // The machine's openssl.cnf may name provider modules, which a statically linked OpenSSL cannot load.
   RS_CHECK(::OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr), "OpenSSL starts without a configuration");
   SSL_CTX* context = ::SSL_CTX_new(::TLS_client_method());
-  // Releases of etcd before 3.4.24 do not offer TLS 1.3.
+  // Older releases of etcd, such as that of Debian 12, do not offer TLS 1.3.
   RS_CHECK(context != nullptr && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION), "OpenSSL has TLS 1.2");
   ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   ::SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
