@@ -17,6 +17,7 @@
 #include "cli/render.h"
 #include "cli/render_profile.h"
 #include "cli/result/display.h"
+#include "cli/run_ui/run_page.h"
 #include "cli/values.h"
 #include "node/variables.h"
 #include "plan/words.h"
@@ -231,13 +232,24 @@ int Commands::run() {
   ProgressLine line(console_);
   const std::unique_ptr<ResultDisplay> display = take_display();
   invocation_.run.connect = cluster_connector(invocation_.run_cluster, invocation_.run_node, console_, backend_.client);
-  const auto report = invocation_.spark_master.empty()
-                          ? backend_.run(invocation_.run, watch(&line, display.get()))
-                          : run_on_spark(invocation_.run, invocation_.spark_master, watch(&line, nullptr));
+  const bool on_spark = !invocation_.spark_master.empty();
+  RunWatch watching = watch(&line, on_spark ? nullptr : display.get());
+  std::optional<RunPage> page;
+  if (invocation_.ui_port) {
+    page.emplace(invocation_.run, *invocation_.ui_port, console_, backend_.client, [&](const std::string& text) {
+      line.clear();
+      if (display) display->clear();
+      console_.err(note_line(text, invocation_.json));
+    });
+    page->attach(&watching);
+  }
+  const auto report = on_spark ? run_on_spark(invocation_.run, invocation_.spark_master, watching)
+                               : backend_.run(invocation_.run, watching);
   line.clear();
   const Status shown = display ? display->finish(report.ok() && report->end == RunEnd::kFinished) : Ok();
-  if (!report.ok()) return fail(report.status());
-  return shown.ok() ? end_of_run(*report) : fail(shown);
+  const int code = !report.ok() ? fail(report.status()) : shown.ok() ? end_of_run(*report) : fail(shown);
+  if (page) page->linger(report);
+  return code;
 }
 
 int Commands::end_of_run(const RunReport& report) {

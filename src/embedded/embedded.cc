@@ -67,6 +67,8 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   }
 
   void send(TaskId to, Incarnation, Message message) override {
+    if (const Data* data = output != nullptr ? std::get_if<Data>(&message.body) : nullptr)
+      if (const auto& sink = graph_->tasks[to.value].sink; sink && !sink->refused) output->add(data->chunk);
     tasks_[to.value]->post(std::move(message));
     runner_->wake(tasks_[to.value].get());
   }
@@ -92,6 +94,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   bool has_kept_late_rows() const { return !late_rows_ || late_rows_->failure().ok(); }
   JobConnectors connectors;
   std::set<TaskId> finished;
+  OutputBuffer* output = nullptr;  // If it is set, it gets what goes to the sink of the result.
   bool ended = false;
   uint64_t state_bytes = 0;  // The budget of each task.
 
@@ -146,6 +149,8 @@ Status EmbeddedJob::start() {
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, scratch, self_, world_.runner);
   }
+  if (watch_.inspect && !world_.drains) output_ = std::make_shared<OutputBuffer>();
+  segments_.back()->output = output_.get();
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
   if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
   world_.runner->start(this, "control");
@@ -167,6 +172,7 @@ io::Wake EmbeddedJob::step() {
   }
   int64_t now = world_.clock->now_ns();
   if (!stopping_ && grace_until_ns_ != 0) check_grace(now);
+  show_tasks();
   if (stopping_) return {io::Wake::Kind::kDone};
   if (now >= next_progress_ns_) {
     if (world_.report_outage) world_.report_outage();
@@ -246,6 +252,20 @@ bool EmbeddedJob::all_finished() const {
 void EmbeddedJob::show_result() {
   if (!result_) return;
   if (const Status shown = watch_.result(result_->take()); !shown.ok()) fail(shown);
+}
+
+// The old plan that drains before an update or a rescale is not shown.
+void EmbeddedJob::show_tasks() const {
+  if (output_ == nullptr) return;
+  RunView view{
+      .job = world_.job, .input_bytes = known_input_bytes(plan_.segments[0]), .output = output_, .is_last = stopping_};
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    RunView::Segment segment{.graph = &segments_[i]->graph(), .finished = &segments_[i]->finished};
+    for (const auto& task : segments_[i]->tasks()) segment.counters.push_back(&task->counters());
+    if (i < plan_.programs.size()) segment.program = plan_.programs[i].stage;
+    view.segments.push_back(std::move(segment));
+  }
+  watch_.inspect(view);
 }
 
 void EmbeddedJob::fail(const Status& why) {

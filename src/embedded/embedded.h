@@ -11,6 +11,7 @@
 #include "embedded/program_pipe.h"
 #include "embedded/result_queue.h"
 #include "embedded/run.h"
+#include "embedded/run_view.h"
 #include "engine/spill/scratch.h"
 #include "engine/task.h"
 #include "io/runner.h"
@@ -34,6 +35,7 @@ struct EmbeddedWorld {
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
   ClusterAccess cluster = {};
   RetryTime retry = {};
+  const JobSpec* job = nullptr;                   // For RunWatch::inspect.
   std::function<void()> report_outage = nullptr;  // Called now and then on the thread that may write notes.
 };
 
@@ -57,6 +59,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void take(const JobEvent& event);
   void fail(const Status& why);
   void show_result();
+  void show_tasks() const;
   void check_signals();
   void check_grace(int64_t now_ns);
   void check_memory();
@@ -78,6 +81,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::vector<std::unique_ptr<Segment>> segments_;
   std::vector<std::unique_ptr<ProgramPipe>> programs_;  // [i] stands between segments i and i + 1
   std::optional<ResultQueue> result_;                   // Replaces stream_out if the watch shows the result.
+  std::shared_ptr<OutputBuffer> output_;  // Null unless the watch inspects the job. The watch may keep it.
   Status failure_;
   std::vector<std::string> warnings_;
   RunEnd end_ = RunEnd::kFinished;

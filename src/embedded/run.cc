@@ -613,6 +613,7 @@ class EmbeddedRun {
                         .signals = io::caught_signals};
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
+    world.job = &site_.job;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)

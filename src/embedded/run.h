@@ -21,6 +21,8 @@ using ClusterCall =
     std::function<StatusOr<storage::Reply>(const storage::Request&, const std::function<bool()>& cancelled)>;
 using ConnectCluster = std::function<StatusOr<ClusterCall>()>;
 
+struct RunView;
+
 struct RunOptions {
   JobSpec job;
   std::string line;                  // the job as typed, or what would be typed for a job file
@@ -67,6 +69,8 @@ struct RunWatch {
   // every 50 ms, also without bytes. An error from either fails the job.
   std::function<Status(const ResultShape& shape)> open_result = nullptr;
   std::function<Status(std::string_view bytes)> result = nullptr;
+  // Called about every 50 ms once the programs have been started, and when the job ends (embedded/run_view.h).
+  std::function<void(const RunView& view)> inspect = nullptr;
 };
 
 enum class RunEnd {

@@ -57,6 +57,7 @@ TEST(TopView, FillsAScreenOfEightyColumns) {
   job.load.busy = 0.25;
   job.load.blocked = 0.5;
   job.stages[1].bottleneck = true;
+  job.bottleneck = "Stage 1 (count) limits the job: it is busy 100 % of the time.";
   job.stages[1].load = {.in = 189'000, .busy = 1, .state_bytes = 35'100'000};
   job.stages[1].tasks[0].load.busy = 1;
   view.see({job});
@@ -67,7 +68,7 @@ TEST(TopView, FillsAScreenOfEightyColumns) {
                                        "   + 0 hydfs:a             0      0   0%      0% 100%             0 B",
                                        "*  + 1 2x count        189 k      0 100%      0%   0%         35.1 MB",
                                        "",
-                                       "* j1: stage 1 limits the job; its busiest task is busy 100 % of the time",
+                                       "* j1: Stage 1 (count) limits the job: it is busy 100 % of the time.",
                                        "arrows: move, open, close   s: sort   a: ended jobs   q: quit",
                                    }));
 }
@@ -146,23 +147,19 @@ TEST(TopView, SaysWhatAJobWaitsForAndShowsEndedOnesIfAsked) {
   EXPECT_EQ(names(&view), "[j1 FINISHED a], j2 WAITING b [2J c");
 }
 
-// As the API tells them: the greatest of these shares of its only or busiest task.
-std::string limit(const std::vector<std::pair<double, double>>& busy_and_blocked) {
-  Json tasks = Json::array();
-  for (const auto& [busy, blocked] : busy_and_blocked)
-    tasks.push_back({{"job", "j1"}, {"stage", tasks.size()}, {"task", 1u}, {"busy", busy}, {"blocked", blocked}});
-  const Json jobs = {{"jobs", {{{"job", "j1"}, {"state", "RUNNING"}}}}};
-  return bottleneck_text(top_jobs(jobs, {{"tasks", tasks}}).at(0));
-}
-
-TEST(TopFacts, TheBottleneckIsWhatOthersWaitFor) {
-  EXPECT_EQ(limit({{0.1, 0}, {0.7, 0}, {0.1, 0}}), "") << "the job does all that comes";
-  EXPECT_EQ(limit({{0.1, 0}, {0.9, 0}, {0.1, 0}}), "j1: stage 1 limits the job; it is busy 90 % of the time");
-  EXPECT_EQ(limit({{0.1, 0.9}, {0.1, 0.8}, {0.5, 0}, {0.9, 0}}),
-            "j1: stage 2 limits the job; it is busy 50 % of the time")
-      << "a program of its own works for it";
-  EXPECT_EQ(limit({{0.1, 0.9}, {0.1, 0.8}}), "j1: stage 1 is waiting for the output to be written");
-  EXPECT_EQ(limit({}), "");
+TEST(TopFacts, TheBottleneckIsTheOneThatTheDiagnosisNames) {
+  const Json tasks = read_json(R"({"tasks": [{"job": "j1", "stage": 0, "task": 1, "busy": 1},
+                                             {"job": "j1", "stage": 1, "task": 1}]})");
+  const auto job_with = [&tasks](const std::string& why) {
+    return top_jobs(read_json(R"({"jobs": [{"job": "j1", "state": "RUNNING", "why": )" + why + "}]}"), tasks).at(0);
+  };
+  const TopJob slow = job_with(R"({"text": "Stage 1\u009b is slow.", "stage": 1, "bottleneck": true})");
+  EXPECT_TRUE(!slow.stages.at(0).bottleneck && slow.stages.at(1).bottleneck);
+  EXPECT_EQ(bottleneck_text(slow), "j1: " + printable("Stage 1\u009b is slow."));
+  const TopJob idle = job_with(R"({"text": "Stage 0 has had no input.", "stage": 0, "bottleneck": false})");
+  EXPECT_FALSE(idle.stages.at(0).bottleneck);
+  EXPECT_EQ(bottleneck_text(idle), "");
+  EXPECT_EQ(bottleneck_text(job_with("null")), "");
 }
 
 TEST(TopKeys, KeysMayComeInPieces) {

@@ -204,13 +204,15 @@ JobDiagnosis Diagnostician::limited_by_intake() const {
 // A saturated task sets the pace. Without one, the last stage that is blocked stands right before the culprit.
 std::optional<JobDiagnosis> Diagnostician::bottleneck() const {
   if (busiest_ == nullptr) return std::nullopt;
+  for (const auto& [number, stage] : stages_)
+    if (stage.retried && (&stage == busiest_ || busiest_->busiest->busy < kSaturatedShare)) return slow(stage);
   if (busiest_->busiest->busy >= kSaturatedShare) return slow(*busiest_);
   const StageCondition* after = nullptr;
   for (auto entry = stages_.rbegin(); entry != stages_.rend(); after = &entry->second, ++entry) {
     const StageCondition& stage = entry->second;
     if (stage.most_blocked < kBlockedShare) continue;
+    if (after != nullptr && after->busiest->is_quarantine) after = nullptr;
     if (after != nullptr && after->busiest->busy >= kBlockedShare) return slow(*after);
-    if (after != nullptr && after->busiest->operation.ends_with("/quarantine")) after = nullptr;
     const uint32_t number = after != nullptr ? after->number : stage.number;
     return JobDiagnosis{JobCause::kSlowStorage,
                         name_of(number) + " limits the job: it is waiting for its results to be written.",
@@ -248,6 +250,8 @@ JobDiagnosis Diagnostician::slow(const StageCondition& stage) const {
 }
 
 std::string Diagnostician::more_tasks(const StageCondition& stage) const {
+  if (stage.busiest->operation.starts_with("> ")) return "";
+  if (stage.number > 0 && condition_.on_cluster && !stage.busiest->rescalable) return "";
   if (stage.number == 0)
     return "if one of its steps is costly, give that step tasks of its own with a prefix such as 4x";
   if (!condition_.on_cluster) return absl::StrCat("give it more tasks with a prefix such as ", 2 * stage.tasks, "x");

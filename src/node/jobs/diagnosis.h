@@ -26,6 +26,7 @@ struct TaskCondition {
   bool measured = true;          // False during its first second, when the two shares are not known yet.
   double busy = 0, blocked = 0;  // Recent shares of its time.
   TaskSymptoms symptoms = {};
+  bool rescalable = true, is_quarantine = false;
 };
 
 struct JobCondition {

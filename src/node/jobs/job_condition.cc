@@ -90,6 +90,10 @@ std::vector<TaskCondition> task_conditions(const Leader& leader, const JobRecord
       task.blocked = std::clamp(pace->steady.blocked, 0.0, 1.0 - task.busy);
     }
     if (!report->tasks.empty()) task.symptoms = report->tasks.front().symptoms;
+    if (report->metrics) {
+      task.rescalable = report->metrics->rescalable;
+      task.is_quarantine = report->metrics->is_quarantine;
+    }
     tasks.push_back(std::move(task));
   }
   return tasks;

@@ -1,0 +1,43 @@
+#include "cli/run_ui/local_results.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "cli/client/fields.h"
+#include "cli/inspect/row_table.h"
+
+namespace rs {
+namespace {
+class ReadyInspection final : public Inspection {
+ public:
+  explicit ReadyInspection(std::string output) : output_(std::move(output)) {}
+  StatusOr<bool> read(size_t at_most, std::string* to) override {
+    to->append(output_, 0, at_most);
+    output_.erase(0, at_most);
+    return output_.empty();
+  }
+
+ private:
+  std::string output_;
+};
+
+const JobSpec& viewed_job(const RunView& view) {
+  RS_CHECK(view.job != nullptr && view.output != nullptr, "a view has the job and its output");
+  return *view.job;
+}
+}  // namespace
+
+LocalResults::LocalResults(const LocalJob& job, const RunView& view)
+    : job_(job),
+      output_(view.output),
+      shape_(result_shape(viewed_job(view))),
+      sink_(view.job->sink.scheme + ":" + view.job->sink.path) {}
+
+StatusOr<std::unique_ptr<Inspection>> LocalResults::begin(const InspectionOrder& order) {
+  RS_CHECK(order.kind == InspectionOrder::Kind::kResults, "a run serves no other inspection");
+  RS_RETURN_IF_ERROR(job_.check_name(order.job));
+  Json table = row_table(shape_, output_->lines(), order.rows, true);
+  table["output"] = sink_;
+  return std::make_unique<ReadyInspection>("200\n" + dumped(table) + "\n");
+}
+}  // namespace rs

@@ -1,0 +1,22 @@
+// Answers the page's request for the latest results of `run --ui`, from the chunks that last went to the sink.
+#pragma once
+#include <memory>
+
+#include "api/inspection_service.h"
+#include "cli/run_ui/local_job.h"
+#include "embedded/run_view.h"
+#include "plan/stage_output.h"
+
+namespace rs {
+class LocalResults final : public InspectionService {
+ public:
+  LocalResults(const LocalJob& job, const RunView& view);                              // The job must outlive it.
+  StatusOr<std::unique_ptr<Inspection>> begin(const InspectionOrder& order) override;  // Only kResults.
+
+ private:
+  const LocalJob& job_;
+  const std::shared_ptr<const OutputBuffer> output_;
+  const RowShape shape_;
+  const std::string sink_;
+};
+}  // namespace rs
