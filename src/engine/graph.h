@@ -99,6 +99,9 @@ struct TaskSpec {
   // In the task of a join: the channels from in[right_from] on are its right input. Zero in every other task.
   uint32_t right_from = 0;
 };
+inline const std::vector<OperatorSpecPtr>& chain_of_input(const TaskSpec& task, size_t input) {
+  return input == 0 ? task.chain : task.joined_chains[input - 1];
+}
 // The sources, each stage and its sinks are groups of tasks that do the same: their ids follow each other, and their
 // names end in .0, .1, .2 and so on.
 inline bool begins_group(const TaskSpec& task) { return task.name.ends_with(".0"); }

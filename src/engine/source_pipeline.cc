@@ -11,10 +11,6 @@ namespace {
 struct Nowhere : ChunkSink {
   void made(size_t, Chunk) override {}
 } nowhere;
-
-const std::vector<OperatorSpecPtr>& chain_of_input(const TaskSpec& task, size_t input) {
-  return input == 0 ? task.chain : task.joined_chains[input - 1];
-}
 }  // namespace
 
 SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)

@@ -79,6 +79,7 @@ struct JobSpec {
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.
   std::vector<SourceSpec> joined = {};  // The second inputs of its joins, in the order of the text.
+  bool describes_outputs = false;       // Its plan gets `outputs` (plan/stage_output.h). The tasks are the same.
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceSpec& source_of(size_t input) const { return input == 0 ? source : joined[input - 1]; }

@@ -48,7 +48,10 @@ class Planner {
     table_ = std::move(table);
     plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());
     plan_.result = table_.result;
+    plan_.outputs = std::move(table_.outputs);
+    if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
     RS_RETURN_IF_ERROR(start_inputs());
+    place_output(0);
     for (index_ = 0; index_ < job_.stages.size(); ++index_) {
       const StageSpec& spec = job_.stages[index_];
       input_ = spec.input;
@@ -57,6 +60,7 @@ class Planner {
       const size_t segments = plan_.segments.size();
       RS_RETURN_IF_ERROR(stage(spec));
       if (table_.checks.contains(index_)) append(table_.checks.at(index_));
+      place_output(index_ + 1);
       if (plan_.segments.size() > segments) continue;  // a program between two of them
       for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
       if (!graph_.joined.empty() && group() == graph_.sources)
@@ -91,6 +95,15 @@ class Planner {
   const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
 
   PlannedSegment segment() { return {job_, options_, table_, segment_, pipeline().end, std::move(graph_)}; }
+
+  // Records that this output, or what it is computed from, passes at the present end of the chain.
+  void place_output(size_t number) {
+    if (!job_.describes_outputs) return;
+    StageOutput& output = plan_.outputs[number];
+    output.task = group().front();
+    output.input = pipeline().end.input;
+    output.position = static_cast<uint32_t>(chain_of_input(task(output.task), output.input).size());
+  }
 
   ResolvedInput resolved(size_t input) const {
     if (input == 0) return {files_, options_.source_config, options_.packed};
@@ -326,6 +339,7 @@ class Planner {
     // batches bring keys of an earlier one.
     if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !pipeline().keyed) {
       pipeline().key = *key;
+      if (job_.describes_outputs && key->kind == FieldSpec::Kind::kWords) plan_.outputs[index_ + 1].finish = {verb};
       return Ok();
     }
     append(verb);
@@ -638,7 +652,7 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();
   RS_CHECK(plan->segments.size() == 1, "no program runs for the whole stream there");
-  return ClusterPlan{std::move(plan->segments[0]), planner.processes(), std::move(plan->stages), std::move(plan->notes),
-                     std::move(plan->result)};
+  return ClusterPlan{std::move(plan->segments[0]), planner.processes(),     std::move(plan->stages),
+                     std::move(plan->notes),       std::move(plan->result), std::move(plan->outputs)};
 }
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "plan/job.h"
 #include "plan/planned_stage.h"
 #include "plan/result_shape.h"
+#include "plan/stage_output.h"
 
 namespace rs {
 // What a further input of a job with joins was resolved to when the job first started.
@@ -50,7 +51,8 @@ struct JobPlan {
   bool keys_of_words = false;      // It has `words | count 1` or the like, which earlier versions got wrong.
   std::vector<std::string> notes;  // Warnings that the result may not be what the user means. -q keeps them.
   ResultShape result;
-  std::string late_rows = {};                    // The file that gets late rows. Empty if no row can be late.
+  std::string late_rows = {};             // The file that gets late rows. Empty if no row can be late.
+  std::vector<StageOutput> outputs = {};  // With JobSpec::describes_outputs: of the source, and then of each stage.
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
@@ -88,6 +90,7 @@ struct ClusterPlan {
   std::vector<PlannedStage> stages;
   std::vector<std::string> notes = {};  // See JobPlan.
   ResultShape result = {};
+  std::vector<StageOutput> outputs = {};
 };
 
 // The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.

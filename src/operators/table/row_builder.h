@@ -126,7 +126,17 @@ class RowBuilder {
   // A join ends the programs of both inputs later, in the next take_program(), when it is known which of their columns
   // the job uses (row_join.h). From now on the builder describes the joined rows.
   void read_join(RowJoin join);
-  size_t joins() const { return joins_; }  // How many joins the rows have passed.
+  size_t joins() const { return joins_; }                 // How many joins the rows have passed.
+  bool follows_join() const { return join_ != nullptr; }  // The current program reads the lines of a join.
+  // For a copy that was made while follows_join(), after the original has ended its program. The join emits only the
+  // values that the original uses, so the program shows as much of the copy's rows as can be computed from those.
+  struct JoinSample {
+    rows::Program program = {};
+    rows::Slot line = 0;
+    std::vector<RowColumn> columns = {};  // The cells of the line, in dialect(). If there are none, it is JSON.
+    bool lacks_columns = false;
+  };
+  JoinSample take_join_sample();
   // Returns the steps so far, pruned to what `results` need, and starts a new program.
   rows::Program take_program(std::span<const rows::Slot> results);
 
@@ -142,9 +152,11 @@ class RowBuilder {
   bool is_input() const { return record_ && record_->text == rows::kLineSlot; }
   bool parsed_input() const { return parsed_input_; }  // The program that was taken last parses each input line.
   bool is_csv() const;                                 // line() is CSV in dialect() with the cells of columns().
-  bool accepts_any_name() const;                       // Nothing is known about the keys of the records.
-  std::string description() const;                     // For --plan.
-  CsvDialect dialect() const { return dialect_; }      // Of line(), unless is_open().
+  // line() is a JSON object.
+  bool is_json() const { return is_open() && (!record_ || record_->format->kind == rows::InputFormat::Kind::kJson); }
+  bool accepts_any_name() const;                   // Nothing is known about the keys of the records.
+  std::string description() const;                 // For --plan.
+  CsvDialect dialect() const { return dialect_; }  // Of line(), unless is_open().
   void forget_decimal_marks();
   std::vector<std::string> known_names() const;
 
@@ -216,6 +228,7 @@ class RowBuilder {
   rows::Slot joined_json(Object& object);
   void note_ambiguous(const std::string& name, const std::string& right_name);
   void note_if_ambiguous(const std::string& name);
+  std::vector<rows::Step> computable_join_steps(std::vector<RowColumn>* members, std::vector<bool>* known);
   void complete_join(rows::Program* program, std::span<const rows::Slot> results);
 
   TimeMark& mark_of(rows::Slot slot);

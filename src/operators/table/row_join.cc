@@ -21,6 +21,9 @@ struct RowBuilder::PendingJoin {
   RowJoin join;
   std::array<std::vector<Carried>, 2> carried = {};
   std::vector<rows::Slot> window_bounds = {};
+  // The labels of the values that the join emits for each input. All copies of the builder share them.
+  using Labels = std::array<std::vector<std::string>, 2>;
+  std::shared_ptr<Labels> emitted = std::make_shared<Labels>();
 };
 
 namespace {
@@ -309,9 +312,74 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
       needed.push_back(value.before);
     }
     if (carried.empty()) ++position;
+    (*pending.emitted)[side] = inputs[side].labels;
     inputs[side].program = pending.join.inputs[side].rows.take_program(needed);
   }
   line.format.width = position;
   pending.join.complete(std::move(inputs));
+}
+
+// Returns a step that reads every value of the join's lines, and then the steps whose arguments follow from those.
+// *members receives the values that are members of records, and *known marks the slots that the steps write.
+std::vector<rows::Step> RowBuilder::computable_join_steps(std::vector<RowColumn>* members, std::vector<bool>* known) {
+  rows::Parse line{.format = {.kind = rows::InputFormat::Kind::kTyped}};
+  uint32_t& width = line.format.width;
+  for (const rows::Slot slot : join_->window_bounds) line.columns.push_back({.position = width++, .slot = slot});
+  for (const size_t side : {0, 1}) {
+    std::vector<PendingJoin::Carried> values = join_->carried[side];
+    for (const PendingJoin::Carried& record : join_->carried[side])
+      for (const rows::Step& step : program_.steps)
+        if (const auto* parse = std::get_if<rows::Parse>(&step); parse != nullptr && parse->from == record.after)
+          for (const rows::ParsedColumn& column : parse->columns)
+            values.push_back({.after = column.slot, .label = record.label + "." + name_of_path(column.path)});
+    for (const std::string& label : (*join_->emitted)[side]) {
+      const auto value = std::ranges::find(values, label, &PendingJoin::Carried::label);
+      const rows::Slot slot = value != values.end() ? value->after : new_slot();
+      if (value != values.end()) values.erase(value);
+      line.columns.push_back({.position = width++, .slot = slot});
+      const size_t dot = label.find('.');
+      if (!label.starts_with('#') || dot == label.npos || dot + 1 == label.size()) continue;
+      const std::string name = label.substr(dot + 1);
+      const bool is_taken = std::ranges::count(*members, name, &RowColumn::name) > 0;
+      members->push_back({.name = is_taken ? join_->join.right_name + "." + name : name, .slot = slot});
+    }
+    if ((*join_->emitted)[side].empty()) ++width;
+  }
+  known->assign(program_.slots, false);
+  const auto is_known = [known](rows::Slot slot) -> bool { return (*known)[slot]; };
+  (*known)[rows::kLineSlot] = true;
+  std::vector<rows::Step> steps = program_.steps, computable;
+  steps.front() = std::move(line);
+  for (rows::Step& step : steps) {
+    if (auto* parse = std::get_if<rows::Parse>(&step))
+      std::erase_if(parse->columns, [&](const rows::ParsedColumn& column) { return is_known(column.slot); });
+    if (!std::ranges::all_of(rows::slots_read(step), is_known)) continue;
+    for (const rows::Slot slot : rows::slots_written(step)) (*known)[slot] = true;
+    computable.push_back(std::move(step));
+  }
+  return computable;
+}
+
+RowBuilder::JoinSample RowBuilder::take_join_sample() {
+  RS_CHECK(join_ != nullptr && !program_.steps.empty(), "the program begins by reading the joined rows");
+  JoinSample sample{.line = is_open() ? json() : rows::kLineSlot};
+  std::vector<RowColumn> members;
+  std::vector<bool> known;
+  program_.steps = computable_join_steps(&members, &known);
+  if (!is_open() || !known[sample.line]) {
+    if (is_open()) dialect_ = kResultDialect;
+    std::ranges::copy_if(columns_, std::back_inserter(sample.columns),
+                         [&](const RowColumn& column) -> bool { return known[column.slot]; });
+    sample.lacks_columns = is_open() || sample.columns.size() < columns_.size();
+    for (const RowColumn& member : members)
+      if (is_open() && std::ranges::count(sample.columns, member.name, &RowColumn::name) == 0)
+        sample.columns.push_back(member);
+    if (sample.columns.empty()) sample.columns = {{.name = "row", .slot = compute(rows::constant_expression({}))}};
+    sample.line = write(rows::Write::Kind::kCsv, sample.columns, dialect_);
+  }
+  join_.reset();
+  sample.program = std::exchange(program_, {});
+  rows::prune(&sample.program, std::vector{sample.line});
+  return sample;
 }
 }  // namespace rs

@@ -28,15 +28,19 @@ class RowLowering {
 
   StatusOr<TableStages> lower() && {
     for (size_t input = 0; input < inputs_.size(); ++input) begin(input);
+    input_ = 0;
+    note_output();
     for (index_ = 0; index_ < job_.stages.size(); ++index_) {
       const StageSpec& stage = job_.stages[index_];
       input_ = stage.input;
       stages_.verbs.emplace_back();
       if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
+      note_output();
     }
     input_ = 0;
     RS_RETURN_IF_ERROR(check_time_taken(nullptr));
     RS_RETURN_IF_ERROR(finish());
+    describe_outputs();
     stages_.read = reader(0);
     for (size_t input = 1; input < inputs_.size(); ++input) stages_.joined_reads.push_back(reader(input));
     for (Input& input : inputs_) {
@@ -65,6 +69,34 @@ class RowLowering {
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
     return table_reader(input_job(job_, input), inputs_[input].parsed_next.value_or(false));
+  }
+
+  void note_output() {
+    if (job_.describes_outputs) noted_rows_.push_back(builder());
+  }
+
+  // This comes last, because only the end of the job decides which columns a join carries.
+  void describe_outputs() {
+    for (const RowBuilder& rows : noted_rows_) stages_.outputs.push_back(output_of_rows(rows));
+    for (size_t i = 1; i < noted_rows_.size(); ++i) {
+      const StageSpec& stage = job_.stages[i - 1];
+      const VerbDescriptor* verb = verb_of_stage(stage);
+      if (verb == nullptr) continue;
+      RowShape& shape = stages_.outputs[i].shape;
+      const RowShape& before = stages_.outputs[i - 1].shape;
+      const bool aggregates = verb->traits.stateful && verb->columns == ColumnRule::kComputes && !stage.is_join();
+      if (aggregates && shape.format == RowShape::Format::kLines && verb->name != "distinct" && verb->name != "top") {
+        shape = {.format = RowShape::Format::kTotals, .columns = {"key", stage.argv[0]}, .keys = 1};
+      } else if (aggregates) {
+        shape.keys = noted_rows_[i].facts.keys;
+      } else if (before.format == RowShape::Format::kTotals && shape.format == RowShape::Format::kLines &&
+                 (verb->traits.keeps_lines || verb->name == "top" || verb->name == "sort")) {
+        shape = before;
+      } else if (before.keys <= shape.columns.size() && !stage.is_join() &&
+                 std::equal(before.columns.begin(), before.columns.begin() + before.keys, shape.columns.begin())) {
+        shape.keys = before.keys;
+      }
+    }
   }
 
   RowBuilder plain_rows() const {
@@ -366,6 +398,8 @@ class RowLowering {
       return Ok();
     }
     if (job_.sink.csv && !unknown_) return finish_csv();
+    if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
+      stages_.sink_separator = options->separator.value_or(',');
     if (builder().is_csv() && builder().dialect().separator == '\t') {
       const bool ends_with_aggregate = !stages_.verbs.empty() && stages_.verbs.back() != nullptr &&
                                        verb_of_stage(job_.stages.back())->columns == ColumnRule::kComputes;
@@ -392,6 +426,7 @@ class RowLowering {
     // Rows of CSV keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
     const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
     const char separator = options.separator.value_or(keeps_separator ? builder().dialect().separator : ',');
+    stages_.sink_separator = separator;
     const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
     const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
     stages_.header = csv_header(builder().known_names(), separator, options.guards_formulas);
@@ -414,6 +449,7 @@ class RowLowering {
   size_t index_ = 0;
   bool unknown_ = false;                // A table has not been looked at, so its columns are not known.
   std::optional<RowColumn> partition_;  // Of a partitioned sink.
+  std::vector<RowBuilder> noted_rows_;  // With JobSpec::describes_outputs: after the source, and after each stage.
 };
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include "operators/table_columns.h"
 #include "plan/job.h"
 #include "plan/result_shape.h"
+#include "plan/stage_output.h"
 #include "plan/time/timed_stage.h"
 
 namespace rs {
@@ -31,7 +32,9 @@ struct TableStages {
   ResultShape result;
   VerbPtr write;       // Comes before a csv: sink,
   std::string header;  // whose first line this is, with its line end.
+  char sink_separator = ',';
   std::vector<std::string> notes;
+  std::vector<StageOutput> outputs;  // See JobPlan. Their places are not set.
 };
 // Errors: kNoColumn, kVerbUse, kBadSink. If the table was not looked at, the verbs come without their columns: such a
 // plan serves to check the rest of a job, and is never run.

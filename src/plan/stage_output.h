@@ -1,0 +1,48 @@
+// The output of each stage of a planned job: where it passes in a task, and how its lines are read as rows. Stages that
+// are fused into one program have no output of their own, so the plan also says how to compute it from a sample.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "engine/operator_spec.h"
+#include "format/table/dialect.h"
+
+namespace rs {
+class RowBuilder;
+struct JobSpec;
+
+struct RowShape {
+  enum class Format : uint8_t {
+    kLines,
+    kCells,   // Each line has one cell for each of `columns`, in `dialect`.
+    kJson,    // Each line is a JSON object.
+    kTotals,  // Each line is a key, a tab and a number. The key may contain tabs.
+  };
+  Format format = Format::kLines;
+  std::vector<std::string> columns = {};
+  CsvDialect dialect = kResultDialect;
+  size_t keys = 0;  // The number of leading columns that identify a row of an aggregate.
+};
+
+struct StageOutput {
+  // The lines that enter the operator with this index, or that leave the last one, in the chain for `input` of each
+  // task of the group that begins with `task`.
+  TaskId task = {};
+  uint32_t input = 0, position = 0;
+  std::vector<OperatorSpecPtr> finish = {};  // These turn those lines into the output. The job does not run them.
+  RowShape shape = {};                       // Of the output.
+  bool is_written = true;                    // A plain sink after this stage would write exactly these lines.
+  bool lacks_columns = false;                // A join has dropped the columns that no later stage uses.
+};
+
+// Describes the rows that `rows` has after a stage. If a join is pending in it, the job must have been lowered to its
+// end. The planner fills in the place.
+StageOutput output_of_rows(RowBuilder rows);
+
+// The shape of the lines that the job's sink writes; kLines if it cannot be told. Tables and lookups need not have been
+// read, but without them fewer columns are known.
+RowShape result_shape(JobSpec job);
+}  // namespace rs
