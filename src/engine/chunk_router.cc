@@ -274,6 +274,21 @@ Chain::Chain(std::span<const OperatorSpecPtr> operators, Emitter* end) : first_(
   }
 }
 
+void Chain::observe(size_t position, Observer observer) {
+  RS_CHECK(position <= size(), "the chain has this position");
+  Emitter*& entry = position == 0 ? first_ : links_[size() - position]->next();
+  if (const auto old = probes_.extract(position)) entry = old.mapped().next;
+  if (!observer) return;
+  Probe& probe = probes_[position];
+  probe.observer = std::move(observer);
+  probe.next = std::exchange(entry, &probe);
+}
+
+Status Chain::Probe::emit(const Batch& batch) {
+  observer(batch);
+  return next->emit(batch);
+}
+
 Status Chain::process(const Batch& batch) { return batch.runs.empty() ? Ok() : first_->emit(batch); }
 
 Status Chain::process_chunk(const Chunk& chunk) {

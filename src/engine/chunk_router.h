@@ -1,5 +1,7 @@
 // The end of a chain: turns what operators emit into chunks, and routes them to out-channels.
 #pragma once
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -96,19 +98,35 @@ class Chain {
   Status process(const Batch& batch);
   Status process_chunk(const Chunk& chunk);  // kLines or kKeyed
 
+  size_t size() const { return links_.size(); }
+  // Shows the observer each batch that enters the operator at `position`, or that leaves the last one if that is
+  // size(). It replaces the previous one there, and null removes it. A chain without observers does no work for them.
+  // REQUIRES: the chain is not processing a batch.
+  using Observer = std::function<void(const Batch&)>;
+  void observe(size_t position, Observer observer);
+
  private:
+  struct Probe : Emitter {
+    Status emit(const Batch& batch) override;
+    Status refuse(std::string_view line, const Status& why) override { return next->refuse(line, why); }
+    PartitionClock* clock() override { return next->clock(); }
+    Observer observer;
+    Emitter* next = nullptr;
+  };
   class Link : public Emitter {
    public:
     Link(std::unique_ptr<Operator> op, Emitter* next) : op_(std::move(op)), next_(next) {}
     Status emit(const Batch& batch) override { return batch.runs.empty() ? Ok() : op_->process(batch, *next_); }
     Status refuse(std::string_view line, const Status& why) override { return next_->refuse(line, why); }
     PartitionClock* clock() override { return next_->clock(); }
+    Emitter*& next() { return next_; }
 
    private:
     std::unique_ptr<Operator> op_;
     Emitter* next_;
   };
-  std::vector<std::unique_ptr<Link>> links_;
+  std::vector<std::unique_ptr<Link>> links_;  // The last operator comes first.
+  std::map<size_t, Probe> probes_;            // By position.
   Emitter* first_;
 };
 }  // namespace rs

@@ -19,6 +19,7 @@ class SourcePipeline {
   void end_epoch();
   void discard();  // what is open
   uint64_t held_bytes() const;
+  Chain* chain(size_t input) { return input < inputs_.size() ? &inputs_[input].path->chain : nullptr; }
   // Where the line stands that ended the job; none: it was no line's fault.
   std::optional<uint64_t> fault() const { return fault_; }
 

@@ -19,6 +19,7 @@ namespace rs {
 class SourceTask : public Task, ChunkSink {
  public:
   SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
+  Chain* chain(size_t input) override { return pipeline_.chain(input); }
 
  private:
   struct Dealt {

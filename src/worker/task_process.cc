@@ -22,6 +22,7 @@
 #include "worker/node_stores.h"
 #include "worker/process_log.h"
 #include "worker/shipped_programs.h"
+#include "worker/tap_server.h"
 
 namespace rs {
 std::string error_words(const Status& why) {
@@ -92,6 +93,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void task_waits(TaskId task, const std::string& cause) override;
 
   Member& member(TaskId task);
+  Chain* find_chain(TaskId task, size_t input) const;  // Null unless a task of this process has it.
   void deliver(TaskId to, Message message);
   void tell(Body body);  // all tasks of this process, as control does
   void take(NodeMessage message);
@@ -115,6 +117,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   ProcessLog log_;
   NodeLink node_;
   Channels channels_;
+  TapServer taps_;
   NodeStores stores_;
   NodeStorageClient storage_;
   JobConnectors connectors_;
@@ -147,6 +150,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
       node_(deps.network, start_.node, deps.random),
       channels_({job_, layout_, start_.process.value, start_.incarnation}, deps.clock, deps.network,
                 [this](TaskId to, Message message) { deliver(to, std::move(message)); }),
+      taps_(deps.network, layout_, [this](TaskId task, size_t input) { return find_chain(task, input); }),
       stores_([this](NodeMessage message) { node_.send(std::move(message)); }),
       storage_(deps.clock, [this](NodeMessage message) { node_.send(std::move(message)); }),
       connectors_(&job_.graph,
@@ -185,6 +189,12 @@ TaskProcess::Parts::Member& TaskProcess::Parts::member(TaskId task) {
       std::find_if(members_.begin(), members_.end(), [&](const Member& known) { return known.task->id() == task; });
   RS_CHECK(found != members_.end(), "a task of this process");
   return *found;
+}
+
+Chain* TaskProcess::Parts::find_chain(TaskId task, size_t input) const {
+  for (const Member& member : members_)
+    if (member.task->id() == task) return member.task->chain(input);
+  return nullptr;
 }
 
 void TaskProcess::Parts::deliver(TaskId to, Message message) {
@@ -249,10 +259,11 @@ io::Wake TaskProcess::Parts::step() {
   const int64_t now_ns = deps_.clock->now_ns();
   std::vector<NodeMessage> said;
   for (io::NetEvent& event : deps_.network->take()) {
-    if (!node_.handle(&event, now_ns, &said)) channels_.handle(std::move(event));
+    if (!node_.handle(&event, now_ns, &said) && !taps_.handle(event)) channels_.handle(std::move(event));
   }
   for (NodeMessage& message : said) take(std::move(message));
   io::Wake wake = ended_ ? io::Wake{} : step_tasks();
+  taps_.flush();
   const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
   if (!node_.status().ok() && !ended_) {
     log_event(LogLevel::kWarn, "the process has lost its node", {{"reason", std::string(node_.status().message())}});

@@ -8,6 +8,7 @@
 #include "base/fields.h"
 #include "worker/channel_message.h"
 #include "worker/node_message.h"
+#include "worker/tap_message.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -66,6 +67,8 @@ io::NetworkOptions job_network(const SubmittedJob& job, const Uuid& self, const 
   options.limits.frame_bytes = node_message_bounds();
   for (const auto& [type, bytes] : channel_frame_bounds())
     RS_CHECK(options.limits.frame_bytes.emplace(type, bytes).second, "tasks and nodes share no type of frames");
+  for (const auto& [type, bytes] : tap_frame_bounds())
+    RS_CHECK(options.limits.frame_bytes.emplace(type, bytes).second, "taps have frame types of their own");
   return options;
 }
 
