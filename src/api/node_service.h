@@ -159,9 +159,13 @@ class StatusService {
   virtual void measure(MetricSheet* sheet) = 0;  // writes all values of now
   // Begins to refill the meta store from the nodes' copies, without waiting for the named nodes.
   virtual Status recover_meta(const std::vector<std::string>&) { return absl::UnimplementedError("no meta store"); }
+  // Returns the address of the web page, such as "https://10.0.0.1:7080/". A node without a TCP API opens a loopback
+  // port for it.
+  virtual StatusOr<std::string> page_url(bool /*for_this_machine*/) { return absl::UnimplementedError("no page"); }
 };
 
 class AccessService;
+class InspectionService;
 
 // Borrowed. All belong to the node's loop.
 struct NodeService {
@@ -174,6 +178,7 @@ struct NodeService {
   AccessService* access = nullptr;
   storage::Service* storage = nullptr;
   StreamService* streams = nullptr;  // Needs `storage`.
+  InspectionService* inspections = nullptr;
 };
 
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"

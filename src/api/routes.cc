@@ -4,6 +4,7 @@
 
 #include "api/handlers.h"
 #include "api/handlers_access.h"
+#include "api/handlers_inspection.h"
 #include "api/upload_sessions.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -60,7 +61,7 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
 }  // namespace
 
 std::span<const Route> api_routes() {
-  static const std::vector<Route> kRoutes = with_page_routes(with_stream_routes({
+  static const std::vector<Route> kRoutes = with_inspection_routes(with_page_routes(with_stream_routes({
       {"GET", "/healthz", Access::kAnybody, 0, {}, get_health},
       {"GET", "/metrics", Access::kUser, 0, {}, get_metrics},
       {"GET", "/api/v1/node", Access::kUser, 0, {}, get_self},
@@ -114,7 +115,7 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/jobs/{job}/rescale", Access::kUser, kBody, {}, post_rescale},
       {"GET", "/api/v1/tasks", Access::kUser, 0, {"job"}, get_tasks},
       {"POST", "/api/v1/tasks/kill", Access::kUser, kBody, {}, post_kill},
-  }));
+  })));
   return kRoutes;
 }
 

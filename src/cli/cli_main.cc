@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "cli/cli.h"
 #include "cli/exit_codes.h"
+#include "cli/inspect/inspector.h"
 #include "cli/render.h"
 #include "io/surroundings.h"
 #include "io/terminal.h"
@@ -82,6 +83,7 @@ int cli_main(int argc, char** argv) {
   console.columns = found->stderr_columns;
   const Backend backend = {run_job,      describe_plan, list_states,           read_state,
                            remove_state, run_daemon,    client_backend(*found)};
+  if (argc == 2 && argv[1] == kInspectorCommand) return run_inspector(console, backend.client);  // A node starts it.
   return run_cli(std::vector<std::string>(argv + (argc > 0), argv + argc), console, backend);
 }
 }  // namespace rs

@@ -146,7 +146,7 @@ rainstorm logs JOB [-f]            print the task and leader logs in time order
                   the cluster and node to use
   --json          print JSON, one object per line
 
-JOB is an id or a name. See also rainstorm help resume, update and wait.
+JOB is an id or a name. See also rainstorm help resume, update, wait and tap.
 A WAITING job reports what it is waiting for, and continues automatically.
 INCARNATION identifies one start of a task; it is not a count of restarts.
 

@@ -19,9 +19,9 @@ inline constexpr std::string_view kShortHelp =
 Kill the second job and run it again: it resumes where it stopped.
 
 Commands: run, check, state, submit, jobs, wait, stop, resume, update, rescale,
-          events, tasks, top, why, node, dev, fs, status, config, logs, grep,
-          shell, stream, dlq, token, key, export, explain, help, completion,
-          version.
+          events, tasks, top, why, tap, node, dev, fs, status, config, logs,
+          grep, shell, stream, dlq, token, key, ui, export, explain, help,
+          completion, version.
 More: rainstorm help
 )";
 

@@ -8,7 +8,6 @@
 #include "io/durable_file.h"
 #include "io/real/guardian.h"
 #include "io/real/heap_trimmer.h"
-#include "io/real/http_server.h"
 #include "io/real/network.h"
 #include "io/real/processes.h"
 #include "io/real/real.h"
@@ -17,8 +16,10 @@
 #include "node/copied_node.h"
 #include "node/file_api.h"
 #include "node/full_disk.h"
+#include "node/inspect/inspectors.h"
 #include "node/jobs/job_api.h"
 #include "node/log_api.h"
+#include "node/machines/api_server.h"
 #include "node/machines/node_keys.h"
 #include "node/member_api.h"
 #include "node/node_core.h"
@@ -81,6 +82,7 @@ class Daemon final : public io::Loop, public StatusService {
     for (io::NetEvent& event : relaying_->take())
       if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
+    server_->step();
     const int64_t meta_ns = meta_->step(*core_->members().view());
     if (stopping_ && (stop_now_ || core_->members().view()->presence == membership::Presence::kOut))
       return close_disks();
@@ -89,7 +91,8 @@ class Daemon final : public io::Loop, public StatusService {
       failed_ = report_replaced(paths_);
       return close_disks();
     }
-    return sooner(core, std::min({meta_ns, access_->step(), clock_->now_ns() + kSignalPollNs}));
+    return sooner(core,
+                  std::min({meta_ns, access_->step(), inspectors_->next_poll_ns(), clock_->now_ns() + kSignalPollNs}));
   }
 
   NodeStatus status() override {
@@ -101,6 +104,7 @@ class Daemon final : public io::Loop, public StatusService {
                    .warnings = restart_needed_};
     for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : seeds_->warnings()) now.warnings.push_back(std::move(warning));
+    for (std::string& warning : server_->warnings()) now.warnings.push_back(std::move(warning));
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("dropping ", drop * 100, " % of received datagrams"));
@@ -116,6 +120,7 @@ class Daemon final : public io::Loop, public StatusService {
   }
   std::vector<ConfigValue> config() override { return config_.values; }
   Status recover_meta(const std::vector<std::string>& without) override { return meta_->recover(without); }
+  StatusOr<std::string> page_url(bool for_this_machine) override { return server_->page_url(for_this_machine); }
   void measure(MetricSheet* sheet) override {
     measure_membership(*core_->members().view(), core_->members().metrics(), sheet);
     measure_network(network_->metrics(), sheet);
@@ -283,21 +288,10 @@ class Daemon final : public io::Loop, public StatusService {
   }
 
   Status open_api() {
-    io::HttpServerOptions options;
-    options.body_bound = Api::body_bound;
-    options.tls_keys = keys_.of_api.source();
-    options.wake = [this] { runner_->wake(this); };
-    http_ = io::real_http_server(std::move(options));
-    std::vector<io::Endpoint> wanted = {{io::Endpoint::Kind::kUnix, paths_.api_socket, 0}};
-    if (const auto socket = io::parse_endpoint(wanted[0].text()); !socket.ok())
-      return folder_refused(paths_.folder, absl::FailedPreconditionError(socket.status().message()));
-    if (config_.api) wanted.push_back(*config_.api);
-    for (const io::Endpoint& at : wanted) {
-      const StatusOr<io::Endpoint> listens = http_->listen(at);
-      if (!listens.ok()) return cannot_listen(at, listens.status());
-      api_endpoints_.push_back(listens->text());
-    }
-    const MachineFacts self{options_.version, config_.name, listens_.text(), config_.api ? api_endpoints_.back() : ""};
+    RS_ASSIGN_OR_RETURN(server, ApiServer::open(config_, secrets_.token,
+                                                {*clock_, *directory_, keys_, [this] { runner_->wake(this); }}));
+    server_ = std::move(server);
+    const MachineFacts self{options_.version, config_.name, listens_.text(), server_->advertised()};
     RS_ASSIGN_OR_RETURN(access, open_access(config_, self, secrets_.ring,
                                             {*clock_, *random_, *directory_, *network_, core_->members(), keys_}));
     access_ = std::move(access);
@@ -305,9 +299,12 @@ class Daemon final : public io::Loop, public StatusService {
     member_api_.emplace(core_->members(), book_, *clock_, *seeds_);
     log_api_.emplace(core_->queries(), core_->members(), paths_.log, directory_.get());
     job_api_.emplace(core_->jobs());
-    api_.emplace(*http_,
+    RS_ASSIGN_OR_RETURN(program, io::own_program());
+    inspectors_.emplace(Inspectors::Options{program, config_.cluster.path, config_.name, config_.cluster.key()},
+                        &core_->jobs().jobs(), children_, clock_.get());
+    api_.emplace(server_->http(),
                  NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get(),
-                             &core_->storage(), &*stream_api_},
+                             &core_->storage(), &*stream_api_, &*inspectors_},
                  secrets_.token, *clock_);
     return Ok();
   }
@@ -331,9 +328,9 @@ class Daemon final : public io::Loop, public StatusService {
   }
 
   void tell_ready() {
-    RS_CHECK(!api_endpoints_.empty(), "who starts a node reads here where it is reached");
-    const DaemonReady ready{member_api_->self(), paths_.folder, api_endpoints_, io::own_pid()};
-    log_event(LogLevel::kInfo, "node listening", {{"address", ready.self.address}, {"api", api_endpoints_.back()}});
+    RS_CHECK(!server_->endpoints().empty(), "who starts a node reads here where it is reached");
+    const DaemonReady ready{member_api_->self(), paths_.folder, server_->endpoints(), io::own_pid()};
+    log_event(LogLevel::kInfo, "node listening", {{"address", ready.self.address}, {"api", ready.api.back()}});
     if (options_.ready) options_.ready(ready);
   }
 
@@ -359,6 +356,7 @@ class Daemon final : public io::Loop, public StatusService {
       reopen_log();
       logs_->reopen().IgnoreError();
       reload();
+      server_->reload(config_.tls);
     }
     RS_CHECK(hangups == hangups_, "none is heard twice");
     const int stops = io::caught_signals() - hangups;
@@ -407,7 +405,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::unique_ptr<io::File> lock_;
   std::optional<NodeIdentity> identity_;
   int64_t started_wall_ns_ = 0;
-  std::vector<std::string> api_endpoints_, restart_needed_;
+  std::vector<std::string> restart_needed_;
   int hangups_ = 0, stops_ = 0;
   bool stopping_ = false, stop_now_ = false;
   Status failed_;
@@ -420,7 +418,7 @@ class Daemon final : public io::Loop, public StatusService {
   const std::unique_ptr<io::Resolver> resolver_ = io::real_resolver([this] { runner_->wake(this); });
   std::optional<Seeds> seeds_;
   std::unique_ptr<NodeMeta> meta_;
-  std::unique_ptr<io::HttpServer> http_;
+  std::unique_ptr<ApiServer> server_;
   std::unique_ptr<io::Subtree> logs_;
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<AccessHost> access_;
@@ -429,6 +427,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::optional<MemberApi> member_api_;
   std::optional<LogApi> log_api_;
   std::optional<JobApi> job_api_;
+  std::optional<Inspectors> inspectors_;
   std::optional<Api> api_;
 };
 }  // namespace

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/api_client.h"
+#include "cli/client/browser.h"
 #include "cli/client/failover.h"
 #include "cli/client/fs.h"
 #include "cli/client/fs_render.h"
@@ -18,6 +19,7 @@
 #include "cli/client/render.h"
 #include "cli/client/shell.h"
 #include "cli/client/submit.h"
+#include "cli/client/tap.h"
 #include "cli/client/top.h"
 #include "cli/dlq/dlq.h"
 #include "cli/exit_codes.h"
@@ -64,6 +66,8 @@ class Client {
     if (is_lifecycle_command(command_.kind)) return run_lifecycle_command(command_, console_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));
     if (command_.kind == Kind::kGrep) return run_grep(command_, console_, &api_);
+    if (command_.kind == Kind::kUi) return run_ui(command_, console_, &api_);
+    if (command_.kind == Kind::kTap) return run_tap(command_, console_, &api_, cancelled);
     if (command_.kind == Kind::kTop) return run_top(command_, console_, backend_, &api_);
     if (is_about_jobs(command_)) return run_jobs(command_, console_, backend_, &api_, cancelled);
     RS_RETURN_IF_ERROR(act());

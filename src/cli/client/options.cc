@@ -97,6 +97,7 @@ std::vector<Form> with_job_forms(std::vector<Form> all) {
                          {"update", "", Kind::kUpdate, 2, 2, "update JOB 'SOURCE | STAGE | ... > SINK' [OPTIONS]",
                           with_settings({"--rate", "--skip-missing"})},
                          {"why", "", Kind::kWhy, 1, 1, "why JOB", {}},
+                         {"tap", "", Kind::kTap, 1, 1, "tap JOB[.STAGE] [-n N] [--rate N/s]", {"--lines", "--rate"}},
                          {"wait", "", Kind::kWait, 1, 1, "wait JOB [--timeout TIME]", {"--timeout"}},
                          {"jobs", "ls", Kind::kJobs, 0, 0, "jobs ls", {}},
                          {"jobs", "rm", Kind::kRemoveJobs, 1, kAny, "jobs rm JOB ...", {}},
@@ -208,7 +209,7 @@ std::string long_name(std::string_view word, Kind kind) {
   const bool has_lines =
       kind == Kind::kLogs || kind == Kind::kEvents || kind == Kind::kTail || kind == Kind::kStreamTail;
   if (word == "-f" && has_lines) return "--follow";
-  if (word == "-n" && has_lines) return "--lines";
+  if (word == "-n" && (has_lines || kind == Kind::kTap)) return "--lines";
   if (word == "-n" && kind == Kind::kGet) return "--no-clobber";
   if (word == "-c" && kind == Kind::kShell) return "--command";
   return std::string(word);
@@ -273,7 +274,7 @@ class Parser {
   }
   bool names_job() const {
     return to_->kind == Kind::kResume || to_->kind == Kind::kUpdate || to_->kind == Kind::kWait ||
-           to_->kind == Kind::kRemoveJobs;
+           to_->kind == Kind::kRemoveJobs || to_->kind == Kind::kTap;
   }
   const char* lacks() const {
     switch (to_->kind) {
@@ -286,6 +287,7 @@ class Parser {
       case Kind::kWait:
       case Kind::kRemoveJobs:
       case Kind::kStop:
+      case Kind::kTap:
         return "a job";
       case Kind::kUpdate:
         return "a job and its new definition";

@@ -26,6 +26,7 @@ struct ClientCommand {
     kLogs,
     kGrep,
     kShell,
+    kUi,
     kInitNode,
     kStartNode,
     kStopNode,
@@ -68,6 +69,7 @@ struct ClientCommand {
     kEvents,
     kTasks,
     kWhy,
+    kTap,
     kKillTask,
     kDrainNode,
     kTop,
@@ -98,7 +100,7 @@ struct ClientCommand {
 
   FailureOptions failure = {};         // kSubmit, kDlqReplay
   std::string through = {};            // kDlqReplay
-  bool print = false, raw = false;     // kDlqReplay; kDlqShow
+  bool print = false, raw = false;     // kDlqReplay, kUi; kDlqShow
   std::vector<std::string> keep = {};  // kStreamCreate, kStreamSet: each --keep
 
   std::vector<std::string> shipped_files = {}, env = {};  // Each --file and each --env.

@@ -22,7 +22,7 @@ bool expects_job(const Words& plain) {
   RS_CHECK(!plain.empty(), "the line names a command");
   if (plain.size() == 2) return plain[0] == "dlq" || plain == Words{"jobs", "rm"};
   const Words commands = {"jobs",   "resume", "update", "wait", "stop", "rescale",
-                          "events", "logs",   "tasks",  "top",  "why"};
+                          "events", "logs",   "tasks",  "top",  "why",  "tap"};
   return plain.size() == 1 && std::ranges::count(commands, plain[0]) > 0;
 }
 

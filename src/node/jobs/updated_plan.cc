@@ -24,31 +24,6 @@ JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>
   return identity_of(job, "/");
 }
 
-// Every release has stored the typed job, and in the graph the text of each stage as it was planned.
-StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
-  StatusOr<JobSpec> typed = parse_job(job.text);
-  if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
-  if (!job.planned_text.empty()) {  // The stages of several inputs do not form one line.
-    StatusOr<JobSpec> planned = parse_job(job.planned_text);
-    if (!planned.ok() || planned->inputs() != typed->inputs())
-      return update_refused("this version cannot read the stages of the job: " + job.planned_text);
-    typed->stages = std::move(planned->stages);
-    return typed;
-  }
-  std::string line = one_line({.source = typed->source});
-  size_t stages = 0;
-  for (const TaskSpec& task : job.graph.tasks) {
-    if (!begins_group(task)) continue;
-    for (const std::string& stage : task.stages) absl::StrAppend(&line, " | ", stage);
-    stages += task.stages.size();
-  }
-  StatusOr<JobSpec> planned = parse_job(line);
-  if (!planned.ok() || planned->stages.size() != stages)
-    return update_refused("this version cannot read the stages of the job: " + line);
-  typed->stages = std::move(planned->stages);
-  return typed;
-}
-
 // The client samples a JSON source again, and may see other keys by now. A join decides by them which input a name
 // belongs to, so the names that the old job uses keep their meaning.
 void keep_sampled_names(const std::string& old_text, JobSpec* job) {
@@ -311,6 +286,31 @@ class UpdatePlanner {
   bool retyped_ = false;  // The new text differs by more than spacing and quoting.
 };
 }  // namespace
+
+// Every release has stored the typed job, and in the graph the text of each stage as it was planned.
+StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
+  StatusOr<JobSpec> typed = parse_job(job.text);
+  if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
+  if (!job.planned_text.empty()) {  // The stages of several inputs do not form one line.
+    StatusOr<JobSpec> planned = parse_job(job.planned_text);
+    if (!planned.ok() || planned->inputs() != typed->inputs())
+      return update_refused("this version cannot read the stages of the job: " + job.planned_text);
+    typed->stages = std::move(planned->stages);
+    return typed;
+  }
+  std::string line = one_line({.source = typed->source});
+  size_t stages = 0;
+  for (const TaskSpec& task : job.graph.tasks) {
+    if (!begins_group(task)) continue;
+    for (const std::string& stage : task.stages) absl::StrAppend(&line, " | ", stage);
+    stages += task.stages.size();
+  }
+  StatusOr<JobSpec> planned = parse_job(line);
+  if (!planned.ok() || planned->stages.size() != stages)
+    return update_refused("this version cannot read the stages of the job: " + line);
+  typed->stages = std::move(planned->stages);
+  return typed;
+}
 
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
                                   size_t nodes, const PinnedTables& tables) {

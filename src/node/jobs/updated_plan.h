@@ -21,6 +21,9 @@ struct UpdatedPlan {
   std::optional<Graph> fallback;
 };
 
+// The job with its source and sink as they were typed, and its stages as they were planned. Errors: kUpdateRefused.
+StatusOr<JobSpec> stored_job(const SubmittedJob& job);
+
 // `job` is the plan that `record` names, and `nodes` counts the live nodes. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,

@@ -16,20 +16,6 @@ namespace rs {
 namespace {
 using TargetKind = storage::Target::Kind;
 
-StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin, uint64_t end,
-                                  const StorageCall& call) {
-  RS_CHECK(begin <= end, "a range does not end before it begins");
-  std::string text;
-  while (begin + text.size() < end) {
-    const uint64_t at = begin + text.size();
-    const auto length = static_cast<uint32_t>(std::min<uint64_t>(end - at, storage::kMaxTextBytes));
-    RS_ASSIGN_OR_RETURN(bytes, reply_as<storage::Bytes>(call(storage::Read{target, at, length})));
-    if (bytes.text.empty()) break;
-    text += bytes.text;
-  }
-  return text;
-}
-
 // Tasks read parts of a file in HyDFS without the bytes before them, so each record has to be a line.
 Status needs_conversion(const std::string& name, const char* why, TableFormat format) {
   return make_error(
@@ -66,6 +52,20 @@ Status append_once(const storage::Target& target, const std::string& text, Uuid 
   return call(storage::CloseWriter{target, writer}).status();
 }
 }  // namespace
+
+StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin, uint64_t end,
+                                  const StorageCall& call) {
+  RS_CHECK(begin <= end, "a range does not end before it begins");
+  std::string text;
+  while (begin + text.size() < end) {
+    const uint64_t at = begin + text.size();
+    const auto length = static_cast<uint32_t>(std::min<uint64_t>(end - at, storage::kMaxTextBytes));
+    RS_ASSIGN_OR_RETURN(bytes, reply_as<storage::Bytes>(call(storage::Read{target, at, length})));
+    if (bytes.text.empty()) break;
+    text += bytes.text;
+  }
+  return text;
+}
 
 StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call) {
   RS_CHECK(source.on_cluster(), "the files are in the cluster");

@@ -11,6 +11,9 @@
 namespace rs {
 using StorageCall = std::function<StatusOr<storage::Reply>(storage::Request)>;  // It waits for the reply.
 
+// Returns fewer bytes only if the target ends before `end`.
+StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin, uint64_t end, const StorageCall& call);
+
 // The files that the names of a hydfs: or tail:hydfs: source stand for now, in the order in which they are read.
 StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call);
 StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCall& call);

@@ -1,0 +1,262 @@
+// Checks, previews and submits a job that was sent as text.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/job_request.h"
+#include "cli/client/submit.h"
+#include "cli/client/submit_table.h"
+#include "cli/format.h"
+#include "cli/inspect/draft_error.h"
+#include "cli/inspect/inspector.h"
+#include "cli/inspect/row_table.h"
+#include "cli/inspect/stored_lines.h"
+#include "cli/inspect/stored_plan.h"
+#include "cli/options.h"
+#include "embedded/preview.h"
+#include "format/packing.h"
+#include "io/surroundings.h"
+#include "node/client_machine.h"
+#include "plan/inputs.h"
+#include "plan/job_file.h"
+#include "plan/lookup_tables.h"
+#include "plan/table/ends.h"
+
+namespace rs {
+namespace {
+// True if the first line that is neither blank nor a comment begins a YAML document or sets a field of a job file.
+bool is_job_file_text(const std::string& text) {
+  for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipWhitespace())) {
+    const std::string first(absl::StripLeadingAsciiWhitespace(line));
+    if (first.starts_with('#')) continue;
+    return first.starts_with("---") || std::ranges::any_of(job_fields(), [&](std::string_view field) {
+             return first.starts_with(std::string(field) + ":");
+           });
+  }
+  return false;
+}
+
+bool is_installed(const std::string& program) {
+  const std::string path = io::environment("PATH").value_or("/usr/bin:/bin");
+  for (const absl::string_view directory : absl::StrSplit(path, ':', absl::SkipEmpty()))
+    if (local_directory()->stat(absl::StrCat(directory, "/", program)).value_or(io::FileStat()).executable) return true;
+  return false;
+}
+
+Status needs_local_files(const std::string& message, const std::string& advice) {
+  return make_error(ErrorId::kNeedsLocalFiles, message, {{"next", advice + ", or use rainstorm submit"}});
+}
+
+std::string first_name(const SourceSpec& source) { return source.paths.empty() ? "" : source.paths[0].text; }
+
+class Draft {
+ public:
+  explicit Draft(const InspectorContext& context)
+      : context_(context), order_(context.start.order), call_(storage_calls(context.client)) {
+    command_ = {.kind = ClientCommand::Kind::kSubmit, .json = true, .detach = true};
+    command_.name = order_.name;
+    if (order_.quarantine) command_.failure.on_error = "quarantine";
+    if (order_.rate > 0) command_.rate = absl::StrFormat("%f/s", order_.rate);
+    parse();
+  }
+
+  Json check() {
+    if (!job_) return response();
+    const size_t errors = errors_.size();
+    for (size_t input = 0; input < job_->inputs(); ++input) check_source(job_->source_of(input));
+    check_programs();
+    if (errors == errors_.size() && !has_local_input(*job_))
+      add(recognize_tables("", &*job_, context_), first_name(job_->source));
+    const std::optional<ClusterPlan> planned = plan();
+    Json json = response();
+    if (!planned || !errors_.empty()) return json;
+    json.update({{"endless", job_->unbounded()}, {"columns", result_shape(*job_).columns}, {"stages", Json::array()}});
+    for (size_t i = 0; i < planned->stages.size(); ++i) {
+      const PlannedStage& stage = planned->stages[i];
+      const auto tasks = std::span(planned->graph.tasks).first(planned->outputs.at(i + 1).task.value + 1);
+      const auto groups = std::ranges::count_if(tasks, begins_group);
+      json["stages"].push_back(
+          {{"text", stage.text}, {"stage", groups - 1}, {"kind", stage.kind}, {"shuffled", stage.shuffled}});
+    }
+    return json;
+  }
+
+  Json preview() {
+    if (job_) check_programs();
+    if (job_) plan();
+    std::vector<std::string> samples;
+    for (size_t input = 0; errors_.empty() && input < job_->inputs(); ++input) {
+      StatusOr<std::string> sample = input == 0 && order_.sample ? *order_.sample : sample_of(input);
+      add(sample.status(), first_name(job_->source_of(input)));
+      samples.push_back(std::move(sample).value_or(""));
+    }
+    const StatusOr<Preview> run = errors_.empty() ? preview_job(*job_, samples, !order_.read_only) : Preview();
+    add(run.status());
+    return describe(run.value_or(Preview()));
+  }
+
+  StatusOr<Json> submit() {
+    RS_RETURN_IF_ERROR(first_error_);
+    std::string printed;
+    Console console = context_.console;
+    console.out = [&printed](std::string_view text) { printed += text; };
+    const auto never = [] { return false; };
+    const Status status = run_submit(command_, console, context_.backend, context_.client, never).status();
+    Json job = read_json(printed);
+    RS_CHECK(!status.ok() || has(job, "job"), "a detached submission prints its job");
+    if (!has(job, "job")) return status;
+    return job;
+  }
+
+ private:
+  void add(const Status& error, std::string_view near = {}) {
+    if (error.ok()) return;
+    first_error_.Update(error);
+    errors_.push_back(draft_error(error, order_.text, near));
+  }
+
+  Json response() const { return {{"errors", errors_}, {"warnings", warnings_}}; }
+
+  void parse() {
+    if (is_job_file_text(order_.text)) {
+      command_.words = {std::string(kDraftFile)};
+      context_.files->put(command_.words[0], order_.text);
+      StatusOr<JobFile> file = load_job_file(command_.words[0], context_.console, context_.files);
+      add(file.status());
+      if (!file.ok()) return;
+      for (const Status& fault : file->faults) add(fault);
+      if (errors_.empty()) job_ = std::move(file->job);
+    } else {
+      command_.words = {std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
+      if (names_job_file(command_.words[0])) command_.words[0] += ' ';
+      StatusOr<JobSpec> job = parse_job(command_.words[0]);
+      add(job.status());
+      if (job.ok()) job_ = *std::move(job);
+    }
+    if (job_) refuse_local_files();
+    if (!errors_.empty()) return;
+    ClientCommand command = command_;  // It receives the options of a job file.
+    add(read_job_definition(command.words[0], context_.console, context_.files, &command).status());
+    add(option_fields(command).status());
+    emits_changes_ = !command.emit.empty();
+    quarantines_ = !command.failure.on_error.empty() && command.failure.on_error != "fail";
+  }
+
+  void refuse_local_files() {
+    for (size_t input = order_.sample ? 1 : 0; input < job_->inputs(); ++input) {
+      const SourceSpec& source = job_->source_of(input);
+      if (source.on_cluster()) continue;
+      add(needs_local_files(source.is_stdin() ? "the job has no source" : "the source is not in the cluster",
+                            "begin with stream:NAME or hydfs:NAME"),
+          first_name(source));
+    }
+    for (const StageSpec& stage : job_->stages) {
+      if (is_lookup(stage))
+        add(needs_local_files("lookup reads its table from your machine", "join a hydfs: file instead"), stage.text);
+      if (stage.kind == StageSpec::Kind::kProgram && stage.argv[0].find('/') != std::string::npos)
+        add(needs_local_files(stage.argv[0] + " is a path on your machine", "name a program in the PATH of the nodes"),
+            stage.argv[0]);
+    }
+    if (job_->sink.is_local_file())
+      add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
+          job_->sink.path);
+  }
+
+  void check_source(const SourceSpec& source) {
+    if (!source.on_cluster()) return;
+    add(source.scheme == "stream" ? call_(storage::Stat{{.name = first_name(source)}}).status()
+                                  : list_cluster_files(source, call_).status(),
+        first_name(source));
+  }
+
+  // To the parser, a misspelled verb is a program. The other nodes are assumed to have the programs of this one.
+  void check_programs() {
+    for (const StageSpec& stage : job_->stages) {
+      const std::string& name = stage.argv[0];
+      if (stage.kind != StageSpec::Kind::kProgram || name.find('/') != name.npos || is_installed(name)) continue;
+      const std::string verb = near_verb(name);
+      add(make_error(ErrorId::kProgramStart, "`" + name + "` is neither a verb nor a program on " + context_.start.node,
+                     {{"next", verb.empty() ? "see rainstorm help verbs" : "did you mean " + verb + "?"}}));
+    }
+  }
+
+  std::optional<ClusterPlan> plan() {
+    JobSpec job = *job_;
+    job.describes_outputs = true;
+    StatusOr<ClusterPlan> planned = check_cluster_job(std::move(job), false, emits_changes_);
+    add(planned.status());
+    if (!planned.ok()) return std::nullopt;
+    warnings_ = planned->notes;
+    return *std::move(planned);
+  }
+
+  // The newest lines of a stream, unless its header is needed. Otherwise the beginning of the first file with data.
+  StatusOr<std::string> sample_of(size_t input) const {
+    const JobSpec alone = input_job(*job_, input);
+    const SourceSpec& source = alone.source;
+    RS_CHECK(source.on_cluster(), "local sources were refused");
+    if (source.scheme == "stream" && source.format != TableFormat::kCsv) {
+      RS_ASSIGN_OR_RETURN(last, read_last_lines({.name = first_name(source)}, 0, kSampleBytes, call_));
+      return std::move(last.lines);
+    }
+    if (source.scheme == "stream") {
+      RS_ASSIGN_OR_RETURN(samples, sample_live_source(alone, call_));
+      return std::move(samples.at(0).text);
+    }
+    RS_ASSIGN_OR_RETURN(files, list_cluster_files(source, call_));
+    const auto file = std::ranges::find_if(files, [](const InputFile& each) { return each.at_start.size > 0; });
+    if (file == files.end()) return std::string();
+    RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(*file, call_));
+    if (packing_of(sample.text) != Packing::kNone)
+      return make_error(ErrorId::kInputKind, "hydfs:" + file->path + " is compressed, binary or in UTF-16",
+                        {{"next", "give the preview a sample"}});
+    if (!sample.whole) sample.text.resize(sample.text.rfind('\n') + 1);
+    return std::move(sample.text);
+  }
+
+  Json describe(const Preview& preview) {
+    constexpr size_t kMaxRefusedRows = 20, kMaxBytes = size_t{1} << 20;
+    for (const std::string& warning : preview.warnings)
+      if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(warning);
+    size_t end = 0;
+    for (uint64_t rows = 0; rows < order_.rows && end < std::min(preview.lines.size(), kMaxBytes); ++rows)
+      end = preview.lines.find('\n', end) + 1;
+    Json table = row_table(preview.shape, std::string_view(preview.lines).substr(0, end), order_.rows);
+    Json refused = quarantine_rows(preview.refused, false);
+    const Json late = quarantine_rows(preview.refused, true);
+    if (!refused.empty() && !quarantines_)
+      warnings_.push_back("the stages refuse " + count_of(refused.size(), "line", "lines") +
+                          " of the sample; without a quarantine, the first such line fails the job");
+    if (!late.empty()) warnings_.push_back("the sample has " + count_of(late.size(), "late row", "late rows"));
+    refused.insert(refused.end(), late.begin(), late.end());
+    if (refused.size() > kMaxRefusedRows) refused.erase(refused.begin() + kMaxRefusedRows, refused.end());
+    table.update({{"more", end < preview.lines.size()}, {"input_lines", preview.input_lines}, {"refused", refused}});
+    table.update(response());
+    return table;
+  }
+
+  const InspectorContext& context_;
+  const InspectionOrder& order_;
+  const StorageCall call_;
+  ClientCommand command_;
+  std::optional<JobSpec> job_;  // Not set if the text does not parse.
+  bool emits_changes_ = false, quarantines_ = false;
+  Status first_error_;
+  Json errors_ = Json::array();
+  std::vector<std::string> warnings_;
+};
+}  // namespace
+
+Json check_draft(const InspectorContext& context) { return Draft(context).check(); }
+Json preview_draft(const InspectorContext& context) { return Draft(context).preview(); }
+
+StatusOr<Json> submit_draft(const InspectorContext& context) {
+  RS_CHECK(!context.start.order.read_only, "the node has refused a read-only token");
+  return Draft(context).submit();
+}
+}  // namespace rs

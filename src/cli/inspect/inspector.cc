@@ -1,0 +1,97 @@
+#include "cli/inspect/inspector.h"
+
+#include <array>
+#include <utility>
+
+#include "api/problem.h"
+#include "base/check.h"
+#include "cli/client/failover.h"
+#include "cli/client/send_submission.h"
+
+namespace rs {
+namespace {
+StatusOr<InspectorStart> read_inspector_start(const ClientBackend& backend) {
+  const std::unique_ptr<io::File> in = backend.std_in();
+  std::string bytes;
+  std::array<char, 16384> piece;
+  for (;;) {
+    RS_ASSIGN_OR_RETURN(read, in->read(0, piece));
+    if (read.kind == io::ReadResult::Kind::kEof) return decode_inspector_start(bytes);
+    if (read.kind == io::ReadResult::Kind::kWait) backend.nap(1);
+    bytes.append(piece.data(), read.size);
+  }
+}
+
+StatusOr<Json> carry_out(const InspectorContext& context) {
+  using Kind = InspectionOrder::Kind;
+  RS_RETURN_IF_ERROR(context.client->choose(ApiClient::Whose::kAny));
+  switch (context.start.order.kind) {
+    case Kind::kResults:
+      return inspect_results(context);
+    case Kind::kRefusedRows:
+    case Kind::kLateRows:
+      return inspect_quarantine(context);
+    case Kind::kLogs:
+      return inspect_logs(context);
+    case Kind::kTap:
+    case Kind::kFollowTap:
+      return inspect_tap(context);
+    case Kind::kCheck:
+      return check_draft(context);
+    case Kind::kPreview:
+      return preview_draft(context);
+    case Kind::kSubmit:
+      return submit_draft(context);
+  }
+  RS_CHECK(false, "all kinds are served");
+}
+
+class InspectorOutput {
+ public:
+  explicit InspectorOutput(const Console& console) : console_(console) {}
+
+  bool send(const Json& object, int status = 200) {
+    const std::string head = std::exchange(has_begun_, true) ? "" : std::to_string(status) + "\n";
+    console_.out(head + dumped(object) + "\n");
+    return !console_.out_fault();
+  }
+  void fail(const Status& why) {
+    RS_CHECK(!has_begun_, "an error has no place in a response that has begun");
+    const io::HttpAnswer problem = problem_answer(why);
+    console_.out(std::to_string(problem.status) + "\n" + problem.body);
+  }
+
+ private:
+  const Console& console_;
+  bool has_begun_ = false;
+};
+}  // namespace
+
+int run_inspector(const Console& console, const ClientBackend& backend) {
+  constexpr int kOk = 200, kCreated = 201;
+  InspectorOutput output(console);
+  const StatusOr<InspectorStart> start = read_inspector_start(backend);
+  if (!start.ok()) {
+    output.fail(start.status());
+    return 0;
+  }
+  io::MemoryDirectory files;
+  ClientBackend confined = waiting_for_connections(backend);
+  confined.directory = &files;
+  const Console silent{.out = [](std::string_view) {},
+                       .err = [](std::string_view) {},
+                       .out_fault = [] { return std::error_code(); },
+                       .environment = [](const std::string&) { return std::optional<std::string>(); },
+                       .working_directory = "/"};
+  const ClientCommand command{.cluster = start->cluster, .node = start->node};
+  ApiClient client(command, silent, confined);
+  const StatusOr<Json> response =
+      carry_out({*start, silent, confined, &files, &client, [&](const Json& object) { return output.send(object); }});
+  if (response.ok())
+    output.send(*response,
+                start->order.kind == InspectionOrder::Kind::kSubmit && is_new_job(*response) ? kCreated : kOk);
+  else
+    output.fail(response.status());
+  return 0;
+}
+}  // namespace rs

@@ -1,0 +1,18 @@
+// Turns the lines of a stage or a sink into the JSON of a table (the schema Table in docs/api/openapi.yaml). Pure.
+#pragma once
+#include <cstddef>
+#include <string_view>
+
+#include "cli/client/fields.h"
+#include "plan/stage_output.h"
+
+namespace rs {
+constexpr size_t kMaxJsonColumns = 64;  // Further keys of JSON records are not shown.
+
+// Shows the last `most_rows` rows of the complete `lines`. With `latest_by_key`, a row of an aggregate replaces the
+// earlier ones with its key. If the lines do not have this shape, they are shown as they are.
+Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key = false);
+
+// The late rows, or the other rows, among the lines of a quarantine.
+Json quarantine_rows(std::string_view lines, bool late);
+}  // namespace rs

@@ -1,0 +1,25 @@
+// Runs a job on samples of its inputs, in memory. The samples end, so every window closes and every aggregate is final.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "plan/job.h"
+#include "plan/stage_output.h"
+
+namespace rs {
+constexpr int64_t kPreviewSeconds = 10;
+
+struct Preview {
+  RowShape shape;
+  std::string lines;    // What a plain sink would write.
+  std::string refused;  // The lines of a quarantine, with the late rows.
+  uint64_t input_lines = 0;
+  std::vector<std::string> warnings;
+};
+
+// `samples` has the text of each input. The job's sources and its sink are not opened. Unless `runs_programs`, a job
+// that needs one fails with kReadOnlyToken. Fails with kInspectionLimit after kPreviewSeconds, or as the job would.
+// REQUIRES: the process has no other thread.
+StatusOr<Preview> preview_job(JobSpec job, const std::vector<std::string>& samples, bool runs_programs);
+}  // namespace rs
