@@ -85,20 +85,10 @@ export function post<T>(path: string, body: object, signal?: AbortSignal): Promi
   return send(path, { body, signal }, (response) => response.json() as Promise<T>);
 }
 
-/** Reads the first `limit` objects of a response in JSON Lines, and cancels the rest. */
-export function getLines<T>(path: string, limit: number, signal?: AbortSignal): Promise<T[]> {
+/** Reads a response in JSON Lines. */
+export function getLines<T>(path: string, signal?: AbortSignal): Promise<T[]> {
   return send(path, { signal }, async (response) => {
-    const objects: T[] = [];
-    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-    let partial = "";
-    while (reader && objects.length < limit) {
-      const { done, value } = await reader.read();
-      if (done) return objects;
-      const lines = (partial + value).split("\n");
-      partial = lines.pop() ?? "";
-      for (const line of lines) if (line) objects.push(JSON.parse(line) as T);
-    }
-    await reader?.cancel();
-    return objects.slice(0, limit);
+    const lines = (await response.text()).split("\n");
+    return lines.filter(Boolean).map((line) => JSON.parse(line) as T);
   });
 }

@@ -66,10 +66,10 @@ export interface StoredFile {
   name: string;
   size: number;
   appends: number;
-  replicas?: { node: string }[];
+  nodes?: string[];
 }
 
-export type FileListingLine = StoredFile | { problem: string } | { end: true; error?: Problem };
+export type FileListingLine = StoredFile | { problem: string } | { end: true; files: number; bytes: number; error?: Problem };
 
 export interface Stream {
   name: string;

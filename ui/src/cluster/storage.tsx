@@ -1,31 +1,31 @@
 // The streams and files of the cluster.
 import { useState } from "preact/hooks";
 
-import { ApiError, get, getLines, route } from "../api/client";
+import { ApiError, getLines, route } from "../api/client";
 import type { FileListingLine, StoredFile, Stream } from "../api/cluster";
 import { useJson, usePoll } from "../api/poll";
 import { Card, Filter } from "../components/display";
 import { Loaded, Warnings } from "../components/notice";
 import { type Column, compare, numberColumn, Table } from "../components/table";
-import { bytes, count, moment, UNKNOWN } from "../format";
+import { bytes, count, moment, plural, UNKNOWN } from "../format";
 
 const LISTED_FILES = 500;
-const FILES_PER_PAGE = 10;
 
 interface FileListing {
   files: StoredFile[];
   problems: string[];
-  isComplete: boolean;
+  /** These include the files beyond the limit. */
+  total: { files: number; bytes: number };
 }
 
 export async function listFiles(prefix: string, signal: AbortSignal): Promise<FileListing> {
-  const lines = await getLines<FileListingLine>(route`/files?prefix=${prefix}`, LISTED_FILES, signal);
+  const lines = await getLines<FileListingLine>(route`/files?prefix=${prefix}&limit=${LISTED_FILES}`, signal);
   const end = lines.find((line) => "end" in line);
   if (end?.error) throw new ApiError(500, end.error);
   return {
     files: lines.filter((line) => "size" in line),
     problems: lines.flatMap((line) => ("problem" in line ? [line.problem] : [])),
-    isComplete: end !== undefined,
+    total: end ?? { files: 0, bytes: 0 },
   };
 }
 
@@ -47,30 +47,19 @@ function Replicas({ nodes, wanted }: { nodes?: string[]; wanted: number }) {
   );
 }
 
-// A browser has six connections to a host. These requests take turns, so that they never delay the others.
-let replicaRequests: Promise<unknown> = Promise.resolve();
-
-/** Listings omit the replicas, so each visible row asks for its own. */
-function FileReplicas({ name, wanted }: { name: string; wanted: number }) {
-  const { data } = usePoll<StoredFile>(name, 10_000, (signal) => {
-    const request = replicaRequests.then(() => get<StoredFile>(route`/files/${name}`, signal));
-    replicaRequests = request.catch(() => undefined);
-    return request;
-  });
-  return <Replicas nodes={data?.replicas?.map(({ node }) => node)} wanted={wanted} />;
-}
-
 /** `copies` is the number of replicas that each file should have. */
 export function Files({ copies }: { copies: number }) {
   const [prefix, setPrefix] = useState("");
   const listing = usePoll<FileListing>(prefix, 10_000, (signal) => listFiles(prefix, signal));
   const columns: Column<StoredFile>[] = [
-    { title: "Name", value: (file) => file.name, class: "data text wide" },
-    { title: "Replicas", cell: (file) => <FileReplicas name={file.name} wanted={copies} /> },
+    { title: "Name", value: (file) => file.name, class: "data text" },
+    { title: "Replicas", value: (file) => file.nodes?.length, cell: (file) => <Replicas nodes={file.nodes} wanted={copies} /> },
     numberColumn("Appends", (file) => file.appends, count, "optional"),
     numberColumn("Size", (file) => file.size, bytes),
   ];
-  const note = listing.data?.isComplete === false ? `the first ${LISTED_FILES}; type a prefix to see others` : "kept until removed";
+  const { files = 0, bytes: size = 0 } = listing.data?.total ?? {};
+  const part = files > LISTED_FILES ? `; the first ${LISTED_FILES} are listed` : "";
+  const note = files > 0 && `${plural(files, "file")}, ${bytes(size)}, kept until removed${part}`;
   return (
     <Card title="Files" note={note} tools={<Filter label="Prefix of the name" value={prefix} onChange={setPrefix} />}>
       <Loaded from={listing}>
@@ -81,8 +70,7 @@ export function Files({ copies }: { copies: number }) {
               label="Files"
               columns={columns}
               rows={files}
-              rowKey={(file) => file.name}
-              pageSize={FILES_PER_PAGE}
+              pageSize={10}
               empty={prefix ? "No name starts with this prefix." : "The cluster has no files."}
             />
           </>
@@ -98,14 +86,14 @@ export function Streams({ copies }: { copies: number }) {
     {
       title: "Name",
       value: (stream) => stream.name,
-      class: "data text wide",
+      class: "data text",
       cell: ({ name, error }) => (
         <>
           {name} {error && <span class="error">{error.detail}</span>}
         </>
       ),
     },
-    { title: "Replicas", cell: (stream) => <Replicas nodes={stream.replicas} wanted={copies} /> },
+    { title: "Replicas", value: (stream) => stream.replicas?.length, cell: (stream) => <Replicas nodes={stream.replicas} wanted={copies} /> },
     { title: "Retention", value: (stream) => stream.keep },
     { title: "Oldest", value: (stream) => stream.oldest, cell: (stream) => moment(stream.oldest), class: "number optional" },
     { title: "Newest", value: (stream) => stream.newest, cell: (stream) => moment(stream.newest), class: "number optional" },

@@ -31,7 +31,7 @@ export interface PlotProps {
 
 export const SERIES_COLORS = 8;
 const DAY = 86400;
-const FONT = "11px system-ui, sans-serif";
+const FONT = "11px Inter, system-ui, sans-serif";
 const WHOLE_STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
 const TIME_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 43200].concat(
   [1, 2, 7, 30, 90, 365, 3650, 36500].map((days) => days * DAY),
@@ -57,7 +57,7 @@ function drawMarks(plot: uPlot, marks: Mark[]): void {
   ctx.strokeStyle = ctx.fillStyle = cssColor("--warning");
   ctx.lineWidth = devicePixelRatio;
   ctx.setLineDash([4 * devicePixelRatio, 4 * devicePixelRatio]);
-  ctx.font = `600 ${11 * devicePixelRatio}px system-ui, sans-serif`;
+  ctx.font = `600 ${11 * devicePixelRatio}px Inter, system-ui, sans-serif`;
   ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
   for (const { label, value } of marks) {
@@ -88,7 +88,7 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
   return {
     width,
     height,
-    padding: [8, 14, 0, 0],
+    padding: [8, 26, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 6 }, sync: { key: kind === "points" ? "rows" : "history" } },
     scales: {
@@ -96,11 +96,11 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
       y: { range: (_, min, max) => valueRange(props(), min, max) },
     },
     axes: [
-      { ...axis, size: 24, space: 84, incrs: TIME_STEPS, values: timeLabels, grid: { show: false } },
+      { ...axis, size: 24, space: 72, incrs: TIME_STEPS, values: timeLabels, grid: { show: false } },
       {
         ...axis,
-        size: kind === "time" ? 72 : 56,
-        space: 24,
+        size: kind === "time" ? 72 : 60,
+        space: 20,
         grid: { stroke: cssColor("--grid"), width: 1 },
         values: kind === "time" ? timeLabels : (_, ticks) => ticks.map((tick) => props().format(tick)),
         ...(kind === "time" && { incrs: TIME_STEPS }),
@@ -164,7 +164,7 @@ export function Chart({ title, note, tools, empty = "No data yet", ...plot }: Ch
         <span class="muted">{cursor !== undefined && time !== undefined ? `${dateTime(time)} UTC` : note}</span>
         {tools}
       </figcaption>
-      <div class="legend">
+      <div class={plot.kind === "points" ? "legend keys" : "legend"}>
         {plot.series.map(({ label, values }, i) => {
           const value = values[index] ?? null;
           return (

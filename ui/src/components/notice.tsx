@@ -16,11 +16,17 @@ export function Notice({ tone, children }: { tone: Tone; children: ComponentChil
   );
 }
 
+/** A message of the node, with the parts between backticks set as code. */
+export function Message({ text }: { text: string }) {
+  const parts = sentence(text).split(/`([^`\n]+)`/);
+  return <>{parts.map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
+}
+
 export function ProblemNotice({ problem, tone = "error" }: { problem: Problem; tone?: Tone }) {
   return (
     <Notice tone={tone}>
       <p role="alert">
-        {sentence(problem.detail)} {problem.code && <span class="error-code">{problem.code}</span>}
+        <Message text={problem.detail} /> {problem.code && <span class="error-code">{problem.code}</span>}
       </p>
       {Object.entries(problem.details ?? {}).map(([name, value]) => (
         <p key={name} class="notice-detail">
@@ -40,7 +46,7 @@ export function Warnings({ warnings = [] }: { warnings?: string[] }) {
     <>
       {warnings.map((warning) => (
         <Notice key={warning} tone="warning">
-          {sentence(warning)}
+          <Message text={warning} />
         </Notice>
       ))}
     </>

@@ -8,8 +8,8 @@ type SortKey = string | number | undefined;
 
 export interface Column<Row> {
   title: string;
-  /** What the column sorts by, and shows unless it has `cell`. Without it, the column cannot be sorted. */
-  value?: (row: Row) => SortKey;
+  /** What the column sorts by, and shows unless it has `cell`. */
+  value: (row: Row) => SortKey;
   cell?: (row: Row) => ComponentChildren;
   /** Classes of the cells: "number" aligns right, "wide" takes the spare width, "optional" hides in a narrow window. */
   class?: string;
@@ -101,7 +101,7 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, pageSize = 25 
             <tr>
               {columns.map((column, i) => (
                 <th key={i} scope="col" class={column.class} aria-sort={order?.column === i ? direction : undefined}>
-                  {column.value ? <button onClick={() => sortBy(i)}>{column.title}</button> : column.title}
+                  <button onClick={() => sortBy(i)}>{column.title}</button>
                 </th>
               ))}
             </tr>
@@ -111,7 +111,7 @@ export function Table<Row>({ label, columns, rows, rowKey, empty, pageSize = 25 
               <tr key={rowKey?.(row) ?? index}>
                 {columns.map((column, i) => (
                   <td key={i} class={column.class}>
-                    {column.cell ? column.cell(row) : (column.value?.(row) ?? UNKNOWN)}
+                    {column.cell ? column.cell(row) : (column.value(row) ?? UNKNOWN)}
                   </td>
                 ))}
               </tr>

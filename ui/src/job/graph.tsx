@@ -29,7 +29,7 @@ function Arrow({ from, to, lane, tuplesPerSecond, bytesPerSecond, routing, isLiv
   const classes = ["edge", lane === 0 ? "direct" : "detour", isLive && tuplesPerSecond > 0 ? "flowing" : ""];
   return (
     <div class={classes.join(" ")} style={{ "--along": tracks, "--across": String(lane + 1) }}>
-      <b>{isLive && rate(tuplesPerSecond)}</b>
+      <b>{isLive && rate(tuplesPerSecond).replace("/", " rows/")}</b>
       <span class="line" />
       <span class="muted">
         {isLive && <span>{bytes(bytesPerSecond)}/s</span>}

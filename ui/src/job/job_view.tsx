@@ -6,8 +6,8 @@ import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
 import { usePoll } from "../api/poll";
 import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
-import { Loaded, Notice } from "../components/notice";
-import { compact, count, duration, moment, percent, sentence } from "../format";
+import { Loaded, Message, Notice } from "../components/notice";
+import { compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
 import { Actions } from "./actions";
@@ -65,8 +65,14 @@ function Diagnosis({ job }: { job: Job }) {
   return (
     <section aria-label="Diagnosis">
       <Notice tone={severity === "ok" && job.state === "CANCELED" ? "info" : severity}>
-        <p>{text}</p>
-        {job.why?.next && <p class="notice-detail">{sentence(job.why.next)}</p>}
+        <div class="diagnosis">
+          <p>{text}</p>
+          {job.why?.next && (
+            <p class="notice-detail">
+              <Message text={job.why.next} />
+            </p>
+          )}
+        </div>
       </Notice>
     </section>
   );

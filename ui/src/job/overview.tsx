@@ -109,6 +109,7 @@ export function OverviewTab({ metrics, isCurrent }: { metrics: JobMetrics; isCur
   const { job } = metrics;
   const stage = metrics.stages.find((each) => each.stage === selected);
   const isLive = isCurrent && !hasEnded(job);
+  const canSample = isLive && !single_job;
   if (metrics.stages.length === 0) {
     const why = hasEnded(job) ? "The metrics of this job are no longer kept." : "Waiting for the first report of the tasks.";
     return (
@@ -121,7 +122,11 @@ export function OverviewTab({ metrics, isCurrent }: { metrics: JobMetrics; isCur
     <>
       <div class="card">
         <Graph metrics={metrics} isLive={isLive} selected={selected} onSelect={setSelected} />
-        {stage && <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={isLive && !single_job} />}
+        {stage ? (
+          <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={canSample} />
+        ) : (
+          <p class="graph-hint">Select a stage for its totals{canSample && " and a live sample of its output"}.</p>
+        )}
       </div>
       <Charts metrics={metrics} />
     </>

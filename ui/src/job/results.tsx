@@ -9,9 +9,10 @@ import { Card, Filter, matches, PauseButton } from "../components/display";
 import { Loaded } from "../components/notice";
 import { count, plural } from "../format";
 import { RefusedTable, RowsTable, WindowChart } from "./rows";
+import { newestFirst } from "./windows";
 
 // Each of these requests starts a process on the node, so they are rarer than those for metrics.
-export const rowsIntervalMs = (job: Job) => (hasEnded(job) ? 15_000 : 2000);
+const rowsIntervalMs = (job: Job) => (hasEnded(job) ? 15_000 : 2000);
 
 export function ResultsTab({ job }: { job: Job }) {
   const [paused, setPaused] = useState(false);
@@ -32,7 +33,7 @@ export function ResultsTab({ job }: { job: Job }) {
           const rows = table.rows.filter((row) => matches(filter, row.join(" ")));
           const none = hasEnded(job) ? "The job wrote no results." : "The job has not written a result yet.";
           // A live result is read from its newest row, and a final one in the order in which the job wrote it.
-          const shown = job.endless ? [...rows].reverse() : rows;
+          const shown = job.endless ? newestFirst({ ...table, rows }) : rows;
           return (
             <>
               <WindowChart table={filter ? { ...table, rows } : table} />

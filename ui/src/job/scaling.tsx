@@ -2,6 +2,7 @@
 import type { JobMetrics, Rescale, Stage } from "../api/jobs";
 import { Chart } from "../components/chart";
 import { Card } from "../components/display";
+import { Empty, Notice } from "../components/notice";
 import { type Column, Table } from "../components/table";
 import { count, moment, percent, rate, sentence } from "../format";
 import { stageName } from "./graph";
@@ -14,7 +15,6 @@ const BUSY_MARKS = [
 
 const CHANGE_COLUMNS: Column<Rescale>[] = [
   { title: "Time", value: (change) => change.time, cell: (change) => moment(change.time) },
-  { title: "Stage", value: (change) => change.stage },
   {
     title: "Tasks",
     value: (change) => change.to,
@@ -45,6 +45,7 @@ function StageScaling({ metrics, stage }: { metrics: JobMetrics; stage: Stage })
     return total !== null && tasks ? total / tasks : null;
   });
   const range = scaling ? `autoscales from ${stage.min_tasks ?? 1} to ${stage.max_tasks}` : "does not autoscale";
+  const changes = metrics.rescales.filter((change) => change.stage === stage.stage).reverse();
   const common = { time, height: 170 };
   return (
     <Card title={stageName(stage)} note={<code>{stage.operator}</code>}>
@@ -64,28 +65,26 @@ function StageScaling({ metrics, stage }: { metrics: JobMetrics; stage: Stage })
           />
         )}
       </div>
+      {changes.length > 0 && <Table label={`Changes of ${stageName(stage)}`} columns={CHANGE_COLUMNS} rows={changes} pageSize={5} empty="" />}
     </Card>
   );
 }
 
 export function ScalingTab({ metrics }: { metrics: JobMetrics }) {
+  const stages = metrics.stages.filter((stage) => stage.rescalable);
   return (
     <>
-      {metrics.stages.filter((stage) => stage.rescalable).map((stage) => (
+      {metrics.scaling?.dry_run && <Notice tone="info">This is a dry run: the autoscaler only reports what it would do.</Notice>}
+      {stages.map((stage) => (
         <StageScaling key={stage.stage} metrics={metrics} stage={stage} />
       ))}
-      <Card title="Changes" note={metrics.scaling?.dry_run && "dry run: the autoscaler only reports what it would do"}>
-        <Table
-          label="Changes"
-          columns={CHANGE_COLUMNS}
-          rows={[...metrics.rescales].reverse()}
-          empty={
-            <>
-              The number of tasks has not changed. A stage with a range, such as <code>2-16x count</code>, follows its load.
-            </>
-          }
-        />
-      </Card>
+      {stages.length === 0 && (
+        <div class="card">
+          <Empty>
+            No stage can be rescaled. A stage with a range of tasks, such as <code>2-16x count</code>, follows its load.
+          </Empty>
+        </div>
+      )}
     </>
   );
 }

@@ -1,6 +1,6 @@
-// Turns the rows of a windowed result into the series of a chart.
+// Arranges the rows of a windowed result for a table and for a chart.
 import type { Samples } from "../api/jobs";
-import type { RowTable } from "../api/rows";
+import type { Cells, RowTable } from "../api/rows";
 
 export interface WindowSeries {
   /** The start of each window, in Unix seconds. */
@@ -9,6 +9,13 @@ export interface WindowSeries {
   series: { label: string; values: Samples }[];
   /** The number of keys, including those that were left out. */
   keys: number;
+}
+
+/** Reverses the rows, but keeps the order within each window, which may be a ranking. */
+export function newestFirst({ rows, window }: RowTable): Cells[] {
+  if (!window) return [...rows].reverse();
+  const end = (row: Cells) => Date.parse(row[window.end] ?? "") || 0;
+  return [...rows].sort((a, b) => end(b) - end(a));
 }
 
 /** The indexes of the columns that a chart can show. */

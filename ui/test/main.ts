@@ -1,0 +1,45 @@
+// The program behind test/ui.
+import assert from "node:assert/strict";
+import { join, resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+
+import { see, visit } from "./browser";
+import { type Scene, withScene } from "./scene";
+import { STEPS } from "./steps";
+
+const { values: options } = parseArgs({
+  options: { binary: { type: "string" }, screenshots: { type: "string" }, readme: { type: "boolean" } },
+});
+
+async function test(scene: Scene): Promise<void> {
+  const shoot = async (name: string, page = scene.page) => {
+    if (options.screenshots) await page.screenshot({ path: join(options.screenshots, `${name}.png`), fullPage: true });
+  };
+  for (const step of STEPS) {
+    const start = Date.now();
+    try {
+      await step({ ...scene, shoot });
+      assert.deepEqual(scene.faults, []);
+    } catch (error) {
+      console.log(`FAILED ${step.name}\n${scene.faults.join("\n")}\nThe page shows:\n${await scene.page.innerText("body")}`);
+      await shoot("failure");
+      throw error;
+    }
+    console.log(`ok     ${step.name}  ${((Date.now() - start) / 1000).toFixed(1)} s`);
+  }
+}
+
+// The traffic grows for 90 s: first the autoscaler adds a task, and then the program becomes the bottleneck.
+async function photograph({ page, traffic }: Scene): Promise<void> {
+  await see(page, "traffic");
+  await visit(page, "jobs/traffic");
+  for (let second = 0; second < 90; second++) {
+    traffic.linesPerSecond = 200 + 900 / (1 + Math.exp((55 - second) / 10));
+    await delay(1000);
+  }
+  await see(page.locator(".graph"), "Bottleneck");
+  await page.screenshot({ path: "docs/ui.png" });
+}
+
+await withScene(resolve(options.binary ?? "build/release/rainstorm"), options.readme ? photograph : test);

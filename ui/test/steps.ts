@@ -1,0 +1,301 @@
+// What a user does on the page. The steps run in this order, on one cluster.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+
+import type { Page } from "playwright-core";
+
+import type { Job, Task } from "../src/api/jobs";
+import { button, chart, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
+import { eventually, logLine } from "./cluster";
+import type { Scene } from "./scene";
+
+export interface Context extends Scene {
+  /** Saves a screenshot if the test was asked for them. */
+  shoot: (name: string, page?: Page) => Promise<void>;
+}
+
+const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
+const SOME_RATE = /^[1-9][\d.]*k? rows\/s/;
+
+async function assertNoMarkup(page: Page): Promise<void> {
+  assert.equal(await page.locator("main img, main b:text-is('bold')").count(), 0, "text from a user became HTML");
+}
+
+async function jobOf({ cluster }: Scene, name: string): Promise<Job> {
+  return JSON.parse(await cluster.run("jobs", name, "--json")) as Job;
+}
+
+async function signsInWithTheLink({ page, browser, link, faults, shoot, traffic }: Context) {
+  await see(rows(page, "Jobs"), "traffic");
+  assert.doesNotMatch(page.url(), /login/);
+  await page.reload();
+  await see(rows(page, "Jobs"), "running");
+
+  const second = await openPage(browser, link, faults);
+  await second.getByRole("alert").waitFor();
+  await second.getByLabel("Token").waitFor();
+  await shoot("sign-in", second);
+  await second.close();
+  traffic.extraLines += logLine(MARKUP) + `time=never path="${MARKUP}" status=200\n`;
+}
+
+async function showsTheGraphAndTheHistory({ page, shoot }: Context) {
+  await page.getByRole("link", { name: "traffic" }).click();
+  await see(page.locator(".edge").first(), SOME_RATE);
+  await see(page.locator(".edge").nth(1), "by key");
+  await see(chart(page, "Watermark"), /behind$/);
+  await see(chart(page, "Latency"), /^[\d.]+ m?s$/);
+  for (const name of ["Throughput", "Lag", "Watermark", "Latency", "State size"]) await chart(page, name).locator("canvas").waitFor();
+
+  await page.getByRole("button", { name: /^Source/ }).click();
+  await see(rows(page, "Sample"), /path="\/search"/);
+  await shoot("overview");
+}
+
+async function showsRowsAsText({ page, traffic, shoot }: Context) {
+  traffic.extraLines += logLine("/very-late", new Date(Date.now() - 3_600_000)).repeat(3);
+  await page.getByRole("link", { name: "Results" }).click();
+  await see(chart(page, "requests in each window"), "/checkout");
+  await button(page.getByRole("group", { name: "Column to chart" }), "errors").click();
+  await chart(page, "errors in each window").locator("canvas").waitFor();
+  await shoot("results");
+  await page.getByLabel("Filter rows").fill("bold");
+  await see(rows(page, "Results"), MARKUP);
+  await assertNoMarkup(page);
+
+  await page.getByRole("link", { name: "Quarantine" }).click();
+  await see(rows(page, "Quarantined rows"), MARKUP);
+  await assertNoMarkup(page);
+  await shoot("quarantine");
+  await page.getByRole("link", { name: "Late rows" }).click();
+  await see(rows(page, "Late rows"), "/very-late");
+  await page.getByRole("link", { name: "Logs" }).click();
+  await see(rows(page, "Log lines"), "leader");
+  await shoot("logs");
+}
+
+async function marksTheBottleneckAndExplainsScaling({ page, cluster, traffic, shoot }: Context) {
+  traffic.linesPerSecond = 1300;
+  await page.getByRole("link", { name: "Scaling" }).click();
+  await see(chart(page, "Input per task").first(), "LW 40/s and HW 300/s");
+  await see(rows(page, "Changes of Stage 1"), /above/);
+  await shoot("scaling");
+
+  await page.getByRole("link", { name: "Overview" }).click();
+  await see(page.getByRole("button", { name: /geoip/ }), "Bottleneck");
+  // The sentence has current figures in it, so the page and the command may need several attempts to agree.
+  await eventually(async () => {
+    const shown = await page.getByRole("region", { name: "Diagnosis" }).locator("p").first().innerText();
+    const withoutFigures = (text: string) => text.replace(/[\d.,]+( [kKM]i?B)?|\s/g, "");
+    assert.match(shown, /geoip/);
+    assert(withoutFigures(await cluster.run("why", "traffic")).includes(withoutFigures(shown)), shown);
+  });
+  await shoot("bottleneck");
+  traffic.linesPerSecond = 100;
+}
+
+async function writesPreviewsAndSubmitsAJob(context: Context) {
+  const { page, shoot } = context;
+  const editor = page.getByLabel("Text of the job");
+  await page.getByRole("link", { name: "New job" }).click();
+  await editor.fill("stream:web | grep -v 🌧 | parse logfmt\n | wher status >= 500");
+  await see(page.getByRole("alert"), "Line 2, column 4");
+  assert.match(await page.locator("mark").innerText(), /^wher/);
+  assert(await button(page, "Submit").isDisabled());
+  await shoot("editor-error");
+
+  await editor.fill("stream:web | parse logfmt\n | by path | 1x stats n=count() > stream:paths");
+  await see(page, "The job is valid");
+  await editor.press("Control+Enter");
+  await see(rows(page, "Preview"), "/checkout");
+  await shoot("editor-preview");
+  await page.getByText("Preview on your own lines").click();
+  await page.getByLabel("Sample lines").fill("path=/mine\npath=/mine\n");
+  await button(page, "Preview").click();
+  await see(rows(page, "Preview"), "/mine");
+  assert.deepEqual(await rows(page, "Preview").locator("td").allInnerTexts(), ["/mine", "2"]);
+
+  await button(page, "Submit").click();
+  await page.getByLabel("Name").fill("paths");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "paths" }).waitFor();
+  assert.match((await jobOf(context, "paths")).text, /stats n=count\(\)/);
+}
+
+async function rescalesStopsAndResumesAfterConfirmation(context: Context) {
+  const { page, shoot } = context;
+  const dialog = page.getByRole("dialog");
+  await button(page, "Stop").click();
+  await shoot("stop");
+  await page.keyboard.press("Escape");
+  await dialog.waitFor({ state: "hidden" });
+  assert.notEqual((await jobOf(context, "paths")).state, "CANCELED");
+
+  await button(page, "Rescale").click();
+  await dialog.getByLabel("Tasks of stage 1").fill("1000");
+  await button(dialog, "Rescale job").click();
+  await dialog.getByRole("alert").waitFor();
+  await shoot("rescale");
+  await dialog.getByLabel("Tasks of stage 1").fill("2");
+  await button(dialog, "Rescale job").click();
+  await see(page.getByRole("button", { name: /Stage 1/ }), "2 tasks");
+
+  for (const [action, state] of [["Stop", "stopped"], ["Resume", "running"], ["Stop", "stopped"]] as const) {
+    await button(page, action).click();
+    await button(dialog, `${action} job`).click();
+    await see(page.locator(".title .state"), state);
+  }
+  assert.equal((await jobOf(context, "paths")).state, "CANCELED");
+}
+
+async function honoursAReadOnlyToken({ cluster, browser, link, faults }: Context) {
+  const page = await openPage(browser, new URL("/#/jobs/traffic", link).href, faults);
+  await page.getByLabel("Token").fill(await cluster.run("token", "create", "-q", "viewer", "--read-only"));
+  await page.keyboard.press("Enter");
+  await see(page, "read-only");
+  await page.locator(".graph").waitFor();
+  assert.deepEqual(await page.locator(".title button").allInnerTexts(), ["Copy to editor"]);
+  await button(page, "Copy to editor").click();
+  await page.getByLabel("Text of the job").fill("stream:web | grep cart");
+  await see(page, "The job is valid");
+  assert(await button(page, "Submit").isDisabled());
+
+  await cluster.run("token", "revoke", "viewer");
+  await visit(page, "jobs");
+  await page.getByLabel("Token").waitFor();
+  await page.close();
+}
+
+async function worksWithTheKeyboardInDarkAndNarrow({ page, shoot }: Context) {
+  const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  await page.keyboard.press("j");
+  await rows(page, "Jobs").nth(1).waitFor();
+  await shoot("jobs");
+  await page.keyboard.press("/");
+  await page.keyboard.type("geoip");
+  await rows(page, "Jobs").nth(1).waitFor({ state: "detached" });
+  const link = page.locator("a:focus", { hasText: "traffic" });
+  for (let presses = 0; presses < 20 && (await link.count()) === 0; presses++) await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await page.locator(".graph").waitFor();
+
+  const light = await background();
+  await page.keyboard.press("t");
+  assert.notEqual(await background(), light);
+  await shoot("dark");
+  await page.keyboard.press("3");
+  await rows(page, "Tasks").first().waitFor();
+
+  await page.setViewportSize(NARROW);
+  const views = { jobs: "table", "jobs/traffic": ".graph", "jobs/traffic/tasks": ".cells", cluster: ".meter", new: ".guide" };
+  for (const [path, content] of Object.entries(views)) {
+    await visit(page, path);
+    await page.locator(content).first().waitFor();
+    await shoot(`narrow-${path.replaceAll("/", "-")}`);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), NARROW.width, `${path} is too wide`);
+  }
+  await page.setViewportSize(WIDE);
+  await button(page, "Dark or light").click();
+  assert.equal(await background(), light);
+}
+
+// A thousand processes do not fit into CI, so the node's response is replaced by copies of a real task.
+async function staysResponsiveWithAThousandTasks({ page, cluster, shoot }: Context) {
+  const [real] = (await cluster.run("tasks", "traffic", "--json")).split("\n").map((line) => JSON.parse(line) as Task);
+  const copy = (_: unknown, i: number) => ({ ...real, task: i + 1, node: `n${(i % 16) + 1}`, busy: i === 700 ? 1 : Math.random() * 0.9 });
+  await page.route("**/api/v1/tasks?*", (route) => route.fulfill({ json: { tasks: Array.from({ length: 1000 }, copy) } }));
+  await visit(page, "jobs/traffic/tasks");
+  await see(page, "1–25 of 1,000");
+  assert.equal(await page.locator(".node-tasks i").count(), 1000);
+
+  // Other processes share the machine, so this measures the page's CPU time instead of the elapsed time.
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send("Performance.enable", { timeDomain: "threadTicks" });
+  const cpuMs = async () => 1000 * ((await devtools.send("Performance.getMetrics")).metrics.find(({ name }) => name === "TaskDuration")?.value ?? NaN);
+  const before = await cpuMs();
+  await page.locator("th button", { hasText: "Busy" }).click();
+  await page.waitForResponse("**/api/v1/tasks?*");
+  await see(rows(page, "Tasks").first(), /\.701$/);
+  const used = (await cpuMs()) - before;
+  console.log(`         sorting and refreshing 1,000 tasks took ${Math.round(used)} ms of CPU time`);
+  assert(used < 1000);
+
+  await shoot("thousand-tasks");
+  await page.getByRole("button", { name: /^n16/ }).click();
+  await see(page, "1–25 of 62");
+  await page.unrouteAll();
+}
+
+async function showsAKilledNode({ page, cluster, traffic, shoot }: Context) {
+  const replicasOf = (table: string, name: string) => rows(page, table).filter({ hasText: name }).locator(".replicas");
+  cluster.write("notes", "some text\n");
+  await cluster.run("fs", "put", "notes", "<b>bold</b>");
+  await visit(page, "cluster");
+  await see(page, "3 of 3 nodes alive");
+  await see(rows(page, "Nodes").filter({ hasText: "n3" }), /^\d+%$/);
+  await see(rows(page, "Streams").filter({ hasText: "web" }), /^2 ?h/);
+  await see(replicasOf("Streams", "web"), "n3");
+  await see(replicasOf("Files", "<b>bold</b>"), "n3");
+  await assertNoMarkup(page);
+
+  await cluster.run("dev", "kill", "n3");
+  await see(rows(page, "Nodes").filter({ hasText: "n3" }), "failed");
+  await see(rows(page, "Suspicions").filter({ hasText: "n3" }), "failed");
+  await see(rows(page, "Repairs"), "2 of 3");
+  await shoot("cluster");
+
+  traffic.extraLines += logLine("/after-the-kill", new Date(Date.now() + 2000));
+  await visit(page, "jobs/traffic/results");
+  await page.getByLabel("Filter rows").fill("after");
+  await see(rows(page, "Results"), "/after-the-kill");
+  await page.getByRole("link", { name: "Tasks" }).click();
+  await eventually(async () => assert.deepEqual(await page.locator(".node-tasks b").allInnerTexts(), ["n1", "n2"]));
+  await shoot("tasks");
+}
+
+async function reportsTheLossOfItsOwnNode({ page, cluster, shoot }: Context) {
+  await cluster.run("dev", "kill", "n1");
+  await see(page, "Node n1 has not responded");
+  await rows(page, "Tasks").first().waitFor();
+  await shoot("disconnected");
+}
+
+async function showsARunInOneProcess({ cluster, browser, faults, shoot }: Context) {
+  // Without a display or BROWSER, the command prints the link.
+  const options = { cwd: cluster.directory, env: { PATH: process.env.PATH } };
+  const run = spawn(cluster.binary, ["run", "--ui", "grep rain | replace rain storm"], options);
+  try {
+    let printed = "";
+    run.stderr.on("data", (chunk: Buffer) => (printed += chunk.toString()));
+    run.stdin.write("rain one\nsun\nrain two\n");
+    const link = await eventually(() => Promise.resolve(/http:\S+(?=\s)/.exec(printed)?.[0] ?? assert.fail(printed)));
+    const page = await openPage(browser, link, faults);
+    await see(page.locator(".graph"), "replace");
+    assert.equal(await page.getByRole("link", { name: "Cluster" }).count(), 0);
+    await shoot("run", page);
+    await page.getByRole("link", { name: "Results" }).click();
+    await see(rows(page, "Results"), "storm two");
+    const exited = once(run, "exit");
+    run.stdin.end();
+    await see(page, "The run has ended");
+    assert.deepEqual(await exited, [0, null]);
+  } finally {
+    run.kill();
+  }
+}
+
+export const STEPS = [
+  signsInWithTheLink,
+  showsTheGraphAndTheHistory,
+  showsRowsAsText,
+  marksTheBottleneckAndExplainsScaling,
+  writesPreviewsAndSubmitsAJob,
+  rescalesStopsAndResumesAfterConfirmation,
+  honoursAReadOnlyToken,
+  worksWithTheKeyboardInDarkAndNarrow,
+  staysResponsiveWithAThousandTasks,
+  showsAKilledNode,
+  reportsTheLossOfItsOwnNode,
+  showsARunInOneProcess,
+];

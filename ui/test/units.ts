@@ -1,0 +1,89 @@
+// Tests of the page's pure functions.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import type { History } from "../src/api/jobs";
+import type { RowTable } from "../src/api/rows";
+import { steps } from "../src/components/job_text";
+import { errorRange, withSource, withStage } from "../src/editor/draft";
+import { bytes, compact, dateTime, duration, rate } from "../src/format";
+import { appendHistory } from "../src/job/history";
+import { measureColumns, newestFirst, windowSeries } from "../src/job/windows";
+
+function history(time: number[], stages = [0]): History {
+  const series = { rate: time, rate_out: time, lag_bytes: time, watermark: time, latency_seconds: time, state_bytes: time };
+  return { time, ...series, stages: stages.map((stage) => ({ stage, tasks: time, rate: time, busy: time })) };
+}
+
+const WINDOWS: RowTable = {
+  format: "columns",
+  columns: [
+    { name: "window_start", type: "time", key: true },
+    { name: "window_end", type: "time", key: true },
+    { name: "status", type: "number", key: true },
+    { name: "n", type: "number" },
+  ],
+  window: { start: 0, end: 1 },
+  rows: [
+    ["1970-01-01T00:00:10Z", "1970-01-01T00:00:20Z", "200", "7"],
+    ["1970-01-01T00:00:10Z", "1970-01-01T00:00:20Z", "404", "1"],
+    ["1970-01-01T00:00:20Z", "1970-01-01T00:00:30Z", "500", "9"],
+    ["1970-01-01T00:00:20Z", "1970-01-01T00:00:30Z", "200", null],
+  ],
+  more: false,
+};
+
+void test("rounding carries into the next unit", () => {
+  assert.deepEqual([999, 999.6, 1234, 999_999].map(compact), ["999", "1k", "1.23k", "1M"]);
+  assert.deepEqual([0, 1500, 2e15].map(bytes), ["0 B", "1.5 kB", "2 PB"]);
+  assert.deepEqual([0.04, 0.25, 12.4].map(rate), ["0/s", "0.3/s", "12/s"]);
+  assert.deepEqual([0.0123, 0.9999, 59.7, 3599.8, 90_000].map(duration), ["12.3 ms", "1 s", "1 min 0 s", "1 h 0 min", "1 d 1 h"]);
+  assert.equal(dateTime(1e18), "–");
+});
+
+void test("history takes each point once, and keeps ten minutes", () => {
+  assert.deepEqual(appendHistory(history([1, 2]), history([2, 3])), history([1, 2, 3]));
+  assert.deepEqual(appendHistory(history([1, 2]), history([])), history([1, 2]));
+  let all = history([]);
+  for (let second = 1; second <= 2000; second++) all = appendHistory(all, history([second]));
+  assert.deepEqual(all, history(Array.from({ length: 600 }, (_, i) => 1401 + i)));
+});
+
+void test("history has a gap where nothing is known", () => {
+  const joined = appendHistory(history([1]), history([20], [0, 1]));
+  assert.deepEqual(joined.rate, [1, null, 20]);
+  assert.deepEqual(joined.stages[1]?.tasks, [null, null, 20]);
+});
+
+void test("a chart of windows has the largest keys, and no value for a missing row", () => {
+  assert.deepEqual(measureColumns(WINDOWS), [3]);
+  const series = [
+    { label: "200", values: [7, null] },
+    { label: "500", values: [null, 9] },
+  ];
+  assert.deepEqual(windowSeries(WINDOWS, 3, 2), { time: [10, 20], series, keys: 3 });
+});
+
+void test("the newest window comes first, with its rows in order", () => {
+  assert.deepEqual(newestFirst(WINDOWS).map((row) => row[2]), ["500", "200", "200", "404"]);
+});
+
+void test("the place of an error counts code points", () => {
+  const marked = (text: string, line: number, column: number, length: number) =>
+    text.slice(...(errorRange(text, { code: "", message: "", line, column, length }) ?? []));
+  assert.equal(marked("grep 🌧🌧 | wher x", 1, 11, 4), "wher");
+  assert.equal(marked("🌧\n🌧 é🌧 x", 2, 3, 2), "é🌧");
+  assert.equal(marked("grep |", 1, 7, 0), "");
+  assert.equal(errorRange("grep", { code: "", message: "" }), undefined);
+});
+
+void test("steps end at pipes and at the sink, but not inside an expression", () => {
+  assert.deepEqual(steps(`grep 'a|b' | where a || b > 1 > stream:out`), ["grep 'a|b'", "where a || b > 1", "stream:out"]);
+});
+
+void test("the guide's sources and stages go where they belong", () => {
+  assert.equal(withSource("", "stream:a"), "stream:a");
+  assert.equal(withSource("hydfs:'x y' | count", "stream:a"), "stream:a | count");
+  assert.equal(withSource("count", "stream:a"), "stream:a | count");
+  assert.equal(withStage("stream:a > stream:b", "count"), "stream:a\n  | count > stream:b");
+});
