@@ -16,7 +16,8 @@ function(rs_install target)
   install(FILES ${printed}/rainstorm.fish DESTINATION share/fish/vendor_completions.d ${ARGN})
   install(FILES README.md ARCHITECTURE.md CHANGELOG.md LICENSE DESTINATION share/doc/rainstorm ${ARGN})
   install(DIRECTORY docs DESTINATION share/doc/rainstorm ${ARGN})
-  install(FILES packaging/node.yaml packaging/rainstorm.service DESTINATION share/doc/rainstorm/examples ${ARGN})
+  install(FILES packaging/node.yaml packaging/rainstorm.service packaging/prometheus-alerts.yml
+          DESTINATION share/doc/rainstorm/examples ${ARGN})
 endfunction()
 
 if(RS_SANITIZE)

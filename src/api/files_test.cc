@@ -98,6 +98,9 @@ TEST_F(FilesTest, ALongListIsLargerThanAnyBuffer) {
   for (int i = 0; i < 20'000; ++i) files.put("file-" + std::to_string(i), "");
   const std::string body = get("/api/v1/files").body;
   EXPECT_EQ(std::count(body.begin(), body.end(), '\n'), 20'001);
+  const std::string cut = get("/api/v1/files?limit=2").body;
+  EXPECT_EQ(std::count(cut.begin(), cut.end(), '\n'), 3);
+  EXPECT_NE(cut.find(R"("end":true,"files":20000,)"), std::string::npos) << cut;
 }
 
 TEST_F(FilesTest, AFileByItsName) {

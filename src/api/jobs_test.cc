@@ -25,6 +25,19 @@ class JobsTest : public testing::Test {
   FakeJobs& jobs = served.node.jobs;
 };
 
+TEST_F(JobsTest, TheHistoryOfMetricsHasColumnsOfEqualLength) {
+  jobs.add({.text = "hydfs:a"});
+  EXPECT_EQ(Json::parse(call("GET", "/api/v1/jobs/j1/metrics").body)["stages"], Json::array());
+  jobs.metrics = {.history = {{.second = 7, .stages = {{0, 1}}},
+                              {.second = 8, .load = {.watermark_micros = 1'500'000}, .stages = {{0, 1}, {1, 4}}}}};
+  const Json history = Json::parse(call("GET", "/api/v1/jobs/j1/metrics?after=6").body)["history"];
+  EXPECT_EQ(jobs.orders.back().after_second, 6);
+  EXPECT_EQ(history["watermark"].dump(), "[null,1.5]");
+  EXPECT_EQ(history["stages"][1]["tasks"].dump(), "[null,4]");
+  EXPECT_EQ(call("GET", "/api/v1/jobs/j1/metrics?after=soon").status, 400);
+  EXPECT_EQ(error(call("GET", "/api/v1/jobs/j2/metrics")), ErrorId::kNoJob);
+}
+
 TEST_F(JobsTest, ASubmissionArrivesWhole) {
   jobs.slow = 3;
   const io::HttpAnswer answer =

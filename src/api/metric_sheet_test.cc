@@ -20,6 +20,12 @@ TEST(MetricSheet, FamiliesStandTogether) {
             "# EOF\n");
 }
 
+TEST(MetricSheet, LabelsAreValidUtf8) {
+  MetricSheet sheet;
+  sheet.gauge("x", "X.", 1, {{"text", "\xc3\xa9 \xff \xc3"}});
+  EXPECT_NE(sheet.text().find("{text=\"\u00e9 \ufffd \ufffd\"}"), std::string::npos) << sheet.text();
+}
+
 TEST(MetricSheet, AnEmptySheetEndsToo) { EXPECT_EQ(MetricSheet().text(), "# EOF\n"); }
 
 TEST(MetricSheetDeathTest, NamesAndTypesAreFixed) {

@@ -93,6 +93,13 @@ TEST_F(OpenApi, DescribesTheAnswersOfWholeRoutes) {
   ServedNode served;
   served.node.files.put("{name}", "content");
   served.node.jobs.add({.text = "hydfs:a"}).id = "{job}";
+  served.node.jobs.add({.text = "hydfs:b", .name = "failed"}).state = "FAILED";
+  served.node.jobs.metrics = {.rate_limit = 1,
+                              .scaling = ScalingPolicy{.by_marks = true},
+                              .stages = {{.input = "hydfs:a", .writes_output = true, .max_tasks = 1}},
+                              .edges = {{.routing = "hash"}},
+                              .rescales = {RescaleEvent()},
+                              .history = {{.stages = {HistoryPoint::Stage()}}}};
   served.node.suspected.push_back({"n4", "x#1", 1, 2, "refuted"});
   int described = 0;
   for (const Route& route : api_routes()) {

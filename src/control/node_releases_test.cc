@@ -54,6 +54,20 @@ TEST(NodeReleasesTest, ANodeOfTheSecondLevelHasRowsButLacksTime) {
   EXPECT_FALSE(releases.lacks_time(node, kAnnounceNs));
 }
 
+TEST(NodeReleasesTest, MetricsGoOnlyToAGenerationThatHasAnnouncedThem) {
+  NodeReleases releases;
+  ClusterNode node{.node = {1, 1}, .generation = 3};
+  EXPECT_FALSE(releases.has_metrics(node));
+  const std::string key = std::string(kReleaseKeys) + uuid_text(node.node);
+  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {{key, "3 3", {}}}});
+  EXPECT_FALSE(releases.has_metrics(node));
+  node.generation = 4;
+  announce(node, &releases);
+  EXPECT_TRUE(releases.has_metrics(node));
+  node.generation = 5;
+  EXPECT_FALSE(releases.has_metrics(node)) << "it may have been downgraded, and could then read no report at all";
+}
+
 TEST(NodeReleasesTest, OnlyJobsThatOlderNodesCanReadArePlacedOnThem) {
   const std::vector<ClusterNode> nodes = {{.node = {1, 1}, .name = "n1", .older = true},
                                           {.node = {2, 2}, .name = "n2"},

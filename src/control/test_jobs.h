@@ -70,6 +70,14 @@ class RandomJobs {
     for (uint64_t i = random_.below(3); i > 0; --i)
       report.tasks.push_back(
           {TaskId(small()), number(), number(), number(), number(), number(), number(), time(), time()});
+    if (random_.coin()) return report;
+    report.metrics = {time(),         small(), random_.coin(),
+                      random_.coin(), text(),  {.tuples_in = number(), .quarantined_rows = number()},
+                      time()};
+    for (uint64_t i = random_.below(3); i > 0; --i)
+      report.metrics->outputs.push_back(
+          {small(), static_cast<Routing>(random_.below(4)), random_.coin(), number(), number()});
+    for (TaskFacts& task : report.tasks) task.symptoms.top_key = text();
     return report;
   }
   NodeReport node_report() {

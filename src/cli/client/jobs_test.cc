@@ -27,6 +27,17 @@ class JobsCommandTest : public ClientTest {
   }
 };
 
+TEST_F(JobsCommandTest, StatusNamesTheJobsThatFailedLast) {
+  for (int i = 0; i < 6; ++i) add("hydfs:a").state = "FAILED";
+  jobs().jobs.back().name = "nightly";
+  jobs().jobs.back().reason = "exit \x1b[2J\nstderr: more";
+  EXPECT_EQ((*this)({"status"}), 0) << err;
+  EXPECT_NE(out.find("warning: job j6 (nightly) has failed: exit \\x1b[2J\nwarning: job j5 has"), std::string::npos)
+      << out;
+  EXPECT_EQ(out.find("job j1"), std::string::npos);
+  EXPECT_NE(out.find("more jobs have failed"), std::string::npos);
+}
+
 TEST_F(JobsCommandTest, TheListSaysWhatAJobWaitsFor) {
   EXPECT_EQ((*this)({"jobs"}), 0) << err;
   EXPECT_EQ(out, "no jobs are running, and none ended in the last week\n");

@@ -10,6 +10,7 @@ namespace rs {
 namespace {
 constexpr int64_t kShortestRateNs = 900 * kMillisecond;  // Tasks report once a second, and more often during a change.
 constexpr int64_t kStaleReportNs = 3 * kSecond;          // The rates of a task that is silent for this long are zero.
+constexpr size_t kMaxHistoryStages = 100;  // This keeps a whole history well within one message between nodes.
 
 double in_seconds(uint64_t ns) { return static_cast<double>(ns) / kSecond; }
 
@@ -255,7 +256,8 @@ void JobMonitor::record_load(const JobRecord& record, const std::vector<const Pr
     if (stage.writes_output) load.rate_out += stage.rate_out;
     if (stage.lag_seconds) raise_to(*stage.lag_seconds, &load.latency_seconds);
     load.state_bytes += stage.state_bytes;
-    point.stages.push_back({stage.stage, stage.tasks, stage.rate, stage.busy});
+    if (point.stages.size() < kMaxHistoryStages)
+      point.stages.push_back({stage.stage, stage.tasks, stage.rate, stage.busy});
   }
   current_.load = load;
   if (has_ended(record.state) || point.stages.empty()) return;

@@ -42,7 +42,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
                tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
-               changing, time] = read.answer.jobs[0];  // a field that is added is missed here
+               changing, time, why] = read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
   EXPECT_EQ(std::tie(begin, submitted, ended, seconds),
@@ -59,12 +59,29 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   EXPECT_EQ(name, "") << "the node that asked adds it";
   ASSERT_EQ(read.answer.tasks.size(), 1U);
   const auto& [of, stage, number, node, pid, operation, log, runs, incarnation, pace, pace_out, busy, blocked, keys,
-               kept] = read.answer.tasks[0];
+               kept, address] = read.answer.tasks[0];
   EXPECT_EQ(std::tie(of, stage, number, node, pid), std::tie(task.job, task.stage, task.task, task.node, task.pid));
   EXPECT_EQ(std::tie(operation, log, runs, incarnation, pace),
             std::tie(task.operation, task.log, task.state, task.incarnation, task.rate));
   EXPECT_EQ(std::tie(pace_out, busy, blocked, keys, kept),
             std::tie(task.rate_out, task.busy, task.blocked, task.state_keys, task.state_bytes));
+}
+
+TEST(NodeQuestionTest, MetricsNeedTheSixthFormat) {
+  NodeQuestion question;
+  ASSERT_TRUE(decode(encode(NodeQuestion{.kind = NodeQuestion::Kind::kMetrics, .after_second = 99}), &question));
+  EXPECT_EQ(question.after_second, 99);
+  NodeAnswer answer{
+      .answer = {.jobs = {{.why = JobDiagnosis{.text = "A key is hot."}}}, .tasks = {{.address = "unix:/t"}}}};
+  answer.answer.metrics = {.stages = {{.quarantined_rows = 3}}, .history = {{.second = 5, .stages = {{.busy = 0.5}}}}};
+  NodeAnswer read;
+  ASSERT_TRUE(decode(encode(answer), &read));
+  EXPECT_EQ(read.answer.jobs.at(0).why, answer.answer.jobs[0].why);
+  EXPECT_EQ(read.answer.tasks.at(0).address, "unix:/t");
+  EXPECT_EQ(read.answer.metrics.value().stages.at(0).quarantined_rows, 3u);
+  EXPECT_EQ(read.answer.metrics.value().history.at(0).stages.at(0).busy, 0.5);
+  drop_metrics(&answer);
+  EXPECT_EQ(encode(answer).front(), 1);
 }
 
 TEST(NodeQuestionTest, AnOlderNodeGetsAnAnswerInItsOwnFormat) {
