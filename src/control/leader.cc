@@ -323,6 +323,8 @@ LeaderOrders Leader::step(const LeaderFacts& facts) {
     log_changes(known, facts, &orders);
     log_paces(known.record, facts.now_ns, &orders);
   }
+  // A report can arrive before its job's record, so only a job whose record was seen and is gone is forgotten.
+  std::erase_if(jobs_, [&](const auto& job) { return job.second.logged && facts.jobs.find(job.first) == nullptr; });
   begun_ = true;
   RS_CHECK(orders.next_ns > facts.now_ns, "what was due is done, or the loop would spin");
   return orders;

@@ -351,7 +351,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   if (!leadership_.leads()) {
     cleanup_.stop();
     scaling_.reset();
-    monitors_ = {};
+    if (leader_) monitors_ = {};
     return leader_.reset();
   }
   const io::Revision term = leadership_.key()->modified;

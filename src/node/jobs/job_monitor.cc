@@ -30,6 +30,13 @@ const char* routing_name(Routing routing) {
   return kNames[static_cast<size_t>(routing)];
 }
 
+// Removes a prefix such as "4x " or "2-16x ", which is out of date after a rescale.
+std::string_view without_task_count(std::string_view operation) {
+  const size_t end = operation.find_first_not_of("0123456789-");
+  const bool has_count = end > 0 && end != std::string_view::npos && operation.substr(end).starts_with("x ");
+  return has_count ? operation.substr(end + 2) : operation;
+}
+
 // A task is blocked by its own sink while that is busy, and such time counts only as busy.
 void add_to_totals(const WorkCounts& work, uint64_t span_ns, WorkCounts* counted, StageMetrics* totals) {
   totals->tuples_in += advance(work.tuples_in, &counted->tuples_in);
@@ -131,9 +138,10 @@ void JobMonitor::follow_layout(const JobRecord& record) {
 void JobMonitor::describe(const ProcessReport& report, int64_t wall_ns) {
   Stage& stage = stages_[report.stage];
   StageMetrics& totals = stage.totals;
-  const bool is_first = std::exchange(stage.layout, layout_) != layout_;
-  if (is_first && totals.operation != report.operation) {
-    stage = {.totals = {.stage = report.stage, .operation = report.operation}, .layout = layout_};
+  const uint32_t last_layout = std::exchange(stage.layout, layout_);
+  const std::string_view operation = without_task_count(report.operation);
+  if (last_layout == 0 || (last_layout != layout_ && totals.operation != operation)) {
+    stage = {.totals = {.stage = report.stage, .operation = std::string(operation)}, .layout = layout_};
     std::erase_if(edges_, [&](const auto& edge) { return edge.first.first == report.stage; });
   }
   totals.writes_output = report.writes_output;

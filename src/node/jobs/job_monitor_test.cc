@@ -153,7 +153,7 @@ TEST_F(JobMonitorTest, EachRescaleHasItsReason) {
   record.next = {.spec = {2, 2}};
   change_to(1);
   record.next = {.spec = {3, 3}, .update = PlanChange()};
-  change_to(4);
+  change_to(4, "4x count");
   monitor.note_decision({.stage = 1, .from = 4, .to = 8, .reason = "would be better", .dry_run = true});
   std::vector<std::tuple<uint32_t, uint32_t, std::string>> events;
   for (const RescaleEvent& event : monitor.current().rescales) events.emplace_back(event.from, event.to, event.reason);
