@@ -1,7 +1,8 @@
 // The frame of the page: the navigation, the state of the connection, and the view that the URL names.
 import { useCallback, useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 
-import { connectionEvents } from "./api/poll";
+import { isNodeResponding } from "./api/client";
+import { usePoll } from "./api/poll";
 import { ClusterView } from "./cluster/cluster_view";
 import { Icon } from "./components/icon";
 import { Notice } from "./components/notice";
@@ -20,6 +21,9 @@ const SINGLE_JOB = "j1";
 
 function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
   const { name, node, read_only, single_job } = useSession();
+  // The API calls the node's own token "token", and a caller at its socket "user".
+  const user = name === "token" || name === "user" ? "" : `${name} at `;
+  const place = single_job ? "one process" : `${user}node ${node ?? ""}`;
   return (
     <header class="top-bar">
       <a class="brand" href={href()} aria-label="RainStorm">
@@ -36,7 +40,7 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
         </nav>
       )}
       <div class="tools">
-        <span class="muted optional">{single_job ? "one process" : [name, node].filter(Boolean).join(" at ")} · times in UTC</span>
+        <span class="muted optional">{place} · times in UTC</span>
         {read_only && !single_job && <span class="badge">read-only</span>}
         <button class="plain optional" aria-label="Keyboard shortcuts" title="Keyboard shortcuts" onClick={onHelp}>
           <Icon name="keyboard" />
@@ -56,13 +60,11 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
 
 function ConnectionNotice() {
   const { node, single_job } = useSession();
-  const [lostAt, setLostAt] = useState<number>();
-  useEffect(() => {
-    const controller = new AbortController();
-    connectionEvents.addEventListener("lost", () => setLostAt((since) => since ?? Date.now() / 1000), controller);
-    connectionEvents.addEventListener("found", () => setLostAt(undefined), controller);
-    return () => controller.abort();
-  }, []);
+  const { data } = usePoll<{ lostAt?: number }>("health", 2000, async (_, previous) => {
+    const now = Date.now() / 1000;
+    return (await isNodeResponding()) ? {} : { lostAt: previous?.lostAt ?? now };
+  });
+  const lostAt = data?.lostAt;
   if (lostAt === undefined) return null;
   return (
     <div role="status" class="connection">

@@ -10,6 +10,7 @@ const SessionContext = createContext<Identity>({ name: "", read_only: true });
 export const useSession = () => useContext(SessionContext);
 
 const LOGIN_PREFIX = "#login=";
+const REJECTED = new ApiError(401, { detail: "The node does not accept the token. It is wrong, or was revoked." });
 
 interface SignInState {
   identity?: Identity;
@@ -36,7 +37,9 @@ async function signIn(): Promise<SignInState> {
   try {
     await redeemLoginCode();
     if (!token.get()) return {};
-    const identity = await get<Identity>(route`/whoami`);
+    const identity = await get<Identity>(route`/whoami`).catch((error: unknown) => {
+      throw asApiError(error).status === 401 ? REJECTED : error;
+    });
     if (!identity.append_to) return { identity };
     token.clear();
     throw new ApiError(403, { detail: `This token can only append to the stream ${identity.append_to}.` });
@@ -89,7 +92,7 @@ export function Session({ children }: { children: ComponentChildren }) {
     });
     tokenEvents.addEventListener("rejected", () => {
       token.clear();
-      setState({ error: new ApiError(401, { detail: "The token has expired or was revoked." }) });
+      setState({ error: REJECTED });
     });
   }, []);
 

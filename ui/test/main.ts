@@ -4,9 +4,26 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
+import * as acting from "./acting";
 import { see, visit } from "./browser";
 import { type Scene, withScene } from "./scene";
-import { STEPS } from "./steps";
+import * as watching from "./watching";
+
+// The steps run in this order, on one cluster.
+const STEPS = [
+  acting.signsInWithTheLink,
+  watching.showsTheGraphAndTheHistory,
+  watching.showsRowsAsText,
+  watching.marksTheBottleneckAndExplainsScaling,
+  acting.writesPreviewsAndSubmitsAJob,
+  acting.rescalesStopsAndResumesAfterConfirmation,
+  acting.honoursAReadOnlyToken,
+  acting.worksWithTheKeyboardInDarkAndNarrow,
+  watching.staysResponsiveWithAThousandTasks,
+  watching.showsAKilledNode,
+  watching.reportsTheLossOfItsOwnNode,
+  watching.showsARunInOneProcess,
+];
 
 const { values: options } = parseArgs({
   options: { binary: { type: "string" }, screenshots: { type: "string" }, readme: { type: "boolean" } },

@@ -26,6 +26,11 @@ export interface Scene {
   faults: string[];
 }
 
+export interface Context extends Scene {
+  /** Saves a screenshot if the test was asked for them. */
+  shoot: (name: string, page?: Page) => Promise<void>;
+}
+
 /** Sets the scene up, calls `play`, and ends every process, also after a failure or a signal. */
 export async function withScene(binary: string, play: (scene: Scene) => Promise<void>): Promise<void> {
   const cluster = new Cluster(binary);

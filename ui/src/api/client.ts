@@ -3,6 +3,7 @@
 const TOKEN_KEY = "rainstorm.token";
 // A node fails an operation after 15 s without progress, so a longer silence means that the node itself is gone.
 const TIMEOUT_MS = 25_000;
+const HEALTH_TIMEOUT_MS = 5000;
 
 export interface Problem {
   detail: string;
@@ -19,6 +20,9 @@ export class ApiError extends Error {
     super(problem.detail);
   }
 }
+
+/** True if the node has too many requests of this kind, so that a later one will succeed. */
+export const isBusy = (error?: ApiError) => error?.status === 429;
 
 export function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
@@ -83,6 +87,14 @@ export function get<T>(path: string, signal?: AbortSignal): Promise<T> {
 
 export function post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
   return send(path, { body, signal }, (response) => response.json() as Promise<T>);
+}
+
+/** True if the node responds promptly. Other requests may take long because they wait for other nodes. */
+export function isNodeResponding(): Promise<boolean> {
+  return send("healthz", { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }, (response) => response.text()).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Reads a response in JSON Lines. */

@@ -9,9 +9,6 @@ export interface Polled<T> {
   error?: ApiError;
 }
 
-/** Dispatches "lost" when a poll gets no response, and "found" when one does. */
-export const connectionEvents = new EventTarget();
-
 type Load<T> = (signal: AbortSignal, previous: T | undefined) => Promise<T>;
 
 /**
@@ -41,7 +38,6 @@ export function usePoll<T>(key: string, intervalMs: number | undefined, load: Lo
       isLoading = false;
       if (controller.signal.aborted) return;
       setState({ key, ...next });
-      connectionEvents.dispatchEvent(new Event(next.error?.status === 0 ? "lost" : "found"));
       if (intervalMs !== undefined) timer = window.setTimeout(pollIfVisible, intervalMs);
     }
     function pollIfVisible() {

@@ -36,16 +36,16 @@ interface ConfirmProps extends DialogProps {
 }
 
 export function Confirm({ title, action, danger, disabled, onConfirm, onClose, children }: ConfirmProps) {
-  const [isBusy, setBusy] = useState(false);
+  const [isPending, setPending] = useState(false);
   const [error, setError] = useState<ApiError>();
   const submit = (event: Event) => {
     event.preventDefault();
-    if (isBusy) return;
-    setBusy(true);
+    if (isPending) return;
+    setPending(true);
     setError(undefined);
     onConfirm().then(onClose, (failure: unknown) => {
       setError(asApiError(failure));
-      setBusy(false);
+      setPending(false);
     });
   };
   return (
@@ -57,7 +57,7 @@ export function Confirm({ title, action, danger, disabled, onConfirm, onClose, c
           <button type="button" autofocus={danger} onClick={onClose}>
             Cancel
           </button>
-          <button class={danger ? "danger" : "primary"} disabled={disabled} aria-busy={isBusy}>
+          <button class={danger ? "danger" : "primary"} disabled={disabled} aria-busy={isPending}>
             {action}
           </button>
         </footer>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 
-import type { ApiError, Problem } from "../api/client";
+import { type ApiError, isBusy, type Problem } from "../api/client";
 import type { Polled } from "../api/poll";
 import { sentence } from "../format";
 import { Icon } from "./icon";
@@ -60,9 +60,12 @@ export function Empty({ children }: { children: ComponentChildren }) {
 /** Shows polled data. If the last request failed, the error appears above the older data. */
 export function Loaded<T>({ from, children }: { from: Polled<T>; children: (data: T) => ComponentChildren }) {
   const { data, error } = from;
-  if (data === undefined) return error ? <ErrorNotice error={error} /> : <div class="empty loading">Loading…</div>;
   // The frame of the page reports a lost connection once for all views.
-  const isReported = error !== undefined && error.status !== 0;
+  const isReported = error !== undefined && error.status !== 0 && !isBusy(error);
+  if (data === undefined) {
+    if (isReported) return <ErrorNotice error={error} />;
+    return <div class="empty loading">{error?.status === 0 ? "No response." : "Loading…"}</div>;
+  }
   return (
     <>
       {isReported && <ProblemNotice tone="warning" problem={error.problem} />}

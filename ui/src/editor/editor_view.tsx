@@ -1,7 +1,7 @@
 // Writing a job. The node checks the text after each pause in the typing.
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import { asApiError, post, route } from "../api/client";
+import { asApiError, isBusy, post, route } from "../api/client";
 import type { Polled } from "../api/poll";
 import type { DraftCheck, DraftPreview } from "../api/rows";
 import { Icon } from "../components/icon";
@@ -15,15 +15,20 @@ import { DraftErrorNotice, PreviewCard } from "./preview";
 import { SubmitDialog } from "./submit";
 
 const CHECK_DELAY_MS = 400;
+const RETRY_DELAY_MS = 1000;
 
 /** A response, with the text that it is about. */
 type Answer<T> = Polled<T> & { text: string };
 
 async function ask<T>(path: string, body: { text: string }, signal: AbortSignal): Promise<Answer<T>> {
-  try {
-    return { text: body.text, data: await post<T>(path, body, signal) };
-  } catch (error) {
-    return { text: body.text, error: asApiError(error) };
+  for (;;) {
+    try {
+      return { text: body.text, data: await post<T>(path, body, signal) };
+    } catch (failure) {
+      const error = asApiError(failure);
+      if (!isBusy(error)) return { text: body.text, error };
+    }
+    await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
   }
 }
 
@@ -57,6 +62,7 @@ function usePreview(): [Answer<DraftPreview> | undefined, (text: string, sample:
       if (!controller.signal.aborted) setAnswer(fresh);
     });
   };
+  useEffect(() => () => pending.current?.abort(), []);
   return [answer, start];
 }
 

@@ -6,12 +6,28 @@ import { Confirm } from "../components/dialog";
 import { JobText } from "../components/job_text";
 import { navigate } from "../router";
 
+const OUTCOME_NOTES = {
+  attached: "A job with this name was already running, so no new one was started.",
+  resumed: "A job with this name already existed, and was resumed.",
+  finished: "A job with this name has already finished, so nothing was run.",
+};
+
+let submitted: Job | undefined;
+
+/** Returns what the node reported when `job` was submitted from this page. Each note is returned once. */
+export function takeSubmissionNotes(job: string): string[] {
+  if (submitted?.job !== job) return [];
+  const { outcome = "started", warnings = [] } = submitted;
+  submitted = undefined;
+  return outcome === "started" ? warnings : [OUTCOME_NOTES[outcome], ...warnings];
+}
+
 export function SubmitDialog({ text, onClose }: { text: string; onClose: () => void }) {
   const [name, setName] = useState("");
   const [quarantine, setQuarantine] = useState(false);
   const submit = async () => {
-    const job = await post<Job>(route`/drafts/submit`, { text, ...(name && { name }), ...(quarantine && { quarantine }) });
-    navigate("jobs", job.job);
+    submitted = await post<Job>(route`/drafts/submit`, { text, ...(name && { name }), ...(quarantine && { quarantine }) });
+    navigate("jobs", submitted.job);
   };
   return (
     <Confirm title="Submit this job?" action="Submit job" onConfirm={submit} onClose={onClose}>

@@ -1,12 +1,14 @@
 // One job: its state and diagnosis, above a tab for each kind of detail.
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 
 import { get, route } from "../api/client";
 import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
 import { usePoll } from "../api/poll";
 import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
-import { Loaded, Message, Notice } from "../components/notice";
+import { Loaded, Message, Notice, Warnings } from "../components/notice";
+import { takeSubmissionNotes } from "../editor/submit";
 import { compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
@@ -19,7 +21,7 @@ import { ScalingTab } from "./scaling";
 import { TasksTab } from "./tasks";
 
 interface Snapshot extends JobMetrics {
-  /** False if the stages are from an earlier response, because the last one had none. */
+  /** False if the stages are from an earlier response, because the last request failed or returned none. */
   isCurrent: boolean;
 }
 
@@ -92,6 +94,7 @@ function summaryOf(job: Job): string[] {
 function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?: string }) {
   const { single_job } = useSession();
   const { job } = metrics;
+  const [notes] = useState(() => takeSubmissionNotes(job.job));
   const tabs = tabsOf(metrics).filter(({ needsCluster }) => !(needsCluster && single_job));
   const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
   return (
@@ -108,6 +111,7 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <JobText text={job.text} />
         </pre>
       </div>
+      <Warnings warnings={notes} />
       <Diagnosis job={job} />
       <nav class="tabs" aria-label="Details of the job">
         {tabs.map((each) => (
@@ -125,5 +129,9 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
 export function JobView({ id, tab }: { id: string; tab?: string }) {
   const polled = usePoll<Snapshot>(id, 1000, (signal, previous) => loadSnapshot(id, signal, previous));
   useTitle(polled.data ? jobTitle(polled.data.job) : id);
-  return <Loaded from={polled}>{(metrics) => <JobDetails id={id} metrics={metrics} tab={tab} />}</Loaded>;
+  return (
+    <Loaded from={polled}>
+      {(metrics) => <JobDetails id={id} metrics={polled.error ? { ...metrics, isCurrent: false } : metrics} tab={tab} />}
+    </Loaded>
+  );
 }

@@ -1,19 +1,14 @@
-// What a user does on the page. The steps run in this order, on one cluster.
+// Steps in which a user watches a job and the cluster.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 
 import type { Page } from "playwright-core";
 
-import type { Job, Task } from "../src/api/jobs";
-import { button, chart, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
+import type { Task } from "../src/api/jobs";
+import { button, chart, openPage, rows, see, visit } from "./browser";
 import { eventually, logLine } from "./cluster";
-import type { Scene } from "./scene";
-
-export interface Context extends Scene {
-  /** Saves a screenshot if the test was asked for them. */
-  shoot: (name: string, page?: Page) => Promise<void>;
-}
+import type { Context } from "./scene";
 
 const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
 const SOME_RATE = /^[1-9][\d.]*k? rows\/s/;
@@ -22,25 +17,8 @@ async function assertNoMarkup(page: Page): Promise<void> {
   assert.equal(await page.locator("main img, main b:text-is('bold')").count(), 0, "text from a user became HTML");
 }
 
-async function jobOf({ cluster }: Scene, name: string): Promise<Job> {
-  return JSON.parse(await cluster.run("jobs", name, "--json")) as Job;
-}
-
-async function signsInWithTheLink({ page, browser, link, faults, shoot, traffic }: Context) {
-  await see(rows(page, "Jobs"), "traffic");
-  assert.doesNotMatch(page.url(), /login/);
-  await page.reload();
-  await see(rows(page, "Jobs"), "running");
-
-  const second = await openPage(browser, link, faults);
-  await second.getByRole("alert").waitFor();
-  await second.getByLabel("Token").waitFor();
-  await shoot("sign-in", second);
-  await second.close();
+export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Context) {
   traffic.extraLines += logLine(MARKUP) + `time=never path="${MARKUP}" status=200\n`;
-}
-
-async function showsTheGraphAndTheHistory({ page, shoot }: Context) {
   await page.getByRole("link", { name: "traffic" }).click();
   await see(page.locator(".edge").first(), SOME_RATE);
   await see(page.locator(".edge").nth(1), "by key");
@@ -53,7 +31,7 @@ async function showsTheGraphAndTheHistory({ page, shoot }: Context) {
   await shoot("overview");
 }
 
-async function showsRowsAsText({ page, traffic, shoot }: Context) {
+export async function showsRowsAsText({ page, traffic, shoot }: Context) {
   traffic.extraLines += logLine("/very-late", new Date(Date.now() - 3_600_000)).repeat(3);
   await page.getByRole("link", { name: "Results" }).click();
   await see(chart(page, "requests in each window"), "/checkout");
@@ -75,7 +53,7 @@ async function showsRowsAsText({ page, traffic, shoot }: Context) {
   await shoot("logs");
 }
 
-async function marksTheBottleneckAndExplainsScaling({ page, cluster, traffic, shoot }: Context) {
+export async function marksTheBottleneckAndExplainsScaling({ page, cluster, traffic, shoot }: Context) {
   traffic.linesPerSecond = 1300;
   await page.getByRole("link", { name: "Scaling" }).click();
   await see(chart(page, "Input per task").first(), "LW 40/s and HW 300/s");
@@ -95,113 +73,8 @@ async function marksTheBottleneckAndExplainsScaling({ page, cluster, traffic, sh
   traffic.linesPerSecond = 100;
 }
 
-async function writesPreviewsAndSubmitsAJob(context: Context) {
-  const { page, shoot } = context;
-  const editor = page.getByLabel("Text of the job");
-  await page.getByRole("link", { name: "New job" }).click();
-  await editor.fill("stream:web | grep -v 🌧 | parse logfmt\n | wher status >= 500");
-  await see(page.getByRole("alert"), "Line 2, column 4");
-  assert.match(await page.locator("mark").innerText(), /^wher/);
-  assert(await button(page, "Submit").isDisabled());
-  await shoot("editor-error");
-
-  await editor.fill("stream:web | parse logfmt\n | by path | 1x stats n=count() > stream:paths");
-  await see(page, "The job is valid");
-  await editor.press("Control+Enter");
-  await see(rows(page, "Preview"), "/checkout");
-  await shoot("editor-preview");
-  await page.getByText("Preview on your own lines").click();
-  await page.getByLabel("Sample lines").fill("path=/mine\npath=/mine\n");
-  await button(page, "Preview").click();
-  await see(rows(page, "Preview"), "/mine");
-  assert.deepEqual(await rows(page, "Preview").locator("td").allInnerTexts(), ["/mine", "2"]);
-
-  await button(page, "Submit").click();
-  await page.getByLabel("Name").fill("paths");
-  await page.keyboard.press("Enter");
-  await page.getByRole("heading", { name: "paths" }).waitFor();
-  assert.match((await jobOf(context, "paths")).text, /stats n=count\(\)/);
-}
-
-async function rescalesStopsAndResumesAfterConfirmation(context: Context) {
-  const { page, shoot } = context;
-  const dialog = page.getByRole("dialog");
-  await button(page, "Stop").click();
-  await shoot("stop");
-  await page.keyboard.press("Escape");
-  await dialog.waitFor({ state: "hidden" });
-  assert.notEqual((await jobOf(context, "paths")).state, "CANCELED");
-
-  await button(page, "Rescale").click();
-  await dialog.getByLabel("Tasks of stage 1").fill("1000");
-  await button(dialog, "Rescale job").click();
-  await dialog.getByRole("alert").waitFor();
-  await shoot("rescale");
-  await dialog.getByLabel("Tasks of stage 1").fill("2");
-  await button(dialog, "Rescale job").click();
-  await see(page.getByRole("button", { name: /Stage 1/ }), "2 tasks");
-
-  for (const [action, state] of [["Stop", "stopped"], ["Resume", "running"], ["Stop", "stopped"]] as const) {
-    await button(page, action).click();
-    await button(dialog, `${action} job`).click();
-    await see(page.locator(".title .state"), state);
-  }
-  assert.equal((await jobOf(context, "paths")).state, "CANCELED");
-}
-
-async function honoursAReadOnlyToken({ cluster, browser, link, faults }: Context) {
-  const page = await openPage(browser, new URL("/#/jobs/traffic", link).href, faults);
-  await page.getByLabel("Token").fill(await cluster.run("token", "create", "-q", "viewer", "--read-only"));
-  await page.keyboard.press("Enter");
-  await see(page, "read-only");
-  await page.locator(".graph").waitFor();
-  assert.deepEqual(await page.locator(".title button").allInnerTexts(), ["Copy to editor"]);
-  await button(page, "Copy to editor").click();
-  await page.getByLabel("Text of the job").fill("stream:web | grep cart");
-  await see(page, "The job is valid");
-  assert(await button(page, "Submit").isDisabled());
-
-  await cluster.run("token", "revoke", "viewer");
-  await visit(page, "jobs");
-  await page.getByLabel("Token").waitFor();
-  await page.close();
-}
-
-async function worksWithTheKeyboardInDarkAndNarrow({ page, shoot }: Context) {
-  const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
-  await page.keyboard.press("j");
-  await rows(page, "Jobs").nth(1).waitFor();
-  await shoot("jobs");
-  await page.keyboard.press("/");
-  await page.keyboard.type("geoip");
-  await rows(page, "Jobs").nth(1).waitFor({ state: "detached" });
-  const link = page.locator("a:focus", { hasText: "traffic" });
-  for (let presses = 0; presses < 20 && (await link.count()) === 0; presses++) await page.keyboard.press("Tab");
-  await page.keyboard.press("Enter");
-  await page.locator(".graph").waitFor();
-
-  const light = await background();
-  await page.keyboard.press("t");
-  assert.notEqual(await background(), light);
-  await shoot("dark");
-  await page.keyboard.press("3");
-  await rows(page, "Tasks").first().waitFor();
-
-  await page.setViewportSize(NARROW);
-  const views = { jobs: "table", "jobs/traffic": ".graph", "jobs/traffic/tasks": ".cells", cluster: ".meter", new: ".guide" };
-  for (const [path, content] of Object.entries(views)) {
-    await visit(page, path);
-    await page.locator(content).first().waitFor();
-    await shoot(`narrow-${path.replaceAll("/", "-")}`);
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), NARROW.width, `${path} is too wide`);
-  }
-  await page.setViewportSize(WIDE);
-  await button(page, "Dark or light").click();
-  assert.equal(await background(), light);
-}
-
 // A thousand processes do not fit into CI, so the node's response is replaced by copies of a real task.
-async function staysResponsiveWithAThousandTasks({ page, cluster, shoot }: Context) {
+export async function staysResponsiveWithAThousandTasks({ page, cluster, shoot }: Context) {
   const [real] = (await cluster.run("tasks", "traffic", "--json")).split("\n").map((line) => JSON.parse(line) as Task);
   const copy = (_: unknown, i: number) => ({ ...real, task: i + 1, node: `n${(i % 16) + 1}`, busy: i === 700 ? 1 : Math.random() * 0.9 });
   await page.route("**/api/v1/tasks?*", (route) => route.fulfill({ json: { tasks: Array.from({ length: 1000 }, copy) } }));
@@ -227,7 +100,7 @@ async function staysResponsiveWithAThousandTasks({ page, cluster, shoot }: Conte
   await page.unrouteAll();
 }
 
-async function showsAKilledNode({ page, cluster, traffic, shoot }: Context) {
+export async function showsAKilledNode({ page, cluster, traffic, shoot }: Context) {
   const replicasOf = (table: string, name: string) => rows(page, table).filter({ hasText: name }).locator(".replicas");
   cluster.write("notes", "some text\n");
   await cluster.run("fs", "put", "notes", "<b>bold</b>");
@@ -254,14 +127,14 @@ async function showsAKilledNode({ page, cluster, traffic, shoot }: Context) {
   await shoot("tasks");
 }
 
-async function reportsTheLossOfItsOwnNode({ page, cluster, shoot }: Context) {
+export async function reportsTheLossOfItsOwnNode({ page, cluster, shoot }: Context) {
   await cluster.run("dev", "kill", "n1");
   await see(page, "Node n1 has not responded");
   await rows(page, "Tasks").first().waitFor();
   await shoot("disconnected");
 }
 
-async function showsARunInOneProcess({ cluster, browser, faults, shoot }: Context) {
+export async function showsARunInOneProcess({ cluster, browser, faults, shoot }: Context) {
   // Without a display or BROWSER, the command prints the link.
   const options = { cwd: cluster.directory, env: { PATH: process.env.PATH } };
   const run = spawn(cluster.binary, ["run", "--ui", "grep rain | replace rain storm"], options);
@@ -284,18 +157,3 @@ async function showsARunInOneProcess({ cluster, browser, faults, shoot }: Contex
     run.kill();
   }
 }
-
-export const STEPS = [
-  signsInWithTheLink,
-  showsTheGraphAndTheHistory,
-  showsRowsAsText,
-  marksTheBottleneckAndExplainsScaling,
-  writesPreviewsAndSubmitsAJob,
-  rescalesStopsAndResumesAfterConfirmation,
-  honoursAReadOnlyToken,
-  worksWithTheKeyboardInDarkAndNarrow,
-  staysResponsiveWithAThousandTasks,
-  showsAKilledNode,
-  reportsTheLossOfItsOwnNode,
-  showsARunInOneProcess,
-];

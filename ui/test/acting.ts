@@ -1,0 +1,128 @@
+// Steps in which a user signs in, types and changes jobs.
+import assert from "node:assert/strict";
+
+import type { Job } from "../src/api/jobs";
+import { button, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
+import type { Context, Scene } from "./scene";
+
+async function jobOf({ cluster }: Scene, name: string): Promise<Job> {
+  return JSON.parse(await cluster.run("jobs", name, "--json")) as Job;
+}
+
+export async function signsInWithTheLink({ page, browser, link, faults, shoot }: Context) {
+  await see(rows(page, "Jobs"), "traffic");
+  assert.doesNotMatch(page.url(), /login/);
+  await page.reload();
+  await see(rows(page, "Jobs"), "running");
+
+  const second = await openPage(browser, link, faults);
+  await second.getByRole("alert").waitFor();
+  await second.getByLabel("Token").waitFor();
+  await shoot("sign-in", second);
+  await second.close();
+}
+
+export async function writesPreviewsAndSubmitsAJob(context: Context) {
+  const { page, shoot } = context;
+  const editor = page.getByLabel("Text of the job");
+  await page.getByRole("link", { name: "New job" }).click();
+  await editor.fill("stream:web | grep -v 🌧 | parse logfmt\n | wher status >= 500");
+  await see(page.getByRole("alert"), "Line 2, column 4");
+  assert.match(await page.locator("mark").innerText(), /^wher/);
+  assert(await button(page, "Submit").isDisabled());
+  await shoot("editor-error");
+
+  await editor.fill("stream:web | parse logfmt\n | by path | 1x stats n=count() > stream:paths");
+  await see(page, "The job is valid");
+  await editor.press("Control+Enter");
+  await see(rows(page, "Preview"), "/checkout");
+  await shoot("editor-preview");
+  await page.getByText("Preview on your own lines").click();
+  await page.getByLabel("Sample lines").fill("path=/mine\npath=/mine\n");
+  await button(page, "Preview").click();
+  await see(rows(page, "Preview"), "/mine");
+  assert.deepEqual(await rows(page, "Preview").locator("td").allInnerTexts(), ["/mine", "2"]);
+
+  await button(page, "Submit").click();
+  await page.getByLabel("Name").fill("paths");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "paths" }).waitFor();
+  assert.match((await jobOf(context, "paths")).text, /stats n=count\(\)/);
+}
+
+export async function rescalesStopsAndResumesAfterConfirmation(context: Context) {
+  const { page, shoot } = context;
+  const dialog = page.getByRole("dialog");
+  await button(page, "Stop").click();
+  await shoot("stop");
+  await page.keyboard.press("Escape");
+  await dialog.waitFor({ state: "hidden" });
+  assert.notEqual((await jobOf(context, "paths")).state, "CANCELED");
+
+  await button(page, "Rescale").click();
+  await dialog.getByLabel("Tasks of stage 1").fill("1000");
+  await button(dialog, "Rescale job").click();
+  await dialog.getByRole("alert").waitFor();
+  await shoot("rescale");
+  await dialog.getByLabel("Tasks of stage 1").fill("2");
+  await button(dialog, "Rescale job").click();
+  await see(page.getByRole("button", { name: /Stage 1/ }), "2 tasks");
+
+  for (const [action, state] of [["Stop", "stopped"], ["Resume", "running"], ["Stop", "stopped"]] as const) {
+    await button(page, action).click();
+    await button(dialog, `${action} job`).click();
+    await see(page.locator(".title .state"), state);
+  }
+  assert.equal((await jobOf(context, "paths")).state, "CANCELED");
+}
+
+export async function honoursAReadOnlyToken({ cluster, browser, link, faults }: Context) {
+  const page = await openPage(browser, new URL("/#/jobs/traffic", link).href, faults);
+  await page.getByLabel("Token").fill(await cluster.run("token", "create", "-q", "viewer", "--read-only"));
+  await page.keyboard.press("Enter");
+  await see(page, "read-only");
+  await page.locator(".graph").waitFor();
+  assert.deepEqual(await page.locator(".title button").allInnerTexts(), ["Copy to editor"]);
+  await button(page, "Copy to editor").click();
+  await page.getByLabel("Text of the job").fill("stream:web | grep cart");
+  await see(page, "The job is valid");
+  assert(await button(page, "Submit").isDisabled());
+
+  await cluster.run("token", "revoke", "viewer");
+  await visit(page, "jobs");
+  await page.getByLabel("Token").waitFor();
+  await page.close();
+}
+
+export async function worksWithTheKeyboardInDarkAndNarrow({ page, shoot }: Context) {
+  const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  await page.keyboard.press("j");
+  await rows(page, "Jobs").nth(1).waitFor();
+  await shoot("jobs");
+  await page.keyboard.press("/");
+  await page.keyboard.type("geoip");
+  await rows(page, "Jobs").nth(1).waitFor({ state: "detached" });
+  const link = page.locator("a:focus", { hasText: "traffic" });
+  for (let presses = 0; presses < 20 && (await link.count()) === 0; presses++) await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await page.locator(".graph").waitFor();
+
+  const light = await background();
+  await page.keyboard.press("t");
+  assert.notEqual(await background(), light);
+  await shoot("dark");
+  await page.keyboard.press("3");
+  await rows(page, "Tasks").first().waitFor();
+
+  await page.setViewportSize(NARROW);
+  const views = { jobs: "table", "jobs/traffic": ".graph", "jobs/traffic/tasks": ".cells", cluster: ".meter", new: ".guide" };
+  for (const [path, content] of Object.entries(views)) {
+    await visit(page, path);
+    await page.locator(content).first().waitFor();
+    await shoot(`narrow-${path.replaceAll("/", "-")}`);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), NARROW.width, `${path} is too wide`);
+  }
+  await page.setViewportSize(WIDE);
+  await button(page, "Dark or light").click();
+  assert.equal(await background(), light);
+}
