@@ -4,15 +4,18 @@ info:
   version: 1.0.0
   description: >-
     The HTTP API of a running node, used by the rainstorm commands and by other clients. On the Unix socket `api.sock`
-    in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz needs a
-    user's token or the token in the cluster directory. A read-only token allows GET, HEAD, /api/v1/grep and the read
-    requests of /api/v1/storage. Except on loopback, connections use TLS 1.3 with a pre-shared key derived from the
-    token (docs/design/0034-real-machines.md). Requests with a foreign Host or Origin are rejected. Headers are limited
+    in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz, the web
+    page and /api/v1/login needs a user's token or the token in the cluster directory. A read-only token allows GET,
+    HEAD, the POST routes that change nothing, and the read requests of /api/v1/storage. A token with `append_to` allows
+    only appending to that stream, /api/v1/whoami and /api/v1/machines. Every TCP address accepts HTTPS
+    (docs/operating/https.md), and loopback addresses also accept plain HTTP. Requests with a foreign Origin, or over
+    plain HTTP with a foreign Host, are rejected. Headers are limited
     to 8 KiB and bodies to 64 KiB, except for upload pieces and storage requests (1 MiB) and stream appends (8 MiB).
     Errors are application/problem+json. Later versions may add fields, but do not remove any. Every GET route also
     supports HEAD. `Expect: 100-continue` is answered immediately, and HTTP/1.0 requests need no Host. A test checks
     this document against src/api/routes.cc.
 servers:
+  - url: https://localhost:7080
   - url: http://localhost
 security:
   - token: []
@@ -128,6 +131,75 @@ paths:
       responses:
         "200": { description: "the protocol", content: { application/json: { schema: { $ref: "#/components/schemas/Protocol" } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /:
+    get:
+      summary: Get the web page. Needs no token.
+      security: []
+      responses:
+        "200": { description: the page, content: { text/html: { schema: { type: string } } } }
+  /ui/{file}:
+    get:
+      summary: Get a script, style sheet or image of the web page. Needs no token.
+      security: []
+      parameters:
+        - { name: file, in: path, required: true, schema: { type: string } }
+      responses:
+        "200": { description: the file }
+        "404": { $ref: "#/components/responses/Problem" }
+  /api/v1/whoami:
+    get:
+      summary: Get the name and the rights of the caller's token.
+      responses:
+        "200":
+          description: the caller
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, read_only, node]
+                properties:
+                  name: { type: string }
+                  read_only: { type: boolean }
+                  append_to: { type: string, description: The only stream that the token can append to. }
+                  single_job: { type: boolean, description: "The server is `rainstorm run --ui`, not a node." }
+                  node: { type: string }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/login-codes:
+    post:
+      summary: Create a code with which a browser obtains the caller's token. A read-only token may do so.
+      description: >-
+        The link is `url` followed by `#login=` and the code. The code works once, at this node. A caller at the Unix
+        socket passes on the token in the cluster directory. If such a caller sets `local`, or if the node has no TCP
+        address, `url` is a loopback address; the node opens a port for it if necessary.
+      parameters:
+        - { name: local, in: query, schema: { type: boolean } }
+      responses:
+        "200":
+          description: the code
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [url, code, expires_in]
+                properties:
+                  url: { type: string }
+                  code: { type: string }
+                  expires_in: { type: integer, description: Seconds. }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/login:
+    post:
+      summary: Exchange a login code for a token. Needs no token.
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, required: [code], properties: { code: { type: string } } }
+      responses:
+        "200":
+          description: the token
+          content: { application/json: { schema: { type: object, properties: { token: { type: string } } } } }
+        "401": { $ref: "#/components/responses/Problem" }
   /api/v1/tokens:
     get:
       summary: List the users' tokens, without their secrets.
@@ -148,6 +220,7 @@ paths:
                         read_only: { type: boolean }
                         created: { type: string, format: date-time }
                         revoked: { type: boolean }
+                        append_to: { type: string, description: The only stream that the token can append to. }
         default: { $ref: "#/components/responses/Problem" }
     post:
       summary: Create a token. The secret appears only in this response.
@@ -155,7 +228,13 @@ paths:
         required: true
         content:
           application/json:
-            schema: { type: object, required: [name], properties: { name: { type: string }, read_only: { type: boolean } } }
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: { type: string }
+                read_only: { type: boolean }
+                append_to: { type: string, description: Limits the token to appending to this stream. }
       responses:
         "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -710,6 +789,117 @@ paths:
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/results:
+    get:
+      summary: Show the latest rows of a job's output, from its last 256 KiB. An aggregate shows each key once.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: rows, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }
+      responses:
+        "200": { description: "the rows, oldest first", content: { application/json: { schema: { $ref: "#/components/schemas/Table" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/tap:
+    get:
+      summary: Sample the rows that leave a stage of a running job.
+      description: |
+        The response comes when it has `rows` rows, or after `wait_ms`. With `follow` it is one table per line, at least
+        once a second, and `rows` is the limit per second. That response ends when a task of the stage is replaced or
+        does not answer; the client then repeats the request.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: stage, in: query, description: "a name from `stages`, or a number as in the list of tasks; by default the last stage", schema: { type: string } }
+        - { name: rows, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - { name: wait_ms, in: query, schema: { type: integer, minimum: 1, maximum: 10000, default: 1000 } }
+        - { name: follow, in: query, schema: { type: boolean } }
+      responses:
+        "200":
+          description: the rows that passed during the request
+          content:
+            application/json: { schema: { $ref: "#/components/schemas/Table" } }
+            application/x-ndjson: { schema: { $ref: "#/components/schemas/Table" } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "409": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/logs:
+    get:
+      summary: Show the last lines of the logs of a job's tasks and leader, from all nodes.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: lines, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }
+      responses:
+        "200": { description: "the lines, oldest first", content: { application/json: { schema: { $ref: "#/components/schemas/JobLogs" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/quarantine:
+    get:
+      summary: Show the latest refused or late rows, from the last 4 MiB of a job's quarantine. Replayed and dropped rows are included.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+        - { name: kind, in: query, schema: { type: string, enum: [refused, late], default: refused } }
+        - { name: rows, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }
+      responses:
+        "200": { description: "the rows, oldest first; none if the job has no quarantine", content: { application/json: { schema: { $ref: "#/components/schemas/QuarantinedRows" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/drafts/check:
+    post:
+      summary: Find the errors in the text of a job. A read-only token is enough.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [text]
+              properties:
+                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+      responses:
+        "200": { description: "the errors, or else the plan", content: { application/json: { schema: { $ref: "#/components/schemas/DraftCheck" } } } }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/drafts/preview:
+    post:
+      summary: Run a job on 256 KiB of each source, for at most 10 s, and write nothing. With a read-only token, no program is run.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [text]
+              properties:
+                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+                sample: { type: string, description: "lines to use instead of the first source; at most 256 KiB" }
+      responses:
+        "200": { description: "the first 200 rows of the result, or errors", content: { application/json: { schema: { $ref: "#/components/schemas/Table" } } } }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/drafts/submit:
+    post:
+      summary: Start a job from its text as `rainstorm submit --detach` does. It cannot use local files.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [text]
+              properties:
+                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+                name: { type: string }
+                quarantine: { type: boolean, description: "as --on-error quarantine" }
+                rate: { type: number, minimum: 0, description: "tuples per second; 0 for no limit" }
+      responses:
+        "200": { description: "the job with this name existed already", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "201": { description: "the job was started", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "400": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/tasks:
     get:
       summary: List the tasks of all running jobs, or of one job.
@@ -890,6 +1080,99 @@ components:
         retry_for_ms:
           description: "how long a failing task is retried; by default without limit in an endless job, and four times in a finite one"
           oneOf: [{ type: integer, minimum: 0 }, { type: string, enum: [forever] }]
+    Table:
+      type: object
+      required: [format, columns, rows, more]
+      properties:
+        format: { type: string, enum: [columns, json, lines], description: "json: the first 64 top-level keys of records; lines: the one column `line`" }
+        columns:
+          type: array
+          items:
+            type: object
+            required: [name, type]
+            properties:
+              name: { type: string }
+              type: { type: string, enum: [text, number, time], description: "of the values in these rows" }
+              key: { type: boolean, description: "present if the column is part of an aggregate's key" }
+        rows: { type: array, items: { type: array, items: { type: [string, "null"] } } }
+        more: { type: boolean, description: "there are, or may be, further rows" }
+        window:
+          type: object
+          description: present for the results of windows; the indexes of the columns with their bounds
+          properties: { start: { type: integer }, end: { type: integer } }
+        output: { type: string, description: "results: the job's sink" }
+        stage: { type: string, description: "tap: the name of the stage" }
+        stages:
+          type: array
+          description: "tap: the source and all stages of the job"
+          items:
+            type: object
+            properties: { name: { type: string }, stage: { type: integer, description: "as in the list of tasks" }, text: { type: string } }
+        lines: { type: array, items: { type: string }, description: "tap with follow: the records as they are, if the format is json" }
+        note: { type: string, description: "tap: why rows or columns are missing" }
+        errors: { type: array, description: preview, items: { $ref: "#/components/schemas/DraftError" } }
+        warnings: { type: array, description: preview, items: { type: string } }
+        input_lines: { type: integer, description: "preview: the lines that were read" }
+        refused: { type: array, description: "preview: up to 20 refused and late rows", items: { $ref: "#/components/schemas/QuarantinedRow" } }
+    QuarantinedRow:
+      type: object
+      required: [place, code, reason, line]
+      properties:
+        place: { type: string }
+        code: { type: string }
+        reason: { type: string }
+        stderr: { type: string, description: "the last words of the program that failed" }
+        line: { type: string }
+    QuarantinedRows:
+      type: object
+      required: [rows, more]
+      properties:
+        rows: { type: array, items: { $ref: "#/components/schemas/QuarantinedRow" } }
+        more: { type: boolean, description: "there are, or may be, earlier rows" }
+    JobLogs:
+      type: object
+      required: [lines, warnings]
+      properties:
+        lines:
+          type: array
+          items:
+            type: object
+            required: [node, task, text]
+            properties:
+              node: { type: string }
+              task: { type: string, description: "such as count.0, or leader" }
+              time: { type: string, format: date-time, description: "absent, like level, in lines that a program wrote" }
+              level: { type: string }
+              text: { type: string }
+        warnings: { type: array, items: { type: string } }
+    DraftError:
+      type: object
+      required: [code, message]
+      properties:
+        code: { type: string }
+        message: { type: string }
+        next: { type: string }
+        details: { type: object, additionalProperties: { type: string } }
+        line: { type: integer, description: "from 1; absent, like column and length, if the error has no place" }
+        column: { type: integer, description: "from 1, in code points" }
+        length: { type: integer, description: "in code points" }
+    DraftCheck:
+      type: object
+      required: [errors, warnings]
+      properties:
+        errors: { type: array, items: { $ref: "#/components/schemas/DraftError" } }
+        warnings: { type: array, items: { type: string } }
+        endless: { type: boolean, description: "this and the following fields are present only without errors" }
+        columns: { type: array, items: { type: string }, description: "of the result, if they are fixed" }
+        stages:
+          type: array
+          items:
+            type: object
+            properties:
+              text: { type: string }
+              stage: { type: integer, description: "the number of its tasks' stage in a cluster of one node" }
+              kind: { type: string }
+              shuffled: { type: boolean }
     Job:
       type: object
       required: [job, state, text, delivery, output, output_begin, submitted, seconds, tuples_in, tuples_out, bytes_in, bytes_total, rate, tasks, retries, duplicates_rejected]
