@@ -1,7 +1,9 @@
-// Any bytes as a key file, a file of tokens, a check between nodes, an address, and as a stranger's side of TLS.
+// Any bytes as a key file, a file of tokens, a check between nodes, an address, a certificate, and as a stranger's side
+// of TLS.
 #include "node/machines/credentials.h"
 
 #include "base/check.h"
+#include "io/real/certificate.h"
 #include "io/real/tls.h"
 #include "node/machines/peer_message.h"
 
@@ -21,5 +23,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::string plain;
   tls.decrypt_all(bytes, &plain).IgnoreError();
   RS_CHECK(!tls.established() && plain.empty(), "nobody gets in without the key");
+  static const rs::io::Authority authority("key");
+  static const auto certificate = authority.issue({"localhost"}, 0);
+  Tls https(Tls::Role::kServer, [] { return std::vector<std::string>{"key"}; });
+  https.offer(certificate);
+  https.decrypt_all(bytes, &plain).IgnoreError();
+  RS_CHECK(!https.has_shared_key(), "a certificate does not stand in for the key");
+  if (const auto given = rs::io::Certificate::parse(bytes, bytes); given.ok()) (*given)->dns_names();
+  if (rs::io::is_certificate_host(std::string(bytes))) authority.issue({std::string(bytes)}, 0);
   return 0;
 }

@@ -7,9 +7,10 @@
 //   * a head has its size and its time, a body the bound of its route and a time; a connection that asks nothing is
 //     closed after a while, and one whose reader does not take what is written for it too;
 //   * a streamed answer is written into a queue with a bound: room() says how much fits, Drained that it fits again.
-// Strangers. A Host other than this machine's (a name that was made to point here), and an Origin that is not allowed
-// (a foreign page in a browser of this machine), are refused before the body is read. The other end of a Unix socket
-// must run under this process's user. Beyond loopback a client must first prove a pre-shared key in TLS.
+//
+// Transport. A TCP port accepts TLS 1.3 with a pre-shared key or with the server's certificate. Plain HTTP is accepted
+// only at a loopback address, and only with a Host that names loopback. Requests from a foreign Origin are refused
+// before their body is read. The other end of a Unix socket must run under this process's user.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -27,6 +28,10 @@
 #include "io/key_ring.h"
 
 namespace rs::io {
+class Certificate;
+// Returns the certificate for a new connection, or null if there is none. Called from any thread.
+using CertificateSource = std::function<std::shared_ptr<const Certificate>()>;
+
 using ExchangeId = Id<struct ExchangeTag, uint64_t>;  // a request and its answer; never reused by one server; 0 = none
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
@@ -39,6 +44,7 @@ struct HttpRequest {
   HttpHeaders headers;  // names in lower case
   std::string body;
   bool same_user = false;  // it came over a Unix socket from a process of this user
+  bool stranger = false;   // HttpServerOptions::is_known rejected it, so its body may have been dropped.
 };
 
 struct HttpAnswer {
@@ -50,8 +56,9 @@ struct HttpAnswer {
 struct HttpLimits {
   size_t connections = 64;  // of each listener
   size_t header_bytes = 8 << 10;
-  size_t stream_bytes = 256 << 10;  // of a streamed answer: written, not taken by the reader
-  int64_t header_ms = 5'000;        // from the first byte, or from the accept, to the end of the head
+  size_t stranger_body_bytes = 4 << 10;  // A longer body from a stranger is dropped without being stored.
+  size_t stream_bytes = 256 << 10;       // of a streamed answer: written, not taken by the reader
+  int64_t header_ms = 5'000;             // from the first byte, or from the accept, to the end of the head
   int64_t body_ms = 10'000;
   int64_t idle_ms = 60'000;    // between two requests of a connection
   int64_t reader_ms = 30'000;  // for the reader to take what was handed to the system at once
@@ -61,9 +68,14 @@ struct HttpServerOptions {
   HttpLimits limits;
   // The bytes that the body of a request may have; 0: none is expected. Called by the server's thread: pure.
   std::function<size_t(std::string_view method, std::string_view target)> body_bound;
-  std::vector<std::string> origins;  // "http://localhost:8080"; a request that names another Origin is refused
+  std::vector<std::string> hosts;  // Names that plain HTTP may use besides localhost, in lower case and without a port.
+  std::vector<std::string> origins;  // Allowed besides the server's own, such as "http://localhost:8080".
   std::function<void()> wake;        // any thread, when there is something to take; it must not call the server
   KeySource tls_keys;                // Null: listen() refuses remote endpoints.
+  CertificateSource certificate;     // Null: only clients with a pre-shared key can use TLS. Needs `tls_keys`.
+  // Tells whether the head of a request has valid credentials. Called by the server's thread for HTTPS connections
+  // without a pre-shared key, which anybody can open. Required with `certificate`.
+  std::function<bool(const HttpRequest& head)> is_known;
 };
 
 struct Asked {

@@ -49,6 +49,17 @@ class Door : public std::enable_shared_from_this<Door> {
  private:
   bool is_local() const { return at().kind == Endpoint::Kind::kUnix; }
 
+  // A listener on all addresses accepts connections over loopback and over the network.
+  Endpoint dialled_address(const Descriptor& socket) const {
+    constexpr std::string_view kMappedIp4 = "::ffff:";
+    SocketAddress own;
+    if (!is_remote(at()) || ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own.storage), &own.length) != 0)
+      return at();
+    const Endpoint address = own.endpoint();
+    if (!address.host.starts_with(kMappedIp4) || address.host.find('.') == std::string::npos) return address;
+    return {Endpoint::Kind::kIp4, address.host.substr(kMappedIp4.size()), address.port};
+  }
+
   // A few at a time, so that sessions get their turn during a flood, and closed ones are freed.
   void accept() {
     for (int i = 0; i < kAcceptsAtOnce; ++i) {
@@ -83,7 +94,8 @@ class Door : public std::enable_shared_from_this<Door> {
     if (!is_local()) ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     ++*connections_;
     std::shared_ptr<void> place(nullptr, [connections = connections_](void*) { --*connections; });
-    sessions_.push_back(start_session(house_, std::move(socket), at(), std::move(place)));
+    const Endpoint dialled = dialled_address(socket);
+    sessions_.push_back(start_session(house_, std::move(socket), dialled, std::move(place)));
   }
 
   // Strangers and idle connections must not keep people out: the oldest one gives up its place.
@@ -175,6 +187,7 @@ class RealHttpServer final : public HttpServer {
 std::unique_ptr<HttpServer> real_http_server(HttpServerOptions options) {
   RS_CHECK(options.body_bound && options.wake, "the owner says how much it takes, and hears when there is something");
   RS_CHECK(options.limits.stream_bytes >= options.limits.header_bytes, "a queue holds a piece worth sending");
+  RS_CHECK(!options.certificate || (options.tls_keys && options.is_known), "HTTPS tells strangers from known clients");
   return std::make_unique<RealHttpServer>(std::move(options));
 }
 }  // namespace rs::io

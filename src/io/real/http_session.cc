@@ -35,10 +35,9 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
         socket_(house.context),
         deadline_(house.context),
         same_user_(at.kind == Endpoint::Kind::kUnix),
+        remote_(is_remote(at)),
         place_(std::move(place)),
-        parser_(house.options.limits.header_bytes) {
-    if (is_remote(at)) tls_.emplace(Tls::Role::kServer, house.options.tls_keys);
-  }
+        parser_(house.options.limits.header_bytes) {}
   void start(Descriptor socket);
 
   void answer(const HttpAnswer& whole) override;
@@ -47,7 +46,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void finish() override;
   void cut() override;
   void give_way() override {
-    if (tls_ && (!tls_->established() || (state_ == State::kReading && !begun_))) close();
+    if ((tls_ || remote_) && (!known_ || (state_ == State::kReading && !begun_))) close();
   }
 
  private:
@@ -62,12 +61,13 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void next_request();
   void read();
   void on_read(size_t bytes);
+  void choose_transport(char first_byte);
   bool take_input(std::string_view bytes);
   bool begin_body();
   void read_body();
   void advance();
   bool accept_head();
-  void ask();
+  void ask(bool with_body = true);
   void refuse(int status, std::string_view why);
   void send(std::string_view bytes, size_t counted);
   void flush();
@@ -83,9 +83,12 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   Socket socket_;
   asio::steady_timer deadline_;
   uint64_t deadline_number_ = 0;  // a timer that fires may be one that was replaced
-  const bool same_user_;
+  const bool same_user_, remote_;
   std::shared_ptr<void> place_;
-  std::optional<Tls> tls_;  // beyond loopback; then out_ and writing_ hold records
+  std::optional<Tls> tls_;  // If it is set, out_ and writing_ hold records.
+  bool heard_ = false;      // The first byte has arrived, and has decided whether there is TLS.
+  bool known_ = false;      // The client has proved a key, or its latest request had valid credentials.
+  bool owes_close_notify_ = false;
 
   State state_ = State::kReading;
   HttpRequestParser parser_;
@@ -144,6 +147,7 @@ void RealSession::read() {
 void RealSession::on_read(size_t bytes) {
   count(&house_.metrics.received_bytes, bytes);
   if (state_ == State::kClosed) return;
+  if (!std::exchange(heard_, true)) choose_transport(block_[0]);
   if (state_ != State::kParting && !take_input({block_.data(), bytes})) return close();
   if (state_ == State::kReading && !input_.empty()) {
     if (!begun_) set_deadline(house_.options.limits.header_ms);
@@ -153,21 +157,40 @@ void RealSession::on_read(size_t bytes) {
   read();
 }
 
-// False: TLS has failed.
+// A TLS connection starts with a handshake record, whose first byte cannot start an HTTP request.
+void RealSession::choose_transport(char first_byte) {
+  constexpr char kHandshakeRecord = 0x16;
+  if (first_byte == kHandshakeRecord && !same_user_ && house_.options.tls_keys) {
+    tls_.emplace(Tls::Role::kServer, house_.options.tls_keys);
+    const auto certificate = house_.options.certificate ? house_.options.certificate() : nullptr;
+    if (certificate) tls_->offer(certificate);
+  } else if (remote_) {
+    refuse(kBadRequest, "this address requires TLS: use https://");
+  }
+}
+
+// Returns false if TLS has failed.
 bool RealSession::take_input(std::string_view bytes) {
   if (!tls_) {
+    RS_CHECK(!remote_ || !keep_alive_, "plain text from the network is refused before it is parsed");
     input_ += bytes;
     return true;
   }
   const bool handshaking = !tls_->established();
   const Status status = tls_->decrypt_all(bytes, &input_);
   if (!handshaking) return status.ok();
-  if (!status.ok()) count(&house_.metrics.turned_away);
-  // The server's part of the handshake is a few hundred bytes, which a new socket takes at once.
-  RS_CHECK(writing_.empty(), "no answer is written before the handshake ends");
   const std::string reply = std::exchange(tls_->output(), {});
-  const ssize_t sent = ::send(socket_.native_handle(), reply.data(), reply.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  return status.ok() && sent == std::ssize(reply);
+  if (!status.ok()) {
+    count(&house_.metrics.turned_away);
+    // The alert tells the client why. It is lost only if the client has stopped reading.
+    if (writing_.empty()) ::send(socket_.native_handle(), reply.data(), reply.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    return false;
+  }
+  known_ = tls_->has_shared_key();
+  owes_close_notify_ = tls_->established() && !known_;  // Released clients with a key treat it as an error.
+  out_ += reply;
+  flush();
+  return true;
 }
 
 // False: the parser takes it.
@@ -216,7 +239,10 @@ void RealSession::advance() {
 bool RealSession::accept_head() {
   const HttpRequest& head = parser_.head();
   head_only_ = head.method == "HEAD";
-  if (const Status status = admit(head, house_.options.origins, parser_.is_http11()); !status.ok()) {
+  if (tls_) known_ = tls_->has_shared_key() || house_.options.is_known(head);
+  const HttpTransport transport{
+      .needs_host = parser_.is_http11(), .encrypted = tls_.has_value(), .hosts = house_.options.hosts};
+  if (const Status status = admit(head, house_.options.origins, transport); !status.ok()) {
     refuse(absl::IsPermissionDenied(status) ? kForbidden : kBadRequest, std::string(status.message()));
     return false;
   }
@@ -224,17 +250,23 @@ bool RealSession::accept_head() {
     refuse(parser_.fault().status, parser_.fault().why);
     return false;
   }
+  const bool chunked = !find_header(head.headers, "transfer-encoding").empty();
+  if (tls_ && !known_ && (chunked || parser_.body_length().value_or(0) > house_.options.limits.stranger_body_bytes)) {
+    ask(false);
+    return false;
+  }
   set_deadline(house_.options.limits.body_ms);
   if (parser_.expects_continue()) send(kContinueText, 0);  // RFC 9110, 10.1.1
   return true;
 }
 
-void RealSession::ask() {
-  keep_alive_ = parser_.keep_alive() && !(tls_ && tls_->key_was_retired());
+void RealSession::ask(bool with_body) {
+  keep_alive_ = with_body && parser_.keep_alive() && !(tls_ && tls_->key_was_retired());
   chunked_ = parser_.is_http11();
-  HttpRequest request = body_length_ > 0 ? parser_.take_head() : parser_.take();
+  HttpRequest request = body_length_ > 0 || !with_body ? parser_.take_head() : parser_.take();
   if (std::exchange(body_length_, 0) > 0) request.body = std::exchange(body_, {});
   request.same_user = same_user_;
+  request.stranger = tls_ && !known_;
   state_ = State::kWaiting;
   clear_deadline();
   count(&house_.metrics.requests);
@@ -288,6 +320,7 @@ void RealSession::cut() {
     return close();
   }
   keep_alive_ = false;
+  owes_close_notify_ = false;
   last_ = true;
   flush();
 }
@@ -312,7 +345,8 @@ void RealSession::flush() {
   }
   writing_ = std::exchange(out_, {});
   const size_t counted = std::exchange(out_counted_, 0);
-  set_deadline(house_.options.limits.reader_ms);
+  // The handshake and "100 Continue" are written while the deadline of the request runs.
+  if (state_ != State::kReading) set_deadline(house_.options.limits.reader_ms);
   asio::async_write(socket_, asio::buffer(writing_),
                     [self = shared_from_this(), counted](const ErrorCode& error, size_t bytes) {
                       count(&self->house_.metrics.sent_bytes, bytes);
@@ -324,16 +358,18 @@ void RealSession::flush() {
 void RealSession::on_written(size_t counted) {
   if (state_ == State::kClosed) return;
   writing_.clear();
-  clear_deadline();
-  if (state_ == State::kReading) set_deadline(house_.options.limits.body_ms);  // That was "100 Continue".
+  if (state_ != State::kReading) clear_deadline();
   house_.exchanges.sent(exchange_, counted);
   flush();
 }
 
 void RealSession::end_answer() {
   RS_CHECK(state_ == State::kAnswering && last_, "an answer ends once");
-  if (!keep_alive_) return part();
-  next_request();
+  if (keep_alive_) return next_request();
+  if (!std::exchange(owes_close_notify_, false)) return part();
+  tls_->close();
+  out_ = std::exchange(tls_->output(), {});
+  flush();
 }
 
 // A close with unread input would reset the connection, and take the answer with it.
@@ -362,7 +398,7 @@ void RealSession::clear_deadline() {
 void RealSession::on_deadline() {
   if (state_ == State::kClosed) return;
   if (state_ != State::kParting) count(&house_.metrics.timeouts);
-  if (tls_ && !tls_->established()) return close();
+  if ((tls_ || remote_) && !(tls_ && tls_->established())) return close();
   if (state_ == State::kReading && begun_) return refuse(kTimeout, "timed out waiting for the request");
   close();
 }

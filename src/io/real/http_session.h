@@ -28,10 +28,11 @@ class HttpSession {
   virtual void write(std::string bytes) = 0;
   virtual void finish() = 0;
   virtual void cut() = 0;
-  virtual void give_way() = 0;  // With TLS, closes unless a client that has proved a key is being served.
+  virtual void give_way() = 0;  // Closes a TLS or remote connection, unless it is serving a known client.
 };
 
-// Lives until its connection ends; `place` is held as long. At a Unix socket the peer is of the same user.
+// The session lives until its connection ends, and holds `place` as long. `at` is the address that the client dialled.
+// At a Unix socket, the peer is of the same user.
 std::weak_ptr<HttpSession> start_session(const HttpHouse& house, Descriptor socket, const Endpoint& at,
                                          std::shared_ptr<void> place);
 }  // namespace rs::io

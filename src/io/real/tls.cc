@@ -9,13 +9,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "io/real/certificate.h"
 #include "io/seal.h"
 
 namespace rs::io {
 struct Tls::Callbacks {
+  static constexpr size_t kIdentityBytes = 16;
+
   // The identity travels unencrypted. It tells the server which key is meant, and reveals nothing of it.
   static std::string identity_of(const std::string& key) {
-    return derive_secret(key, "rainstorm tls identity").substr(0, 16);
+    return derive_secret(key, "rainstorm tls identity").substr(0, kIdentityBytes);
   }
 
   static SSL_SESSION* session_of(SSL* ssl, const std::string& key) {
@@ -38,12 +41,12 @@ struct Tls::Callbacks {
     return 1;
   }
 
-  // Without a session the handshake fails, because the server has no certificate to fall back on. Only the first
-  // identity is looked up, so that a long list costs nothing.
+  // Only the first identity is looked up, so that a long list costs nothing. An identity of another length is a ticket
+  // that a browser got from an earlier server at this address.
   static int find_key(SSL* ssl, const unsigned char* identity, size_t length, SSL_SESSION** session) {
     Tls& tls = *static_cast<Tls*>(SSL_get_app_data(ssl));
     *session = nullptr;
-    if (tls.unknown_key_) return 1;
+    if (tls.unknown_key_ || length != kIdentityBytes) return 1;
     const std::vector<std::string> keys = tls.keys_();
     const auto key = std::ranges::find(keys, std::string(identity, identity + length), identity_of);
     tls.unknown_key_ = key == keys.end();
@@ -51,6 +54,14 @@ struct Tls::Callbacks {
     tls.key_ = *key;
     *session = session_of(ssl, *key);
     return 1;
+  }
+
+  // A client with an unknown key gets no certificate. Its handshake then fails with the alert that means a wrong key.
+  static int choose_certificate(SSL* ssl, void*) {
+    Tls& tls = *static_cast<Tls*>(SSL_get_app_data(ssl));
+    if (::SSL_session_reused(ssl) || tls.unknown_key_) return 1;
+    tls.key_.clear();  // The client may have named a key without using it.
+    return tls.certificate_->install(ssl);
   }
 
   static int read(BIO* bio, char* to, size_t most, size_t* done) {
@@ -92,10 +103,13 @@ struct Tls::Callbacks {
     return context;
   }
 
-  static SSL* new_ssl(Tls* tls) {
+  static SSL* new_ssl() {
     static SSL_CTX* const context = new_context();
+    return ::SSL_new(context);
+  }
+
+  static SSL* attach(Tls* tls, SSL* ssl) {
     static BIO_METHOD* const method = new_bio_method();
-    SSL* ssl = ::SSL_new(context);
     BIO* bio = ::BIO_new(method);
     RS_CHECK(ssl != nullptr && bio != nullptr && SSL_set_app_data(ssl, tls), "there is memory for a connection");
     ::BIO_set_data(bio, tls);
@@ -105,7 +119,7 @@ struct Tls::Callbacks {
   }
 };
 
-Tls::Tls(Role role, KeySource keys) : keys_(std::move(keys)), ssl_(Callbacks::new_ssl(this)) {
+Tls::Tls(Role role, KeySource keys) : keys_(std::move(keys)), ssl_(Callbacks::attach(this, Callbacks::new_ssl())) {
   RS_CHECK(keys_ != nullptr, "nothing beyond loopback is opened without a key");
   if (role == Role::kServer) {
     ::SSL_set_accept_state(ssl_);
@@ -120,7 +134,23 @@ Tls::Tls(Role role, KeySource keys) : keys_(std::move(keys)), ssl_(Callbacks::ne
   RS_CHECK(!output_.empty(), "the client speaks first");
 }
 
+Tls::Tls(ssl_st* configured) : ssl_(Callbacks::attach(this, configured)) {
+  if (!::SSL_is_server(ssl_)) ::SSL_connect(ssl_);
+}
+
 Tls::~Tls() { ::SSL_free(ssl_); }
+
+void Tls::offer(std::shared_ptr<const Certificate> certificate) {
+  RS_CHECK(certificate != nullptr && ::SSL_is_server(ssl_) && ::SSL_in_before(ssl_), "a server offers it in time");
+  certificate_ = std::move(certificate);
+  ::SSL_set_cert_cb(ssl_, Callbacks::choose_certificate, nullptr);
+  RS_CHECK(SSL_set1_groups_list(ssl_, "X25519:P-256:P-384"), "every OpenSSL 3 has these curves");
+}
+
+void Tls::close() {
+  RS_CHECK(established_, "only an established connection is closed in order");
+  ::SSL_shutdown(ssl_);
+}
 
 StatusOr<size_t> Tls::decrypt(std::string_view* wire, std::span<char> to) {
   RS_CHECK(!to.empty(), "0 bytes means that the input is used up");
@@ -131,7 +161,8 @@ StatusOr<size_t> Tls::decrypt(std::string_view* wire, std::span<char> to) {
   *wire = std::exchange(input_, {});
   if (error != SSL_ERROR_NONE && error != SSL_ERROR_WANT_READ) return failure(error);
   established_ |= ::SSL_is_init_finished(ssl_) == 1;
-  RS_CHECK(!established_ || (::SSL_session_reused(ssl_) && !key_.empty()), "only a key completes a handshake");
+  RS_CHECK(!established_ || !keys_ || (::SSL_session_reused(ssl_) ? !key_.empty() : certificate_ && key_.empty()),
+           "a handshake proves either a key or the offered certificate");
   RS_CHECK(established_ || bytes == 0, "there is no early data");
   return bytes;
 }
@@ -149,14 +180,17 @@ Status Tls::failure(int ssl_error) {
   established_ = false;
   if (ssl_error == SSL_ERROR_ZERO_RETURN) return absl::UnavailableError("the peer closed the connection");
   const unsigned long error = ::ERR_peek_error();
-  if (unknown_key_ || ERR_GET_REASON(error) == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE)
+  if (unknown_key_ || (keys_ && ERR_GET_REASON(error) == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE))
     return absl::UnauthenticatedError("wrong key: the two ends have different keys");
   const char* reason = ::ERR_reason_error_string(error);
-  return absl::DataLossError(absl::StrCat("TLS: ", reason != nullptr ? reason : "unknown error"));
+  std::string message = absl::StrCat("TLS: ", reason != nullptr ? reason : "unknown error");
+  if (const long verdict = ::SSL_get_verify_result(ssl_); verdict != X509_V_OK)
+    absl::StrAppend(&message, ": ", ::X509_verify_cert_error_string(verdict));
+  return absl::DataLossError(message);
 }
 
 void Tls::encrypt(std::span<const std::string_view> pieces) {
-  RS_CHECK(established_, "nothing is sent before the peer has proved the key");
+  RS_CHECK(established_, "nothing is sent before the handshake is complete");
   std::array<char, kRecordBytes> record;
   size_t filled = 0;
   for (std::string_view piece : pieces) {
@@ -177,14 +211,15 @@ void Tls::encrypt(std::span<const std::string_view> pieces) {
 // The output takes any number of bytes, so a write fails only if the peer has left a handshake message unfinished. Then
 // the stream would have a gap: nothing more is written, and the connection runs into its time limit.
 void Tls::write_record(std::string_view bytes) {
-  if (++records_ % kRecordsPerKey == 0) ::SSL_key_update(ssl_, SSL_KEY_UPDATE_NOT_REQUESTED);
+  if (++records_ % kRecordsPerKey == 0 && ::SSL_version(ssl_) == TLS1_3_VERSION)
+    ::SSL_key_update(ssl_, SSL_KEY_UPDATE_NOT_REQUESTED);
   size_t written = 0;
   if (::SSL_write_ex(ssl_, bytes.data(), bytes.size(), &written) != 1)
     ::SSL_set_shutdown(ssl_, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
 }
 
 bool Tls::key_was_retired() const {
-  if (!established_) return false;
+  if (!has_shared_key()) return false;
   const std::vector<std::string> keys = keys_();
   return !keys.empty() && std::ranges::find(keys, key_) == keys.end();
 }

@@ -1,7 +1,9 @@
-// One end of a TLS 1.3 connection with a pre-shared key, by OpenSSL (docs/design/0034-real-machines.md). It does no
-// I/O: its owner hands it what the socket read, and writes its output to the socket. One thread.
+// One end of a TLS 1.3 connection, by OpenSSL. The ends prove a pre-shared key (docs/design/0034-real-machines.md),
+// unless the server offers a certificate. It does no I/O: its owner passes in what the socket read, and writes its
+// output to the socket. One thread.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,6 +14,8 @@
 struct ssl_st;
 
 namespace rs::io {
+class Certificate;
+
 class Tls {
  public:
   enum class Role { kClient, kServer };
@@ -19,9 +23,15 @@ class Tls {
   static constexpr uint64_t kRecordsPerKey = 1 << 16;  // far below the limit of AES-GCM (RFC 8446, 5.5)
 
   Tls(Role role, KeySource keys);  // A client has output at once.
+  // Takes ownership of a connection that its creator has configured to authenticate with certificates. It is a client,
+  // and has output at once, unless it was put into the accept state.
+  explicit Tls(ssl_st* configured);
   ~Tls();
   Tls(const Tls&) = delete;
   Tls& operator=(const Tls&) = delete;
+
+  // Lets this server also accept a client without a pre-shared key. REQUIRES: the handshake has not begun.
+  void offer(std::shared_ptr<const Certificate> certificate);
 
   // Consumes bytes from the front of *wire, and returns how many it decrypted into `to`. Call it until that is 0; then
   // *wire is empty. An error is final, and may leave an alert in the output. kUnauthenticated: the ends share no key;
@@ -29,8 +39,10 @@ class Tls {
   StatusOr<size_t> decrypt(std::string_view* wire, std::span<char> to);
   Status decrypt_all(std::string_view wire, std::string* to);  // appends
 
-  bool established() const { return established_; }        // Both ends have proved the key, and no error came since.
+  bool established() const { return established_; }  // The handshake is complete, and no error came since.
+  bool has_shared_key() const { return established_ && !key_.empty(); }
   void encrypt(std::span<const std::string_view> pieces);  // REQUIRES: established(). Short pieces share a record.
+  void close();                                            // Writes close_notify. Nothing can be encrypted afterwards.
   std::string& output() { return output_; }                // The owner removes what it sends.
 
   bool key_was_retired() const;  // The source has keys, and the one of this connection is no longer among them.
@@ -40,8 +52,9 @@ class Tls {
   void write_record(std::string_view bytes);
   Status failure(int ssl_error);
 
-  const KeySource keys_;
+  const KeySource keys_;  // Null if the creator has configured the connection.
   ssl_st* const ssl_;
+  std::shared_ptr<const Certificate> certificate_;
   std::string key_, identity_;
   std::string_view input_;
   std::string output_;
