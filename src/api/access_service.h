@@ -24,6 +24,7 @@ struct TokenInfo {
   bool read_only = false;
   int64_t created_wall_ns = 0;
   bool revoked = false;
+  std::string append_to = {};  // If it is not empty, the token can only append to the stream of this name.
   bool operator==(const TokenInfo&) const = default;
 };
 
@@ -44,8 +45,8 @@ class AccessService {
   virtual ~AccessService() = default;
   virtual std::optional<TokenInfo> authenticate(std::string_view token) = 0;  // nullopt: unknown or revoked
   virtual std::vector<TokenInfo> tokens() = 0;                                // oldest first
-  virtual StatusOr<std::string> create_token(const std::string& name, bool read_only) = 0;  // kTokenExists
-  virtual Status revoke_token(const std::string& name) = 0;                                 // kNoSuchToken
+  virtual StatusOr<std::string> create_token(const TokenInfo& wanted) = 0;    // kTokenExists
+  virtual Status revoke_token(const std::string& name) = 0;                   // kNoSuchToken
   // Begins a replacement, or takes over an unfinished one. kKeyNotReplaced: nodes are down, and `force` is false.
   virtual Status replace_key(bool force) = 0;
   virtual KeyInfo key() = 0;

@@ -5,7 +5,6 @@
 #include "api/problem.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "base/time.h"
 #include "io/seal.h"
 
@@ -29,26 +28,32 @@ Status check_parameters(const Route& route, const ApiTarget& target) {
   return Ok();
 }
 
-// A log query is a POST only because its arguments need a body. The storage handler checks each request itself.
-bool only_reads(const Route& route) {
-  return route.method == "GET" || route.path == "/api/v1/grep" || route.path == "/api/v1/storage";
-}
-
-// Requests that submit work or change the cluster are logged with their caller. Those that carry data are not.
-void audit(const Route& route, const std::string& by, const StatusOr<ApiReply>& reply) {
-  const bool carries_data = route.body_bytes > kMostRequestBytes && !route.path.starts_with("/api/v1/jobs");
-  if (route.method == "GET" || carries_data) return;
-  log_event(LogLevel::kInfo, "request",
-            {{"method", route.method},
-             {"path", route.path},
-             {"by", by},
-             {"status", reply.ok() ? reply->status : http_status(report_of(reply.status()).row->code)}});
+Status check_rights(const Route& route, const ApiRequest& request) {
+  if (route.access == Access::kAnybody) return Ok();
+  RS_CHECK(request.caller != nullptr, "the caller was authenticated");
+  const Caller& caller = *request.caller;
+  if (!caller.append_to.empty())
+    return check_stream_route(caller, route.method, route.path, request.words.empty() ? "" : request.words[0]);
+  if (!caller.read_only || route.method == "GET" || route.access == Access::kReader) return Ok();
+  return make_error(ErrorId::kReadOnlyToken, caller.name + " is read-only",
+                    {{"next", "use a token that was created without --read-only"}});
 }
 }  // namespace
 
 Api::Api(io::HttpServer& server, const NodeService& node, std::string token, io::Clock& clock)
-    : server_(server), node_(node), token_(std::move(token)), clock_(clock), uploads_(clock) {
+    : server_(server), node_(node), token_(std::move(token)), clock_(clock), uploads_(clock), logins_(token_, clock) {
   RS_CHECK(!token_.empty(), "an empty token would let everybody in");
+}
+
+void Api::serve_single_job(std::vector<std::string_view> paths) {
+  RS_CHECK(!single_job_paths_ && answers_.empty(), "the routes are chosen once, before the first request");
+  paths.emplace_back("/api/v1/whoami");
+  single_job_paths_ = std::move(paths);
+}
+
+bool Api::serves(const Route& route) const {
+  return !single_job_paths_ || route.access == Access::kAnybody ||
+         std::ranges::count(*single_job_paths_, route.path) > 0;
 }
 
 size_t Api::body_bound(std::string_view method, std::string_view target) {
@@ -76,11 +81,11 @@ bool Api::step() {
 }
 
 void Api::serve(io::ExchangeId id, io::HttpRequest* request) {
-  const Route* route = nullptr;
+  std::optional<AuditLine> audit;
   int http_status = 0;
   const std::optional<Caller> known = caller_of(*request);
   const Caller caller = known.value_or(Caller{});
-  StatusOr<ApiReply> reply = decide(request, known, &route, &http_status);
+  StatusOr<ApiReply> reply = decide(request, known, &audit, &http_status);
   if (!reply.ok() && http_status != 0) {  // No route has this path and method.
     io::HttpAnswer answer = problem_answer(reply.status(), http_status);
     const std::string allowed = allowed_methods(request->target.substr(0, request->target.find('?')));
@@ -89,21 +94,21 @@ void Api::serve(io::ExchangeId id, io::HttpRequest* request) {
   }
   const bool head_only = request->method == "HEAD";
   if (reply.ok() && reply->late) {
-    Late late{std::move(reply->late), route, caller, clock_.now_ns(), head_only};
+    Late late{std::move(reply->late), std::move(audit), caller, clock_.now_ns(), head_only};
     if (!settle(id, &late)) RS_CHECK(late_.emplace(id, std::move(late)).second, "an exchange has one answer");
     return;
   }
-  if (route != nullptr) audit(*route, caller.name, reply);
+  if (audit) audit->write(reply);
   send(id, std::move(reply), head_only, caller);
 }
 
 // True: it is answered.
 bool Api::settle(io::ExchangeId id, Late* late) {
-  RS_CHECK(late->route != nullptr, "who asks was let in");
+  RS_CHECK(late->reply != nullptr, "the reply is pending");
   std::optional<StatusOr<ApiReply>> reply = late->reply->poll((clock_.now_ns() - late->asked_ns) / kMillisecond);
   if (!reply) return false;
   RS_CHECK(!reply->ok() || (*reply)->late == nullptr, "what is late ends with an answer");
-  audit(*late->route, late->caller.name, *reply);
+  if (late->audit) late->audit->write(*reply);
   send(id, *std::move(reply), late->head_only, late->caller);
   return true;
 }
@@ -121,50 +126,52 @@ void Api::send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only, cons
   if (reply->stream == nullptr) return send_whole(id, std::move(answer));
   finish_head(&answer);
   ++answers_[answer.status];
-  Stream stream{std::move(reply->stream), std::move(reply->beat), clock_.now_ns(), caller.token};
+  Stream stream{std::move(reply->stream), std::move(reply->beat), clock_.now_ns(),
+                caller.revocable ? caller.token : ""};
   server_.begin(id, std::move(answer));
   if (head_only) return server_.finish(id);  // The stream is never read; it may have no end.
   RS_CHECK(streams_.emplace(id, std::move(stream)).second, "an exchange has one answer");
 }
 
-// *route: the one that was asked, when who asks may. *http_status: not 0 where the error's own is not meant.
-StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Caller>& caller, const Route** route,
-                               int* http_status) {
+// Sets *audit if the request is to be logged, and *http_status if no route has its path and method.
+StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Caller>& caller,
+                               std::optional<AuditLine>* audit, int* http_status) {
   const auto target = parse_target(request->target);
   if (!target.ok()) return target.status();
   const auto match = find_route(request->method, target->path, http_status);
   if (!match.ok()) return match.status();
   const Route& found = *match->route;
-  if (found.access == Access::kUser && !caller)
+  if (!serves(found))
+    return make_error(ErrorId::kApiPath, "this route needs a cluster, but the job runs in one process");
+  if (found.access != Access::kAnybody && !caller)
     return make_error(
         ErrorId::kApiToken, "the token is missing, wrong or revoked",
         {{"next", "send Authorization: Bearer TOKEN; get a token from rainstorm token create or the file `token`"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
   ApiRequest asked{*request, *target, uploads_, {}, caller && caller->read_only};
+  asked.caller = caller ? &*caller : nullptr;
+  asked.logins = &logins_;
+  asked.single_job = single_job_paths_.has_value();
   for (const std::string_view word : match->words) {
     auto decoded = decode_component(word);
     if (!decoded.ok()) return decoded.status();
     asked.words.push_back(*std::move(decoded));
   }
   RS_CHECK(asked.words.size() <= 2, "no route has more words of its own");
-  *route = &found;
-  if (caller && caller->read_only && !only_reads(found))
-    return make_error(ErrorId::kReadOnlyToken, caller->name + " is read-only",
-                      {{"next", "use a token that was created without --read-only"}});
+  *audit = AuditLine::of(found, asked);
+  RS_RETURN_IF_ERROR(check_rights(found, asked));
   return found.handle(asked, node_);
 }
 
-std::optional<Api::Caller> Api::caller_of(const io::HttpRequest& request) const {
-  if (request.same_user) return Caller{"user"};
-  constexpr std::string_view kScheme = "Bearer ";
-  const std::string_view given = io::find_header(request.headers, "authorization");
-  if (!given.starts_with(kScheme)) return std::nullopt;
-  const std::string token(given.substr(kScheme.size()));
-  if (io::same_secret(token, token_)) return Caller{"token"};
+std::optional<Caller> Api::caller_of(const io::HttpRequest& request) const {
+  if (request.same_user) return Caller{"user", token_};
+  if (request.stranger) return std::nullopt;
+  const std::string token(bearer_token(request));
+  if (io::same_secret(token, token_)) return Caller{"token", token, false, single_job_paths_.has_value()};
   const std::optional<TokenInfo> info = node_.access ? node_.access->authenticate(token) : std::nullopt;
   if (!info) return std::nullopt;
   RS_CHECK(!info->revoked, "a revoked token lets nobody in");
-  return Caller{"token " + info->name, token, info->read_only};
+  return Caller{"token " + info->name, token, true, info->read_only, info->append_to};
 }
 
 bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {

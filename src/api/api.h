@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "api/access_service.h"
+#include "api/audit.h"
+#include "api/login_codes.h"
 #include "api/metric_sheet.h"
 #include "api/routes.h"
 #include "api/upload_sessions.h"
@@ -18,6 +20,12 @@ class Api {
   // `server`, `node` and `clock` are borrowed. The token is not empty, and goes into no log and no answer.
   Api(io::HttpServer& server, const NodeService& node, std::string token, io::Clock& clock);
 
+  // Limits the API to the page, its login and the routes with these path templates, and makes the token read-only. The
+  // page then shows one job and no cluster. The texts must outlive this object.
+  void serve_single_job(std::vector<std::string_view> paths);
+  // Returns a code for a link of the form /#login=CODE, which works as long as this object exists.
+  std::string login_code() { return logins_.issue(token_, LoginCodes::Use::kLasting); }
+
   // True: there is more to do at once.
   bool step();
   size_t streams() const { return streams_.size(); }  // that are under way
@@ -27,27 +35,23 @@ class Api {
   static size_t body_bound(std::string_view method, std::string_view target);
 
  private:
-  struct Caller {
-    std::string name;   // for the log
-    std::string token;  // if it is one that can be revoked
-    bool read_only = false;
-  };
   struct Stream {
     std::unique_ptr<BodySource> source;
     std::string beat;
     int64_t said_ns = 0;
-    std::string token;  // Caller::token
+    std::string token;  // Empty unless it can be revoked.
   };
   struct Late {
     std::unique_ptr<LateReply> reply;
-    const Route* route = nullptr;
+    std::optional<AuditLine> audit;
     Caller caller;
     int64_t asked_ns = 0;
     bool head_only = false;
   };
   void serve(io::ExchangeId id, io::HttpRequest* request);
-  StatusOr<ApiReply> decide(io::HttpRequest* request, const std::optional<Caller>& caller, const Route** route,
-                            int* http_status);
+  StatusOr<ApiReply> decide(io::HttpRequest* request, const std::optional<Caller>& caller,
+                            std::optional<AuditLine>* audit, int* http_status);
+  bool serves(const Route& route) const;
   bool settle(io::ExchangeId id, Late* late);
   void send(io::ExchangeId id, StatusOr<ApiReply> reply, bool head_only, const Caller& caller);
   void send_whole(io::ExchangeId id, io::HttpAnswer answer);
@@ -59,6 +63,8 @@ class Api {
   const std::string token_;
   io::Clock& clock_;
   UploadSessions uploads_;
+  LoginCodes logins_;
+  std::optional<std::vector<std::string_view>> single_job_paths_;
   std::map<io::ExchangeId, Late> late_;
   std::map<io::ExchangeId, Stream> streams_;
   std::map<int, uint64_t> answers_;  // by status

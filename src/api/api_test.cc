@@ -72,7 +72,7 @@ TEST_F(ApiTest, WithTheTokenOrByTheSocketEveryRouteIsOpen) {
       ASSERT_TRUE(answer.ok()) << route.path << answer.status();
       EXPECT_NE(answer->status, 401) << route.path;
       EXPECT_NE(answer->status, 405) << route.path;
-      if (route.path.find('{') != std::string_view::npos) continue;
+      if (route.path.find('{') != std::string_view::npos || route.path == "/api/v1/login-codes") continue;
       if (route.path == "/api/v1/storage" || route.path == "/api/v1/streams") continue;  // This node has no streams.
       // All others need a body.
       const bool begins =
@@ -91,7 +91,7 @@ TEST_F(ApiTest, AReadOnlyTokenOpensNoRouteThatChangesAnything) {
     ASSERT_TRUE(answer.ok()) << route.path << answer.status();
     EXPECT_NE(answer->status, 401) << route.path;
     if (route.path == "/api/v1/storage") continue;  // Its body tells whether it changes anything (test/streams).
-    EXPECT_EQ(answer->status == 403, route.method != "GET" && route.path != "/api/v1/grep") << route.path;
+    EXPECT_EQ(answer->status == 403, route.method != "GET" && route.access == Access::kUser) << route.path;
   }
 }
 
@@ -110,7 +110,7 @@ TEST_F(ApiTest, RevokingATokenEndsItsStreams) {
 
 TEST_F(ApiTest, UnknownRoutesMethodsAndParameters) {
   EXPECT_EQ(get("/api/v1/node/").status, 404);
-  EXPECT_EQ(get("/").status, 404);
+  EXPECT_EQ(get("/ui/none.js").status, 404);
   EXPECT_EQ(send("DELETE", "/api/v1/nodes", "").status, 405);
   EXPECT_EQ(send("HEALTH", "/healthz", "").status, 405);
   EXPECT_EQ(get("/api/v1/nodes?al").status, 400);

@@ -5,6 +5,7 @@
 #include "api/json.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "storage/start.h"
 
 namespace rs {
 namespace {
@@ -55,21 +56,29 @@ ApiReply when_spread(const NodeService& node, Json answer, bool of_key = false) 
 
 StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
   Json tokens = Json::array();
-  for (const TokenInfo& token : access_of(node).tokens())
+  for (const TokenInfo& token : access_of(node).tokens()) {
     tokens.push_back({{"name", token.name},
                       {"read_only", token.read_only},
                       {"created", time_text(token.created_wall_ns)},
                       {"revoked", token.revoked}});
+    if (!token.append_to.empty()) tokens.back()["append_to"] = token.append_to;
+  }
   return json_reply({{"tokens", tokens}});
 }
 
 StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only"}));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only", "append_to"}));
   body.emplace("read_only", false);
   if (!body["name"].is_string()) return bad_field("name", "a string");
   if (!body["read_only"].is_boolean()) return bad_field("read_only", "true or false");
-  RS_ASSIGN_OR_RETURN(token,
-                      access_of(node).create_token(body["name"].get<std::string>(), body["read_only"].get<bool>()));
+  TokenInfo wanted{body["name"].get<std::string>(), body["read_only"].get<bool>()};
+  if (body.contains("append_to")) {
+    if (!body["append_to"].is_string()) return bad_field("append_to", "the name of a stream");
+    if (wanted.read_only) return make_error(ErrorId::kApiRequest, "a token cannot both be read-only and append");
+    wanted.append_to = body["append_to"].get<std::string>();
+    RS_RETURN_IF_ERROR(storage::check_stream_name(wanted.append_to));
+  }
+  RS_ASSIGN_OR_RETURN(token, access_of(node).create_token(wanted));
   body["token"] = token;
   return when_spread(node, body);
 }

@@ -38,6 +38,7 @@ StatusOr<ApiReply> post_storage(const ApiRequest& request, const NodeService& no
   if (request.read_only && !changes_nothing(*decoded))
     return make_error(ErrorId::kReadOnlyToken, "this token is read-only",
                       {{"next", "use a token that was created without --read-only"}});
+  if (!request.caller->append_to.empty()) RS_RETURN_IF_ERROR(limit_to_stream(*request.caller, &*decoded));
   ApiReply reply;
   reply.late = std::make_unique<StorageReply>(service, *std::move(decoded));
   return reply;

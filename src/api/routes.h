@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "api/caller.h"
 #include "api/node_service.h"
 #include "api/target.h"
 #include "io/http.h"
@@ -48,18 +49,27 @@ class LateReply {
   virtual std::optional<StatusOr<ApiReply>> poll(int64_t waited_ms) = 0;
 };
 
+class LoginCodes;
 class UploadSessions;
 
 struct ApiRequest {
   io::HttpRequest& http;  // whose body a handler may take
   const ApiTarget& target;
   UploadSessions& uploads;
-  std::vector<std::string> words;                             // of the path, decoded: what stands for {name}, in order
-  bool read_only = false;                                     // The token may change nothing.
+  std::vector<std::string> words;  // of the path, decoded: what stands for {name}, in order
+  bool read_only = false;          // The token may change nothing.
+  const Caller* caller = nullptr;  // Null if the request has no valid token.
+  LoginCodes* logins = nullptr;
+  bool single_job = false;                                    // See Api::serve_single_job().
   const std::string* parameter(std::string_view name) const;  // nullptr: not given
 };
 
-enum class Access { kAnybody, kUser };  // kUser: of the token, or of the Unix socket
+// Who may call a route. A process of the same user at the Unix socket may call all of them.
+enum class Access {
+  kAnybody,  // It needs no token.
+  kUser,     // It needs a token. A read-only one is enough only for GET and HEAD.
+  kReader,   // A read-only token is enough for any method.
+};
 
 inline constexpr size_t kMostRequestBytes = 64 << 10;  // of a body
 inline constexpr size_t kJobRequestBytes = 1 << 20;    // A job's request lists its files and variables.

@@ -74,8 +74,8 @@ StatusOr<UploadSession*> UploadSessions::open(FileService& files, const UploadOr
     return make_error(ErrorId::kUploadsBusy,
                       absl::StrCat(sessions_.size(), " uploads are already in progress on this node"));
   const std::string id = absl::StrCat(absl::Hex(clock_.wall_ns()), "-", ++last_);  // no earlier process had it
-  const auto made =
-      sessions_.emplace(id, Entry{std::make_unique<UploadSession>(id, files.upload(order)), clock_.now_ns()});
+  const auto made = sessions_.emplace(
+      id, Entry{std::make_unique<UploadSession>(id, order.name, files.upload(order)), clock_.now_ns()});
   RS_CHECK(made.second, "numbers of uploads are not used again");
   RS_CHECK(sessions_.size() <= kMostSessions, "each takes some memory");
   return made.first->second.session.get();

@@ -16,7 +16,8 @@ inline constexpr size_t kPieceBytes = size_t{1} << 20;
 // One upload. On the node's loop.
 class UploadSession {
  public:
-  UploadSession(std::string id, std::unique_ptr<FileUpload> upload) : id_(std::move(id)), upload_(std::move(upload)) {}
+  UploadSession(std::string id, std::string name, std::unique_ptr<FileUpload> upload)
+      : id_(std::move(id)), name_(std::move(name)), upload_(std::move(upload)) {}
 
   // Pieces count from 1. False: not now, the one before is not taken yet. The last one again, with the same bytes, is
   // fine; with others kFsFenced; any other number kApiRequest; and what the upload failed with.
@@ -29,13 +30,14 @@ class UploadSession {
   FileUpload& upload() { return *upload_; }
 
   const std::string& id() const { return id_; }
+  const std::string& name() const { return name_; }  // Of the file.
   uint64_t pieces() const { return pieces_; }
   uint64_t bytes() const { return bytes_; }
 
  private:
   bool holds() const { return held_at_ < held_->size(); }
 
-  const std::string id_;
+  const std::string id_, name_;
   const std::unique_ptr<FileUpload> upload_;
   SharedBytes held_;    // a piece
   size_t held_at_ = 0;  // of it: what was handed on

@@ -14,6 +14,32 @@ constexpr std::string_view kTokensHead = "rainstorm tokens 1\n";
 bool strictly_sorted(const std::vector<StoredToken>& tokens) {
   return std::ranges::adjacent_find(tokens, std::greater_equal(), &StoredToken::verifier) == tokens.end();
 }
+
+// Releases that do not know tokens for one stream must pass them on unchanged, but never accept them. Such a token is
+// therefore stored with its stream in its name, and with an inverted verifier that matches no token.
+constexpr std::string_view kAppendMark = " append:";
+
+void invert_digits(std::string* verifier) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  for (char& digit : *verifier)
+    if (const size_t value = kDigits.find(digit); value != kDigits.npos) digit = kDigits[kDigits.size() - 1 - value];
+}
+
+void to_stored_form(StoredToken* token) {
+  if (token->info.append_to.empty()) return;
+  token->info.name += std::string(kAppendMark) + token->info.append_to;
+  token->info.read_only = true;
+  invert_digits(&token->verifier);
+}
+
+void from_stored_form(StoredToken* token) {
+  const size_t mark = token->info.name.find(kAppendMark);
+  if (mark == std::string::npos) return;
+  token->info.append_to = token->info.name.substr(mark + kAppendMark.size());
+  token->info.name.resize(mark);
+  token->info.read_only = false;
+  invert_digits(&token->verifier);
+}
 }  // namespace
 
 template <class Fields>
@@ -34,7 +60,10 @@ void Credentials::merge(const Credentials& other) {
 std::string Credentials::digest() const { return io::seal(ring.text(), encode_tokens(tokens)); }
 
 std::string encode_tokens(const std::vector<StoredToken>& tokens) {
-  std::string bytes = std::string(kTokensHead) + write_fields(tokens);
+  std::vector<StoredToken> stored = tokens;
+  for (StoredToken& token : stored) to_stored_form(&token);
+  std::ranges::stable_sort(stored, {}, &StoredToken::verifier);
+  std::string bytes = std::string(kTokensHead) + write_fields(stored);
   put_fixed<uint32_t>(&bytes, crc32c(bytes));
   return bytes;
 }
@@ -44,6 +73,8 @@ std::optional<std::vector<StoredToken>> decode_tokens(std::string_view bytes) {
   std::vector<StoredToken> tokens;
   if (bytes.size() < kFraming || !read_fields(bytes.substr(kTokensHead.size(), bytes.size() - kFraming), &tokens))
     return std::nullopt;
+  for (StoredToken& token : tokens) from_stored_form(&token);
+  std::ranges::sort(tokens, {}, &StoredToken::verifier);
   const bool valid = strictly_sorted(tokens) && std::ranges::all_of(tokens, io::is_secret, &StoredToken::verifier);
   return valid && encode_tokens(tokens) == bytes ? std::optional(tokens) : std::nullopt;
 }

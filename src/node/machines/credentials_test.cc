@@ -12,6 +12,9 @@ Credentials random_credentials(io::SimRandom* random) {
   for (uint64_t steps = random->below(7); steps > 0; --steps) made.ring = made.ring.next(random);
   for (char c = 'a'; c <= 'f'; ++c)
     if (random->below(2)) made.tokens.push_back({std::string(64, c), {{c}, c < 'c', c, random->below(2) == 0}});
+  for (const char c : {'7', '6'})
+    if (random->below(2))
+      made.merge({.tokens = {{std::string(64, c), {{c}, false, c, random->below(2) == 0, "logs"}}}});
   return made;
 }
 
@@ -28,6 +31,13 @@ TEST(Credentials, MergeInAnyOrderAndKeepRevocations) {
     EXPECT_EQ(all, merged(merged(c, a), merged(b, a)));
     for (const StoredToken& token : b.tokens) EXPECT_TRUE(!token.info.revoked || std::ranges::count(all.tokens, token));
   }
+}
+
+TEST(Credentials, ATokenForOneStreamIsStoredSoThatOlderReleasesCannotAcceptIt) {
+  const std::string verifier = std::string(32, '0') + std::string(32, 'a');
+  const std::string bytes = encode_tokens({{verifier, {.name = "web", .append_to = "logs"}}});
+  EXPECT_EQ(bytes.find(verifier), std::string::npos);
+  EXPECT_EQ(bytes, encode_tokens({{std::string(32, 'f') + std::string(32, '5'), {"web append:logs", true}}}));
 }
 
 TEST(Credentials, AreReadAsWrittenAndDamageIsRefused) {
