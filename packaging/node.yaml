@@ -1,6 +1,6 @@
 # Configuration of the rainstorm service (see `rainstorm help node-config`).
-# `systemctl reload rainstorm` applies changes under `log`; all other changes
-# need a restart. Commented-out settings show the default unless they are
+# `systemctl reload rainstorm` applies changes under `log` and `tls`; all other
+# changes need a restart. Commented-out settings show the default unless they are
 # marked as an example.
 
 # The cluster directory, which holds the key, the token and the node's data.
@@ -17,9 +17,18 @@ name: n1
 # cluster.
 #join: [127.0.0.1:7002, 127.0.0.1:7003]
 
-# A TCP address for the HTTP API (example). By default the API is served only on
-# the socket DIR/NAME/api.sock.
+# TCP addresses for the API and the web page (example); "*:7080" means all. By
+# default the API is served only on the socket DIR/NAME/api.sock.
 #api: 127.0.0.1:7080
+
+# The certificate for HTTPS (examples; see `rainstorm help https`). By default
+# the node issues its own, which clients verify with DIR/ca.pem.
+#tls:
+  # PEM files with a certificate and its private key.
+  #cert: /etc/rainstorm/n1.pem
+  #key: /etc/rainstorm/n1.key
+  # Instead of those: further names for the node's own certificate.
+  #names: [rainstorm.example.com]
 
 # The TCP ports on which tasks listen. Unused if `listen` is a loopback address.
 #task-ports: 7100-7499

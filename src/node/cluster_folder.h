@@ -24,6 +24,7 @@ struct ClusterFolder {
 
   std::string key() const { return path + "/key"; }
   std::string token() const { return path + "/token"; }
+  std::string authority() const { return path + "/ca.pem"; }          // The root certificate for HTTPS clients.
   std::string machine_config() const { return path + "/node.yaml"; }  // written by `node init` and `node join`
   std::string dev_lock() const { return path + "/dev.lock"; }         // held by the process of `dev cluster`
   std::string etcd() const { return path + "/etcd"; }                 // the folder of the one that `dev cluster` starts

@@ -14,6 +14,7 @@
 #include "base/suggest.h"
 #include "io/address.h"
 #include "io/durable_file.h"
+#include "io/real/certificate.h"
 #include "io/real/host.h"
 #include "io/settings_file.h"
 #include "membership/member.h"
@@ -74,14 +75,50 @@ Status set_join(const std::string& text, NodeConfig* to) {
   return Ok();
 }
 
+// "*:PORT" and ":PORT" mean all addresses, like "[::]:PORT".
+StatusOr<io::Endpoint> parse_api_address(const std::string& text) {
+  const size_t colon = text.rfind(':');
+  const std::string host = text.substr(0, colon);
+  if (colon == text.npos || !(host.empty() || host == "*" || host == "[::]" || host == "0.0.0.0"))
+    return io::parse_address(text);
+  const StatusOr<io::Endpoint> port = io::parse_endpoint("127.0.0.1" + text.substr(colon));
+  if (!port.ok()) return absl::InvalidArgumentError("\"" + text + "\": the port must be a number up to 65535");
+  if (host == "0.0.0.0") return io::Endpoint{io::Endpoint::Kind::kIp4, host, port->port};
+  return io::Endpoint{io::Endpoint::Kind::kIp6, "::", port->port};
+}
+
 Status set_api(const std::string& text, NodeConfig* to) {
-  if (text == "none") return to->api.reset(), Ok();
-  const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text);
-  if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
-  if (endpoint->kind == io::Endpoint::Kind::kUnix)
-    return bad(text + ": expected a TCP address; the node always serves the API on its own Unix socket");
-  to->api = *endpoint;
-  return Ok();
+  if (text == "none") return Ok();
+  for (const auto word : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
+    const StatusOr<io::Endpoint> endpoint = parse_api_address(std::string(absl::StripAsciiWhitespace(word)));
+    if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
+    if (endpoint->kind == io::Endpoint::Kind::kUnix)
+      return bad(endpoint->text() + ": expected a TCP address; the node always serves the API on its own Unix socket");
+    to->api.push_back(*endpoint);
+  }
+  if (to->api.empty()) return bad("expected HOST:PORT, or none");
+  return to->api.size() <= kMostEndpoints ? Ok() : bad(absl::StrCat("more than ", kMostEndpoints, " addresses"));
+}
+
+Status set_tls_cert(const std::string& text, NodeConfig* to) {
+  to->tls.cert = text;
+  return text.empty() || !to->api.empty() ? Ok() : bad("has no effect without a TCP address in the setting api");
+}
+
+Status set_tls_key(const std::string& text, NodeConfig* to) {
+  to->tls.key = text;
+  return text.empty() == to->tls.cert.empty() ? Ok() : bad("tls.cert and tls.key must be set together");
+}
+
+Status set_tls_names(const std::string& text, NodeConfig* to) {
+  for (const auto word : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
+    const std::string& name = to->tls.names.emplace_back(absl::StripAsciiWhitespace(word));
+    if (!io::is_certificate_host(name))
+      return bad("\"" + name + "\": expected a host name or an address, without a port");
+  }
+  if (to->tls.names.size() > kMostEndpoints) return bad(absl::StrCat("more than ", kMostEndpoints, " names"));
+  return to->tls.names.empty() || to->tls.cert.empty() ? Ok()
+                                                       : bad("cannot be combined with tls.cert, whose names are fixed");
 }
 
 Status set_meta_host(const std::string& text, NodeConfig* to) {
@@ -289,6 +326,9 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"listen", set_listen},
                                {"join", set_join},
                                {"api", set_api},
+                               {"tls.cert", set_tls_cert},
+                               {"tls.key", set_tls_key},
+                               {"tls.names", set_tls_names},
                                {"task-ports", set_task_ports},
                                {"cluster-name", set_cluster_name},
                                {"protocol", set_protocol},
@@ -382,7 +422,8 @@ class ConfigReader {
         return fault(setting.name_place, "unknown setting \"" + setting.name + "\"" +
                                              (near.empty() ? "" : "; did you mean \"" + near + "\"?"));
       }
-      if (setting.is_list && setting.name != "join" && setting.name != "meta.etcd")
+      if (setting.is_list && setting.name != "join" && setting.name != "api" && setting.name != "tls.names" &&
+          setting.name != "meta.etcd")
         return fault(setting.place, setting.name + " does not accept a list");
     }
     return Ok();
@@ -420,7 +461,10 @@ const std::vector<SettingRow>& setting_rows() {
        "address at which other nodes reach this one; port 0: any free port"},
       {"name", "RAINSTORM_NODE", "", false, "name of the node and of its directory; default: the listen address"},
       {"join", "RAINSTORM_JOIN", "", false, "addresses of seed nodes"},
-      {"api", "RAINSTORM_API", "none", false, "TCP address of the API, in addition to the Unix socket"},
+      {"api", "RAINSTORM_API", "none", false, "TCP addresses of the API, in addition to the Unix socket"},
+      {"tls.cert", "RAINSTORM_TLS_CERT", "", true, "PEM file with the certificate for HTTPS; default: the node's own"},
+      {"tls.key", "RAINSTORM_TLS_KEY", "", true, "PEM file with the private key of that certificate"},
+      {"tls.names", "RAINSTORM_TLS_NAMES", "", true, "further names for the node's own certificate"},
       {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "port range for tasks, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes with a different cluster name are ignored"},
       {"meta.host", "RAINSTORM_META_HOST", "", false, "node that hosts the meta store; default: the nodes elect one"},
@@ -473,6 +517,7 @@ void NodeConfig::take_live(const NodeConfig& newer) {
   RS_CHECK(values.size() == newer.values.size(), "both have all settings");
   for (size_t i = 0; i < values.size(); ++i)
     if (setting_rows()[i].live) values[i] = newer.values[i];
+  tls = newer.tls;
   log_level = newer.log_level;
   log_bytes = newer.log_bytes;
   log_files = newer.log_files;

@@ -30,13 +30,21 @@ struct SettingRow {
 const std::vector<SettingRow>& setting_rows();
 std::string option_of(const SettingRow& row);  // "--log-level"
 
+struct TlsSettings {
+  std::string cert, key;           // Paths. Both are empty if the node issues its own certificate.
+  std::vector<std::string> names;  // Further names and addresses for the node's own certificate.
+};
+
+inline bool is_wildcard(const io::Endpoint& at) { return at.host == "0.0.0.0" || at.host == "::"; }
+
 struct NodeConfig {
   ClusterFolder cluster;
   std::string name;
-  io::Endpoint listen;                    // For other nodes. Like the addresses below, it may be a host name.
-  std::string listen_name;                // The host name in the setting `listen`, if it has one.
-  std::vector<io::Endpoint> join;         // seeds
-  std::optional<io::Endpoint> api;        // besides the socket in the node's folder
+  io::Endpoint listen;             // For other nodes. Like the addresses below, it may be a host name.
+  std::string listen_name;         // The host name in the setting `listen`, if it has one.
+  std::vector<io::Endpoint> join;  // seeds
+  std::vector<io::Endpoint> api;   // In addition to the Unix socket. They may be wildcards.
+  TlsSettings tls;
   std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the nodes agree on one
   EtcdSettings etcd;
   uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only

@@ -48,7 +48,7 @@ TEST_F(ConfigTest, HasADefaultForAll) {
   EXPECT_EQ(config->listen.text(), "127.0.0.1:7001");
   EXPECT_EQ(config->name, "127.0.0.1:7001");
   EXPECT_TRUE(config->join.empty());
-  EXPECT_FALSE(config->api.has_value());
+  EXPECT_TRUE(config->api.empty());
   EXPECT_EQ(config->protocol, membership::Protocol{});
   EXPECT_EQ(config->log_bytes, 16u << 20);
   ASSERT_EQ(config->values.size(), setting_rows().size());
@@ -212,13 +212,33 @@ TEST_F(ConfigTest, ValuesOutsideOfWhatIsMeantAreRefused) {
 }
 
 TEST_F(ConfigTest, AWildcardAddressIsRefusedWithTheReason) {
-  for (const char* name : {"listen", "join", "api"}) {
+  for (const char* name : {"listen", "join"}) {
     const std::string variable = "RAINSTORM_" + absl::AsciiStrToUpper(name);
     variables_ = {{variable, "0.0.0.0:7001"}};
     const Status status = read_config(sources_).status();
     EXPECT_EQ(error_id(status), ErrorId::kNodeWide) << name;
     EXPECT_NE(report_of(status).message.find("TLS"), std::string::npos);
     EXPECT_TRUE(report_of(status).message.starts_with(variable));
+  }
+}
+
+TEST_F(ConfigTest, TheApiTakesSeveralAddressesAndACertificate) {
+  sources_.options["api"] = "0.0.0.0:1, *:2,:3,[::]:4,m1:5";
+  const NodeConfig config = read_config(sources_).value();
+  std::string texts;
+  for (const io::Endpoint& at : config.api) texts += at.text() + " ";
+  EXPECT_EQ(texts, "0.0.0.0:1 [::]:2 [::]:3 [::]:4 m1:5 ");
+  const std::map<std::string, std::string> refused[] = {
+      {{"api", "*"}},
+      {{"api", "*:65536"}},
+      {{"api", ","}},
+      {{"api", "m1:1"}, {"tls.cert", "a"}},
+      {{"api", "m1:1"}, {"tls.names", "m1:1"}},
+      {{"tls.cert", "a"}, {"tls.key", "b"}},
+      {{"api", "m1:1"}, {"tls.cert", "a"}, {"tls.key", "b"}, {"tls.names", "m1"}}};
+  for (const auto& options : refused) {
+    sources_.options = options;
+    EXPECT_FALSE(read_config(sources_).ok()) << options.rbegin()->first << " " << options.rbegin()->second;
   }
 }
 

@@ -132,14 +132,19 @@ void ApiClient::list_all_nodes(std::vector<std::string>* names) {
   address_of("", names).IgnoreError();
 }
 
-// tls:// asks for TLS also on loopback, where a tunnel to another machine may begin.
+// https:// and tls:// ask for TLS even on loopback, where a tunnel to another machine may begin.
 Status ApiClient::use_address(const std::string& name, const std::string& address) {
-  constexpr std::string_view kTls = "tls://";
-  const auto endpoint = backend_.resolve(address.substr(address.starts_with(kTls) ? kTls.size() : 0));
+  const bool asks_for_tls = address.starts_with("tls://") || address.starts_with("https://");
+  std::string host = asks_for_tls ? address.substr(address.find("//") + 2) : address;
+  if (asks_for_tls && host.ends_with('/')) host.pop_back();
+  const auto endpoint = backend_.resolve(host);
   if (!endpoint.ok()) return make_error(ErrorId::kBadValue, "--node " + std::string(endpoint.status().message()));
   name_ = name;
   endpoint_ = *endpoint;
-  tls_ = address.starts_with(kTls) || io::is_remote(endpoint_);
+  tls_ = asks_for_tls || io::is_remote(endpoint_);
+  // Without TLS, a browser may use no host name other than localhost.
+  const bool typed = name == address && endpoint_.port != 0 && (tls_ || io::parse_endpoint(endpoint_.text()).ok());
+  named_url_ = typed ? (tls_ ? "https://" : "http://") + endpoint_.text() + "/" : "";
   token_ = std::string(absl::StripAsciiWhitespace(console_.environment("RAINSTORM_TOKEN").value_or("")));
   if (io::is_secret(token_)) return Ok();
   if (!token_.empty()) return make_error(ErrorId::kApiToken, "RAINSTORM_TOKEN is not a token of 64 hexadecimal digits");
@@ -174,6 +179,7 @@ Status ApiClient::choose_first(const std::vector<std::string>& names) {
 
 Status ApiClient::use(const std::string& name) {
   tls_ = false;
+  named_url_.clear();
   name_ = name;
   const auto endpoint = io::parse_endpoint("unix:" + cluster_.node(name).api_socket);
   if (!endpoint.ok()) return make_error(ErrorId::kUnreachable, std::string(endpoint.status().message()));

@@ -48,6 +48,8 @@ class ApiClient {
   std::error_code out_fault() const { return to_file_ ? std::error_code() : console_.out_fault(); }
   const std::string& node() const { return name_; }
   std::string named_node() const;  // empty: any will do
+  // The node's address as the user typed it, such as "https://m1:7080/". Empty if the node was not chosen by address.
+  const std::string& named_url() const { return named_url_; }
   const ClientBackend& backend() const { return backend_; }
   const std::function<bool()>& cancelled() const { return cancelled_; }
 
@@ -67,7 +69,7 @@ class ApiClient {
   std::function<bool()> cancelled_;
   bool to_file_ = false;
   ClusterFolder cluster_;
-  std::string name_, token_;
+  std::string name_, token_, named_url_;
   io::Endpoint endpoint_;
   bool tls_ = false;
   std::vector<std::pair<std::string, std::string>> machines_;  // name and API address; the next to try is first

@@ -1,8 +1,11 @@
 #include "node/machines/node_keys.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "io/address.h"
+#include "io/real/host.h"
 
 namespace rs {
 StatusOr<std::unique_ptr<AccessHost>> open_access(const NodeConfig& config, MachineFacts self, const io::KeyRing& ring,
@@ -39,8 +42,19 @@ StatusOr<std::string> listen_at_task_port(const NodeConfig& config, io::Network*
                     {{"next", "choose another range with --task-ports"}});
 }
 
+StatusOr<std::vector<io::Endpoint>> api_addresses(const io::Endpoint& given) {
+  StatusOr<std::vector<io::Endpoint>> found = io::local_addresses(given);
+  if (found.ok()) return found;
+  const ErrorReport why = report_of(found.status());
+  return make_error(ErrorId::kNodeListen, "could not listen on " + given.text() + ": " + why.message, why.details);
+}
+
 Status require_key(const NodeConfig& config, io::Directory* directory) {
-  const bool remote = io::is_remote(config.listen) || (config.api && io::is_remote(*config.api));
+  bool remote = io::is_remote(config.listen);
+  for (const io::Endpoint& given : config.api) {
+    RS_ASSIGN_OR_RETURN(addresses, api_addresses(given));
+    remote |= std::ranges::any_of(addresses, io::is_remote);
+  }
   if (!remote || !absl::IsNotFound(directory->stat(config.cluster.key()).status())) return Ok();
   return make_error(ErrorId::kNoClusterKey,
                     "a non-loopback address requires TLS, but the key " + config.cluster.key() + " does not exist",

@@ -27,6 +27,10 @@ StatusOr<std::unique_ptr<AccessHost>> open_access(const NodeConfig& config, Mach
 // Listens at a port in the range of the tasks, so that others can check it. Returns MachineFacts::task_address.
 StatusOr<std::string> listen_at_task_port(const NodeConfig& config, io::Network* network);
 
+// Returns the numeric addresses at which the node listens for one entry of `api`. Blocks while a name is looked up.
+// Fails with kNodeListen.
+StatusOr<std::vector<io::Endpoint>> api_addresses(const io::Endpoint& given);
+
 // kNoClusterKey if the node would open more than loopback with a key that nobody has given it.
 Status require_key(const NodeConfig& config, io::Directory* directory);
 }  // namespace rs

@@ -64,9 +64,10 @@ std::string config_text(const SettingTexts& settings) {
 
 MachineReport describe_machine(const NodeConfig& config) {
   const NodePaths node = config.cluster.node(config.name);
+  const auto append_text = [](std::string* out, const io::Endpoint& at) { *out += at.text(); };
   return {config.name,
           config.listen.text(),
-          config.api ? config.api->text() : "",
+          absl::StrJoin(config.api, ",", append_text),
           absl::StrCat(config.first_task_port, "-", config.last_task_port),
           node.log,
           io::lock_holder(node.lock).value_or(0)};
