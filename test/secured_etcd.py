@@ -70,7 +70,9 @@ def etcd_may_move_and_change_its_credentials(lab: Lab) -> None:
         m1.until("rainstorm fs ls && echo listed", "listed")
         m1.run(f"rainstorm submit -q 'hydfs:in | grep 7 > hydfs:{name}' && rainstorm fs cat {name} | wc -l", "19\n")
 
+    lab.set_hosts("10.0.0.0 store", "10.0.0.1 store")  # Nobody answers at the first address.
     m1.run(f"echo unused > password; rainstorm node init {TLS} {LOGIN} --files-copies 1 2>&1 | grep warning", code=1)
+    lab.set_hosts("10.0.0.1 store")
     m1.run("seq 100 | rainstorm fs put -q - in")
     works("before-passwords")
     enable_passwords(m1)

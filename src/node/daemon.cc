@@ -188,8 +188,8 @@ class Daemon final : public io::Loop, public StatusService {
 
   // Seeds may know that the meta store is outdated, so the node gives the DNS a moment before it looks for the store.
   void look_up_seeds() {
-    seeds_.emplace(Seeds::Options{listens_, config_.listen_name, config_.join, config_.meta_host}, resolver_.get(),
-                   clock_.get());
+    seeds_.emplace(Seeds::Options{listens_, config_.listen_name, config_.join, config_.meta_host, io::host_name()},
+                   resolver_.get(), clock_.get());
     const int64_t until_ns = clock_->now_ns() + kFirstLookupNs;
     for (; !seeds_->has_first_results() && clock_->now_ns() < until_ns; io::nap_ns(kFirstLookupNs / 1000))
       seeds_->step({});

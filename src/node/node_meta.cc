@@ -254,8 +254,6 @@ MetaWhere NodeMeta::where() const {
 std::string NodeMeta::warning() {
   if (journal_ && journal_->waits_for_room())
     return "the meta store is waiting for free space on this disk: " + store_folder_;
-  if (etcd_ && !etcd_->health().ok())
-    return absl::StrCat("could not reload ", etcd_->health().message(), "; the former contents are still used");
   const Status health = of_files().health();
   const bool judged = error_id(health) == ErrorId::kMetaRefused ||
                       (guard_->connected() && !guard_->accepted() && io::identity_in(copy_->keys()));
@@ -270,6 +268,8 @@ std::string NodeMeta::warning() {
       return absl::StrCat("the nodes do not agree on one meta store: this node hosts ", uuid_text(offer().store),
                           ", and ", at.text(), " hosts ", uuid_text(other.store),
                           "; next: download the files of one store, then restart its nodes with empty directories");
+  if (etcd_ && !etcd_->health().ok())
+    return absl::StrCat("could not reload ", etcd_->health().message(), "; the former contents are still used");
   if (const Status copy = copy_->health(); !copy.ok())
     return absl::StrCat("could not save this node's copy of the meta store: ", copy.message());
   return "";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -85,8 +86,9 @@ StatusOr<std::vector<io::Endpoint>> Seeds::usable(const io::Resolved& result) co
   std::vector<io::Endpoint> addresses = *result.addresses;
   RS_CHECK(!addresses.empty(), "a name without addresses is an error");
   // Debian's /etc/hosts maps the machine's own name to 127.0.1.1.
-  if (result.name.port == self.port && io::is_remote(self) && std::ranges::none_of(addresses, io::is_remote))
-    return std::vector{self};
+  const std::string label = result.name.host.substr(0, result.name.host.find('.'));
+  const bool is_own = result.name.port == self.port && absl::EqualsIgnoreCase(label, options_.machine_name);
+  if (is_own && io::is_remote(self) && std::ranges::none_of(addresses, io::is_remote)) return std::vector{self};
   std::erase_if(addresses, [&](const io::Endpoint& each) { return !can_be_peers(each, self); });
   if (!addresses.empty()) return addresses;
   return absl::FailedPreconditionError(

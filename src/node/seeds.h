@@ -21,6 +21,7 @@ class Seeds {
     std::string self_name;  // The host name from which `self` was resolved, if any.
     std::vector<io::Endpoint> join;
     std::optional<io::Endpoint> meta_host;
+    std::string machine_name;  // The kernel's host name, without the domain.
   };
   Seeds(Options options, io::Resolver* resolver, io::Clock* clock);  // Starts the first lookups. Both are borrowed.
 

@@ -17,7 +17,8 @@ class SeedsTest : public testing::Test {
     return all;
   }
   void start(const std::vector<std::string>& join) {
-    seeds_.emplace(Seeds::Options{parsed({"10.0.0.9"})[0], "me", parsed(join)}, &resolver_, &world_.clock);
+    seeds_.emplace(Seeds::Options{parsed({"10.0.0.9"})[0], "me", parsed(join), {}, "Debian"}, &resolver_,
+                   &world_.clock);
     seeds_->step(view_);
   }
   bool changes_within(int seconds) {
@@ -60,9 +61,9 @@ TEST_F(SeedsTest, ANameIsLookedUpSoonerOnceItsMemberIsGone) {
 }
 
 TEST_F(SeedsTest, ANodeRecognizesItsOwnNames) {
-  resolver_.hosts = {{"me", {"10.0.0.3", "10.0.0.9"}}, {"debian", {"127.0.1.1"}}};
-  start({"me", "debian"});
-  EXPECT_EQ(seeds_->configured(), parsed({"10.0.0.9"}));
+  resolver_.hosts = {{"me", {"10.0.0.3", "10.0.0.9"}}, {"debian.test", {"127.0.1.1"}}, {"other", {"127.0.1.1"}}};
+  start({"me", "debian.test", "other"});
+  EXPECT_EQ(seeds_->configured(), parsed({"10.0.0.9", "other"}));
 }
 
 TEST_F(SeedsTest, ANameOfAnotherIpVersionIsReported) {

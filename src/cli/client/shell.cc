@@ -130,7 +130,7 @@ class ShellLoop {
     }
     ApiClient(shell_, console_, backend_).list_all_nodes(&names);
     return modern_multiappend({words.begin() + 1, words.end()}, [&](const std::string& word) {
-      return std::find(names.begin(), names.end(), word) != names.end() || io::parse_endpoint(word).ok();
+      return std::find(names.begin(), names.end(), word) != names.end() || io::parse_address(word).ok();
     });
   }
 

@@ -33,6 +33,7 @@ using Error = boost::system::error_code;
 constexpr size_t kBlock = size_t{64} << 10;
 constexpr size_t kHeardBytes = size_t{4} << 20;  // not taken
 constexpr int kLeastError = 300;
+constexpr std::chrono::milliseconds kConnectPatience{750};  // For each address of a name but the last.
 
 class Talk;
 
@@ -89,7 +90,8 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
         form_(form),
         trust_(std::move(trust)),
         socket_(exchange->context),
-        timer_(exchange->context) {}
+        timer_(exchange->context),
+        connect_timer_(exchange->context) {}
 
   void begin() {
     expect_within(call_.answer_ms);
@@ -120,6 +122,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
   void end() {
     over_ = true;
     timer_.cancel();
+    connect_timer_.cancel();
     Error ignored;  // it is closed whatever close says
     socket_.close(ignored);
     exchange_.paused.erase(id_);
@@ -129,9 +132,19 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
  private:
   void connect() {
     RS_CHECK(!addresses_.empty() && !tls_, "an address is left, and nothing has been sent");
+    if (addresses_.size() > 1) abandon_address_if_silent();
     const SocketAddress address(addresses_.front());
     socket_.async_connect({address.get(), address.length}, [self = shared_from_this()](const Error& error) {
       if (!self->over_) error ? self->try_next_address(error) : self->connected();
+    });
+  }
+
+  // Cancelling makes the pending connect fail, and so leads to the next address.
+  void abandon_address_if_silent() {
+    connect_timer_.expires_after(kConnectPatience);
+    connect_timer_.async_wait([self = shared_from_this(), left = addresses_.size()](const Error& error) {
+      Error ignored;
+      if (!error && !self->connected_ && self->addresses_.size() == left) self->socket_.cancel(ignored);
     });
   }
 
@@ -145,6 +158,7 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
   }
 
   void connected() {
+    connected_ = true;
     Error ignored;  // A Unix socket has no delay to switch off.
     socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
     request_ = call_head(call_, to_.is_name() || trust_ ? to_.text() : "localhost") + call_.body;
@@ -246,13 +260,13 @@ class Talk : public std::enable_shared_from_this<Talk> {  // shared: a handler o
   std::optional<Tls> tls_;
   std::string request_, writing_;
   asio::generic::stream_protocol::socket socket_;
-  asio::steady_timer timer_;
+  asio::steady_timer timer_, connect_timer_;
   HttpAnswerParser parser_;
   HttpAnswer answer_;
   std::string input_;
   std::vector<char> block_ = std::vector<char>(kBlock);
   uint64_t waits_ = 0;
-  bool streamed_ = false, over_ = false;
+  bool connected_ = false, streamed_ = false, over_ = false;
 };
 
 class RealHttpCaller final : public HttpCaller {
