@@ -8,6 +8,7 @@
 #include "io/durable_file.h"
 #include "io/real/guardian.h"
 #include "io/real/heap_trimmer.h"
+#include "io/real/host.h"
 #include "io/real/network.h"
 #include "io/real/processes.h"
 #include "io/real/real.h"
