@@ -96,6 +96,8 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER
             COMMAND ${tests}/chaos/jobs --short --binary $<TARGET_FILE:rainstorm>)
+    rs_test(chaos_submits TIMEOUT 600 LABEL job LONG CLUSTER
+            COMMAND ${tests}/chaos/submits --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_files TIMEOUT 900 LABEL job CLUSTER
             COMMAND ${tests}/chaos/files --short --binary $<TARGET_FILE:rainstorm>)
   endif()
