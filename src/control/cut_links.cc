@@ -59,8 +59,11 @@ void CutLinks::mark(std::vector<ClusterNode>* nodes) const {
   for (ClusterNode& node : *nodes) node.cut_off = false;
   if (peers_.empty() || broken(Variant::kTasksAcrossCut)) return;
   std::vector<ClusterNode*> rest;
-  for (ClusterNode& node : *nodes)
-    if (node.state != ClusterNode::State::kLost && !node.drained && !node.full) rest.push_back(&node);
+  for (ClusterNode& node : *nodes) {
+    const auto names_it = [&](const auto& key) { return key.first == node.node || key.second.contains(node.node); };
+    const bool takes_tasks = node.state != ClusterNode::State::kLost && !node.drained && !node.full;
+    if (takes_tasks && std::ranges::any_of(peers_, names_it)) rest.push_back(&node);
+  }
   const auto rank = [&](const ClusterNode* node) {
     const auto cuts = std::ranges::count_if(rest, [&](const auto* other) { return is_cut(node->node, other->node); });
     return std::pair(cuts, node->node);

@@ -5,8 +5,7 @@
 //   hydfs/group/GROUP           the record: view, primary, members
 //   hydfs/founded               rewritten whenever a group gets its first record
 //   hydfs/copies                n, as the first node that came said it
-//   hydfs/home/NODE             identifies the directory from which the node runs, and whether it replaced another
-//   (H19)
+//   hydfs/home/NODE             the directory from which the node runs, and whether it replaced another (H19)
 //
 // A replica that never was a learner acts under a UUID that follows from its store's (initial_replica), so an empty
 // store is one registration and not 256. What a session key says counts only while its store is the registered one.

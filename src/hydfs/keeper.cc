@@ -420,5 +420,6 @@ void Keeper::recover(Replica* replica, const Around& around) {
     whole ? replica->ask_end() : replica->ask_entry();
   ask(replica, around);
   waits_for_ = "waiting for another replica to verify this one";
+  if (around.self_moved) waits_for_ += ", because its directory was moved or copied";
 }
 }  // namespace rs::hydfs

@@ -35,7 +35,8 @@ void Proposals::add(io::MetaTransaction transaction, Priority priority, Done don
   RS_CHECK(transaction.compares.size() + transaction.writes.size() <= io::kMaxMetaOperations, "it fits into a batch");
   RS_CHECK(done, "every proposal reports its outcome");
   const bool first = priority == Priority::kAwaited && !broken(Variant::kHydfsNoBatches);
-  waiting_.insert(first ? waiting_.begin() : waiting_.end(), {std::move(transaction), std::move(done)});
+  const auto place = first ? std::ranges::find(waiting_, Priority::kNormal, &Proposal::priority) : waiting_.end();
+  waiting_.insert(place, {std::move(transaction), std::move(done), priority});
 }
 
 void Proposals::send(io::MetaStore* store, const Holds& holds) {

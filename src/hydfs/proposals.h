@@ -30,6 +30,7 @@ class Proposals {
   struct Proposal {
     io::MetaTransaction transaction;
     Done done;
+    Priority priority = Priority::kNormal;
     size_t max_batch = SIZE_MAX;  // Halved whenever a batch that contains it is refused.
   };
   void drop_outdated(const Holds& holds);

@@ -51,8 +51,9 @@ void Detours::relay_succeeded(const Uuid& node, int64_t now_ns) {
   if (outage != outages_.end()) outage->second.relayed_ns = std::min(outage->second.relayed_ns, now_ns);
 }
 
-void Detours::relay_failed(const Uuid& node) {
-  if (const auto outage = outages_.find(node); outage != outages_.end()) ++outage->second.failed_relays;
+// Several connections may fail at one relay, and together they must not skip a good one.
+void Detours::relay_failed(const Uuid& node, const io::Endpoint& relay, int64_t now_ns) {
+  if (relay_for(node, now_ns) == relay) ++outages_.at(node).failed_relays;
 }
 
 void Detours::dial_succeeded(const Uuid& node) {

@@ -25,7 +25,7 @@ class Detours {
   // Returns the address of the relay to use for `node`, or nullopt if the node is to be dialled directly.
   std::optional<io::Endpoint> relay_for(const Uuid& node, int64_t now_ns) const;
   void relay_succeeded(const Uuid& node, int64_t now_ns);
-  void relay_failed(const Uuid& node);  // The next attempt uses another relay.
+  void relay_failed(const Uuid& node, const io::Endpoint& relay, int64_t now_ns);  // The next attempt uses another.
 
   void dial_succeeded(const Uuid& node);
   void dial_failed(const Uuid& node, int64_t dialled_ns, int64_t now_ns);

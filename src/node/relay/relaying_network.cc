@@ -34,7 +34,7 @@ io::ConnectionId RelayingNetwork::connect(const io::Endpoint& to) {
     dials_[connection] = {*node, clock_.now_ns()};
     return connection;
   }
-  legs_[connection].target = *node;
+  legs_[connection] = {.target = *node, .relay = *relay};
   push(connection, encode_relay_message(RelayRequest{*node}));
   return relayed_id(connection);
 }
@@ -210,6 +210,8 @@ void RelayingNetwork::flush(io::ConnectionId connection) {
 void RelayingNetwork::close_leg(io::ConnectionId connection) {
   const auto leg = legs_.find(connection);
   if (leg == legs_.end()) return;
+  if (leg->second.role == Leg::Role::kDialler && !leg->second.open)  // The user has given up waiting.
+    detours_.relay_failed(leg->second.target, leg->second.relay, clock_.now_ns());
   leg->second.closing = true;
   flush(connection);
 }
@@ -220,7 +222,7 @@ void RelayingNetwork::fail_leg(io::ConnectionId connection, const Status& why) {
   retire(connection);
   if (leg.closing) return;
   if (leg.role == Leg::Role::kRelay) return close_leg(leg.other);
-  if (!leg.open) detours_.relay_failed(leg.target);
+  if (!leg.open) detours_.relay_failed(leg.target, leg.relay, clock_.now_ns());
   events_.emplace_back(io::Closed{relayed_id(connection), why});
 }
 

@@ -45,8 +45,9 @@ class RelayingNetwork final : public io::Network {
   struct Leg {
     enum class Role : uint8_t { kDialler, kRelay, kTarget };
     Role role = Role::kDialler;
-    Uuid target;             // For kDialler.
-    io::ConnectionId other;  // For kRelay: the connection's other leg.
+    Uuid target;              // For kDialler.
+    io::Endpoint relay = {};  // For kDialler.
+    io::ConnectionId other;   // For kRelay: the connection's other leg.
     bool logged_in = false;
     bool open = false;     // The user has been given Connected or Accepted.
     bool closing = false;  // It is closed once `waiting` is empty, and is no longer read.
