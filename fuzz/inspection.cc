@@ -18,7 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     RS_CHECK(rs::decode_tap_sample(rs::encode_tap(*sample)) == sample, "it means the same");
   rs::decode_inspector_start(bytes).IgnoreError();
   for (const Format format : {Format::kLines, Format::kCells, Format::kJson, Format::kTotals}) {
-    const rs::Json table = rs::row_table({.format = format, .columns = {"a", "b"}, .keys = 1}, bytes + "\n", 4, true);
+    const rs::Json table = rs::row_table(
+        {.format = format, .columns = {"a", "b"}, .keys = {"a"}, .has_whole_key = true}, bytes + "\n", 4, true);
     for (const rs::Json& row : table["rows"])
       RS_CHECK(row.size() == table["columns"].size(), "each row has a cell for each column");
     RS_CHECK(rs::read_json(rs::dumped(table)).is_object(), "a table is valid JSON");

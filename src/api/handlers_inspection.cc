@@ -1,6 +1,5 @@
 #include "api/handlers_inspection.h"
 
-#include <cmath>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -145,8 +144,8 @@ StatusOr<ApiReply> post_draft_submit(const ApiRequest& request, const NodeServic
   RS_ASSIGN_OR_RETURN(name, body.contains("name") ? read_text(body, "name") : std::string());
   RS_ASSIGN_OR_RETURN(quarantine, read_boolean(body, "quarantine", false));
   const Json rate = body.value("rate", Json(0));
-  if (!rate.is_number() || rate.get<double>() < 0 || !std::isfinite(rate.get<double>()))
-    return bad_field("rate", "tuples per second (0 for no limit)");
+  if (!rate.is_number() || (rate != 0 && (rate < 0.001 || rate > 1e12)))
+    return bad_field("rate", "0.001 to 1e12 tuples per second, or 0 for no limit");
   order.name = std::move(name);
   order.quarantine = quarantine;
   order.rate = rate.get<double>();

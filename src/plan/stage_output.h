@@ -24,7 +24,8 @@ struct RowShape {
   Format format = Format::kLines;
   std::vector<std::string> columns = {};
   CsvDialect dialect = kResultDialect;
-  size_t keys = 0;  // The number of leading columns that identify a row of an aggregate.
+  std::vector<std::string> keys = {};  // Those of the columns that come from the key of an aggregate.
+  bool has_whole_key = false;          // The keys identify a row, so a later row with the same ones replaces it.
 };
 
 struct StageOutput {
@@ -38,9 +39,9 @@ struct StageOutput {
   bool lacks_columns = false;                // A join has dropped the columns that no later stage uses.
 };
 
-// Describes the rows that `rows` has after a stage. If a join is pending in it, the job must have been lowered to its
-// end. The planner fills in the place.
-StageOutput output_of_rows(RowBuilder rows);
+// `rows` has copies of the builder after the source and after each stage. The planner fills in the places.
+// REQUIRES: the job has been lowered to its end, which decides what a join carries.
+std::vector<StageOutput> describe_outputs(const JobSpec& job, const std::vector<RowBuilder>& rows);
 
 // The shape of the lines that the job's sink writes; kLines if it cannot be told. Tables and lookups need not have been
 // read, but without them fewer columns are known.

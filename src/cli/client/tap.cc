@@ -39,8 +39,9 @@ class TapCommand {
       if (cancelled && cancelled()) return absl::CancelledError("cancelled");
       if (error_id(ended) == ErrorId::kApiPath) return older_node_error(ended, client_->node());
       if (has_begun_ && error_id(ended) == ErrorId::kJobEnded) break;
-      // A rescale may delete the plan while the node is reading it.
-      if (has_begun_ && error_id(ended) == ErrorId::kFileMissing && !std::exchange(missed_plan_, true)) continue;
+      // A rescale may delete the plan while the node is reading it, and the node may not know a new job yet.
+      const bool lacks_plan = error_id(ended) == ErrorId::kFileMissing || error_id(ended) == ErrorId::kNoJob;
+      if (lacks_plan && !std::exchange(missed_plan_, true)) continue;
       if (!ended.ok()) RS_RETURN_IF_ERROR(failover.recover(ended));
     }
     note(job_ + " has ended");

@@ -149,13 +149,19 @@ void keep_latest_by_key(const std::vector<bool>& is_key, std::vector<TableRow>* 
   std::ranges::reverse(*rows);
 }
 
+// Leading zeros make a code, such as that of a postal area.
+bool is_plain_number(const std::string& text) {
+  double number = 0;
+  return text.find_first_not_of("0123456789+-.eE") == text.npos && absl::SimpleAtod(text, &number) &&
+         std::isfinite(number) && !(text.starts_with('0') && absl::ascii_isdigit(text[1]));
+}
+
 const char* type_of_column(const std::vector<TableRow>& rows, size_t column) {
   bool any = false, numbers = true, times = true;
   for (const TableRow& row : rows) {
     if (!row[column]) continue;
-    double number = 0;
     any = true;
-    numbers = numbers && absl::SimpleAtod(*row[column], &number) && std::isfinite(number);
+    numbers = numbers && is_plain_number(*row[column]);
     times = times && storage::parse_time_ns(*row[column]).has_value();
   }
   return any && numbers ? "number" : any && times ? "time" : "text";
@@ -163,13 +169,13 @@ const char* type_of_column(const std::vector<TableRow>& rows, size_t column) {
 }  // namespace
 
 Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key) {
-  RS_CHECK(shape.keys <= shape.columns.size(), "the keys are columns");
+  RS_CHECK(shape.keys.size() <= shape.columns.size(), "the keys are columns");
   ParsedTable table = parse_table(shape, lines);
   const bool is_plain = table.format == std::string_view("lines");
-  const std::span<const std::string> keys = std::span(shape.columns).first(is_plain ? 0 : shape.keys);
   std::vector<bool> is_key;
-  for (const std::string& name : table.columns) is_key.push_back(std::ranges::count(keys, name) > 0);
-  if (latest_by_key && std::ranges::count(is_key, true) > 0) keep_latest_by_key(is_key, &table.rows);
+  for (const std::string& name : table.columns) is_key.push_back(!is_plain && std::ranges::count(shape.keys, name) > 0);
+  const bool has_keys = !is_plain && std::cmp_equal(std::ranges::count(is_key, true), shape.keys.size());
+  if (latest_by_key && shape.has_whole_key && has_keys) keep_latest_by_key(is_key, &table.rows);
   const bool has_more = table.rows.size() > most_rows;
   if (has_more) table.rows.erase(table.rows.begin(), table.rows.end() - static_cast<std::ptrdiff_t>(most_rows));
 

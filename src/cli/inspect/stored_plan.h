@@ -8,6 +8,7 @@
 #include "control/submitted_job.h"
 #include "plan/job.h"
 #include "plan/stage_output.h"
+#include "plan/table/cluster_table.h"
 
 namespace rs {
 StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context);

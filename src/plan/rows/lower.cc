@@ -40,7 +40,7 @@ class RowLowering {
     input_ = 0;
     RS_RETURN_IF_ERROR(check_time_taken(nullptr));
     RS_RETURN_IF_ERROR(finish());
-    describe_outputs();
+    if (job_.describes_outputs) stages_.outputs = describe_outputs(job_, noted_rows_);
     stages_.read = reader(0);
     for (size_t input = 1; input < inputs_.size(); ++input) stages_.joined_reads.push_back(reader(input));
     for (Input& input : inputs_) {
@@ -73,30 +73,6 @@ class RowLowering {
 
   void note_output() {
     if (job_.describes_outputs) noted_rows_.push_back(builder());
-  }
-
-  // This comes last, because only the end of the job decides which columns a join carries.
-  void describe_outputs() {
-    for (const RowBuilder& rows : noted_rows_) stages_.outputs.push_back(output_of_rows(rows));
-    for (size_t i = 1; i < noted_rows_.size(); ++i) {
-      const StageSpec& stage = job_.stages[i - 1];
-      const VerbDescriptor* verb = verb_of_stage(stage);
-      if (verb == nullptr) continue;
-      RowShape& shape = stages_.outputs[i].shape;
-      const RowShape& before = stages_.outputs[i - 1].shape;
-      const bool aggregates = verb->traits.stateful && verb->columns == ColumnRule::kComputes && !stage.is_join();
-      if (aggregates && shape.format == RowShape::Format::kLines && verb->name != "distinct" && verb->name != "top") {
-        shape = {.format = RowShape::Format::kTotals, .columns = {"key", stage.argv[0]}, .keys = 1};
-      } else if (aggregates) {
-        shape.keys = noted_rows_[i].facts.keys;
-      } else if (before.format == RowShape::Format::kTotals && shape.format == RowShape::Format::kLines &&
-                 (verb->traits.keeps_lines || verb->name == "top" || verb->name == "sort")) {
-        shape = before;
-      } else if (before.keys <= shape.columns.size() && !stage.is_join() &&
-                 std::equal(before.columns.begin(), before.columns.begin() + before.keys, shape.columns.begin())) {
-        shape.keys = before.keys;
-      }
-    }
   }
 
   RowBuilder plain_rows() const {
