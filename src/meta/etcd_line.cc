@@ -16,6 +16,12 @@ constexpr size_t kLongestLine = size_t{16} << 20;  // etcd cuts what it tells in
 bool is_lost(const Status& said) {
   return said.code() == StatusCode::kUnavailable || said.code() == StatusCode::kDeadlineExceeded;
 }
+
+std::string with_advice(const Status& said, const std::string& prefix) {
+  const bool lacks_role = absl::StrContains(said.message(), "etcdserver: permission denied");
+  return absl::StrCat(said.message(),
+                      lacks_role ? "; grant the user read and write access to the prefix " + prefix : "");
+}
 }  // namespace
 
 EtcdLine::EtcdLine(EtcdLineOptions options, HttpCaller* http)
@@ -31,6 +37,8 @@ EtcdLine::~EtcdLine() {
 HttpCallId EtcdLine::call(const EtcdCall& call, HttpForm form) {
   HttpCall post{.method = "POST", .target = call.path, .body = call.body, .answer_ms = options_.answer_ms};
   post.headers = {{"Grpc-Metadata-hasleader", "true"}};  // a member that has no leader says so, and ends its watches
+  // Without this header, etcd takes a request that has no token for one by the user that its own certificate names.
+  post.headers.emplace_back("Accept", "application/json");
   return http_.call(options_.at[turn_ % options_.at.size()], std::move(post), form);
 }
 
@@ -70,10 +78,9 @@ void EtcdLine::lost(uint64_t turn, const Status& why) {
   if (turn != turn_) return;  // it was left already
   const std::string at = options_.at[turn_ % options_.at.size()].text();
   const bool refused = absl::IsPermissionDenied(why) || absl::IsUnauthenticated(why);
-  const bool lacks_role = absl::StrContains(why.message(), "etcdserver: permission denied");
-  trouble_ = absl::UnavailableError(absl::StrCat(
-      "the meta store (etcd at ", at, refused ? ") refuses this node: " : ") is unreachable: ", why.message(),
-      lacks_role ? "; grant the user read and write access to the prefix " + options_.prefix : ""));
+  trouble_ = absl::UnavailableError(
+      absl::StrCat("the meta store (etcd at ", at,
+                   refused ? ") refuses this node: " : ") is unreachable: ", with_advice(why, options_.prefix)));
   ++turn_;
   answers_ = false;
   for (const auto& [id, watch] : std::exchange(watches_, {})) {
@@ -92,8 +99,8 @@ void EtcdLine::hear(const Question& question, const HttpHeard& heard) {
     if (is_lost(answer.status) || !heard.trouble.ok())
       lost(question.turn, answer.status);
     else
-      refusal_ =
-          absl::UnavailableError(absl::StrCat("the meta store (etcd) rejected a request: ", answer.status.message()));
+      refusal_ = absl::UnavailableError(
+          absl::StrCat("the meta store (etcd) rejected a request: ", with_advice(answer.status, options_.prefix)));
     answer.status = absl::UnavailableError(answer.status.message());
   }
   replies_.emplace_back(std::move(answer));
