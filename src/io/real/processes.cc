@@ -55,7 +55,8 @@ class ProcessHandle {
     std::string status;
     std::getline(std::ifstream("/proc/" + std::to_string(pid_) + "/stat"), status, '\0');
     const size_t name_end = status.rfind(')');
-    return name_end == std::string::npos || status.substr(name_end).starts_with(") Z");
+    if (name_end == std::string::npos) return !process_lives(pid_);  // /proc may hide it.
+    return status.substr(name_end).starts_with(") Z");
   }
 
  private:
