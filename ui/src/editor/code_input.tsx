@@ -1,27 +1,27 @@
-// A text area with colours and underlined errors. Its own text is transparent, and two copies behind it supply these.
+// A text area with colours and underlined errors. Its own text is transparent, and copies behind it supply these.
 import type { Ref } from "preact";
 
 import { JobText } from "../components/job_text";
+import type { Range } from "./draft";
 
 interface CodeInputProps {
   text: string;
-  /** The indexes of the characters to underline. */
-  error?: [start: number, end: number];
+  underlined: Range[];
   describedBy: string;
   inputRef: Ref<HTMLTextAreaElement>;
   onChange: (text: string) => void;
 }
 
-export function CodeInput({ text, error, describedBy, inputRef, onChange }: CodeInputProps) {
+export function CodeInput({ text, underlined, describedBy, inputRef, onChange }: CodeInputProps) {
   return (
     <div class="code-input">
-      {error && (
-        <pre class="underlines" aria-hidden="true">
-          {text.slice(0, error[0])}
-          <mark>{text.slice(...error) || " "}</mark>
-          {text.slice(error[1])}
+      {underlined.map(([start, end], i) => (
+        <pre key={i} class="underlines" aria-hidden="true">
+          {text.slice(0, start)}
+          <mark>{text.slice(start, end) || " "}</mark>
+          {text.slice(end)}
         </pre>
-      )}
+      ))}
       <pre aria-hidden="true">
         <JobText text={text} />
         {"\n"}
@@ -30,7 +30,7 @@ export function CodeInput({ text, error, describedBy, inputRef, onChange }: Code
         ref={inputRef}
         aria-label="Text of the job"
         aria-describedby={describedBy}
-        aria-invalid={error !== undefined}
+        aria-invalid={underlined.length > 0}
         placeholder="SOURCE | STAGE | … > SINK"
         spellcheck={false}
         autocapitalize="off"

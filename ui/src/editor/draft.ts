@@ -12,8 +12,11 @@ export function openInEditor(text: string): void {
   navigate("new");
 }
 
+/** Indexes of a string. */
+export type Range = [start: number, end: number];
+
 /** Converts the place of an error, which is in code points, to indexes of `text`. Returns nothing if it has no place. */
-export function errorRange(text: string, { line, column, length = 1 }: DraftError): [start: number, end: number] | undefined {
+export function errorRange(text: string, { line, column, length = 1 }: DraftError): Range | undefined {
   if (line === undefined || column === undefined) return undefined;
   const advance = (from: number, points: number) => from + Array.from(text.slice(from)).slice(0, points).join("").length;
   const lineStart = text.split("\n").slice(0, line - 1).reduce((sum, each) => sum + each.length + 1, 0);

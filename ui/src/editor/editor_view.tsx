@@ -119,14 +119,17 @@ export function EditorView() {
   useEffect(() => saveDraft(text), [text]);
   useEffect(() => input.current?.focus(), []);
 
-  const error = check?.text === text ? check.data?.errors[0] : undefined;
-  const canRun = text.trim() !== "" && !error;
+  const errors = (check?.text === text && check.data?.errors) || [];
+  const underlined = errors.map((error) => errorRange(text, error)).filter((range) => range !== undefined);
+  const canSubmit = text.trim() !== "" && errors.length === 0;
+  // Pasted lines replace the source, so an error about the source does not prevent their preview.
+  const canPreview = canSubmit || (text.trim() !== "" && sample !== "");
   const insert = (changed: string) => {
     setText(changed);
     input.current?.focus();
   };
   const previewOnKey = (event: KeyboardEvent) => {
-    if (event.key === "Enter" && (event.ctrlKey || event.metaKey) && canRun) startPreview(text, sample);
+    if (event.key === "Enter" && (event.ctrlKey || event.metaKey) && canPreview) startPreview(text, sample);
   };
   return (
     <>
@@ -137,17 +140,17 @@ export function EditorView() {
       <div class="editor-layout">
         <div class="column">
           <div class="card editor" onKeyDown={previewOnKey}>
-            <CodeInput text={text} error={error && errorRange(text, error)} describedBy="findings" inputRef={input} onChange={setText} />
+            <CodeInput text={text} underlined={underlined} describedBy="findings" inputRef={input} onChange={setText} />
             <div id="findings" class={check?.text === text ? "" : "outdated"}>
               {check && <Findings check={check} />}
             </div>
             <SampleInput sample={sample} onChange={setSample} />
             <footer class="tools">
               <span class="muted">{read_only && "A read-only token cannot submit jobs."}</span>
-              <button disabled={!canRun} onClick={() => startPreview(text, sample)}>
+              <button disabled={!canPreview} onClick={() => startPreview(text, sample)}>
                 Preview <kbd aria-hidden="true">Ctrl ↵</kbd>
               </button>
-              <button class="primary" disabled={!canRun || read_only} onClick={() => setSubmitting(true)}>
+              <button class="primary" disabled={!canSubmit || read_only} onClick={() => setSubmitting(true)}>
                 Submit
               </button>
             </footer>

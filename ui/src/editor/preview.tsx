@@ -29,7 +29,7 @@ function PreviewRows({ preview }: { preview: DraftPreview }) {
       )}
       {refused.length > 0 && (
         <>
-          <Notice tone="warning">The job cannot process these rows of the sample.</Notice>
+          <Notice tone="warning">These rows of the sample are bad or late, and are in no result.</Notice>
           <RefusedTable label="Bad rows" rows={refused} empty="" />
         </>
       )}

@@ -46,7 +46,7 @@ function ResumeDialog({ job, onClose }: ActionProps) {
       onConfirm={() => post(route`/jobs/${job.job}/resume`, quarantine ? { quarantine } : {})}
       onClose={onClose}
     >
-      <p>The job continues exactly where it was. No row is lost or repeated.</p>
+      <p>The job continues where it was. No row is lost{job.delivery === "exactly-once" && " or repeated"}.</p>
       {job.state === "FAILED" && (
         <label class="option">
           <input type="checkbox" checked={quarantine} onChange={() => setQuarantine(!quarantine)} />
