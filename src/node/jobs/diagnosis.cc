@@ -18,8 +18,9 @@ constexpr double kSaturatedShare = 0.8;    // A task that is this busy sets the 
 constexpr double kWorkingShare = 0.5;      // So does one that is this busy, if nothing else explains the pace.
 constexpr double kBlockedShare = 0.2;      // Every connection is full now and then, but not for this share of the time.
 constexpr uint64_t kBacklogBytes = 64u << 20;
-constexpr uint32_t kHotKeyPercent = 40;  // Of the input of the key's task.
-constexpr double kSkewedShare = 0.6;     // The other tasks of a skewed stage are at most this busy, relative to it.
+constexpr uint32_t kHotKeyPercent = 40;   // Of the input of the key's task.
+constexpr uint32_t kOnlyKeyPercent = 80;  // The same in a stage with one task, where no skew can show.
+constexpr double kSkewedShare = 0.6;      // The other tasks of a skewed stage are at most this busy, relative to it.
 constexpr uint64_t kFarAheadMs = 60'000;
 constexpr size_t kShownOperationBytes = 60, kShownReasonBytes = 300;
 
@@ -27,12 +28,18 @@ constexpr size_t kShownOperationBytes = 60, kShownReasonBytes = 300;
 std::string shown_text(std::string_view text, size_t most_bytes = kShownReasonBytes) {
   const bool is_text = is_utf8(text);
   std::string shown;
-  for (const char c : text) {
+  const auto starts_c1_control = [text](size_t at) {
+    return text[at] == '\xc2' && at + 1 < text.size() && static_cast<unsigned char>(text[at + 1]) < 0xa0;
+  };
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
     const auto byte = static_cast<unsigned char>(c);
+    const bool is_control =
+        byte < 0x20 || byte == 0x7f || starts_c1_control(at) || (at > 0 && starts_c1_control(at - 1));
     if (shown.size() >= most_bytes && !(is_text && (byte & 0xc0) == 0x80)) return shown + "...";
     if (c == '\t')
       shown += "\\t";
-    else if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_text))
+    else if (is_control || (byte >= 0x80 && !is_text))
       absl::StrAppendFormat(&shown, "\\x%02x", byte);
     else
       shown += c;
@@ -207,13 +214,17 @@ std::optional<JobDiagnosis> Diagnostician::bottleneck() const {
   for (const auto& [number, stage] : stages_)
     if (stage.retried && (&stage == busiest_ || busiest_->busiest->busy < kSaturatedShare)) return slow(stage);
   if (busiest_->busiest->busy >= kSaturatedShare) return slow(*busiest_);
-  const StageCondition* after = nullptr;
-  for (auto entry = stages_.rbegin(); entry != stages_.rend(); after = &entry->second, ++entry) {
-    const StageCondition& stage = entry->second;
-    if (stage.most_blocked < kBlockedShare) continue;
-    if (after != nullptr && after->busiest->is_quarantine) after = nullptr;
-    if (after != nullptr && after->busiest->busy >= kBlockedShare) return slow(*after);
-    const uint32_t number = after != nullptr ? after->number : stage.number;
+  for (auto entry = stages_.rbegin(); entry != stages_.rend(); ++entry) {
+    const StageCondition& blocked = entry->second;
+    if (blocked.most_blocked < kBlockedShare) continue;
+    const StageCondition* culprit = nullptr;
+    for (const uint32_t receiver : blocked.busiest->receivers) {
+      const auto found = stages_.find(receiver);
+      if (found != stages_.end() && (culprit == nullptr || found->second.busiest->busy > culprit->busiest->busy))
+        culprit = &found->second;
+    }
+    if (culprit != nullptr && culprit->busiest->busy >= kBlockedShare) return slow(*culprit);
+    const uint32_t number = culprit != nullptr ? culprit->number : blocked.number;
     return JobDiagnosis{JobCause::kSlowStorage,
                         name_of(number) + " limits the job: it is waiting for its results to be written.",
                         condition_.on_cluster ? "check the disks with rainstorm status" : "", number, true};
@@ -232,18 +243,19 @@ JobDiagnosis Diagnostician::slow(const StageCondition& stage) const {
     if (condition_.on_cluster) why.next = "see the error with " + command("logs");
     return why;
   }
-  const double others = stage.tasks > 1 ? (stage.total_busy - task.busy) / static_cast<double>(stage.tasks - 1) : 1;
-  const bool is_skewed = others <= kSkewedShare * task.busy;
-  if (is_skewed && task.symptoms.top_key_percent >= kHotKeyPercent) {
+  const bool is_alone = stage.tasks == 1;
+  const double others = is_alone ? 0 : (stage.total_busy - task.busy) / static_cast<double>(stage.tasks - 1);
+  if (others <= kSkewedShare * task.busy &&
+      task.symptoms.top_key_percent >= (is_alone ? kOnlyKeyPercent : kHotKeyPercent)) {
     why.cause = JobCause::kHotKey;
     why.subject = task.symptoms.top_key;
     absl::StrAppend(&why.text, "the hot key \"", shown_text(why.subject), "\" is ", task.symptoms.top_key_percent,
-                    " % of the input of task ", task.number, ", which is busy ", share_text(task.busy),
-                    " of the time while the others average ", share_text(others), ".");
+                    " % of the input of task ", task.number, ", which is busy ", share_text(task.busy), " of the time",
+                    is_alone ? "" : " while the others average " + share_text(others), ".");
     why.next = "more tasks will not help; filter that key out, or use a key with more values";
     return why;
   }
-  const std::string who = stage.tasks == 1 ? "it" : absl::StrCat("the busiest of its ", stage.tasks, " tasks");
+  const std::string who = is_alone ? "it" : absl::StrCat("the busiest of its ", stage.tasks, " tasks");
   absl::StrAppend(&why.text, who, " is busy ", share_text(task.busy), " of the time.");
   why.next = more_tasks(stage);
   return why;

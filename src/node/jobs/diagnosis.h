@@ -26,7 +26,8 @@ struct TaskCondition {
   bool measured = true;          // False during its first second, when the two shares are not known yet.
   double busy = 0, blocked = 0;  // Recent shares of its time.
   TaskSymptoms symptoms = {};
-  bool rescalable = true, is_quarantine = false;
+  bool rescalable = true;
+  std::vector<uint32_t> receivers = {};  // The stages that get its results. Empty if it writes them itself.
 };
 
 struct JobCondition {

@@ -58,17 +58,22 @@ TEST_F(DiagnosisTest, AKeyIsHotOnlyIfItsTaskIsBusierThanTheOthers) {
   tasks[1].busy = tasks[3].busy = 0.1;
   tasks[2].symptoms.top_key_percent = 5;
   EXPECT_EQ(why().cause, JobCause::kSlowStage) << "no single key explains the skew";
+  tasks[2].busy = 0;
+  tasks[4].busy = 1;
+  tasks[4].symptoms = {.top_key = "\u00f6\u009b", .top_key_percent = 95};
+  EXPECT_EQ(why().text,
+            "Stage 2 (count) limits the job: the hot key \"\u00f6\\xc2\\x9b\" is 95 % of the input of task 1, which is "
+            "busy 100 % of the time.");
 }
 
 TEST_F(DiagnosisTest, BackpressurePointsAtTheNextStageOrTheOutput) {
   EXPECT_EQ(why().cause, JobCause::kKeepingUp);
+  tasks[0].receivers = {2, 1};
   tasks[0].blocked = 0.9;
   tasks[1].busy = 0.4;
   EXPECT_EQ(std::pair(why().cause, *why().stage), std::pair(JobCause::kSlowStage, 1u));
   tasks[4].blocked = 0.8;
   EXPECT_EQ(why().text, "Stage 2 (count) limits the job: it is waiting for its results to be written.");
-  tasks.push_back({.stage = 3, .is_quarantine = true});
-  EXPECT_EQ(why().stage, 2u);
 }
 
 TEST_F(DiagnosisTest, AStallWithoutABusyStageIsRetriesOrStorage) {

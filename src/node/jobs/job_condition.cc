@@ -92,7 +92,10 @@ std::vector<TaskCondition> task_conditions(const Leader& leader, const JobRecord
     if (!report->tasks.empty()) task.symptoms = report->tasks.front().symptoms;
     if (report->metrics) {
       task.rescalable = report->metrics->rescalable;
-      task.is_quarantine = report->metrics->is_quarantine;
+      for (const OutputFacts& output : report->metrics->outputs)
+        if (!output.refused && output.stage != report->stage) task.receivers.push_back(output.stage);
+    } else if (!report->writes_output) {  // Its node runs an older release.
+      task.receivers = {report->stage + 1};
     }
     tasks.push_back(std::move(task));
   }
