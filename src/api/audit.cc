@@ -40,7 +40,8 @@ std::optional<LogField> audited_storage_subject(const ApiRequest& request, std::
   if (request.http.body.size() > 2 * kMostAuditedBytes) return std::nullopt;  // No valid name is that long.
   const StatusOr<storage::Request> decoded = storage::decode_request(request.http.body);
   if (!decoded.ok()) return std::nullopt;
-  if (std::holds_alternative<storage::Create>(*decoded)) *action = "create";
+  // limit_to_stream() turns a writer's request to create its stream into a lookup, or refuses it.
+  if (std::holds_alternative<storage::Create>(*decoded) && request.caller->append_to.empty()) *action = "create";
   if (std::holds_alternative<storage::SetRetention>(*decoded)) *action = "set-retention";
   if (std::holds_alternative<storage::Remove>(*decoded)) *action = "remove";
   if (action->empty()) return std::nullopt;
