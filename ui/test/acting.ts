@@ -26,9 +26,9 @@ export async function writesPreviewsAndSubmitsAJob(context: Context) {
   const { page, shoot } = context;
   const editor = page.getByLabel("Text of the job");
   await page.getByRole("link", { name: "New job" }).click();
-  await editor.fill("stream:web | grep -v 🌧 | parse logfmt\n | wher status >= 500");
-  await see(page.getByRole("alert"), "Line 2, column 4");
-  assert.match(await page.locator("mark").innerText(), /^wher/);
+  await editor.fill("stream:web | grep -v 🌧 | parse combined\n | where stauts >= 500");
+  await see(page.getByRole("alert"), "Line 2, column 10");
+  assert.equal(await page.locator("mark").innerText(), "stauts");
   assert(await button(page, "Submit").isDisabled());
   await shoot("editor-error");
 

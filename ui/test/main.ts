@@ -47,12 +47,12 @@ async function test(scene: Scene): Promise<void> {
   }
 }
 
-// The traffic grows for 90 s: first the autoscaler adds a task, and then the program becomes the bottleneck.
+// The traffic grows for 90 s, beyond the point at which the program becomes the bottleneck.
 async function photograph({ page, traffic }: Scene): Promise<void> {
   await see(page, "traffic");
   await visit(page, "jobs/traffic");
   for (let second = 0; second < 90; second++) {
-    traffic.linesPerSecond = 200 + 900 / (1 + Math.exp((55 - second) / 10));
+    traffic.linesPerSecond = 120 + 400 / (1 + Math.exp((55 - second) / 10));
     await delay(1000);
   }
   await see(page.locator(".graph"), "Bottleneck");

@@ -4,16 +4,13 @@ import type { Browser, Page } from "playwright-core";
 import { launchChromium, openPage } from "./browser";
 import { Cluster, Traffic } from "./cluster";
 
-// The program stands for a lookup in a slow service. Each task handles at most 500 lines a second.
-const GEOIP = `#!/usr/bin/env python3
-import sys, time
-lines = sys.stdin.readlines()
-time.sleep(len(lines) / 500)
-sys.stdout.writelines(lines)
+// The program stands for a lookup in a slow service. Each task handles at most 250 lines a second.
+const GEOIP = `#!/bin/sh
+exec awk '{ print } END { system("sleep " NR / 250) }'
 `;
 
-export const JOB =
-  "stream:web | grep -v /healthz | 1-2x ./geoip.py | parse logfmt | by path | window 2s on time delay=1s" +
+const JOB =
+  "stream:web | 1-2x ./geoip | parse logfmt | by path | window 2s on time delay=1s" +
   " | 2x stats requests=count(), errors=count_if(status >= 500) > stream:traffic";
 
 export interface Scene {
@@ -44,8 +41,8 @@ export async function withScene(binary: string, play: (scene: Scene) => Promise<
     await cluster.run("stream", "create", "web", "--keep", "2h");
     const link = await cluster.run("ui", "--print", "--node", "n1");
     traffic = new Traffic(new URL("/api/v1/streams/web", link).href, await cluster.run("token", "create", "-q", "web-server"));
-    cluster.write("geoip.py", GEOIP);
-    await cluster.run("submit", "--detach", "--name", "traffic", "--on-error", "quarantine", "--autoscale", "40-300", JOB);
+    cluster.write("geoip", GEOIP);
+    await cluster.run("submit", "--detach", "--name", "traffic", "--on-error", "quarantine", "--autoscale", "10-50", JOB);
     const faults: string[] = [];
     await play({ cluster, traffic, browser, link, page: await openPage(browser, link, faults), faults });
   };

@@ -54,12 +54,12 @@ export async function showsRowsAsText({ page, traffic, shoot }: Context) {
 }
 
 export async function marksTheBottleneckAndExplainsScaling({ page, cluster, traffic, shoot }: Context) {
-  traffic.linesPerSecond = 1300;
   await page.getByRole("link", { name: "Scaling" }).click();
-  await see(chart(page, "Input per task").first(), "LW 40/s and HW 300/s");
+  await see(chart(page, "Input per task").first(), "LW 10/s and HW 50/s");
   await see(rows(page, "Changes of Stage 1"), /above/);
   await shoot("scaling");
 
+  traffic.linesPerSecond = 600;
   await page.getByRole("link", { name: "Overview" }).click();
   await see(page.getByRole("button", { name: /geoip/ }), "Bottleneck");
   // The sentence has current figures in it, so the page and the command may need several attempts to agree.

@@ -69,7 +69,7 @@ export interface StoredFile {
   nodes?: string[];
 }
 
-export type FileListingLine = StoredFile | { problem: string } | { end: true; files: number; bytes: number; error?: Problem };
+export type FileListingLine = StoredFile | { problem: string } | { end: true; files: number; error?: Problem };
 
 export interface Stream {
   name: string;

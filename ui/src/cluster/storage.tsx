@@ -7,25 +7,30 @@ import { useJson, usePoll } from "../api/poll";
 import { Card, Filter } from "../components/display";
 import { Loaded, Warnings } from "../components/notice";
 import { type Column, compare, numberColumn, Table } from "../components/table";
-import { bytes, count, moment, plural, UNKNOWN } from "../format";
+import { bytes, count, moment, UNKNOWN } from "../format";
 
-const LISTED_FILES = 500;
+const LISTED_FILES = 5000;
+// The logs of tasks would bury the users' own files.
+const JOB_FILES = ".jobs/";
 
 interface FileListing {
   files: StoredFile[];
   problems: string[];
-  /** These include the files beyond the limit. */
-  total: { files: number; bytes: number };
+  hidden: number;
+  isComplete: boolean;
 }
 
 export async function listFiles(prefix: string, signal: AbortSignal): Promise<FileListing> {
   const lines = await getLines<FileListingLine>(route`/files?prefix=${prefix}&limit=${LISTED_FILES}`, signal);
   const end = lines.find((line) => "end" in line);
   if (end?.error) throw new ApiError(500, end.error);
+  const all = lines.filter((line) => "size" in line);
+  const files = prefix === "" ? all.filter(({ name }) => !name.startsWith(JOB_FILES)) : all;
   return {
-    files: lines.filter((line) => "size" in line),
+    files,
+    hidden: all.length - files.length,
     problems: lines.flatMap((line) => ("problem" in line ? [line.problem] : [])),
-    total: end ?? { files: 0, bytes: 0 },
+    isComplete: end?.files === all.length,
   };
 }
 
@@ -57,11 +62,13 @@ export function Files({ copies }: { copies: number }) {
     numberColumn("Appends", (file) => file.appends, count, "optional"),
     numberColumn("Size", (file) => file.size, bytes),
   ];
-  const { files = 0, bytes: size = 0 } = listing.data?.total ?? {};
-  const part = files > LISTED_FILES ? `; the first ${LISTED_FILES} are listed` : "";
-  const note = files > 0 && `${plural(files, "file")}, ${bytes(size)}, kept until removed${part}`;
+  const notes = [
+    "kept until removed",
+    listing.data?.isComplete === false && `only the first ${count(LISTED_FILES)} are listed`,
+    listing.data?.hidden && `type ${JOB_FILES} for the files of jobs`,
+  ];
   return (
-    <Card title="Files" note={note} tools={<Filter label="Prefix of the name" value={prefix} onChange={setPrefix} />}>
+    <Card title="Files" note={notes.filter(Boolean).join(" · ")} tools={<Filter label="Prefix of the name" value={prefix} onChange={setPrefix} />}>
       <Loaded from={listing}>
         {({ files, problems }) => (
           <>
@@ -71,7 +78,7 @@ export function Files({ copies }: { copies: number }) {
               columns={columns}
               rows={files}
               pageSize={10}
-              empty={prefix ? "No name starts with this prefix." : "The cluster has no files."}
+              empty={prefix ? "No name starts with this prefix." : "No file has been stored yet."}
             />
           </>
         )}

@@ -60,13 +60,16 @@ function drawMarks(plot: uPlot, marks: Mark[]): void {
   ctx.font = `600 ${11 * devicePixelRatio}px Inter, system-ui, sans-serif`;
   ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
+  // Each label starts after the previous one, since the lines may be close together.
+  let x = bbox.left + 4 * devicePixelRatio;
   for (const { label, value } of marks) {
     const y = Math.round(plot.valToPos(value, "y", true)) + 0.5;
     ctx.beginPath();
     ctx.moveTo(bbox.left, y);
     ctx.lineTo(bbox.left + bbox.width, y);
     ctx.stroke();
-    ctx.fillText(label, bbox.left + 4 * devicePixelRatio, y - 2 * devicePixelRatio);
+    ctx.fillText(label, x, y - 2 * devicePixelRatio);
+    x += ctx.measureText(`${label}   `).width;
   }
   ctx.restore();
 }

@@ -16,19 +16,20 @@ export function Notice({ tone, children }: { tone: Tone; children: ComponentChil
   );
 }
 
-/** A message of the node, with the parts between backticks set as code. */
+/** A message of the node, with a final command and the parts between backticks set as code. */
 export function Message({ text }: { text: string }) {
-  const parts = sentence(text).split(/`([^`\n]+)`/);
+  const parts = sentence(text).replace(/(^|: )(rainstorm [^`,;]+)$/, "$1`$2`").split(/`([^`\n]+)`/);
   return <>{parts.map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
 }
 
 export function ProblemNotice({ problem, tone = "error" }: { problem: Problem; tone?: Tone }) {
+  const details = Object.entries(problem.details ?? {}).filter(([, value]) => value !== "");
   return (
     <Notice tone={tone}>
       <p role="alert">
         <Message text={problem.detail} /> {problem.code && <span class="error-code">{problem.code}</span>}
       </p>
-      {Object.entries(problem.details ?? {}).map(([name, value]) => (
+      {details.map(([name, value]) => (
         <p key={name} class="notice-detail">
           <b>{name}</b> {value}
         </p>

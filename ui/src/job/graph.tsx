@@ -7,7 +7,10 @@ import { bytes, percent, plural, rate } from "../format";
 const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key", rotate: "in turn", spread: "spread" };
 const SHOWN_STEPS = 5;
 
-export const stageName = (stage: Stage) => (stage.role === "source" ? "Source" : `Stage ${stage.stage}`);
+/** True if the stage does nothing but write the output. Otherwise the last stage writes it too. */
+const isSink = (stage: Stage) => stage.role !== "source" && stage.operator === stage.output;
+
+export const stageName = (stage: Stage) => (stage.role === "source" ? "Source" : isSink(stage) ? "Sink" : `Stage ${stage.stage}`);
 
 function stepsOf({ source, operator }: Stage): string[] {
   return [...(source ? [source] : []), ...steps(operator)];
@@ -105,7 +108,7 @@ function arrowsOf({ edges, rate_out }: JobMetrics, stages: Stage[], isLive: bool
     arrows.push({ from, to, lane: isDirect ? 0 : ++lanes, ...flow, isLive });
   }
   const last = stages.at(-1);
-  if (last?.output) {
+  if (last?.output && !isSink(last)) {
     const flow = { tuplesPerSecond: rate_out, bytesPerSecond: last.byte_rate_out, routing: "" };
     arrows.push({ from: stages.length - 1, to: stages.length, lane: 0, ...flow, isLive });
   }
@@ -123,10 +126,11 @@ interface GraphProps {
 export function Graph({ metrics, isLive, selected, onSelect }: GraphProps) {
   const stages = metrics.stages.filter((stage) => stage.role !== "quarantine");
   const { why } = metrics.job;
-  const output = stages.at(-1)?.output;
+  const last = stages.at(-1);
+  const output = last && !isSink(last) ? last.output : undefined;
   const arrows = arrowsOf(metrics, stages, isLive);
   return (
-    <div class="graph" role="group" aria-label="Stages" style={{ "--stages": String(stages.length) }}>
+    <div class="graph" role="group" aria-label="Stages" style={{ "--edges": String(Math.max(stages.length - (output ? 0 : 1), 1)) }}>
       {stages.flatMap((stage, position) => [
         <StageBox
           key={stage.stage}
