@@ -5,8 +5,7 @@
 #include "cli/client/api_client.h"
 
 namespace rs {
-// Starts $BROWSER, or xdg-open if there is a display. Returns false if there is no browser. Other users can read the
-// arguments of a process, so the browser gets a private file that redirects to `url`. Any thread.
+// Opens an http:// or https:// address with start_browser(). Returns false if there is no browser. Any thread.
 bool open_browser(const std::string& url, const Console& console);
 
 StatusOr<int> run_ui(const ClientCommand& command, const Console& console, ApiClient* client);
