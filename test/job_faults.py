@@ -115,7 +115,7 @@ class JobFaults:
         def start() -> None:
             for name in names:
                 eventually(f"{name} has ended", lambda: self.cluster.pid(name) is None)
-                self.cluster.run("dev", "start", name)
+                self.cluster.start_node(name)
                 eventually(f"{name} answers", lambda: self.cluster.see([name], [], "alive"))
                 self.away.remove(name)
         return start

@@ -94,6 +94,9 @@ class Cluster:
             WRITINGS.watch(self.path(name, "log"))
         return self
 
+    def start_node(self, name):
+        self.run("dev", "start", name)
+
     def path(self, *parts):
         return os.path.join(self.folder, *parts)
 

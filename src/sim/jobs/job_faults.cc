@@ -60,7 +60,9 @@ const std::map<std::string, JobFaults::Deed>& JobFaults::deeds() {
                                                      {"full_disk", &F::full_disk},
                                                      {"loss", &F::loss},
                                                      {"one_way", &F::one_way},
-                                                     {"long_split", &F::long_split}};
+                                                     {"long_split", &F::long_split},
+                                                     {"cut_link", &F::cut_link},
+                                                     {"copy_node", &F::copy_node}};
   return kDeeds;
 }
 
@@ -112,6 +114,7 @@ void JobFaults::mend() {
   cluster_.tasks().most_signal_ns = usual_signal_ns_;
   world_.disk.latency().factor = 1;
   cluster_.wire().heal();
+  if (cut_link_) cluster_.cut(cut_link_->first, cut_link_->second);
   for (size_t from = 0; from < cluster_.size(); ++from)
     for (size_t to = 0; to < cluster_.size(); ++to)
       cluster_.wire().faults(cluster_.home(from).host, cluster_.home(to).host).breaks = 0;

@@ -54,6 +54,8 @@
 //   full_disk        of one node, or of all
 //   loss, one_way    a tenth of all packets is lost; nothing passes from one node to another
 //   long_split       the cluster is in two parts for 5 minutes
+//   cut_link         two nodes, often including the leader, cannot reach each other; this is never repaired
+//   copy_node        a node's directory is copied, and the copy starts later, while the original is paused or dead
 #pragma once
 #include <array>
 #include <cstdint>
@@ -149,6 +151,8 @@ class JobFaults final : public TaskObserver {
   bool loss();
   bool one_way();
   bool long_split();
+  bool cut_link();
+  bool copy_node();
 
   void replace_process(size_t node, const TaskLife& life);
   void starve_process(io::ProcessId process, int times);
@@ -188,6 +192,8 @@ class JobFaults final : public TaskObserver {
   int64_t usual_signal_ns_ = 0;
   std::set<Uuid> lagging_;
   std::optional<Uuid> cut_off_;
+  std::optional<std::pair<size_t, size_t>> cut_link_;
+  bool copied_ = false;
   bool meta_down_ = false, mended_ = false;
 };
 }  // namespace rs::sim

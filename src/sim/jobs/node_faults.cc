@@ -78,6 +78,16 @@ bool JobFaults::drain_node() {
   return heal_later([this, order] { clients_.request(order); });
 }
 
+// A copy counts as a lost replica until it has caught up, so a run has at most one.
+bool JobFaults::copy_node() {
+  if (std::exchange(copied_, true)) return false;
+  const size_t node = some_node();
+  return heal_after(between_ms(50, 1'500), [this, node, copy = cluster_.copy_directory(node)] {
+    if (random_.below(3) == 0) cluster_.crash(node);
+    cluster_.boot_copy(node, copy, outage_ns());
+  });
+}
+
 // Drains the node, lets it leave, starts it again, and goes on with the next one. It never waits for a step's success.
 bool JobFaults::restart_from(size_t node) {
   RS_CHECK(node <= cluster_.size(), "the nodes are restarted in their order");
@@ -165,6 +175,14 @@ bool JobFaults::one_way() {
   if (from == to) return false;
   cluster_.wire().faults(cluster_.home(from).host, cluster_.home(to).host).blocked = true;
   return heal_later([this] { cluster_.wire().heal(); });
+}
+
+bool JobFaults::cut_link() {
+  const size_t one = random_.coin() ? cluster_.leader().value_or(0) : some_node(), other = some_node();
+  if (cut_link_ || one == other) return false;
+  cut_link_.emplace(one, other);
+  cluster_.cut(one, other);
+  return true;
 }
 
 bool JobFaults::long_split() {

@@ -133,9 +133,9 @@ TEST_F(FailuresTest, NodesThatReturnGetTheirShareAgain) {
 }
 
 TEST_F(FailuresTest, ALivingNodeThatDoesNotReachTheLeaderIsNamed) {
+  const ScopedVariant no_relay(Variant::kNeverRelayed);  // As if the third node ran an older release.
   start_job(5);
-  const io::HostId one = cluster.home(other).host, two = cluster.home(leader).host;
-  cluster.wire().faults(one, two).blocked = cluster.wire().faults(two, one).blocked = true;
+  cluster.cut(other, leader);
   pass(12 * kSecond);
   EXPECT_TRUE(waits_for().starts_with("a report from " + cluster.home(other).name)) << waits_for();
   cluster.crash(other);
@@ -171,6 +171,60 @@ class FailureRuleTest : public FailuresTest, public testing::WithParamInterface<
 };
 INSTANTIATE_TEST_SUITE_P(, FailureRuleTest, testing::Bool(),
                          [](const auto& rule) { return rule.param ? "Kept" : "Broken"; });
+
+TEST_P(FailureRuleTest, AJobEndsThoughTheLeaderIsCutOffFromALivingNode) {
+  const ScopedVariant variant(unless_it_holds(Variant::kNeverRelayed));
+  start_job(10);
+  cluster.cut(other, leader);
+  pass(30 * kSecond);
+  ASSERT_EQ(has_ended(record().state), holds()) << waits_for();
+  if (holds()) expect_exact_end();
+}
+
+TEST_P(FailureRuleTest, OneEndOfACutLinkRunsNoTasksUntilItIsRepaired) {
+  const ScopedVariant variant(unless_it_holds(Variant::kTasksAcrossCut));
+  start_job(60);
+  cluster.cut(other, leader);
+  pass(20 * kSecond);
+  ASSERT_EQ(tasks_on(other) == 0 || tasks_on(leader) == 0, holds());
+  if (!holds()) return;
+  EXPECT_TRUE(flows_within(kSecond));
+  EXPECT_TRUE(cluster[asked].core().jobs().warnings().at(0).ends_with("runs no tasks"));
+  cluster.wire().heal();
+  pass(16 * kSecond);
+  EXPECT_TRUE(cluster[asked].core().jobs().warnings().empty());
+  for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(tasks_on(node), 2);
+  expect_exact_end();
+}
+
+// Every node fault changes most placement groups, and the meta store takes 40 ms for a transaction.
+TEST_P(FailureRuleTest, SubmissionsKeepUpWithANodeFaultEvery14Seconds) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsNoBatches));
+  ASSERT_TRUE(begin_jobs("line\n"));
+  for (int i = 0; i < 2; ++i) cluster.boot(cluster.add());
+  pass(3 * kSecond);
+  cluster[0].order([](NodeCore& core) {
+    for (uint16_t group = 0; group < hydfs::kGroups; ++group)
+      core.file_deps().fs.host().found_group(hydfs::GroupId(group));
+  });
+  pass(3 * kSecond);
+  cluster.meta().faults = {.least_ns = 15 * kMillisecond, .most_ns = 25 * kMillisecond};
+  int64_t longest_ns = 0;
+  for (const size_t node : {1, 2}) {
+    const int64_t crashed_ns = world.clock.now_ns();
+    cluster.crash(node);
+    while (world.clock.now_ns() < crashed_ns + 14 * kSecond) {
+      if (!cluster.lives(node) && world.clock.now_ns() > crashed_ns + 4 * kSecond) cluster.boot(node);
+      const int64_t begun_ns = world.clock.now_ns();
+      const JobRequest request{.text = absl::StrCat("hydfs:in > hydfs:out", begun_ns)};
+      ASSERT_TRUE(ask({.kind = JobOrder::Kind::kSubmit, .request = request}).ok() || !holds());
+      longest_ns = std::max(longest_ns, world.clock.now_ns() - begun_ns);
+      pass(kSecond);
+    }
+  }
+  EXPECT_EQ(longest_ns < 2 * kSecond, holds()) << longest_ns / kMillisecond << " ms";
+  RecordProperty("longest_ms", static_cast<int>(longest_ns / kMillisecond));
+}
 
 TEST_P(FailureRuleTest, ADrainedNodeRunsNoTask) {
   const ScopedVariant variant(unless_it_holds(Variant::kDrainedTakesTasks));

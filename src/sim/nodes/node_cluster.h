@@ -21,7 +21,15 @@ class NodeCluster {
   void crash(size_t node);  // its tasks die a moment later
   void leave(size_t node);  // as after SIGTERM, but its process goes on
   void pause(size_t node, int64_t ns, bool with_tasks);
-  void fill_disk(size_t node);     // to the last byte, until SimDisk::empty() or the node's next boot
+  void fill_disk(size_t node);         // to the last byte, until SimDisk::empty() or the node's next boot
+  void cut(size_t one, size_t other);  // Nothing passes between the two until SimWire::heal().
+  // Copies the node's directory as it is now, and returns the path of the copy.
+  std::string copy_directory(size_t node);
+  // From now on, the node runs from `copy`, at a new address. A living original pauses for `silent_ns` and then
+  // continues, until it learns that it was replaced or the node crashes.
+  void boot_copy(size_t node, const std::string& copy, int64_t silent_ns);
+  NodeLife* original(size_t node) { return nodes_[node].original.get(); }  // nullptr: none is running.
+  void trust_moved(size_t node) { nodes_[node].home.trust_moved = true; }  // From its next boot on.
   std::optional<size_t> leader();  // by the meta store; nullopt: none that lives
   size_t size() const { return nodes_.size(); }
   bool lives(size_t node) const { return nodes_[node].life != nullptr; }
@@ -39,13 +47,16 @@ class NodeCluster {
  private:
   struct Node {
     NodeHome home;
-    std::unique_ptr<NodeLife> life;
+    std::unique_ptr<NodeLife> life, original;
   };
+  void end_original_if_replaced(size_t node);
+  void end_original(size_t node);
 
   io::SimWorld& world_;
   io::SimWire wire_;
   io::SimMeta meta_;
   TaskChildren tasks_;
   std::vector<Node> nodes_;
+  size_t copies_ = 0;
 };
 }  // namespace rs::sim

@@ -18,7 +18,8 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
   io::NetworkOptions options{.self = {"simulated", identity_->uuid(), home.name, "node"}, .cluster_key = "a key"};
   options.limits.frame_bytes = node_frame_bounds();
   options.wake = wake;
-  network_ = wire->attach(home.host, process_.id, std::move(options), &process_.random);
+  direct_ = wire->attach(home.host, process_.id, options, &process_.random);
+  network_.emplace(direct_.get(), options.self, &world_.clock);
   RS_CHECK(network_->listen(home.address).ok() && network_->bind_datagrams(home.address).ok(), "one life at a time");
   files_meta_ = meta->attach(&process_, identity_->uuid(), wake);
   jobs_meta_ = meta->attach(&process_, jobs_client(), wake);
@@ -38,7 +39,9 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
                               .folder = home.folder + "/hydfs",
                               .room = {.least_free_bytes = 0},
                               .copy_bytes_per_s = 1 << 20,
-                              .space = [this, folder = home.folder] { return world_.disk.space(folder); }},
+                              .space = [this, folder = home.folder] { return world_.disk.space(folder); },
+                              .home = home.folder,
+                              .trust_moved = home.trust_moved},
                              {.node = identity_->uuid(),
                               .name = home.name,
                               .folder = home.folder + "/tasks",

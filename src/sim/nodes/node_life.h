@@ -20,6 +20,7 @@ struct NodeHome {  // what outlives a life
   std::string name, folder;
   uint64_t log_segment_bytes = 0;
   streams::Limits stream_limits = {};
+  bool trust_moved = false;
 };
 
 Uuid jobs_client_of(const Uuid& node);
@@ -44,7 +45,8 @@ class NodeLife final : public io::Loop {
   const std::unique_ptr<io::Children> children_;
   std::optional<NodeIdentity> identity_;
   io::SimSubtree logs_;
-  std::unique_ptr<io::Network> network_;
+  std::unique_ptr<io::Network> direct_;
+  std::optional<RelayingNetwork> network_;
   std::unique_ptr<io::MetaStore> files_meta_, jobs_meta_;
   std::unique_ptr<NodeCore> core_;
   std::vector<Order> orders_;

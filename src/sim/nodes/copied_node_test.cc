@@ -1,0 +1,129 @@
+// A node that starts from a copy of its directory (rule H19). Where a rule has a broken variant, the same steps must
+// fail with it. The workload copied_nodes mixes this fault with others.
+#include <gtest/gtest.h>
+
+#include "base/broken.h"
+#include "hydfs/name.h"
+#include "sim/nodes/test_nodes.h"
+
+namespace rs::sim {
+namespace {
+class CopiedNodeTest : public NodesTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(run([this] { return all_see_all(); }));
+    pass(2 * kSecond);
+  }
+  hydfs::Host& host(size_t node) { return cluster[node].core().file_deps().fs.host(); }
+  hydfs::Replica* replica(size_t node) { return host(node).replica(hydfs::group_of("file")); }
+  size_t primary() {
+    size_t node = 0;
+    while (!replica(node)->leads()) ++node;
+    return node;
+  }
+  std::vector<std::string> copy_all() {
+    std::vector<std::string> copies;
+    for (size_t node = 0; node < kNodes; ++node) copies.push_back(cluster.copy_directory(node));
+    return copies;
+  }
+  void crash_all() {
+    for (size_t node = 0; node < kNodes; ++node) cluster.crash(node);
+  }
+  // Whether the file is in the table of a replica that serves, after enough time for a failover.
+  bool serves_file() {
+    pass(10 * kSecond);
+    for (size_t node = 0; node < kNodes; ++node)
+      if (cluster.lives(node) && replica(node) != nullptr && replica(node)->serves())
+        return replica(node)->table().find_name("file", replica(node)->commit()) != nullptr;
+    return false;
+  }
+};
+
+TEST_F(CopiedNodeTest, TwoCopiesWaitForTheThirdNode) {
+  const std::vector<std::string> copies = copy_all();
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  crash_all();
+  for (const size_t node : {0, 1}) cluster.boot_copy(node, copies[node], 0);
+  pass(20 * kSecond);
+  EXPECT_FALSE(replica(0)->leads() || replica(1)->leads());
+  cluster.boot(2);
+  EXPECT_EQ(read(0, "file"), "acknowledged\n");
+}
+
+TEST_F(CopiedNodeTest, AWholeClusterCanBeMoved) {
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  crash_all();
+  const std::vector<std::string> copies = copy_all();
+  for (size_t node = 0; node < kNodes; ++node) cluster.boot_copy(node, copies[node], 0);
+  EXPECT_TRUE(serves_file());
+}
+
+TEST_F(CopiedNodeTest, AnOperatorCanVouchForMovedDirectories) {
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  crash_all();
+  const std::vector<std::string> copies = copy_all();
+  for (const size_t node : {0, 1}) cluster.boot_copy(node, copies[node], 0);
+  ASSERT_FALSE(serves_file());
+  for (const size_t node : {0, 1}) {
+    cluster.crash(node);
+    cluster.trust_moved(node);
+    cluster.boot(node);
+  }
+  EXPECT_TRUE(serves_file());
+}
+
+TEST_F(CopiedNodeTest, ARestartKeepsTheDoubt) {
+  const std::vector<std::string> copies = copy_all();
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  crash_all();
+  cluster.boot_copy(0, copies[0], 0);
+  pass(5 * kSecond);
+  cluster.crash(0);
+  cluster.boot(0);
+  pass(5 * kSecond);
+  EXPECT_FALSE(replica(0)->sound());
+}
+
+class CopiedNodeRuleTest : public CopiedNodeTest, public testing::WithParamInterface<bool> {
+ protected:
+  bool holds() const { return GetParam(); }
+  Variant unless_it_holds(Variant variant) const { return holds() ? Variant::kNone : variant; }
+};
+INSTANTIATE_TEST_SUITE_P(, CopiedNodeRuleTest, testing::Bool(),
+                         [](const auto& rule) { return rule.param ? "Kept" : "Broken"; });
+
+// The copy is older than the file's placement group, so it has no replica that could be marked.
+TEST_P(CopiedNodeRuleTest, ACopyOfThePrimaryLosesNothing) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsCopyTrusted));
+  const std::vector<std::string> copies = copy_all();
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  const size_t copied = primary();
+  crash_all();
+  for (size_t node = 0; node < kNodes; ++node)
+    node == copied ? cluster.boot_copy(node, copies[node], 0) : cluster.boot(node);
+  EXPECT_EQ(serves_file(), holds());
+}
+
+TEST_P(CopiedNodeRuleTest, TheOriginalStopsWhenItWakes) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsOriginalContinues));
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  const size_t copied = primary();
+  cluster.boot_copy(copied, cluster.copy_directory(copied), kSecond);
+  pass(2 * kSecond);
+  ASSERT_EQ(cluster.original(copied) == nullptr, holds());
+  if (!holds()) return;
+  EXPECT_TRUE(write(copied, "later", "more\n"));
+  EXPECT_EQ(read(copied, "file"), "acknowledged\n");
+}
+
+TEST_P(CopiedNodeRuleTest, ACopyBecomesClearOnlyInALaterView) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsCopyClearedEarly));
+  ASSERT_TRUE(write(0, "file", "acknowledged\n"));
+  const size_t copied = (primary() + 1) % kNodes;
+  const hydfs::ViewNumber view = replica(copied)->row().view;
+  cluster.boot_copy(copied, cluster.copy_directory(copied), 60 * kSecond);
+  ASSERT_TRUE(run([&] { return replica(copied) != nullptr && replica(copied)->member() && replica(copied)->sound(); }));
+  EXPECT_EQ(replica(copied)->row().view > view, holds());
+}
+}  // namespace
+}  // namespace rs::sim
