@@ -23,7 +23,7 @@ TEST(Routes, WordsStandForPartsInBraces) {
   EXPECT_EQ(found("PUT", "/api/v1/uploads/1-2/3"), "/api/v1/uploads/{id}/{piece} 1-2 3");
   EXPECT_EQ(found("POST", "/api/v1/uploads/1-2/commit"), "/api/v1/uploads/{id}/commit 1-2");
   for (const char* none : {"/api/v1/files/", "/api/v1/files//content", "/api/v1/files/a/b", "/api/v1/files/a/content/",
-                           "//api/v1/files", "/", "", "/api/v1/filesa"})
+                           "//api/v1/files", "//", "", "/api/v1/filesa"})
     EXPECT_EQ(found("GET", none), "404") << none;
   EXPECT_EQ(found("PUT", "/api/v1/files/a"), "405");
   EXPECT_EQ(found("GET", "/api/v1/uploads/1/2"), "405");

@@ -325,7 +325,7 @@ TEST_F(HttpServerTest, StrangersAreRefusedBeforeTheOwnerHears) {
   EXPECT_EQ(server_->metrics().requests, 0u);
   const Descriptor socket = connect(tcp_);
   put(socket, "GET / HTTP/1.1\r\nHost: LOCALHOST\r\nOrigin: http://localhost:8080\r\n\r\n");
-  EXPECT_TRUE(rest(socket).starts_with("HTTP/1.1 403")) << "names are compared as they are sent";
+  EXPECT_EQ(next_request().request.target, "/") << "host names ignore case, and this Origin is allowed";
 }
 
 TEST_F(HttpServerTest, AHeadThatIsTooLongIsRefused) {
