@@ -13,7 +13,6 @@
 namespace rs {
 namespace {
 constexpr char kLocalJobId[] = "j1";
-constexpr Incarnation kOnlyIncarnation{1};
 
 class ReadyAnswer final : public JobOperation {
  public:
@@ -43,7 +42,7 @@ LocalJob::LocalJob(const RunOptions& options, const RunView& view, io::Clock* cl
   record_.exactly_once = !options.at_least_once;
   record_.minted = described_.size();
   record_.submitted_wall_ns = clock->wall_ns();
-  record_.processes.assign(described_.size(), {.incarnation = kOnlyIncarnation});
+  for (const ProcessReport& report : described_) record_.processes.push_back({.incarnation = report.incarnation});
   record_.sink = options.job.sink.scheme;
   record_.output = options.job.sink.path;
   record_.input_bytes = view.input_bytes;
@@ -61,7 +60,7 @@ void LocalJob::describe(const RunView::Segment& segment, bool is_first) {
     ProcessReport report = describe_process(job, ProcessId(task));
     RS_CHECK(report.metrics.has_value(), "a described process has metrics");
     report.process = ProcessId(static_cast<uint32_t>(described_.size()));
-    report.incarnation = kOnlyIncarnation;
+    report.incarnation = Incarnation(described_.size() + 1);
     report.stage += first_stage;
     for (OutputFacts& output : report.metrics->outputs) output.stage += first_stage;
     if (!is_first) report.metrics->input.clear();

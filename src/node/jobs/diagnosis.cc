@@ -47,9 +47,22 @@ std::string shown_text(std::string_view text, size_t most_bytes = kShownReasonBy
   return shown;
 }
 
-// The first line of a reason, as the end of a sentence.
+// The last line that a program wrote to standard error, if the details of the reason have any.
+std::string_view last_stderr_line(std::string_view reason) {
+  constexpr std::string_view kStart = "\nstderr: ";
+  const size_t begin = reason.find(kStart);
+  if (begin == std::string_view::npos) return {};
+  std::string_view lines = reason.substr(begin + kStart.size());
+  for (const std::string_view later : {"\ntuple: ", "\nsystem: ", "\nnext: "})
+    lines = lines.substr(0, lines.find(later));
+  return lines.substr(lines.rfind('\n') + 1);
+}
+
+// The first line of a reason and the program's last words, as the end of a sentence.
 std::string closing_clause(std::string_view reason) {
-  const std::string clause = shown_text(reason.substr(0, reason.find('\n')));
+  std::string clause = shown_text(reason.substr(0, reason.find('\n')));
+  if (const std::string_view said = last_stderr_line(reason); !said.empty())
+    absl::StrAppend(&clause, " (", shown_text(said, 2 * kShownOperationBytes), ")");
   return clause.ends_with('.') ? clause : clause + ".";
 }
 

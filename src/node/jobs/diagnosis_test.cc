@@ -109,7 +109,7 @@ TEST_F(DiagnosisTest, AWaitAndAnEndComeBeforeAllMeasurements) {
   EXPECT_EQ(why().text, "Stage 2 (count) is waiting for space on the disk of n2 (97 % full).");
   job.state = "FAILED";
   job.reason = "./p exited with 1\ntask: grep ' of stage 9' (task 2 of stage 1), which failed once\nstderr: of stage 4";
-  EXPECT_EQ(why().text, "The job has failed in stage 1 (./p): ./p exited with 1.");
+  EXPECT_EQ(why().text, "The job has failed in stage 1 (./p): ./p exited with 1 (of stage 4).");
   EXPECT_EQ(stage_in_reason("lost\ntask: process 3"), std::nullopt);
 }
 

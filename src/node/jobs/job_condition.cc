@@ -143,14 +143,14 @@ JobWait wait_for_leader(const AnswerFacts& facts) {
 JobDiagnosis diagnose_job(const AnswerFacts& facts, const JobRecord& record, const JobInfo& info,
                           std::optional<JobWait> wait) {
   RS_CHECK(info.id == record.id, "both describe one job");
-  if (!wait || wait->cause == JobCause::kStarting || wait->cause == JobCause::kSlowStorage) {
-    const std::vector<std::string> lost = lost_node_names(facts);
-    if (std::optional<JobWait> missing = missing_node_wait(facts, record)) {
-      wait = std::move(missing);
-    } else if (wait && 2 * lost.size() > facts.nodes.size()) {  // HyDFS cannot replace that many replicas.
-      wait = {JobCause::kMissingNode, "more nodes; down or unreachable: " + absl::StrJoin(lost, ", "), wait->stage,
-              lost.front()};
-    }
+  // These waits are only consequences if a node is missing.
+  const bool is_vague = wait && (wait->cause == JobCause::kStarting || wait->cause == JobCause::kSlowStorage);
+  const std::vector<std::string> lost = lost_node_names(facts);
+  if (2 * lost.size() > facts.nodes.size() && (is_vague || (wait && wait->cause == JobCause::kMissingNode))) {
+    wait = {JobCause::kMissingNode, "more nodes; down or unreachable: " + absl::StrJoin(lost, ", "), wait->stage,
+            lost.front()};
+  } else if (!wait || is_vague) {
+    if (std::optional<JobWait> missing = missing_node_wait(facts, record)) wait = std::move(missing);
   }
   return diagnose({info, std::move(wait), task_conditions(facts.leader, record), facts.on_cluster});
 }
