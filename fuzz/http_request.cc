@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/audit.h"
+#include "api/login_codes.h"
 #include "api/output_frames.h"
 #include "api/problem.h"
 #include "api/routes.h"
@@ -91,12 +93,16 @@ void serve(rs::io::HttpRequest request) {
   files.put("a", "some bytes");
   const std::unique_ptr<rs::io::Clock> clock = rs::io::real_clock();
   rs::UploadSessions uploads(*clock);
-  rs::ApiRequest asked{request, *target, uploads, {}};
+  const rs::Caller caller{"user", "token"};
+  rs::LoginCodes logins("secret", *clock);
+  rs::ApiRequest asked{.http = request, .target = *target, .uploads = uploads, .caller = &caller, .logins = &logins};
   for (const std::string_view word : route->words) {
     auto decoded = rs::decode_component(word);
     if (!decoded.ok()) return;
     asked.words.push_back(*std::move(decoded));
   }
+  (void)rs::bearer_token(request);
+  (void)rs::AuditLine::of(*route->route, asked);
   const auto reply = route->route->handle(asked, {node, node, node, node, &files});
   if (reply.ok()) return;
   const rs::io::HttpAnswer answer = rs::problem_answer(reply.status());
