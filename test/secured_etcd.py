@@ -8,6 +8,12 @@ TLS = "--meta-etcd https://store:2379 --meta-etcd-ca ca.pem --meta-etcd-cert nod
 LOGIN = "--meta-etcd-user rainstorm --meta-etcd-password-file password"
 
 
+def last_wins(options: str) -> str:
+    """Keeps the last value of each option."""
+    words = options.split()
+    return " ".join(f"{name} {value}" for name, value in dict(zip(words[::2], words[1::2])).items())
+
+
 def make_certificate(machine: Machine, name: str, subject: str, options: str = "-CA ca.pem -CAkey ca.key") -> None:
     machine.run(f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj {subject} "
                 f"-keyout {name}.key -out {name}.pem {options}")
@@ -31,7 +37,7 @@ def set_up_etcd(lab: Lab) -> Machine:
 
 
 def enable_passwords(machine: Machine) -> None:
-    machine.run("echo 'open \"sesame\"' > password;" + " && ".join(f"{ETCDCTL} {command}" for command in (
+    machine.run("echo 'open\"sesame\"' > password;" + " && ".join(f"{ETCDCTL} {command}" for command in (
         "user add root:toor", "user grant-role root root", "user add rainstorm --interactive=false < password",
         "role add rainstorm", "role grant-permission rainstorm --prefix readwrite rainstorm/rainstorm/",
         "user grant-role rainstorm rainstorm", "auth enable")))
@@ -43,7 +49,8 @@ def etcd_refusals_name_their_cause(lab: Lab) -> None:
     make_certificate(m1, "named", "/CN=rainstorm")
 
     def refused(options: str, words: str) -> None:
-        m1.run(f"rainstorm node init {options} && rainstorm node stop && rm -r {CLUSTER}", "warning: the meta store", words)
+        m1.run(f"rainstorm node init {last_wins(options)} && rainstorm node stop && rm -r {CLUSTER}",
+               "warning: the meta store", words)
 
     refused(f"{TLS} --meta-etcd-ca other.pem", "certificate verify failed")
     refused(f"{TLS} --meta-etcd https://alias:2379", "hostname mismatch")
@@ -58,7 +65,7 @@ def etcd_refusals_name_their_cause(lab: Lab) -> None:
     for options, words in (("--meta-etcd-key other.key", "other.key"), ("--meta-etcd-ca password", "PEM"),
                            ("--meta-etcd-password-file absent", "meta.etcd-password-file")):
         for command in ("init", "run"):
-            m1.run(f"rainstorm node {command} {TLS} {LOGIN} {options}", "RS1200", words, code=78)
+            m1.run(f"rainstorm node {command} " + last_wins(f"{TLS} {LOGIN} {options}"), "RS1200", words, code=78)
 
 
 def etcd_may_move_and_change_its_credentials(lab: Lab) -> None:

@@ -148,7 +148,7 @@ Status add_etcd_member(std::string_view url, EtcdSettings* to) {
     return bad(text + " does not use TLS, and so cannot be combined with https://, meta.etcd-ca or meta.etcd-cert");
   if (!to->tls && scheme.empty()) member->loopback_only = member->is_name();
   if (!to->tls && scheme.empty() && io::is_remote(*member))
-    return make_error(ErrorId::kNodeWide, text + " is on another machine: write https://" + text +
+    return make_error(ErrorId::kNodeWide, text + " is on another machine: use TLS with https://" + text +
                                               ", or accept an unencrypted connection with http://" + text);
   to->members.push_back(*member);
   return Ok();
