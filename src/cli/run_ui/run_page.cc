@@ -10,7 +10,7 @@
 #include "cli/run_ui/local_job.h"
 #include "cli/run_ui/local_results.h"
 #include "cli/run_ui/no_cluster.h"
-#include "io/real/http_server.h"
+#include "io/real/http_server.h"  // tidy-allow(halves): it assembles the server of `run --ui`, which is never simulated.
 #include "io/real/real.h"
 
 namespace rs {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/time.h"
 #include "control/job_life.h"
 
 namespace rs {
@@ -78,7 +79,16 @@ std::optional<JobWait> missing_node_wait(const AnswerFacts& facts, const JobReco
   return std::nullopt;
 }
 
-std::vector<TaskCondition> task_conditions(const Leader& leader, const JobRecord& record) {
+// A task counts its time when a step ends, and one step over a large epoch can take many seconds. On a cluster even an
+// idle task takes a short step before each report. In one process it sleeps, but then it has no epoch in progress.
+bool is_in_long_step(const ProcessReport& report, const Leader::Pace& pace, bool on_cluster) {
+  if (report.state != ProcessReport::State::kRunning || pace.steady.busy > 0) return false;
+  return on_cluster ||
+         (report.stage > 0 && !report.writes_output && report.metrics && report.metrics->pending_ns > kSecond);
+}
+
+std::vector<TaskCondition> task_conditions(const AnswerFacts& facts, const JobRecord& record) {
+  const Leader& leader = facts.leader;
   std::vector<TaskCondition> tasks;
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = leader.report(record, ProcessId(i));
@@ -86,7 +96,7 @@ std::vector<TaskCondition> task_conditions(const Leader& leader, const JobRecord
     const Leader::Pace* pace = leader.pace(record, ProcessId(i));
     TaskCondition task{report->stage, report->number, report->operation, pace != nullptr};
     if (pace != nullptr) {  // A task is blocked by its own sink while that works, so this time counts only once.
-      task.busy = std::clamp(pace->steady.busy, 0.0, 1.0);
+      task.busy = is_in_long_step(*report, *pace, facts.on_cluster) ? 1 : std::clamp(pace->steady.busy, 0.0, 1.0);
       task.blocked = std::clamp(pace->steady.blocked, 0.0, 1.0 - task.busy);
     }
     if (!report->tasks.empty()) task.symptoms = report->tasks.front().symptoms;
@@ -152,6 +162,6 @@ JobDiagnosis diagnose_job(const AnswerFacts& facts, const JobRecord& record, con
   } else if (!wait || is_vague) {
     if (std::optional<JobWait> missing = missing_node_wait(facts, record)) wait = std::move(missing);
   }
-  return diagnose({info, std::move(wait), task_conditions(facts.leader, record), facts.on_cluster});
+  return diagnose({info, std::move(wait), task_conditions(facts, record), facts.on_cluster});
 }
 }  // namespace rs
