@@ -63,8 +63,8 @@ class LinkedCluster(Cluster):  # type: ignore[misc]
         etcd = ["--meta-etcd", f"unix:{self.path('etcd', 'client:1')}"] if os.path.isdir(self.path("etcd")) else []
         with open(self.path(name, "errors"), "ab") as errors:
             self.processes[name] = subprocess.Popen(
-                [*self.networks[name].in_network, "setpriv", "--pdeathsig", "KILL", self.binary, "node", "run", "--dir", self.folder,
-                 "--name", name, "--listen", f"{self.address(name)}:{PORT}", "--join", seeds, *etcd],
+                [*self.networks[name].in_network, "setpriv", "--pdeathsig", "KILL", self.binary, "node", "run",
+                 "--dir", self.folder, "--name", name, "--listen", f"{self.address(name)}:{PORT}", "--join", seeds, *etcd],
                 env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=errors)
 
     def cut(self, one: str, other: str, silently: bool = True) -> Heal:
@@ -73,8 +73,8 @@ class LinkedCluster(Cluster):  # type: ignore[misc]
         for name, peer in ((one, other), (other, one)):
             rule = f"add rule {table} in ip saddr {self.address(peer)}"
             reset = "" if silently else f"{rule} tcp flags & rst == rst accept; {rule} ip protocol tcp reject with tcp reset;"
-            self.networks[name].configure(f"nft 'add table {table}; add chain {table} in {{ type filter hook input priority 0; }};"
-                                          f"{reset} {rule} drop'")
+            chain = f"add chain {table} in {{ type filter hook input priority 0; }}"
+            self.networks[name].configure(f"nft 'add table {table}; {chain}; {reset} {rule} drop'")
         return lambda: [self.networks[name].configure(f"nft delete table {table}") for name in (one, other)]
 
     def resize_disk(self, name: str, size: int) -> bool:
@@ -84,7 +84,8 @@ class LinkedCluster(Cluster):  # type: ignore[misc]
 
     def fill_disk(self, name: str) -> Heal:
         """Shrinks the disk to little more than it holds, and takes the rest."""
-        eventually(f"the disk of {name} shrinks", lambda: self.resize_disk(name, shutil.disk_usage(self.path(name)).used + (1 << 20)))
+        eventually(f"the disk of {name} shrinks",
+                   lambda: self.resize_disk(name, shutil.disk_usage(self.path(name)).used + (1 << 20)))
         with contextlib.suppress(OSError), open(self.path(name, "ballast"), "ab", 0) as ballast:
             while True:
                 ballast.write(bytes(4096))
