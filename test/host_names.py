@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from namespaces import CLUSTER, Lab, Machine
+from real_cluster import check
 
 
 def run_node(machine: Machine, options: str) -> None:
@@ -27,6 +28,9 @@ def a_cluster_of_names_survives_new_addresses(lab: Lab) -> None:
     m1.await_alive(machines)
     laptop.environment.update(RAINSTORM_NODE="2.rack.test", RAINSTORM_TOKEN=m1.run("rainstorm token create -q ann").strip())
     laptop.run("seq 1000 | rainstorm fs put -q - numbers")
+    shell = laptop.start("(echo node self; read; echo node self; echo node self) | rainstorm shell")
+    assert shell.stdin and shell.stdout
+    check(any("10.0.0.2:7001" in line for line in shell.stdout), "the shell has reached the old address")
 
     for i, machine in enumerate(machines, 1):
         machine.run("rainstorm node stop")
@@ -36,6 +40,9 @@ def a_cluster_of_names_survives_new_addresses(lab: Lab) -> None:
         machine.run("rainstorm node start")
     m1.await_alive(machines)
     m1.run("rainstorm node ls", "10.0.0.21:7001", "10.0.0.22:7001", "10.0.0.23:7001")
+    shell.stdin.close()
+    said = shell.stdout.read()
+    check("10.0.0.22:7001" in said, f"a running client follows the name: {said}")
     laptop.until("rainstorm fs cat numbers | cmp - <(seq 1000) && echo same", "same")
     laptop.run("rainstorm submit -q 'hydfs:numbers | 3x grep 7 > hydfs:sevens' && rainstorm fs cat sevens | wc -l", "271\n")
 

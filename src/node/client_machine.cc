@@ -4,6 +4,7 @@
 
 #include "base/time.h"
 #include "io/address.h"
+#include "io/real/dial.h"
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -18,6 +19,7 @@ StatusOr<io::Endpoint> resolve_api(const std::string& text) {
   RS_ASSIGN_OR_RETURN(api, io::parse_server_address(io::with_default_port(text, kDefaultApiPort)));
   RS_ASSIGN_OR_RETURN(addresses, io::resolve(api));
   api.loopback_only = api.is_name() && std::ranges::none_of(addresses, io::is_remote);
+  io::forget_addresses(api);  // An earlier command of the same shell may have used an address that has changed since.
   return api;
 }
 
