@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,11 @@
 #include "worker/tap_message.h"
 
 namespace rs {
+struct SubmittedJob;
+
+// A network that can dial the job's task processes, and wakes nobody. `key_file` is that of the cluster, for TLS.
+std::unique_ptr<io::Network> real_tap_network(const SubmittedJob& job, const std::string& key_file);
+
 struct TappedTask {
   TaskId task;
   io::Endpoint endpoint;  // Of its process.

@@ -1,4 +1,4 @@
-// `rainstorm task`: a TaskProcess over the real world.
+// `rainstorm task`: a TaskProcess over the real world, and the network over which a tap reaches it.
 #include <algorithm>
 #include <cstdio>
 #include <optional>
@@ -15,6 +15,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "worker/shipped_programs.h"
+#include "worker/tap_reader.h"
 #include "worker/task_process.h"
 
 namespace rs {
@@ -86,6 +87,14 @@ class TaskCommand final : public io::Loop {
   std::unique_ptr<TaskProcess> process_;
 };
 }  // namespace
+
+std::unique_ptr<io::Network> real_tap_network(const SubmittedJob& job, const std::string& key_file) {
+  static io::Random* const random = io::real_random().release();  // It must outlive the network.
+  const uint64_t high = random->next();
+  io::NetworkOptions options = job_network(job, random_uuid(high, random->next()), "tap", "tap");
+  options.wake = [] {};
+  return io::real_network(std::move(options), random, {.tls = io::keys_in_file(key_file)});
+}
 
 int run_task() {
   const Status status = TaskCommand().run();

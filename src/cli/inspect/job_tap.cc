@@ -13,11 +13,7 @@
 #include "cli/inspect/row_table.h"
 #include "cli/inspect/stored_plan.h"
 #include "format/text/scan.h"
-#include "io/real/key_sources.h"
-#include "io/real/network.h"
-#include "io/real/real.h"
 #include "worker/tap_reader.h"
-#include "worker/task_process.h"
 
 namespace rs {
 namespace {
@@ -138,12 +134,7 @@ StatusOr<Json> inspect_tap(const InspectorContext& context) {
   std::vector<TappedTask> tasks;
   RS_ASSIGN_OR_RETURN(all_tasks, find_tasks(plan, stage, context.client, &tasks));
 
-  const std::unique_ptr<io::Random> random = io::real_random();
-  const uint64_t high = random->next();
-  io::NetworkOptions options = job_network(plan, random_uuid(high, random->next()), "tap", "tap");
-  options.wake = [] {};
-  const std::unique_ptr<io::Network> network =
-      io::real_network(std::move(options), random.get(), {.tls = io::keys_in_file(start.key_file)});
+  const std::unique_ptr<io::Network> network = real_tap_network(plan, start.key_file);
   TapReader reader(network.get(), start.layout, stage.output, tasks);
   TapSession session(context, std::move(stages), std::move(stage), all_tasks, &reader);
   return start.order.kind == InspectionOrder::Kind::kFollowTap ? session.follow() : session.collect();
