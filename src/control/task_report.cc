@@ -24,6 +24,8 @@ std::string inputs_text(const Graph& graph) {
     const size_t count = source.names.empty() ? files.size() : source.names.size();
     std::string& text = inputs.emplace_back(source.connector + ":");
     if (count > 0) text += source.names.empty() ? files[0].path : source.names[0];
+    if (!files.empty() && files[0].path.starts_with(kUploadFolder))  // The user knows it as a local file.
+      text = "file:" + files[0].path.substr(files[0].path.rfind('/') + 1);
     if (count > 1) absl::StrAppend(&text, " and ", count - 1, " more");
   }
   return absl::StrJoin(inputs, ", ");
