@@ -293,7 +293,7 @@ TEST(Cli, WrongUseIsToldWithACure) {
       {{"run", "--name=x", "file:a"}, "RS1001", "unknown option --name", "use --state NAME"},
       {{"run", "--env=A", "file:a"}, "RS1001", "unknown option --env", "omit it"},
       {{"frobnicate"}, "RS1001", "unknown command", "`rainstorm help` to list"},
-      {{"tap", "x"}, "RS1005", "`tap` is not supported in this version", "rainstorm help"},
+      {{"op", "x"}, "RS1005", "`op` is not supported in this version", "rainstorm help"},
       {{"run"}, "RS1001", "run requires a job", "rainstorm run '"},
       {{"run", "file:a", "count"}, "RS1001", "unexpected argument `count`", "single quotes"},
       {{"run", "--sate", "x", "file:a"}, "RS1001", "unknown option --sate", "did you mean --state?"},
