@@ -825,7 +825,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/logs:
     get:
-      summary: Show the last lines of the logs of a job's tasks and leader, from all nodes.
+      summary: Show the last lines of the logs of a job's tasks and leader, from all nodes, without the routine lines about rates and output rows.
       parameters:
         - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
         - { name: lines, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }

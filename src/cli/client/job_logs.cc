@@ -1,3 +1,5 @@
+#include "cli/client/job_logs.h"
+
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -46,6 +48,12 @@ std::string pattern_since(const std::string& second) {
   return pattern + ")";
 }
 
+bool is_routine(std::string_view line) {
+  const std::string_view event = has_time(line) ? line.substr(line.find(' ') + 1) : std::string_view();
+  return event.starts_with("info tuples per second ") || event.starts_with("info output task=") ||
+         event.starts_with("info outputs of this second");
+}
+
 class JobLogs {
  public:
   JobLogs(const ClientCommand& command, const Console& console, const ClientBackend& backend, ApiClient* client,
@@ -57,6 +65,8 @@ class JobLogs {
         cancelled_(cancelled),
         id_(command.words[0]),
         only_events_(command.kind == ClientCommand::Kind::kEvents) {}
+
+  void omit_routine_lines() { omits_routine_ = true; }
 
   StatusOr<int> run() {
     RS_RETURN_IF_ERROR(read_lines());
@@ -136,6 +146,7 @@ class JobLogs {
                  std::string(printed.substr(text + 1))};
     const bool is_rate = line.text.find(" info tuples per second ") != std::string::npos;  // there is one each second
     if (only_events_ && command_.plot.empty() && is_rate) return;
+    if (omits_routine_ && is_routine(line.text)) return;
     std::string& last = last_time_[line.node + ":" + line.file];
     if (has_time(line.text)) last = line.text.substr(0, line.text.find(' '));
     line.time = last;
@@ -205,7 +216,7 @@ class JobLogs {
   const bool only_events_;
   uint64_t most_ = kUsualLogLines;  // that are shown of the first read
   std::vector<JobLine> read_;
-  bool first_ = true, partial_ = false;
+  bool first_ = true, partial_ = false, omits_routine_ = false;
   std::map<std::string, int> seen_;  // lines of the last read, and how often
   std::map<std::string, std::string> last_time_;
   std::map<std::string, bool> told_;  // nodes that did not answer
@@ -217,5 +228,12 @@ StatusOr<int> run_job_logs(const ClientCommand& command, const Console& console,
                            ApiClient* client, const std::function<bool()>& cancelled) {
   RS_CHECK(!command.words.empty(), "without a job these are the logs of a node");
   return JobLogs(command, console, backend, client, cancelled).run();
+}
+
+StatusOr<int> run_notable_job_logs(const ClientCommand& command, const Console& console, ApiClient* client) {
+  RS_CHECK(!command.words.empty() && command.plot.empty(), "it names a job, and a plot would need the rates");
+  JobLogs logs(command, console, client->backend(), client, client->cancelled());
+  logs.omit_routine_lines();
+  return logs.run();
 }
 }  // namespace rs

@@ -5,6 +5,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/job_logs.h"
 #include "cli/client/jobs.h"
 #include "cli/client/submit_table.h"
 #include "cli/exit_codes.h"
@@ -108,7 +109,7 @@ StatusOr<Json> inspect_logs(const InspectorContext& context) {
   console.out = [&lines](std::string_view line) { lines.push_back(log_entry(read_json(line))); };
   const ClientCommand command{
       .kind = ClientCommand::Kind::kLogs, .words = {order.job}, .json = true, .lines = std::to_string(order.rows)};
-  RS_ASSIGN_OR_RETURN(code, run_job_logs(command, console, context.backend, context.client, nullptr));
+  RS_ASSIGN_OR_RETURN(code, run_notable_job_logs(command, console, context.client));
   RS_CHECK(lines.size() <= order.rows, "only the newest lines are printed");
   if (code == static_cast<int>(Exit::kPartial))
     warnings.push_back("a node did not respond, so its log lines are not shown");
