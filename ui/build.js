@@ -12,7 +12,7 @@ const read = (...path) => readFileSync(join(root, ...path), "utf8");
 
 function bundle(entry) {
   const options = { absWorkingDir: root, bundle: true, minify: true, write: false, legalComments: "none" };
-  const target = ["chrome111", "firefox113", "safari16.4"];
+  const target = ["chrome111", "firefox121", "safari16.4"];
   return buildSync({ ...options, target, entryPoints: [entry] }).outputFiles[0].text;
 }
 

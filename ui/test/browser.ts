@@ -7,7 +7,7 @@ import { type Browser, chromium, type Locator, type Page } from "playwright-core
 
 import { PATIENCE_MS } from "./cluster";
 
-export const WIDE = { width: 1360, height: 880 };
+export const WIDE = { width: 1360, height: 890 };
 export const NARROW = { width: 390, height: 800 };
 
 const NO_BACKGROUND_TRAFFIC = [
@@ -22,7 +22,7 @@ export function launchChromium(): Promise<Browser> {
   const onPath = (process.env.PATH ?? "").split(":").map((directory) => join(directory, "chromium"));
   const executablePath = process.env.CHROMIUM ?? onPath.find((path) => existsSync(path));
   assert(executablePath, "chromium is not on PATH; install it, or set CHROMIUM");
-  return chromium.launch({ executablePath, args: ["--disable-gpu", ...NO_BACKGROUND_TRAFFIC] });
+  return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-lcd-text", ...NO_BACKGROUND_TRAFFIC] });
 }
 
 /** Opens `link` in a new profile. Script errors, violations of the CSP and foreign requests are added to `faults`. */

@@ -53,8 +53,9 @@ export class Cluster {
 
 const PATHS = ["/", "/", "/", "/", "/search", "/search", "/search", "/cart", "/cart", "/checkout"];
 
-export function logLine(path: string, time = new Date(), status = 200): string {
-  return `time=${time.toISOString()} path="${path}" status=${status}\n`;
+/** Without `time`, the line is dated when it is sent, so that a slow append cannot make it late. */
+export function logLine(path: string, time?: Date, status = 200): string {
+  return `time=${time?.toISOString() ?? "NOW"} path="${path}" status=${status}\n`;
 }
 
 /** Appends requests to a stream at a steady rate, through the HTTP API of one node. */
@@ -74,10 +75,11 @@ export class Traffic {
     for (let last = Date.now(); !this.isStopped; await delay(100)) {
       const now = Date.now();
       const length = Math.ceil((Math.min(now - last, 1000) * this.linesPerSecond) / 1000);
-      const lines = Array.from({ length }, () => logLine(pick(), new Date(now), Math.random() < 0.03 ? 500 : 200));
+      const lines = Array.from({ length }, () => logLine(pick(), undefined, Math.random() < 0.03 ? 500 : 200));
       const extra = this.extraLines;
       last = now;
-      const request = { method: "POST", headers: { Authorization: `Bearer ${token}` }, body: lines.join("") + extra };
+      const body = (lines.join("") + extra).replaceAll("time=NOW", `time=${new Date(now).toISOString()}`);
+      const request = { method: "POST", headers: { Authorization: `Bearer ${token}` }, body };
       // An append can fail while a node is being killed. No test depends on the number of ordinary lines.
       const response = await fetch(url, { ...request, signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => undefined);
       await response?.text().catch(() => undefined);

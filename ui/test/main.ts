@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 import * as acting from "./acting";
-import { see, visit } from "./browser";
+import { chart, see, visit } from "./browser";
 import { type Scene, withScene } from "./scene";
 import * as watching from "./watching";
 
@@ -47,15 +47,16 @@ async function test(scene: Scene): Promise<void> {
   }
 }
 
-// The traffic grows for 90 s, beyond the point at which the program becomes the bottleneck.
+// The traffic grows for 45 s, beyond the point at which the program becomes the bottleneck.
 async function photograph({ page, traffic }: Scene): Promise<void> {
   await see(page, "traffic");
   await visit(page, "jobs/traffic");
-  for (let second = 0; second < 90; second++) {
-    traffic.linesPerSecond = 120 + 400 / (1 + Math.exp((55 - second) / 10));
+  for (let second = 0; second < 45; second++) {
+    traffic.linesPerSecond = 120 + 300 / (1 + Math.exp((27 - second) / 5));
     await delay(1000);
   }
   await see(page.locator(".graph"), "Bottleneck");
+  await see(chart(page, "Throughput").locator("b").first(), /^[1-9]/);
   await page.screenshot({ path: "docs/ui.png" });
 }
 

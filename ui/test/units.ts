@@ -8,6 +8,7 @@ import { steps } from "../src/components/job_text";
 import { errorRange, withSource, withStage } from "../src/editor/draft";
 import { bytes, compact, dateTime, duration, rate } from "../src/format";
 import { appendHistory } from "../src/job/history";
+import { averageFlow } from "../src/job/smoothing";
 import { measureColumns, newestFirst, windowSeries } from "../src/job/windows";
 
 function history(time: number[], stages = [0]): History {
@@ -53,6 +54,15 @@ void test("history has a gap where nothing is known", () => {
   const joined = appendHistory(history([1]), history([20], [0, 1]));
   assert.deepEqual(joined.rate, [1, null, 20]);
   assert.deepEqual(joined.stages[1]?.tasks, [null, null, 20]);
+});
+
+void test("an edge's rate is the mean of the samples that have the edge", () => {
+  const sample = (to: number, rate: number) => ({
+    rate_out: rate,
+    stages: [],
+    edges: [{ from: 0, to, routing: "hash" as const, quarantine: false, rate, byte_rate: rate }],
+  });
+  assert.deepEqual(averageFlow([sample(2, 600), sample(1, 300), sample(1, 0)]), { ...sample(1, 150), rate_out: 300 });
 });
 
 void test("a chart of windows has the largest keys, and no value for a missing row", () => {

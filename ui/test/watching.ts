@@ -26,7 +26,7 @@ export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Conte
   await see(chart(page, "Latency"), /^[\d.]+ m?s$/);
   for (const name of ["Throughput", "Lag", "Watermark", "Latency", "State size"]) await chart(page, name).locator("canvas").waitFor();
 
-  await page.getByRole("button", { name: /^Source/ }).click();
+  await page.getByRole("button", { name: /^Stage 0/ }).click();
   await see(rows(page, "Sample"), /path="\/search"/);
   await shoot("overview");
 }
@@ -49,7 +49,9 @@ export async function showsRowsAsText({ page, traffic, shoot }: Context) {
   await page.getByRole("link", { name: "Late rows" }).click();
   await see(rows(page, "Late rows"), "/very-late");
   await page.getByRole("link", { name: "Logs" }).click();
+  await button(page, "Samples and rates").click();
   await see(rows(page, "Log lines"), "leader");
+  await button(page, "Samples and rates").click();
   await shoot("logs");
 }
 
@@ -118,7 +120,7 @@ export async function showsAKilledNode({ page, cluster, traffic, shoot }: Contex
   await see(rows(page, "Repairs"), "2 of 3");
   await shoot("cluster");
 
-  traffic.extraLines += logLine("/after-the-kill", new Date(Date.now() + 2000));
+  traffic.extraLines += logLine("/after-the-kill");
   await visit(page, "jobs/traffic/results");
   await page.getByLabel("Filter rows").fill("after");
   await see(rows(page, "Results"), "/after-the-kill");

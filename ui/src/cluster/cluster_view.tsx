@@ -38,7 +38,7 @@ function NodeTable({ nodes, disks }: { nodes: ClusterNode[]; disks: Disk[] }) {
   const columns: Column<ClusterNode>[] = [
     { title: "Node", value: (node) => node.name, cell: (node) => <b>{node.name}</b> },
     { title: "State", value: (node) => node.state, cell: (node) => <StateBadge state={node.state} /> },
-    { title: "Since", value: (node) => node.updated, cell: (node) => moment(node.updated), class: "optional" },
+    { title: "Updated", value: (node) => node.updated, cell: (node) => moment(node.updated), class: "optional" },
     { title: "Address", value: (node) => node.address, class: "data optional" },
     { title: "Version", value: (node) => machines?.find(({ name }) => name === node.name)?.version || undefined, class: "optional" },
     numberColumn("Tasks", (node) => tasks?.filter((task) => task.node === node.name).length, count),

@@ -10,8 +10,8 @@ import { type Column, compare, numberColumn, Table } from "../components/table";
 import { bytes, count, moment, UNKNOWN } from "../format";
 
 const LISTED_FILES = 5000;
-// The logs of tasks would bury the users' own files.
-const JOB_FILES = ".jobs/";
+// The files in which jobs and streams keep their data would bury the users' own.
+const INTERNAL_PREFIX = ".";
 
 interface FileListing {
   files: StoredFile[];
@@ -25,7 +25,7 @@ export async function listFiles(prefix: string, signal: AbortSignal): Promise<Fi
   const end = lines.find((line) => "end" in line);
   if (end?.error) throw new ApiError(500, end.error);
   const all = lines.filter((line) => "size" in line);
-  const files = prefix === "" ? all.filter(({ name }) => !name.startsWith(JOB_FILES)) : all;
+  const files = prefix === "" ? all.filter(({ name }) => !name.startsWith(INTERNAL_PREFIX)) : all;
   return {
     files,
     hidden: all.length - files.length,
@@ -65,7 +65,7 @@ export function Files({ copies }: { copies: number }) {
   const notes = [
     "kept until removed",
     listing.data?.isComplete === false && `only the first ${count(LISTED_FILES)} are listed`,
-    listing.data?.hidden && `type ${JOB_FILES} for the files of jobs`,
+    listing.data?.hidden && "type a dot for the internal files",
   ];
   return (
     <Card title="Files" note={notes.filter(Boolean).join(" · ")} tools={<Filter label="Prefix of the name" value={prefix} onChange={setPrefix} />}>

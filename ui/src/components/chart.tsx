@@ -51,6 +51,12 @@ function valueRange({ kind, marks = [], leastTop = 1 }: PlotProps, min: number |
   return [Math.min((min ?? 0) * 1.15, 0), Math.max(top * 1.15, leastTop)];
 }
 
+/** A value between two gaps has no line, so it is drawn as a point. */
+function isolatedPoints(plot: uPlot, series: number): number[] {
+  const values = Array.from(plot.data[series] ?? []);
+  return values.flatMap((value, i) => (value != null && values[i - 1] == null && values[i + 1] == null ? [i] : []));
+}
+
 function drawMarks(plot: uPlot, marks: Mark[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
@@ -85,7 +91,7 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
       fill: i === 0 && kind !== "time" && kind !== "points" ? `${color}1c` : undefined,
       width: 1.5,
       paths: kind === "steps" ? uPlot.paths.stepped?.({ align: 1 }) : undefined,
-      points: kind === "points" ? { size: 5, fill: color, space: 6 } : { show: false },
+      points: kind === "points" ? { size: 5, fill: color, space: 6 } : { show: false, size: 4, fill: color, filter: isolatedPoints },
     };
   });
   return {
@@ -103,7 +109,7 @@ function plotOptions(props: () => PlotProps, width: number, onCursor: (index?: n
       {
         ...axis,
         size: kind === "time" ? 72 : 60,
-        space: 20,
+        space: height > 150 ? 32 : 20,
         grid: { stroke: cssColor("--grid"), width: 1 },
         values: kind === "time" ? timeLabels : (_, ticks) => ticks.map((tick) => props().format(tick)),
         ...(kind === "time" && { incrs: TIME_STEPS }),

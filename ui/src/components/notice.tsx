@@ -31,7 +31,7 @@ export function ProblemNotice({ problem, tone = "error" }: { problem: Problem; t
       </p>
       {details.map(([name, value]) => (
         <p key={name} class="notice-detail">
-          <b>{name}</b> {value}
+          <b>{name}</b> {name === "next" ? <Message text={value} /> : value}
         </p>
       ))}
     </Notice>

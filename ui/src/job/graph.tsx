@@ -8,12 +8,15 @@ const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key"
 const SHOWN_STEPS = 5;
 
 /** True if the stage does nothing but write the output. Otherwise the last stage writes it too. */
-const isSink = (stage: Stage) => stage.role !== "source" && stage.operator === stage.output;
+const isSink = (stage: Stage) => stage.operator.startsWith("> ");
 
-export const stageName = (stage: Stage) => (stage.role === "source" ? "Source" : isSink(stage) ? "Sink" : `Stage ${stage.stage}`);
+export const stageName = (stage: Stage) => `Stage ${stage.stage}`;
 
-function stepsOf({ source, operator }: Stage): string[] {
-  return [...(source ? [source] : []), ...steps(operator)];
+function stepsOf(stage: Stage): string[] {
+  if (isSink(stage)) return [`> ${stage.output ?? stage.operator.slice(2)}`];
+  if (!stage.source) return steps(stage.operator);
+  // A source without further steps has the operator "read".
+  return [stage.source, ...(stage.operator === "read" ? [] : steps(stage.operator))];
 }
 
 interface ArrowProps {

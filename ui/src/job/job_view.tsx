@@ -18,19 +18,25 @@ import { LogsTab } from "./logs";
 import { OverviewTab } from "./overview";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
+import { averageFlow, type Flow } from "./smoothing";
 import { TasksTab } from "./tasks";
 
 interface Snapshot extends JobMetrics {
   /** False if the stages are from an earlier response, because the last request failed or returned none. */
   isCurrent: boolean;
+  /** The samples that the rates of the graph are averaged over. */
+  recent: Flow[];
 }
+
+const AVERAGED_SAMPLES = 5;
 
 async function loadSnapshot(id: string, signal: AbortSignal, previous?: Snapshot): Promise<Snapshot> {
   const after = Math.floor(previous?.history.time.at(-1) ?? 0);
   const metrics = await get<JobMetrics>(route`/jobs/${id}/metrics?after=${after}`, signal);
-  if (previous?.job.job !== metrics.job.job) return { ...metrics, isCurrent: true };
-  if (metrics.stages.length === 0) return { ...previous, job: metrics.job, isCurrent: false };
-  return { ...metrics, history: appendHistory(previous.history, metrics.history), isCurrent: true };
+  if (previous?.job.job !== metrics.job.job) return { ...metrics, isCurrent: true, recent: [metrics] };
+  if (metrics.stages.length === 0) return { ...previous, job: metrics.job, isCurrent: false, recent: [] };
+  const recent = [...previous.recent, metrics].slice(-AVERAGED_SAMPLES);
+  return { ...metrics, ...averageFlow(recent), history: appendHistory(previous.history, metrics.history), isCurrent: true, recent };
 }
 
 interface Tab {

@@ -57,7 +57,7 @@ export function RefusedTab({ job, kind, total }: { job: Job; kind: keyof typeof 
   const shown = refused.data?.rows.length ?? 0;
   const note = shown > 0 && (
     <>
-      {total > shown ? `${count(shown)} of ${count(total)}` : count(shown)}; see also <code>rainstorm dlq ls {job.job}</code>
+      {total > shown && `${count(shown)} of ${count(total)}; `}see also <code>rainstorm dlq ls {job.job}</code>
     </>
   );
   return (
