@@ -54,7 +54,7 @@ TEST(StoredPlan, ShowsStagesThatAreFusedIntoACombiner) {
   EXPECT_EQ(tapped_lines(job, "source", lines), lines);
   EXPECT_EQ(tapped_lines(job, "grep", lines), "a=1 b=x\na=2 b=z\n");
   EXPECT_EQ(read_json(tapped_lines(job, "where", lines))["b"], "z");
-  EXPECT_EQ(tapped_lines(job, "select", lines), "2\t3\n");
+  EXPECT_EQ(tapped_lines(job, "select", lines), "2,3\n");
   EXPECT_EQ(tapped_lines(planned_job("hydfs:in | words | count"), "words", "a b\n"), "a\nb\n");
 }
 
