@@ -89,7 +89,8 @@ TEST(NodeRun, FailsWithTheCodesOfSysexits) {
 TEST(NodeRun, EachSettingIsInTheHelp) {
   const std::string page = help_page("node-config").value();
   for (const SettingRow& row : setting_rows()) {
-    const size_t at = page.find("\n  " + std::string(row.name) + " ");
+    const std::string head = "\n  " + std::string(row.name);
+    const size_t at = std::min(page.find(head + " "), page.find(head + "\n"));  // A long name has a line of its own.
     ASSERT_NE(at, std::string::npos) << row.name;
     const std::string entry = page.substr(at + 1, page.find('\n', page.find('\n', at + 1) + 1) - at);  // two lines
     EXPECT_NE(entry.find(" " + option_of(row) + ", " + std::string(row.variable) + "\n"), std::string::npos) << entry;
