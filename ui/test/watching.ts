@@ -49,9 +49,7 @@ export async function showsRowsAsText({ page, traffic, shoot }: Context) {
   await page.getByRole("link", { name: "Late rows" }).click();
   await see(rows(page, "Late rows"), "/very-late");
   await page.getByRole("link", { name: "Logs" }).click();
-  await button(page, "Samples and rates").click();
   await see(rows(page, "Log lines"), "leader");
-  await button(page, "Samples and rates").click();
   await shoot("logs");
 }
 

@@ -7,7 +7,7 @@ import type { LogLine, Logs } from "../api/rows";
 import { Card, Filter, matches, PauseButton } from "../components/display";
 import { Loaded, Warnings } from "../components/notice";
 import { type Column, Table } from "../components/table";
-import { moment, plural } from "../format";
+import { moment } from "../format";
 
 const COLUMNS: Column<LogLine>[] = [
   { title: "Time", value: (line) => line.time, cell: (line) => moment(line.time), class: "data" },
@@ -26,21 +26,13 @@ const COLUMNS: Column<LogLine>[] = [
   },
 ];
 
-// Each second, tasks log a sample of their output and the leader logs their rates. These lines would bury all others.
-const ROUTINE = /^(output task=|outputs of this second|tuples per second )/;
-
 export function LogsTab({ job }: { job: Job }) {
   const [paused, setPaused] = useState(false);
   const [filter, setFilter] = useState("");
-  const [showsRoutine, setShowsRoutine] = useState(false);
-  const isShown = (line: LogLine) => (showsRoutine || !ROUTINE.test(line.text)) && matches(filter, Object.values(line).join(" "));
   const logs = useJson<Logs>(route`/jobs/${job.job}/logs?lines=1000`, paused ? undefined : 5000);
   const tools = (
     <>
       <Filter label="Filter lines" value={filter} onChange={setFilter} />
-      <button aria-pressed={showsRoutine} onClick={() => setShowsRoutine(!showsRoutine)}>
-        Samples and rates
-      </button>
       <PauseButton paused={paused} onChange={setPaused} />
     </>
   );
@@ -53,9 +45,9 @@ export function LogsTab({ job }: { job: Job }) {
             <Table
               label="Log lines"
               columns={COLUMNS}
-              rows={lines.filter(isShown).reverse()}
+              rows={lines.filter((line) => matches(filter, Object.values(line).join(" "))).reverse()}
               pageSize={50}
-              empty={filter ? "No line matches the filter." : `Nothing to show in the last ${plural(lines.length, "line")}.`}
+              empty={filter ? "No line matches the filter." : "The job has logged nothing yet."}
             />
           </>
         )}
