@@ -292,7 +292,7 @@ class ProgramOutageTest : public ProgramWorkTest, JobEvents, ChunkSink {
                               {.quarantine = quarantines ? &router_ : nullptr, .outage = outage});
   }
   void away_for(int64_t seconds) { back_ns_ = clock_.now_ns() + seconds * kSecond; }
-  uint64_t quarantined() {
+  uint64_t quarantined_lines() {
     router_.flush_lines();
     return rows_;
   }
@@ -346,7 +346,7 @@ TEST_F(ProgramOutageTest, AnEndlessJobRetriesWithoutLimit) {
   away_for(600);
   give(2, 0, "b\nbad\nc\n");
   EXPECT_EQ(ran(2), "b\nc\n");
-  EXPECT_EQ(quarantined(), 1U);
+  EXPECT_EQ(quarantined_lines(), 1U);
 }
 
 TEST_F(ProgramOutageTest, OnAClusterTheTaskFailsAndQuarantinesNothing) {
@@ -356,7 +356,7 @@ TEST_F(ProgramOutageTest, OnAClusterTheTaskFailsAndQuarantinesNothing) {
   away_for(600);
   give(2, 0, "b\n");
   EXPECT_EQ(error_id(run(2)), ErrorId::kProgramFailed);
-  EXPECT_EQ(quarantined(), 0U);
+  EXPECT_EQ(quarantined_lines(), 0U);
 }
 
 TEST_F(ProgramOutageTest, TheFirstFewLinesWaitForTheRetryTimeBeforeTheyAreBlamed) {
@@ -369,7 +369,7 @@ TEST_F(ProgramOutageTest, TheFirstFewLinesWaitForTheRetryTimeBeforeTheyAreBlamed
   give(1, 0, "bad\n");
   EXPECT_EQ(ran(1), "");
   EXPECT_GE(clock_.now_ns() - before_ns, 60 * kSecond);
-  EXPECT_EQ(quarantined(), 1U);
+  EXPECT_EQ(quarantined_lines(), 1U);
 }
 
 TEST_F(ProgramOutageTest, TheWitnessSurvivesEmptyEpochsAndARestart) {
@@ -382,7 +382,7 @@ TEST_F(ProgramOutageTest, TheWitnessSurvivesEmptyEpochsAndARestart) {
   work_->recall(logged);
   give(3, 0, "bad\n");
   EXPECT_EQ(ran(3), "");
-  EXPECT_EQ(quarantined(), 1U);
+  EXPECT_EQ(quarantined_lines(), 1U);
   EXPECT_TRUE(notes_.empty()) << "nothing was waited for";
 }
 }  // namespace
