@@ -182,7 +182,7 @@ TEST_F(JobsTest, TasksAreListedAndKilled) {
   EXPECT_EQ(call("GET", "/api/v1/tasks?job=j2").body,
             R"({"tasks":[{"job":"j2","stage":1,"task":1,"node":"n1","pid":4711,"operator":"grep -i science",)"
             R"("log":"jobs/j2/1.1.log","state":"running","incarnation":1,"rate":99.5,"rate_out":0.0,)"
-            R"("busy":0.0,"blocked":0.0,"state_keys":0,"state_bytes":0}]})"
+            R"("busy":0.0,"blocked":0.0,"state_keys":0,"state_bytes":0,"address":""}]})"
             "\n");
   const Json killed = Json::parse(call("POST", "/api/v1/tasks/kill", R"({"node":"n1","pid":4711})").body);
   EXPECT_EQ(killed["tasks"][0]["job"], "j1");
