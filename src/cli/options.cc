@@ -40,9 +40,9 @@ constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     
                                                         "status", "config",     "logs",    "grep",   "shell", "fs",
                                                         "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 16> kJobCommands = {"dlq",    "submit", "jobs",  "stop", "rescale", "events",
+constexpr std::array<std::string_view, 17> kJobCommands = {"dlq",    "submit", "jobs",  "stop", "rescale", "events",
                                                            "tasks",  "top",    "token", "key",  "stream",  "resume",
-                                                           "update", "wait",   "why",   "tap"};
+                                                           "update", "wait",   "why",   "tap",  "ui"};
 constexpr std::array<std::string_view, 4> kLaterCommands = {"test", "init", "demo", "op"};
 
 // The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
