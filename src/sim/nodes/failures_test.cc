@@ -186,10 +186,12 @@ TEST_P(FailureRuleTest, OneEndOfACutLinkRunsNoTasksUntilItIsRepaired) {
   start_job(60);
   cluster.cut(other, leader);
   pass(20 * kSecond);
-  ASSERT_EQ(tasks_on(other) == 0 || tasks_on(leader) == 0, holds());
-  if (!holds()) return;
+  // The tasks of this job leave one end even without the rule, so only the warning shows that the node is set aside.
+  EXPECT_TRUE(tasks_on(other) == 0 || tasks_on(leader) == 0);
   EXPECT_TRUE(flows_within(kSecond));
-  EXPECT_TRUE(cluster[asked].core().jobs().warnings().at(0).ends_with("runs no tasks"));
+  const auto warnings = cluster[asked].core().jobs().warnings();
+  ASSERT_EQ(!warnings.empty() && warnings[0].ends_with("runs no tasks"), holds());
+  if (!holds()) return;
   cluster.wire().heal();
   pass(16 * kSecond);
   EXPECT_TRUE(cluster[asked].core().jobs().warnings().empty());
