@@ -263,6 +263,13 @@ void SectionWriter::final(const FinalRecord& record) {
   section(Section::kFinal, body);
 }
 void SectionWriter::finished() { section(Section::kFinished, {}); }
+void SectionWriter::seal(const SealRecord& record) {
+  std::string body;
+  for (const uint64_t number : {record.first.value, record.last.value, record.sequence, record.object_bytes})
+    put_varint(&body, number);
+  put_fixed<uint64_t>(&body, record.digest);
+  section(Section::kSeal, body);
+}
 
 // The record of a log that was read last. Its sections are usually needed one after the other.
 struct LastRecord {
@@ -426,6 +433,9 @@ class HistoryReader::Sections {
       case Section::kFinished:
         history_.finished = true;
         return true;
+      case Section::kSeal:
+        history_.seal = {Epoch(in.varint()), Epoch(in.varint()), in.varint(), in.varint(), in.fixed<uint64_t>()};
+        return in.ok() && in.done();
       case Section::kCounted: {
         CountedRecord record{Epoch(in.varint()), in.varint(), in.varint()};
         history_.counted = record;

@@ -33,6 +33,7 @@ enum class Section : uint8_t {
   kPart = 14,         // of a body that is longer than a record: its number from 0, bytes
   kRest = 15,         // behind the parts: the section's kind, the rest of its body
   kTimedSource = 16,  // The clocks of a SourceRecord, then the body of kSource.
+  kSeal = 17,         // SealRecord (E12c); stands alone.
 };
 
 // How far time had advanced in a DURABLE task after an epoch (T4, T7). Only jobs with watermarks record it.
@@ -92,6 +93,14 @@ struct FinalRecord {
   uint64_t inode = 0, length = 0, digest = 0;
 };
 
+// Assigns the logged bytes of a run of epochs to objects, before any of them is uploaded (E12c).
+struct SealRecord {
+  Epoch first, last;
+  uint64_t sequence = 0;      // The number of the first object.
+  uint64_t object_bytes = 0;  // An object ends with the chunk that brings it to this size.
+  uint64_t digest = 0;        // Of the digests of these epochs.
+};
+
 // What a token sink writes beside the bytes of an epoch, which is inbox.last (E12).
 struct TokenRecord {
   uint64_t tuples = 0;  // written so far, this epoch included
@@ -117,6 +126,7 @@ class SectionWriter {
   void synced(const SyncedRecord& record);
   void final(const FinalRecord& record);
   void finished();
+  void seal(const SealRecord& record);
   uint64_t end();                                            // appends what is open; position of the last record
   uint64_t first_position() const { return first_; }         // of the first record since construction; 0: none yet
   uint64_t written_bytes() const { return written_bytes_; }  // In the records that it has appended.
@@ -156,6 +166,7 @@ struct TaskHistory {
   std::optional<LoggedSnapshot> snapshot;
   std::optional<SyncedRecord> synced;
   std::optional<FinalRecord> final;
+  std::optional<SealRecord> seal;
   bool finished = false;
 };
 // The time after the last epoch of a DURABLE task. Null if it has recorded none.

@@ -1,0 +1,19 @@
+#include "io/sha256.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+
+#include "base/check.h"
+
+namespace rs::io {
+std::string sha256(std::string_view bytes) {
+  // The machine's openssl.cnf may name provider modules, which a statically linked OpenSSL cannot load.
+  static const int initialized = ::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  RS_CHECK(initialized == 1, "OpenSSL starts without a configuration");
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  RS_CHECK(::EVP_Digest(bytes.data(), bytes.size(), digest, &size, ::EVP_sha256(), nullptr) == 1,
+           "SHA-256 is in every OpenSSL");
+  return std::string(reinterpret_cast<const char*>(digest), size);
+}
+}  // namespace rs::io
