@@ -1,0 +1,84 @@
+"""A PostgreSQL server on loopback, with SCRAM passwords and TLS, in a database cluster that is initialized for the test."""
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from clients import require
+from servers import Server, Unavailable, free_ports
+
+USER, PASSWORD, DATABASE = "tester", "secret-of-the-test", "reports"
+
+
+def programs():
+    """Returns the directory of the newest installed server."""
+    found = sorted(Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))
+    if not found:
+        raise Unavailable("PostgreSQL is not installed: apt-get install postgresql")
+    return found[-1].parent
+
+
+class PostgresServer(Server):
+    """USER is a superuser. TLS is optional, with a self-signed `certificate` for the address 127.0.0.1."""
+    name = "postgres"
+    user = "postgres"
+
+    def __init__(self, settings=None):
+        super().__init__()
+        self.port, = free_ports(1)
+        self.address = f"127.0.0.1:{self.port}"
+        self.data = self.folder / "data"
+        self.certificate = self.folder / "server.crt"
+        self.settings = {"listen_addresses": "127.0.0.1", "port": self.port, "unix_socket_directories": "", "ssl": "on",
+                         "ssl_cert_file": self.certificate, "ssl_key_file": self.folder / "server.key",
+                         "dynamic_shared_memory_type": "mmap", **(settings or {})}
+
+    def run_as_server(self, *command, **options):
+        subprocess.run(["setpriv", *self.account(), *map(str, command)], cwd=self.folder, check=True, capture_output=True,
+                       **options)
+
+    def prepare(self):
+        (self.folder / "password").write_text(PASSWORD)
+        if self.account():
+            shutil.chown(self.folder, self.user, self.user)
+        self.run_as_server(programs() / "initdb", "--pgdata", self.data, "--username", USER, "--pwfile", "password",
+                           "--auth", "scram-sha-256", "--encoding", "UTF8", "--locale", "C", "--no-sync")
+        self.run_as_server(programs() / "postgres", "--single", "-D", self.data, "postgres",
+                           input=f"CREATE DATABASE {DATABASE}\n".encode())
+        self.run_as_server("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                           "-days", "2", "-subj", "/CN=test server", "-addext", "subjectAltName=IP:127.0.0.1",
+                           "-keyout", "server.key", "-out", self.certificate)
+
+    def command(self):
+        return [programs() / "postgres", "-D", self.data, *(f"--{name}={value}" for name, value in self.settings.items())]
+
+    def kill(self):
+        """Also removes the lock file, whose processes may linger as zombies and would prevent the next start."""
+        super().kill()
+        lock = self.data / "postmaster.pid"
+        if lock.exists():
+            segment = lock.read_text().splitlines()[6:7]
+            if segment and segment[0].strip():
+                subprocess.run(["ipcrm", "--shmem-id", segment[0].split()[1]], capture_output=True)
+            lock.unlink()
+
+    def is_ready(self):
+        probe = [programs() / "pg_isready", "-q", "-t", "1", "-d", self.conninfo()]
+        return subprocess.run(probe, env={"PATH": os.defpath}).returncode == 0
+
+    def conninfo(self):
+        return f"host=127.0.0.1 port={self.port} dbname={DATABASE} user={USER} password={PASSWORD} sslmode=disable"
+
+    def environment(self):
+        return {"PGHOST": "127.0.0.1", "PGPORT": str(self.port), "PGUSER": USER, "PGPASSWORD": PASSWORD,
+                "PGDATABASE": DATABASE, "PGSSLMODE": "disable"}
+
+    def url(self, table):
+        return f"postgres://{self.address}/{DATABASE}/{table}"
+
+    def connect(self):
+        """Returns a psycopg connection in autocommit mode."""
+        return require("psycopg").connect(self.conninfo(), autocommit=True)
+
+    def psql(self):
+        return [str(programs() / "psql"), "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--dbname", self.conninfo()]
