@@ -29,15 +29,15 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   # The same objects, linked with the archives of libc and ISA-L. It is a second binary because ISA-L's source must be
   # downloaded for it, and because the tests of power loss need LD_PRELOAD.
   set(static ${CMAKE_BINARY_DIR}/static)
-  add_custom_command(OUTPUT ${static}/libisal.a DEPENDS packaging/static-isal
-                     COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-isal ${static}/libisal.a)
-  add_executable(rainstorm_static EXCLUDE_FROM_ALL src/main/main.cc ${static}/libisal.a)
+  add_custom_command(OUTPUT ${static}/lib/libisal.a DEPENDS packaging/static-library
+                     COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-library isal ${static})
+  add_executable(rainstorm_static EXCLUDE_FROM_ALL src/main/main.cc ${static}/lib/libisal.a)
   target_link_libraries(rainstorm_static PRIVATE cli)
-  target_link_directories(rainstorm_static PRIVATE ${static})
+  target_link_directories(rainstorm_static PRIVATE ${static}/lib)
   set_property(TARGET rainstorm_static PROPERTY POSITION_INDEPENDENT_CODE)  # Set either way, it undoes -static-pie.
   target_compile_options(rainstorm_static PRIVATE -fPIE)
   set_target_properties(rainstorm_static PROPERTIES
-    OUTPUT_NAME rainstorm RUNTIME_OUTPUT_DIRECTORY ${static} SKIP_BUILD_RPATH ON LINK_DEPENDS ${static}/libisal.a
+    OUTPUT_NAME rainstorm RUNTIME_OUTPUT_DIRECTORY ${static} SKIP_BUILD_RPATH ON LINK_DEPENDS ${static}/lib/libisal.a
     LINK_OPTIONS "-static-pie;-s;-Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections")
   rs_install(rainstorm_static COMPONENT static EXCLUDE_FROM_ALL)
 endif()

@@ -31,9 +31,10 @@ endfunction()
 # NAME_test of src/NAME/**_test.cc, and a check that each header compiles alone. The include root of a module is a
 # folder that holds nothing but a link to its sources, so an arrow that is not declared does not compile. What is
 # generated of src/NAME/**.proto is seen by the sources of NAME alone. A module of many small folders says
-# ONE_UNIT_EXCEPT folder... before USES: each unit costs seconds before any of its own code is compiled.
+# ONE_UNIT_EXCEPT folder... before USES: each unit costs seconds before any of its own code is compiled. WITHOUT
+# is a regular expression for sources that this build omits.
 function(rs_module name)
-  cmake_parse_arguments(M "" "" "ONE_UNIT_EXCEPT;USES;LIBS" ${ARGN})
+  cmake_parse_arguments(M "" "WITHOUT" "ONE_UNIT_EXCEPT;USES;LIBS" ${ARGN})
   set(dir ${CMAKE_SOURCE_DIR}/src/${name})
   set(root ${CMAKE_BINARY_DIR}/include/${name})
   file(MAKE_DIRECTORY ${root})
@@ -41,6 +42,10 @@ function(rs_module name)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${dir}/*.cc)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${dir}/*.h)
+  if(M_WITHOUT)
+    list(FILTER sources EXCLUDE REGEX "/src/${name}.*${M_WITHOUT}")
+    list(FILTER headers EXCLUDE REGEX "/src/${name}.*${M_WITHOUT}")
+  endif()
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")

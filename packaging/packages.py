@@ -25,7 +25,7 @@ METADATA = f"Metadata-Version: 2.1\nName: rainstorm\nVersion: {VERSION}\nSummary
 # The Debian packages whose code is in the binary. Their licences ask that their notices go with it.
 LINKED = """libabsl-dev libboost1.81-dev libbsd-dev libc6-dev libcli11-dev libedit-dev libfmt-dev libisal-dev libncurses-dev
     libprotobuf-dev libre2-dev libspdlog-dev libssl-dev libstdc++6 libxxhash-dev libyaml-cpp-dev libzstd-dev
-    nlohmann-json3-dev""".split()
+    nlohmann-json3-dev zlib1g-dev""".split()
 
 
 def run(*command: str | Path) -> str:
@@ -41,6 +41,8 @@ def notices() -> str:
     for package in LINKED:
         source = run("dpkg-query", "-W", "-f=${source:Package} ${source:Version}\n", package).splitlines()[0]
         text += f"\n======== {source}\n\n" + Path("/usr/share/doc", package, "copyright").read_text("utf-8")
+    for library in ("rdkafka", "pq", "curl"):
+        text += "\n======== " + (ROOT / "build/libraries/share" / library).read_text("utf-8")
     for licence in ("LGPL-2.1", "GPL-3"):
         text += f"\n======== {licence}\n\n" + Path("/usr/share/common-licenses", licence).read_text("utf-8")
     return text + "\n" + (ROOT / "build/release/generated/ui/licenses.txt").read_text("utf-8")

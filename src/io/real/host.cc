@@ -40,12 +40,17 @@ std::vector<Endpoint> addresses_of_interfaces(unsigned required_flags) {
   return addresses;
 }
 
+// These services are part of libc, and a static binary could not load any other that nsswitch.conf names. This runs
+// before main(), because the libraries of the connectors look up hosts and users by themselves.
+[[gnu::constructor]] static void use_built_in_name_services() {
+  ::__nss_configure_lookup("hosts", "files dns");
+  ::__nss_configure_lookup("passwd", "files");
+}
+
 StatusOr<std::set<Endpoint>> look_up_host(const std::string& name) {
   // RFC 6761 reserves this name for loopback, whatever /etc/hosts says.
   if (name == "localhost")
     return std::set<Endpoint>{{Endpoint::Kind::kIp4, "127.0.0.1"}, {Endpoint::Kind::kIp6, "::1"}};
-  // These two services are part of libc. A static binary could not load any other that nsswitch.conf names.
-  [[maybe_unused]] static const int configured = ::__nss_configure_lookup("hosts", "files dns");
   addrinfo hints{};  // Without AI_ADDRCONFIG, which hides a whole IP version if it is only configured on loopback.
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
