@@ -27,6 +27,8 @@ using Settings = std::map<std::string, std::string>;  // The words NAME=VALUE af
 
 struct SourceConnector;
 struct SinkConnector;
+struct ExternalSource;
+struct ExternalSink;
 
 // A source as the job names it.
 struct SourceAddress {
@@ -36,7 +38,8 @@ struct SourceAddress {
   const SourceConnector& connector() const;
   bool unbounded() const;
   bool is_stdin() const { return scheme == "stdin"; }
-  bool on_cluster() const;
+  bool on_cluster() const;  // A job on a cluster can read it in place: it is in the cluster, or external.
+  bool is_external() const;
 };
 
 // A sink as the job names it.
@@ -48,13 +51,15 @@ struct SinkAddress {
   const SinkConnector& connector() const;
   bool is_stdout() const { return scheme == "stdout"; }
   bool is_local_file() const;
-  bool on_cluster() const;
+  bool on_cluster() const;  // See SourceAddress.
+  bool is_external() const;
 };
 
 enum class Location {
   kStandardStream,
-  kLocal,    // Paths of the machine on which the command runs.
-  kCluster,  // Names that the storage protocol reaches, from `run` and from `submit`.
+  kLocal,     // Paths of the machine on which the command runs.
+  kCluster,   // Names that the storage protocol reaches, from `run` and from `submit`.
+  kExternal,  // URLs of other systems (external/external.h). The name or path is what follows the colon: "//HOST/PATH".
 };
 
 struct Setting {
@@ -82,10 +87,11 @@ struct SourceConnector {
   std::string_view argument, summary;  // For help: "PATH", and what the source does.
   Location location = Location::kLocal;
   Names names = Names::kSeveral;
-  bool patterns = false;   // Its paths may hold `*`, `?` and `[..]`.
-  bool parallel = true;    // Several tasks can read it. Otherwise the pacer reads all of it.
-  bool repeatable = true;  // A recorded split can be read again, so a local sink need not log its bytes (E12a).
-  bool names_logs = true;  // Its partitions are files or logs whose names a sink may keep.
+  bool patterns = false;     // Its paths may hold `*`, `?` and `[..]`.
+  bool parallel = true;      // Several tasks can read it. Otherwise the pacer reads all of it.
+  bool repeatable = true;    // A recorded split can be read again, so a local sink need not log its bytes (E12a).
+  bool partitioned = false;  // Each source task reads its own partitions, also with clocks (SourceTraits).
+  bool names_logs = true;    // Its partitions are files or logs whose names a sink may keep.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;  // Null: the parser accepts any name.
   bool (*is_endless)(const SourceAddress&) = nullptr;     // Null: it always ends.
@@ -97,6 +103,7 @@ struct SourceConnector {
   StatusOr<ResolvedSource> (*resolve)(const SourceAddress&, Resolver*) = nullptr;
   // `storage` is null unless the source is in the cluster.
   std::unique_ptr<Source> (*open)(const SourceContext&, StorageClient* storage) = nullptr;
+  const ExternalSource* external = nullptr;  // An external source has this instead of the three functions above.
 };
 
 // What a sink with tokens is opened with (SinkStore::open). Everything outlives the sink.
@@ -116,6 +123,8 @@ struct SinkConnector {
   bool folders = false;  // On a cluster, a name that ends in a slash gives each task of the last stage its own output.
   uint64_t epoch_bytes = UINT64_MAX;  // The most input of one epoch, for a sink that limits the size of a commit.
   bool keeps_logs = false;            // It stores which log each line came from.
+  bool takes_rows = false;            // It gets JSON lines and their table shape, without `json:` in front.
+  bool partitions = false;            // Of an external sink: its path may be partitioned, as in out/{day}/.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;
 
@@ -125,6 +134,7 @@ struct SinkConnector {
   std::unique_ptr<Sink> (*open)(const SinkContext&) = nullptr;
   // The request that fences a writer for good once its job has ended.
   storage::Request (*close)(const SinkSpecPhysical&, const storage::WriterId&) = nullptr;
+  const ExternalSink* external = nullptr;  // An external sink has this instead of the three functions above.
 };
 
 std::span<const SourceConnector* const> source_connectors();

@@ -40,7 +40,8 @@ const SourceConnector& SourceAddress::connector() const {
   return *found;
 }
 bool SourceAddress::unbounded() const { return connector().is_endless != nullptr && connector().is_endless(*this); }
-bool SourceAddress::on_cluster() const { return connector().location == Location::kCluster; }
+bool SourceAddress::on_cluster() const { return connector().location == Location::kCluster || is_external(); }
+bool SourceAddress::is_external() const { return connector().location == Location::kExternal; }
 
 const SinkConnector& SinkAddress::connector() const {
   const SinkConnector* found = find_sink(scheme);
@@ -48,7 +49,8 @@ const SinkConnector& SinkAddress::connector() const {
   return *found;
 }
 bool SinkAddress::is_local_file() const { return connector().location == Location::kLocal; }
-bool SinkAddress::on_cluster() const { return connector().location == Location::kCluster; }
+bool SinkAddress::on_cluster() const { return connector().location == Location::kCluster || is_external(); }
+bool SinkAddress::is_external() const { return connector().location == Location::kExternal; }
 
 Status check_no_feedback(const SourceAddress& source, const SinkAddress& sink) {
   if (source.connector().reads == nullptr || !source.connector().reads(source, sink)) return Ok();

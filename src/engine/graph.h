@@ -81,6 +81,8 @@ struct SinkSpecPhysical {
   std::string connector = "hydfs";  // kToken only.
   std::string config = {};          // What that connector found when the job first started.
   std::string partitioning = {};    // Empty unless the output is partitioned (connectors/partitioned/partitioning.h).
+  std::string table_shape = {};     // The columns and the key of JSON lines (connectors/table_shape.h), or empty.
+  std::string parquet = {};         // Empty unless the rows become Parquet files (format/parquet/options.h).
 };
 
 struct TaskSpec {

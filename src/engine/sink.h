@@ -15,6 +15,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/time.h"
 #include "engine/stored_bytes.h"
 
 namespace rs {
@@ -40,6 +41,10 @@ class Sink {
   virtual void append(std::string token, Bytes bytes) = 0;
   virtual uint64_t committed() = 0;  // so many appends of this object are there, for good
   virtual Status status() = 0;  // kUnavailable: not open yet. Others are final: kFailedPrecondition (fenced), kDataLoss
+
+  // The task calls this in each of its steps, before the other functions and again after its appends. Returns the time
+  // at which it wants the next call, or kNever. That time is ignored until the sink is open.
+  virtual int64_t step() { return kNever; }
 };
 
 class SinkStore {
@@ -50,5 +55,7 @@ class SinkStore {
   // `last_token` and `woken`: as those of LogStore::open (log.h).
   virtual std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output,
                                      std::string* last_token, std::function<void()> woken) = 0;
+  // If true, Connectors::make_local_sink() makes the task of this sink, and open() is not called for it.
+  virtual bool has_own_task(TaskId /*task*/) const { return false; }
 };
 }  // namespace rs

@@ -170,5 +170,6 @@ struct SourceContext {
   std::function<void(const std::string&)> note = nullptr;        // Tells the user; the job continues.
   std::function<void(std::string_view lines)> resent = nullptr;  // Counts the lines that skip_recorded() consumes.
   bool sequential = false;  // The source must be sequential, because another input of the job is.
+  std::function<void(const std::string& cause)> waits = nullptr;  // See JobEvents::task_waits_for_server.
 };
 }  // namespace rs

@@ -40,6 +40,8 @@ class JobEvents {
   virtual void task_noted(TaskId, const std::string& /*text*/) {}  // A note for the user; the job goes on.
   // The task is waiting for its program to work again. An empty cause means that it no longer is.
   virtual void task_waits(TaskId, const std::string& /*cause*/) {}
+  // The same for the server of a source or sink. This waiting has no time limit, and is never a failure.
+  virtual void task_waits_for_server(TaskId, const std::string& /*cause*/) {}
 };
 
 class Scratch;

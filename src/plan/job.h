@@ -19,12 +19,14 @@ struct SourceSpec : SourceAddress {
   TableFormat format = TableFormat::kNone;
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
+  bool parquet = false;
 };
 
 struct SinkSpec : SinkAddress {
   bool csv = false;
   TableWords options = {};
   bool json = false;  // Each row is written as one JSON object.
+  bool parquet = false;
   bool is_table() const { return csv || json; }
 };
 
