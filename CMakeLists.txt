@@ -21,7 +21,7 @@ rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
 rs_module(operators ONE_UNIT_EXCEPT aggregate stats table USES engine rows)
 include(cmake/connectors.cmake)
 rs_module(connectors WITHOUT ${omitted_connector_sources} ONE_UNIT_EXCEPT file tail kafka postgres s3
-          USES engine storage LIBS connector_libraries)
+          USES engine rows storage LIBS connector_libraries)
 rs_module(plan     USES operators connectors)
 rs_module(embedded USES plan)
 rs_module(spark    USES embedded)

@@ -128,6 +128,7 @@ class SegmentFinisher {
   SinkSpecPhysical token_sink(std::string name) const {
     SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
     sink.partitioning = table_.partitioning;
+    sink.table_shape = table_.table_shape;
     if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
     return sink;
   }

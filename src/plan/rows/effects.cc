@@ -34,7 +34,9 @@ class EffectChecker {
   Status check(size_t input) {
     for (const StageSpec& stage : job_.stages)
       if (stage.input == input || (stage.is_join() && stage.joins == input)) RS_RETURN_IF_ERROR(follow(stage));
-    end_key();
+    const SinkSpec& sink = job_.sink;
+    const bool sink_uses_key = input == 0 && sink.connector().takes_rows && sink.settings.empty();
+    if (!sink_uses_key || dropped_at_ != nullptr) end_key();
     return Ok();
   }
 

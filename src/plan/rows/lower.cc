@@ -16,6 +16,7 @@
 #include "plan/inputs.h"
 #include "plan/lookup_tables.h"
 #include "plan/partitioned_output.h"
+#include "plan/rows/sink_table.h"
 #include "plan/rows/spelling.h"
 #include "plan/table/ends.h"
 #include "plan/time/pending_time.h"
@@ -34,7 +35,10 @@ class RowLowering {
       const StageSpec& stage = job_.stages[index_];
       input_ = stage.input;
       stages_.verbs.emplace_back();
+      std::optional<RowBuilder> before;
+      if (sink_takes_rows() && input_ == 0) before = builder();
       if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
+      if (before && !unknown_) key_.follow(stage, *before, builder());
       note_output();
     }
     input_ = 0;
@@ -65,6 +69,7 @@ class RowLowering {
   RowBuilder& builder() { return inputs_[input_].rows; }
   const RowBuilder& builder() const { return inputs_[input_].rows; }
   const SourceSpec& source() const { return job_.source_of(input_); }
+  bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
 
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
@@ -157,14 +162,15 @@ class RowLowering {
 
   static bool takes_rows(const StageSpec& program) { return program.rows || !program.time.column.empty(); }
 
-  // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows.
+  // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows
+  // or before a sink that takes rows.
   bool words_reach_rows() const {
-    bool timed = false;
+    bool named = sink_takes_rows();
     for (const StageSpec* stage : later_stages(job_, index_)) {
       const VerbDescriptor* verb = verb_of_stage(*stage);
       if (verb == nullptr) return takes_rows(*stage);
-      if (verb->traits.keys != KeyEffect::kKeeps) return timed && verb->name == "count" && stage->argv.size() == 1;
-      timed |= sets_time(*stage);
+      if (verb->traits.keys != KeyEffect::kKeeps) return named && verb->name == "count" && stage->argv.size() == 1;
+      named |= sets_time(*stage);
     }
     return false;
   }
@@ -363,16 +369,7 @@ class RowLowering {
       partition_ = std::move(partition);
       stages_.partitioning = partitioning_of(job_, "");
     }
-    if (job_.sink.json) {
-      std::set<std::string_view> names;
-      for (const RowColumn& column : builder().columns())
-        if (!names.insert(column.name).second)
-          return make_error(ErrorId::kBadSink,
-                            "json: needs distinct keys, but two columns are named `" + column.name + "`",
-                            {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
-      flush_result(builder().json());
-      return Ok();
-    }
+    if (job_.sink.json) return finish_json();
     if (job_.sink.csv && !unknown_) return finish_csv();
     if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
       stages_.sink_separator = options->separator.value_or(',');
@@ -384,6 +381,26 @@ class RowLowering {
                         .quoted = builder().dialect().quote != '\0'};
     }
     flush_result(builder().line());
+    return Ok();
+  }
+
+  Status finish_json() {
+    std::set<std::string_view> names;
+    for (const RowColumn& column : builder().columns())
+      if (!names.insert(column.name).second)
+        return make_error(ErrorId::kBadSink,
+                          absl::StrCat(sink_takes_rows() ? "a table needs distinct names" : "json: needs distinct keys",
+                                       ", but two columns are named `", column.name, "`"),
+                          {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
+    StatusOr<std::vector<std::string>> key = std::vector<std::string>();
+    if (sink_takes_rows() && !unknown_) {
+      restore_keys();
+      key = key_.for_sink(job_.sink, &builder());
+    }
+    RS_RETURN_IF_ERROR(key.status());
+    if (sink_takes_rows() || job_.sink.parquet)
+      stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    flush_result(builder().json());
     return Ok();
   }
 
@@ -422,6 +439,7 @@ class RowLowering {
   std::vector<Input> inputs_;
   size_t input_ = 0;  // That of the current stage.
   TableStages stages_;
+  ResultKey key_;
   size_t index_ = 0;
   bool unknown_ = false;                // A table has not been looked at, so its columns are not known.
   std::optional<RowColumn> partition_;  // Of a partitioned sink.

@@ -29,6 +29,7 @@ struct TableStages {
   std::set<size_t> chained;             // The stateless stages that must not have tasks of their own (T7).
   std::vector<VerbPtr> joined_reads;    // What `read` is for the first input, for each further one.
   std::string partitioning;             // See SinkSpecPhysical.
+  std::string table_shape;              // See SinkSpecPhysical.
   ResultShape result;
   VerbPtr write;       // Comes before a csv: sink,
   std::string header;  // whose first line this is, with its line end.

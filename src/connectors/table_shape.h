@@ -1,0 +1,27 @@
+// What the planner knows about the rows that a sink receives as JSON objects.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+
+namespace rs {
+// These numbers are stored, so new ones go to the end. kNumber is an exact decimal.
+enum class ColumnType : uint8_t { kUnknown, kBoolean, kInteger, kNumber, kFloat, kTime, kDuration, kText, kJson };
+
+struct TableShape {
+  struct Column {
+    std::string name;
+    ColumnType type = ColumnType::kUnknown;  // Known only if every value that is not null has this type.
+  };
+  std::vector<Column> columns = {};   // Every row has these members.
+  bool open = true;                   // Rows may have further members. Otherwise theirs are in the order of `columns`.
+  std::vector<std::string> key = {};  // If it is not empty, a row replaces an earlier one with equal values here.
+};
+
+// The stored form is SinkSpecPhysical::table_shape. The empty text stands for a shape about which nothing is known.
+std::string encode_table_shape(const TableShape& shape);
+StatusOr<TableShape> decode_table_shape(std::string_view bytes);  // Errors: kStateDamaged.
+}  // namespace rs
