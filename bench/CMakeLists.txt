@@ -41,6 +41,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
           --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_spill_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/spill.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
+  if(RS_CONNECTORS)
+    rs_test(bench_connectors_short TIMEOUT 900 LABEL bench LONG ALONE
+            COMMAND ${CMAKE_SOURCE_DIR}/bench/connectors.py --short --binary $<TARGET_FILE:rainstorm>
+            --folder ${CMAKE_BINARY_DIR}/bench)
+  endif()
   rs_test(bench_rows_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rows.py --short --binary $<TARGET_FILE:rainstorm>
           --simdjson $<TARGET_FILE:micro_json> --folder ${CMAKE_BINARY_DIR}/bench)
