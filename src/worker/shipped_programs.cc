@@ -83,6 +83,13 @@ Status ShippedPrograms::prepare() {
 
 std::string ShippedPrograms::redact(std::string text) const { return rs::redact(text, secrets_); }
 
+std::string ShippedPrograms::redact_shortened(std::string_view text) const {
+  constexpr std::string_view kCut = "...";
+  if (!text.ends_with(kCut)) return rs::redact(text, secrets_);
+  text.remove_suffix(kCut.size());
+  return Redactor(secrets_).feed(text).append(kCut);
+}
+
 std::string ShippedPrograms::program_on_node(const std::string& argv0) const {
   const auto shipped = std::ranges::find(job_.programs, argv0, &ShippedProgram::argv0);
   if (shipped == job_.programs.end()) return argument_on_node(argv0);

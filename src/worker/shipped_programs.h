@@ -30,6 +30,8 @@ class ShippedPrograms final : public io::Children {
 
   StatusOr<std::unique_ptr<io::Child>> start(const io::ChildSpec& spec) override;
   std::string redact(std::string text) const override;  // Replaces the values of the job's variables.
+  // The same for a text that ends with "..." if it was shortened. Also removes the start of a value at the cut.
+  std::string redact_shortened(std::string_view text) const;
 
  private:
   Status prepare();

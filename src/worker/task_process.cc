@@ -377,7 +377,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
     add_counters(member.task->id(), member.task->counters(), now_ns, deps_.clock->wall_ns(), &report);
     TaskFacts& task = report.tasks.back();
     task.duplicates_rejected = member.duplicates;
-    task.symptoms.top_key = programs_.redact(task.symptoms.top_key);
+    task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
   }
   if (start_.node_level < kMetricsLevel) drop_metrics(&report);
   return report;

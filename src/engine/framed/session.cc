@@ -230,8 +230,8 @@ Status Session::apply_frame(const Frame& frame) {
             "put `by FIELD` before this stage; a job that has a name or a state must then start over with --fresh"}});
     if (!keys_.contains(key))
       return make_error(ErrorId::kOperatorProtocol,
-                        absl::StrCat("stage `", program_.stage, "` changed the key ", children_->redact(excerpt(key)),
-                                     ", which it had not received"),
+                        absl::StrCat("stage `", program_.stage, "` changed the key ",
+                                     excerpt(children_->redact(std::string(key))), ", which it had not received"),
                         {{"next", "use only the key of the current line or timer, and choose that key with `by`"}});
     if (!is_delete && body.empty()) return violation("a frame `" + frame.name + "` has an odd number of lines");
     const std::string_view second = is_delete ? std::string_view() : take_line(&body);
