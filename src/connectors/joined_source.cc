@@ -59,7 +59,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   const auto open_input = [&](Input& input) {
     input.source =
         open({input.graph, context.task, context.incarnation, context.clock, context.directory, context.stream,
-              &input.counters, context.woken, context.note, context.resent, traits_.sequential});
+              &input.counters, context.woken, context.note, context.resent, traits_.sequential, context.waits});
   };
   for (size_t i = 0; i < graph.inputs(); ++i) {
     Input& input = *inputs_.emplace_back(std::make_unique<Input>());
@@ -69,7 +69,13 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     input.levels.assign(graph.sources.size(), kNoWatermark);
     open_input(input);
     const SourceTraits own = input.source->traits();
-    traits_ = {traits_.sequential || own.sequential, traits_.remote || own.remote, traits_.resends || own.resends};
+    RS_CHECK(i == 0 || own.partitioned == traits_.partitioned || graph.sources.size() == 1,
+             "one task reads inputs of which only some are partitioned");
+    traits_ = {.sequential = traits_.sequential || own.sequential,
+               .remote = traits_.remote || own.remote,
+               .resends = traits_.resends || own.resends,
+               .partitioned = (i == 0 || traits_.partitioned) && own.partitioned,
+               .names_lines = traits_.names_lines || own.names_lines};
   }
   for (const auto& input : inputs_) {
     if (input->source->traits().sequential != traits_.sequential) open_input(*input);
@@ -119,7 +125,7 @@ Status JoinedSource::restore(std::span<const LoggedSource> records) {
 StatusOr<int64_t> JoinedSource::discover() {
   int64_t earliest_ns = kNever;
   for (size_t i = 0; i < inputs_.size(); ++i) {
-    if (is_input_done(i)) continue;
+    if (is_input_done(i) && !inputs_[i]->source->traits().partitioned) continue;
     RS_ASSIGN_OR_RETURN(next_ns, inputs_[i]->source->discover());
     earliest_ns = std::min(earliest_ns, next_ns);
   }
@@ -199,6 +205,14 @@ bool JoinedSource::is_caught_up() const {
     waits = true;
   }
   return waits;
+}
+
+bool JoinedSource::has_moved() const {
+  return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->has_moved(); });
+}
+
+bool JoinedSource::is_acknowledging() const {
+  return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->is_acknowledging(); });
 }
 
 size_t JoinedSource::splits_left(size_t most) const {

@@ -20,6 +20,8 @@ class JoinedSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
+  bool has_moved() const override;
+  bool is_acknowledging() const override;
   size_t splits_left(size_t most) const override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t input) const override;
@@ -31,6 +33,7 @@ class JoinedSource final : public Source {
   bool fetch(const Split& split) override { return source_of(split.file).fetch(within_input(split)); }
   void release(const Split& split) override { source_of(split.file).release(within_input(split)); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  Status refusal(const Split& split) override { return source_of(split.file).refusal(within_input(split)); }
   Status verify(std::span<const Split> splits) override;
   uint64_t partition_of(const Split& split) override;
   const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }

@@ -89,6 +89,30 @@ struct PacerRecorded {
   Epoch epoch;
 };  // source to pacer: its record of the epoch is durable
 
+// How far time has advanced in one source's partitions of one input (T5).
+struct InputTime {
+  int64_t lowest_active = kEndOfTime;  // The lowest watermark of the active partitions, if there is one.
+  int64_t quiet_from = kNoWatermark;   // If all are idle: the watermark from which time passes,
+  int64_t quiet_micros = INT64_MAX;    // and how long they are known to have had no row.
+  bool operator==(const InputTime&) const = default;
+};
+// From a source that reads its own partitions (E20) to the pacer, whenever a member changes.
+struct SourceReport {
+  Epoch epoch;             // The epoch into which it reads.
+  bool has_input = false;  // It has something to record in that epoch.
+  bool full = false;       // It reads no more until that epoch closes.
+  bool caught_up = false;
+  bool ended = false;                 // All of its input is durably recorded.
+  std::vector<InputTime> times = {};  // For each input, as of its last record. Empty without clocks.
+  bool operator==(const SourceReport&) const = default;
+};
+// From the pacer to such a source, whenever a member changes.
+struct PacerIntake {
+  bool reads = false;                         // False while the job drains.
+  std::vector<int64_t> idle_watermarks = {};  // For each input: the watermark of a source without active partitions.
+  bool operator==(const PacerIntake&) const = default;
+};
+
 // Control to task.
 struct PeerIs {
   TaskId task;
@@ -100,7 +124,7 @@ struct Drain {            // to the pacer: take no more in, finish what is open
 };
 
 using Body = std::variant<Hello, Ack, Compared, Credit, Welcome, Data, End, Closed, Broken, PacerHello, PacerDeal,
-                          PacerClose, PacerDone, PacerRecorded, PeerIs, Stop, Drain>;
+                          PacerClose, PacerDone, PacerRecorded, PeerIs, Stop, Drain, SourceReport, PacerIntake>;
 
 struct Message {
   ChannelId channel;  // index into Graph::channels; kPacerLink for Pacer*, Broken of that link

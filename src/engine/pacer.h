@@ -39,8 +39,9 @@ class Pacer {
   Split add(size_t source, const Offer& offer, int64_t now_ns);  // Numbers the split, and adds it to the open epoch.
   void made(uint64_t bytes) { made_ += bytes; }                  // by the pacer's source, of the open epoch
   uint64_t made_bytes() const { return made_; }
-  void close_soon() { full_ = true; }       // The open epoch has used up the memory that it may take.
-  void end_input() { input_done_ = true; }  // nothing will come any more
+  void close_soon() { full_ = true; }                // The open epoch has used up the memory that it may take.
+  void open_now(int64_t now_ns) { opened(now_ns); }  // The open epoch has to close even if it gets no split.
+  void end_input() { input_done_ = true; }           // nothing will come any more
   void acknowledged(Epoch epoch);
   // Opens an empty epoch if none has been opened for SourcePolicy::tick_ns. Returns when to call again, or kNever.
   int64_t tick(int64_t now_ns);

@@ -78,7 +78,8 @@ struct Offer {
   int64_t appended_ns = 0;      // From a sequential source: when the lines were stored, or 0 if that is not known.
 };
 
-// The half of a source that finds the input and cuts it into splits. Only the pacer uses it.
+// The half of a source that finds the input and cuts it into splits. Only the pacer uses it, unless the source is
+// partitioned.
 class SplitEnumerator {
  public:
   virtual ~SplitEnumerator() = default;
@@ -93,6 +94,10 @@ class SplitEnumerator {
   // For a source that is not sequential: true if all input that it knows of has been handed out, so that epochs close
   // early (E1).
   virtual bool is_caught_up() const { return false; }
+  // True if position() has advanced without a split, and an epoch should record that even if the job is idle.
+  virtual bool has_moved() const { return false; }
+  // True while it is still telling its server what was acknowledged. The task does not finish until then.
+  virtual bool is_acknowledging() const { return false; }
   // How many more splits there will be, counted up to `most`. Source tasks that get none can finish early (E18).
   virtual size_t splits_left(size_t most) const { return most; }
 
@@ -135,6 +140,8 @@ class SplitReading {
   // Passes the lines that start in the split to `lines`. The borders of the blocks depend on the split alone, so a
   // replay makes the same chunks (E3). A sequential source passes what it offered.
   virtual Status read(const Split& split, Purpose purpose, const Lines& lines) = 0;
+  // An error if the split is a record that cannot be a tuple. Its one line then describes it, and is refused.
+  virtual Status refusal(const Split&) { return Ok(); }
   // Runs before an epoch ends, and fails if the input of these splits has changed since it was read.
   virtual Status verify(std::span<const Split> /*splits*/) { return Ok(); }
 
@@ -150,6 +157,9 @@ struct SourceTraits {
   bool sequential = false;  // The pacer reads all input itself, in order. Otherwise it deals splits without reading.
   bool remote = false;      // Its bytes come over a network, so adjacent splits are fetched together.
   bool resends = false;     // After a restart the input arrives again from its start, and can't be read at an offset.
+  // Every source task, not only the pacer, uses the enumerator to read its own partitions (E20). Implies `sequential`.
+  bool partitioned = false;
+  bool names_lines = false;  // Byte offsets mean nothing to users, so place() also names the lines in a quarantine.
 };
 
 class Source : public SplitEnumerator, public SplitReading {

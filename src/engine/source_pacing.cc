@@ -16,12 +16,6 @@ constexpr uint64_t kDealtAhead = 2;  // splits that a source has, with the one i
 constexpr uint64_t kReadAhead = 64;  // The same for the short splits that a rate makes.
 constexpr Epoch kForever{UINT64_MAX / 2};
 
-void earlier(io::Wake* wake, int64_t at_ns) {
-  if (wake->kind == io::Wake::Kind::kAgain || at_ns == kNever) return;
-  if (wake->kind == io::Wake::Kind::kAt) at_ns = std::min(at_ns, wake->at_ns);
-  *wake = {io::Wake::Kind::kAt, at_ns};
-}
-
 // Under a memory limit, the pacer's own combiner decides when an epoch ends (spill/budget.h). No other source may
 // therefore take much more of the epoch than the pacer does.
 bool is_ahead_of_pacer(const Pacer& pacer, size_t source) {
@@ -30,22 +24,33 @@ bool is_ahead_of_pacer(const Pacer& pacer, size_t source) {
 }
 }  // namespace
 
+void SourceTask::wake_by(io::Wake* wake, int64_t at_ns) {
+  if (wake->kind == io::Wake::Kind::kAgain || at_ns == kNever) return;
+  if (wake->kind == io::Wake::Kind::kAt) at_ns = std::min(at_ns, wake->at_ns);
+  *wake = {io::Wake::Kind::kAt, at_ns};
+}
+
 Status SourceTask::pace(io::Wake* wake) {
   const int64_t now = world_.clock->now_ns();
   if (!drain_ && !pacer_->input_done()) {
     RS_ASSIGN_OR_RETURN(next_ns, source_->discover());
-    earlier(wake, next_ns);
+    wake_by(wake, next_ns);
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
-    if (outbox_.may_open(pacer_->open())) earlier(wake, pacer_->tick(now));
+    if (source_->has_moved() && !pacer_->input_done()) pacer_->open_now(now);
+    if (outbox_.may_open(pacer_->open())) wake_by(wake, pacer_->tick(now));
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
   const IntakeLimit limit = live_ ? live_->limit() : source_->is_caught_up() ? IntakeLimit::kInput : IntakeLimit::kNone;
+  report_symptoms(limit, now);
+  return Ok();
+}
+
+void SourceTask::report_symptoms(IntakeLimit limit, int64_t now_ns) {
   counters_.symptoms.set_intake({.limit = drain_ || pacer_->input_done() ? IntakeLimit::kNone : limit,
                                  .splits = pacer_->splits_dealt(),
                                  .oldest_epoch_ns = pacer_->oldest_epoch_ns(),
                                  .rate_limit = graph_.policy.rate},
-                                now);
-  return Ok();
+                                now_ns);
 }
 
 void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
@@ -55,7 +60,7 @@ void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
     record_closed_epoch();
     wake->kind = io::Wake::Kind::kAgain;
   } else if (const int64_t at = pacer_->due_at(live); at != 0 && !due) {
-    earlier(wake, at);
+    wake_by(wake, at);
   }
 }
 
@@ -96,7 +101,7 @@ Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
     return Ok();
   if (std::ranges::any_of(peers_, [](const Peer& peer) { return peer.outstanding >= kReadAhead; })) return Ok();
   RS_ASSIGN_OR_RETURN(piece, live_->next(now_ns, new_demand()));
-  if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
+  if (piece.offer.kind == Offer::Kind::kRetry) wake_by(wake, piece.wake_ns);
   if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
   if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
   wake->kind = io::Wake::Kind::kAgain;
@@ -135,7 +140,7 @@ void SourceTask::hand_out(size_t reader, const Dealt& dealt) {
 StatusOr<bool> SourceTask::take_resent(io::Wake* wake) {
   if (!live_ || !traits_.resends) return true;
   RS_ASSIGN_OR_RETURN(piece, live_->skip_recorded(world_.clock->now_ns()));
-  if (piece.offer.kind == Offer::Kind::kRetry) earlier(wake, piece.wake_ns);
+  if (piece.offer.kind == Offer::Kind::kRetry) wake_by(wake, piece.wake_ns);
   if (piece.offer.kind == Offer::Kind::kSplit) wake->kind = io::Wake::Kind::kAgain;
   return piece.offer.kind == Offer::Kind::kEnd;
 }
@@ -152,7 +157,7 @@ void SourceTask::count_resent(std::string_view lines) {
 void SourceTask::close_epoch() {
   RS_CHECK(!recording_ && !closing_, "one record at a time");
   // With clocks each file has its own reader, so the number of splits does not show which readers will get none.
-  const size_t splits_left = time_.has_clocks() ? SIZE_MAX : source_->splits_left(peers_.size());
+  const size_t splits_left = time_.has_clocks() || traits_.partitioned ? SIZE_MAX : source_->splits_left(peers_.size());
   closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
   closing_->record.position = source_->position();
 }
@@ -205,6 +210,7 @@ void SourceTask::pacer_message(const Message& message) {
     // The newest may be on its way to the disk still: PacerRecorded says when it is there.
     if (hello->recorded.value > 0) peer->recorded = std::max(peer->recorded, Epoch(hello->recorded.value - 1));
     peer->outstanding = 0;
+    peer->intake.reset();
     size_t s = static_cast<size_t>(peer - peers_.data());
     skew_.restart(s);
     for (Epoch e = hello->recorded.next(); e <= pacer_->open(); e = e.next()) {
@@ -227,6 +233,8 @@ void SourceTask::pacer_message(const Message& message) {
     peer->recorded = std::max(peer->recorded, recorded->epoch);
     peer->told = std::max(peer->told, peer->recorded);
     trim();
+  } else if (const auto* report = std::get_if<SourceReport>(&message.body)) {
+    reports_.set(static_cast<size_t>(peer - peers_.data()), *report);
   } else if (std::holds_alternative<Broken>(message.body)) {
     peer->connection = 0;
   }
@@ -235,6 +243,7 @@ void SourceTask::pacer_message(const Message& message) {
 void SourceTask::dial_pacer() {
   pacer_incarnation_ = std::max(pacer_incarnation_, world_.incarnations->current(graph_.sources[0]));
   pacer_connection_ = self_.value << 24 | ++dials_;
+  reported_.epoch = Epoch(0);  // The next report is sent even if nothing has changed.
   send(graph_.sources[0], pacer_incarnation_, kPacerLink, pacer_connection_, PacerHello{self_, recorded_for_pacer()});
 }
 
@@ -250,8 +259,9 @@ Epoch SourceTask::recorded_for_pacer() const {
 }
 
 // What was dealt but not closed is void: the next pacer may deal it otherwise. It has partly left, so the receivers
-// discard it too (E8).
+// discard it too (E8). What a task has read of its own partitions does not depend on the pacer, and stays.
 void SourceTask::lose_pacer() {
+  if (traits_.partitioned) return dial_pacer();
   Epoch kept = recording_ ? recording_->first : last_recorded_;
   bool touched = !queue_.empty() || std::any_of(drafts_.begin(), drafts_.end(), [&](const auto& draft) {
     return draft.first > kept && !draft.second.done.empty();
@@ -286,6 +296,8 @@ void SourceTask::source_message(const Message& message) {
     queue_.push_back({deal->epoch, deal->split});
   } else if (const auto* close = std::get_if<PacerClose>(&message.body)) {
     drafts_[close->epoch].close = *close;
+  } else if (const auto* intake = std::get_if<PacerIntake>(&message.body)) {
+    take_intake(*intake);
   } else {
     RS_CHECK(false, "the pacer deals and closes");
   }

@@ -33,6 +33,7 @@ void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, si
   RS_CHECK(input < inputs_.size(), "a split belongs to an input of the job");
   input_ = input;
   name_ = name;
+  place_of_ = nullptr;
   router().set_clock(clock);
   router().begin(epoch, origin);
 }
@@ -107,6 +108,13 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status, clock) : status;
 }
 
+Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, const Status& why) {
+  RS_CHECK(line.find('\n') == line.size() - 1, "one line describes the record");
+  offset_ = offset;
+  text_ = line;
+  return refuse(line.substr(0, line.size() - 1), why);
+}
+
 // Finds where refused lines stand, by passing each line through the chain alone. Operators treat a line alone as they
 // do among others (E3). `clock` is a copy from before the block, so the same rows are late, and none is counted twice.
 Status SourcePipeline::trace(const Batch& batch, const Status& untraced, std::optional<PartitionClock> clock) {
@@ -156,5 +164,7 @@ uint64_t SourcePipeline::offset_of(std::string_view line) const {
   return offset_ + static_cast<uint64_t>(line.data() - text_.data());
 }
 
-std::string SourcePipeline::place(uint64_t at) const { return place_text({std::string(name_), at, true}); }
+std::string SourcePipeline::place(uint64_t at) const {
+  return place_of_ ? place_of_(at) : place_text({std::string(name_), at, true});
+}
 }  // namespace rs

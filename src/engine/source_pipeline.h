@@ -1,6 +1,7 @@
 // Turns the lines of splits into chunks. The same splits of an epoch always give the same chunks, also in a replay
 // (E3). It knows where in the input each refused line or late row stands.
 #pragma once
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -15,6 +16,10 @@ class SourcePipeline {
   // Starts a split of one of the job's inputs. `name` is that of its file or stream. `clock` may be null.
   void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, PartitionClock* clock = nullptr);
   Status lines(uint32_t file, uint64_t offset, std::string_view text);  // whole ones of it, and where they stand
+  // Refuses a line that stands for a record which cannot be a tuple. Fails with `why` unless there is a quarantine.
+  Status refuse_record(uint64_t offset, std::string_view line, const Status& why);
+  // Until the split ends, `place_of` names the line at an offset, instead of the split's name and that offset.
+  void name_lines(std::function<std::string(uint64_t)> place_of) { place_of_ = std::move(place_of); }
   void end_split();
   void end_epoch();
   void discard();  // what is open
@@ -50,6 +55,7 @@ class SourcePipeline {
   // The block that is being worked on.
   size_t input_ = 0;
   std::string_view name_;  // The name of its file or stream.
+  std::function<std::string(uint64_t)> place_of_;
   uint64_t offset_ = 0;
   std::string_view text_;
   bool refused_changed_ = false;    // a line that a stage had changed

@@ -26,10 +26,14 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .woken = woken_,
           .note = [this](const std::string& text) { world_.events->task_noted(id_, text); },
           .resent = [this](std::string_view lines) { count_resent(lines); },
+          .waits = [this](const std::string& cause) { world_.events->task_waits_for_server(id_, cause); },
       })),
       traits_(source_->traits()),
       time_(graph, id, source_.get(), world.clock),
-      skew_(graph.sources.size()) {}
+      skew_(graph.sources.size()),
+      reports_(graph.sources.size(), graph.inputs()) {
+  RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
+}
 
 // A rate makes many short splits. Over a network, adjacent ones are fetched together.
 std::vector<Split> SourceTask::fetched_runs(const std::vector<Split>& splits) const {
@@ -49,7 +53,10 @@ Status SourceTask::recover(LogContents&& contents) {
   if (is_pacer()) {
     pacer_.emplace(graph_.sources.size(), graph_.policy, world_.autoscales ? 0 : epochs_ahead(graph_, id_));
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});
-    if (traits_.sequential) live_.emplace(source_.get(), graph_.policy.rate);
+  }
+  if (pacer_ || traits_.partitioned) {
+    const size_t readers = traits_.partitioned ? graph_.sources.size() : 1;
+    if (traits_.sequential) live_.emplace(source_.get(), graph_.policy.rate / static_cast<double>(readers));
     RS_RETURN_IF_ERROR(source_->restore(history->sources));
   }
   Epoch base;
@@ -60,6 +67,7 @@ Status SourceTask::recover(LogContents&& contents) {
       return make_error(ErrorId::kStateDamaged, "an epoch is missing from the log of source " + spec().name);
     }
     if (pacer_) pacer_->restore(logged.record);
+    for (const Split& split : logged.record.shares[0].splits) next_split_ = split.number + 1;
     last_recorded_ = epoch;
     recorded_.emplace(epoch, std::move(logged));
   }
@@ -126,6 +134,7 @@ void SourceTask::close_outbox(const SourceRecord& record) {
 void SourceTask::made(size_t out, Chunk chunk) {
   count_out(out, chunk);
   if (pacer_ && chunk.epoch == pacer_->open()) pacer_->made(chunk.bytes());
+  if (traits_.partitioned && chunk.epoch == reading_epoch()) drafts_[chunk.epoch].made_bytes += chunk.bytes();
   outbox_.put(out, std::move(chunk));
 }
 
@@ -161,13 +170,20 @@ StatusOr<io::Wake> SourceTask::work() {
     outbox_.pump();
     wake.kind = io::Wake::Kind::kAgain;
   }
-  if (pacer_) RS_RETURN_IF_ERROR(pace(&wake));
+  if (traits_.partitioned) RS_RETURN_IF_ERROR(read_partitions(&wake));
+  if (pacer_ && traits_.partitioned) pace_partitions(&wake);
+  if (pacer_ && !traits_.partitioned) RS_RETURN_IF_ERROR(pace(&wake));
   if (!queue_.empty() && !outbox_.congested() && outbox_.may_open(queue_.front().epoch) && dealt_at_hand()) {
     RS_RETURN_IF_ERROR(work_split());
     wake.kind = io::Wake::Kind::kAgain;
   }
   if (record_closed_epoch()) wake.kind = io::Wake::Kind::kAgain;
+  const Epoch reading = reading_epoch();
   RS_RETURN_IF_ERROR(finish_epochs());
+  if (!pacer_ && traits_.partitioned) {
+    report_intake();
+    if (reading_epoch() != reading) wake.kind = io::Wake::Kind::kAgain;
+  }
   if (drain_ && pacer_ && nothing_open()) report_drained();
   return wake;
 }
@@ -222,10 +238,9 @@ uint64_t SourceTask::combiner_budget() const {
 
 // A combiner is flushed only at fixed positions (E3), so memory is freed by ending the epoch, which is recorded. The
 // pacer takes its own share of the epoch as typical.
-bool SourceTask::exceeds_memory() const {
+bool SourceTask::exceeds_memory(uint64_t made_bytes) const {
   const uint64_t budget = combiner_budget();
-  return budget != UINT64_MAX &&
-         (pipeline_.held_bytes() > budget || pacer_->made_bytes() > world_.scratch->buffer_bytes() / 2);
+  return budget != UINT64_MAX && (pipeline_.held_bytes() > budget || made_bytes > world_.scratch->buffer_bytes() / 2);
 }
 
 Status SourceTask::work_split() {
@@ -251,7 +266,7 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clock, offer.lines, &counters_.tuples_in));
   counters_.bytes_in.add(split.end - split.begin);
   counters_.state_bytes.set(pipeline_.held_bytes());
-  if (pacer_ && epoch == pacer_->open() && exceeds_memory()) pacer_->close_soon();
+  if (pacer_ && epoch == pacer_->open() && exceeds_memory(pacer_->made_bytes())) pacer_->close_soon();
   Draft& draft = drafts_[epoch];
   draft.tuples += counters_.tuples_in.get() - before;
   draft.bytes += split.end - split.begin;
@@ -262,11 +277,17 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
 Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
                         Counter* tuples) {
   const Split& split = dealt.split;
-  pipeline->begin(dealt.epoch, Origin{id_, split.number}, source_->name(split.file), time_.input_of(split), clock);
+  // Tasks that read their own partitions number their splits separately, but origins must order all of them.
+  const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
+  const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
+  pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clock);
+  if (traits_.names_lines) pipeline->name_lines([this, split](uint64_t at) { return source_->place(split, {at}); });
+  const Status refusal = source_->refusal(split);
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
     tuples->add(count_newlines(block));
-    Status status = pipeline->lines(split.file, offset, block);
+    Status status =
+        refusal.ok() ? pipeline->lines(split.file, offset, block) : pipeline->refuse_record(offset, block, refusal);
     fault.offset = pipeline->fault();
     if (fault.offset) fault.line = tuples->get() - count_newlines(block.substr(*fault.offset - offset)) + 1;
     return status;
@@ -312,7 +333,9 @@ Status SourceTask::finish_epochs() {
       const PacerClose& close = *draft->second.close;
       if (done.size() < close.splits) return Ok();
       RS_RETURN_IF_ERROR(source_->verify(done));
-      write_record({.epoch = epoch, .time_ns = close.time_ns, .shares = {{done, close.final}}}, close.done_inputs);
+      SourceRecord own{.epoch = epoch, .time_ns = close.time_ns, .shares = {{done, close.final}}};
+      if (traits_.partitioned) own.position = source_->position();
+      write_record(std::move(own), traits_.partitioned ? time_.done_inputs() : close.done_inputs);
       settle();
       continue;
     }
@@ -364,7 +387,7 @@ void SourceTask::outbox_acknowledged(Epoch epoch) {
 }
 
 void SourceTask::acknowledge_source(Epoch epoch) {
-  if (!pacer_) return;
+  if (!pacer_ && !traits_.partitioned) return;
   for (auto logged = recorded_.upper_bound(told_source_); logged != recorded_.end() && logged->first <= epoch;
        ++logged) {
     for (const SourceShare& share : logged->second.record.shares)

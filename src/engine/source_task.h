@@ -10,6 +10,7 @@
 #include "engine/pacer.h"
 #include "engine/source.h"
 #include "engine/source_pipeline.h"
+#include "engine/source_reports.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
 #include "engine/time/reader_skew.h"
@@ -29,6 +30,7 @@ class SourceTask : public Task, ChunkSink {
   struct Draft {              // an epoch that this task has not ended
     std::vector<Split> done;  // worked off, in order
     uint64_t tuples = 0, bytes = 0;
+    uint64_t made_bytes = 0;  // Counted only for a partitioned source.
     std::optional<PacerClose> close;
   };
   struct LoggedCount {
@@ -41,6 +43,7 @@ class SourceTask : public Task, ChunkSink {
     ConnectionId connection = 0, newest = 0;  // 0: broken; numbers of dials rise
     Epoch recorded, told;                     // recorded: durably; told: closed epochs it was told of
     uint64_t outstanding = 0;                 // dealt, not yet worked off
+    std::optional<PacerIntake> intake = {};   // The last one that was sent on this connection.
   };
   struct Closing {  // An epoch that the pacer has closed, but not yet recorded.
     SourceRecord record;
@@ -48,7 +51,7 @@ class SourceTask : public Task, ChunkSink {
   };
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
-  bool finished() const override { return outbox_.drained() && uncounted_.empty(); }
+  bool finished() const override { return outbox_.drained() && uncounted_.empty() && !source_->is_acknowledging(); }
   void control(const Message& message) override;
   void inbox_chunk(size_t, Chunk) override {}
   void inbox_discard() override {}
@@ -57,8 +60,11 @@ class SourceTask : public Task, ChunkSink {
   void made(size_t out, Chunk chunk) override;
   void quarantined() override { counters_.quarantined_rows.add(1); }
 
+  static void wake_by(io::Wake* wake, int64_t at_ns);  // Moves the wake-up to that time, unless it is earlier.
+
   // Pacer's side.
   Status pace(io::Wake* wake);
+  void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
   StatusOr<bool> take_resent(io::Wake* wake);
   void count_resent(std::string_view lines);
@@ -76,6 +82,15 @@ class SourceTask : public Task, ChunkSink {
   void pacer_message(const Message& message);
   Peer* peer_of(TaskId task);
 
+  // With a partitioned source (E20).
+  Status read_partitions(io::Wake* wake);
+  Epoch reading_epoch() const;
+  bool may_read(int64_t now_ns) const;
+  bool is_full(Epoch epoch) const;
+  void report_intake();
+  void pace_partitions(io::Wake* wake);
+  void take_intake(const PacerIntake& intake);
+
   // Every source's side.
   void dial_pacer();
   void lose_pacer();
@@ -92,7 +107,7 @@ class SourceTask : public Task, ChunkSink {
   void close_outbox(const SourceRecord& record);
   void enter(Epoch epoch);
   uint64_t combiner_budget() const;
-  bool exceeds_memory() const;
+  bool exceeds_memory(uint64_t made_bytes) const;
   Status finish_epochs();
   void settle();
   Status make_again(Epoch epoch);
@@ -116,6 +131,13 @@ class SourceTask : public Task, ChunkSink {
   std::vector<Peer> peers_;  // of the pacer; index 0 is itself
   bool drain_ = false, drained_ = false;
   size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
+
+  // With a partitioned source.
+  SourceReports reports_;  // In the pacer.
+  SourceReport reported_;
+  PacerIntake intake_;
+  uint64_t next_split_ = 0;  // The pacer's splits are numbered by pacer_.
+  bool partitions_ended_ = false;
 
   std::deque<Dealt> queue_;
   std::map<Epoch, Draft> drafts_;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/external/external.h"
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
@@ -118,7 +119,7 @@ class Planner {
                                  .packed = found.packed,
                                  .endless = source.unbounded()},
                       .files = std::move(found.files)};
-    if (source.on_cluster() && bound.files.empty())
+    if (source.is_external() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
@@ -160,17 +161,23 @@ class Planner {
   }
 
   // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
-  // of a file (T1), and the pacer reads all of a stream.
+  // of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
+  // partitioned, and no rate has to be shared.
   uint32_t source_count() const {
     if (options_.sources > 0) return options_.sources;
-    size_t most = 1;
+    size_t most = 1, partitioned = 0;
     for (size_t input = 0; input < job_.inputs(); ++input) {
       const SourceSpec& source = job_.source_of(input);
       const ResolvedInput found = resolved(input);
-      const bool file_on_stdin = source.is_stdin() && !found.files.empty(), pinned = has_source_clock(input);
+      partitioned += source.connector().partitioned ? 1 : 0;
+      const bool file_on_stdin = source.is_stdin() && !found.files.empty();
+      const bool pinned = has_source_clock(input) && !source.connector().partitioned;
       if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
-      most = std::max<size_t>(most, pinned ? found.files.size() : kMaxParallel);
+      const uint32_t partitions =
+          source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
+      most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
     }
+    if (partitioned > 0 && (partitioned < job_.inputs() || options_.rate > 0)) return 1;
     if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
     const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
                          job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
@@ -611,7 +618,7 @@ Status check_runs_here(const JobSpec& job) {
   const auto needs_cluster = [](const char* what) {
     return make_error(ErrorId::kBadScheme, what, {{"next", "run the same job with rainstorm submit '...'"}});
   };
-  if (job.sink.on_cluster() && job.sink.path.ends_with('/'))
+  if (job.sink.on_cluster() && !job.sink.is_external() && job.sink.path.ends_with('/'))
     return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
   for (const StageSpec& stage : job.stages)
     if (stage.parallel_most > 0)

@@ -39,6 +39,10 @@ struct Describe {
   }
   std::string operator()(const Stop&) const { return "Stop"; }
   std::string operator()(const Drain&) const { return "Drain"; }
+  std::string operator()(const SourceReport& m) const {
+    return absl::StrCat("SourceReport ", m.epoch.value, m.has_input ? ", input" : "", m.ended ? ", ended" : "");
+  }
+  std::string operator()(const PacerIntake& m) const { return m.reads ? "PacerIntake" : "PacerIntake, draining"; }
 };
 
 std::string text_of(const Graph& graph, const Message& message, const Endpoint& to) {

@@ -16,6 +16,7 @@ constexpr uint16_t kOpeningFrame = io::kFirstFrameType + 80;
 constexpr uint16_t kFirstBodyFrame = kOpeningFrame + 1;  // then in the order of the variant
 constexpr uint32_t kOpeningBytes = 256;
 constexpr uint32_t kNumbersBytes = 96;
+constexpr uint32_t kTimesBytes = 512;  // A message with a few numbers for each input of the job.
 // A payload is closed when it has reached kChunkBytes, so its last line may stand behind nearly as much; a keyed line
 // may hold its key twice.
 constexpr uint32_t kDataBytes = kChunkBytes + 2 * (kLargestLineLimitBytes + kKeyRoom) + kNumbersBytes;
@@ -38,9 +39,12 @@ constexpr Speaker kSpeakers[] = {
     Speaker::kControl,   // PeerIs
     Speaker::kControl,   // Stop
     Speaker::kControl,   // Drain
+    Speaker::kSource,    // SourceReport
+    Speaker::kPacer,     // PacerIntake
 };
 static_assert(std::size(kSpeakers) == std::variant_size_v<Body>);
-constexpr size_t kDataKind = 5;
+constexpr size_t kDataKind = 5, kFirstTimesKind = 17;
+static_assert(std::is_same_v<std::variant_alternative_t<kFirstTimesKind, Body>, SourceReport>);
 static_assert(std::is_same_v<std::variant_alternative_t<kDataKind, Body>, Data>);
 }  // namespace
 
@@ -118,6 +122,18 @@ template <class Fields>
 void fields_of(Stop&, Fields&) {}
 template <class Fields>
 void fields_of(Drain&, Fields&) {}
+template <class Fields>
+void fields_of(InputTime& m, Fields& f) {
+  f(m.lowest_active, m.quiet_from, m.quiet_micros);
+}
+template <class Fields>
+void fields_of(SourceReport& m, Fields& f) {
+  f(m.epoch, m.has_input, m.full, m.caught_up, m.ended, m.times);
+}
+template <class Fields>
+void fields_of(PacerIntake& m, Fields& f) {
+  f(m.reads, m.idle_watermarks);
+}
 
 namespace {
 std::string write_data(const Data& data) {
@@ -234,7 +250,9 @@ const std::map<uint16_t, uint32_t>& channel_frame_bounds() {
     std::map<uint16_t, uint32_t> all = {{kOpeningFrame, kOpeningBytes}};
     for (uint16_t kind = 0; kind < std::size(kSpeakers); ++kind) {
       if (kSpeakers[kind] != Speaker::kControl)
-        all[kFirstBodyFrame + kind] = kind == kDataKind ? kDataBytes : kNumbersBytes;
+        all[kFirstBodyFrame + kind] = kind == kDataKind         ? kDataBytes
+                                      : kind >= kFirstTimesKind ? kTimesBytes
+                                                                : kNumbersBytes;
     }
     return all;
   }());

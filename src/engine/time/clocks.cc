@@ -68,28 +68,37 @@ int64_t Clocks::watermark_of(size_t input, uint64_t partition) const {
 }
 
 // Idle partitions and new ones need no raise of their own: no partition's watermark is below the floor of its input.
-void Clocks::advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns) {
+void Clocks::advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns,
+                     std::span<const int64_t> idle_watermarks) {
+  RS_CHECK(idle_watermarks.empty() || idle_watermarks.size() == inputs_.size(), "one watermark for each input");
   const bool had_rows = note_rows(now_ns);
+  int64_t known_ns = now_ns;  // Until then no partition had further input.
+  for (const PartitionInfo& partition : partitions)
+    if (partition.state == PartitionState::kCaughtUp) known_ns = std::min(known_ns, partition.caught_up_ns);
+  const int64_t quiet_micros = std::max<int64_t>(0, known_ns - last_row_ns_) / kNanosPerMicro;
+  const int64_t last_row_wall_ns = wall_ns - (now_ns - last_row_ns_);
   std::optional<int64_t> lowest;  // Of the active partitions of all inputs.
   std::vector<Input*> idle;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     Input& input = inputs_[i];
+    input.time = {};
     if (!input.spec || input.floor == kEndOfTime) continue;
     if (const std::optional<int64_t> own = lowest_active(i, partitions, now_ns)) {
       RS_CHECK(*own >= input.floor, "a watermark never decreases");
-      input.floor = *own;
+      input.floor = input.time.lowest_active = *own;
       lowest = std::min(lowest.value_or(kEndOfTime), *own);
+    } else if (!idle_watermarks.empty()) {
+      input.floor = std::max(input.floor, idle_watermarks[i]);
+      if (std::ranges::count(partitions, i, &PartitionInfo::input) == 0) continue;
+      input.time = {.quiet_from = quiet_from(input, last_row_wall_ns), .quiet_micros = quiet_micros};
     } else if (input.spec->idle_micros > 0 && (now_ns - *started_ns_) / kNanosPerMicro >= input.spec->idle_micros) {
       idle.push_back(&input);
     }
   }
   if (!lowest && !idle.empty()) {
-    int64_t known_ns = now_ns;  // Until then no partition had further input.
-    for (const PartitionInfo& partition : partitions)
-      if (partition.state == PartitionState::kCaughtUp) known_ns = std::min(known_ns, partition.caught_up_ns);
     int64_t start = kNoWatermark;
-    for (const Input* input : idle) start = std::max(start, quiet_from(*input, wall_ns - (now_ns - last_row_ns_)));
-    lowest = held_back(start, -std::max<int64_t>(0, known_ns - last_row_ns_) / kNanosPerMicro);
+    for (const Input* input : idle) start = std::max(start, quiet_from(*input, last_row_wall_ns));
+    lowest = held_back(start, -quiet_micros);
   }
   for (Input* input : idle) input->floor = std::max(input->floor, *lowest);
   if (!had_rows) return;

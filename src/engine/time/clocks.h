@@ -11,6 +11,7 @@
 
 #include "base/status.h"
 #include "engine/graph.h"
+#include "engine/message.h"
 #include "engine/metrics.h"
 #include "engine/source.h"
 #include "format/partition_clock.h"
@@ -33,11 +34,14 @@ class Clocks {
 
   // Computes the watermarks at the end of an epoch, and raises idle partitions. `partitions` are all that the task
   // reads now. `now_ns` may come from any clock that never goes back, and `wall_ns` is the time of day.
-  void advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns);
-  int64_t watermark(size_t input) const { return inputs_[input].floor; }  // It never decreases.
-  int64_t watermark_of(size_t input, uint64_t partition) const;           // kEndOfTime if it is finished.
-  TimeReport report() const;                                              // As of the last advance().
-  int64_t highest_watermark() const;                                      // Among the partitions that are not finished.
+  // If other tasks read further partitions (E20), `idle_watermarks` has what each input follows while it is idle here.
+  void advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns,
+               std::span<const int64_t> idle_watermarks = {});
+  const InputTime& input_time(size_t input) const { return inputs_[input].time; }  // As of the last advance().
+  int64_t watermark(size_t input) const { return inputs_[input].floor; }           // It never decreases.
+  int64_t watermark_of(size_t input, uint64_t partition) const;                    // kEndOfTime if it is finished.
+  TimeReport report() const;                                                       // As of the last advance().
+  int64_t highest_watermark() const;  // Among the partitions that are not finished.
 
   // Both forms hold the watermarks and the counts of each input.
   std::string encode() const;  // The complete form, which holds every clock.
@@ -67,6 +71,7 @@ class Clocks {
     int64_t floor_at_last_row = kNoWatermark;
     std::string holder;  // The name of the partition with the lowest watermark.
     HoldReason reason = HoldReason::kReading;
+    InputTime time;
   };
 
   bool note_rows(int64_t now_ns);

@@ -61,10 +61,11 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
       task_(graph.tasks[task.value]),
       source_(*source),
       clock_(*clock),
-      pins_files_(!source->traits().sequential || can_share_files(graph, task_)),
-      lists_partitions_(!pins_files_ && task == graph.sources[0]),
+      pins_files_(!source->traits().sequential || (!source->traits().partitioned && can_share_files(graph, task_))),
+      lists_partitions_(!pins_files_ && (task == graph.sources[0] || source->traits().partitioned)),
       clocks_(task_) {
   RS_CHECK(graph.has_watermarks || !has_clocks(), "a job with clocks has watermarks");
+  if (source->traits().partitioned && graph.sources.size() > 1) idle_watermarks_.assign(graph.inputs(), kNoWatermark);
   const auto reader = static_cast<size_t>(std::ranges::find(graph.sources, task) - graph.sources.begin());
   for (uint32_t input = 0; input < graph.inputs() && pins_files_; ++input) {
     const std::vector<InputFile>& files = graph.files_of(input);
@@ -79,6 +80,7 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
 Status SourceTime::restore(const SourceRecords& records, Epoch last) {
   clocks_ = Clocks(task_);
   drafts_.clear();
+  advanced_ = false;
   by_watermark_.assign(graph_.inputs(), {});
   for (const PartitionInfo& file : files_) by_watermark_[file.input].emplace(kNoWatermark, file.id);
   ended_ = last;
@@ -175,11 +177,31 @@ void SourceTime::end_epochs(Epoch last) {
       if (!clocks_.runs(input)) continue;
       if (lists_partitions_ ? source_.is_input_done(input) : lowest_file(input) == kEndOfTime) clocks_.end_input(input);
     }
-    clocks_.advance(lists_partitions_ ? listed : files_, clock_.now_ns(), clock_.wall_ns());
+    clocks_.advance(lists_partitions_ ? listed : files_, clock_.now_ns(), clock_.wall_ns(), idle_watermarks_);
+    advanced_ = true;
     for (size_t input = 0; input < graph_.inputs(); ++input)
       record.watermarks.push_back(clocks_.runs(input) ? clocks_.watermark(input) : kNoWatermark);
     record.clocks = clocks_.encode_changes();
   }
+}
+
+std::vector<InputTime> SourceTime::input_times() const {
+  std::vector<InputTime> times;
+  for (size_t input = 0; input < graph_.inputs() && advanced_; ++input) times.push_back(clocks_.input_time(input));
+  return times;
+}
+
+void SourceTime::follow(const std::vector<int64_t>& idle_watermarks) {
+  RS_CHECK(idle_watermarks.size() == idle_watermarks_.size(), "the pacer sends a watermark for each input");
+  idle_watermarks_ = idle_watermarks;
+}
+
+bool SourceTime::lags_behind(const std::vector<int64_t>& idle_watermarks) const {
+  for (size_t input = 0; input < idle_watermarks.size() && advanced_; ++input) {
+    const bool is_idle = clocks_.runs(input) && clocks_.input_time(input).lowest_active == kEndOfTime;
+    if (is_idle && clocks_.watermark(input) < idle_watermarks[input]) return true;
+  }
+  return false;
 }
 
 uint8_t SourceTime::done_inputs() {

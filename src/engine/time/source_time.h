@@ -50,7 +50,12 @@ class SourceTime {
   PartitionClock* replay_split(const SourceClocks& record, size_t index, const Split& split);
   std::optional<ReadProgress> end_split(const Split& split);  // A result only for a dealt file with a clock.
 
-  uint8_t done_inputs();  // For the pacer, when it closes an epoch.
+  // These serve a task that reads its own partitions (E20). See SourceReport::times and PacerIntake::idle_watermarks.
+  std::vector<InputTime> input_times() const;
+  void follow(const std::vector<int64_t>& idle_watermarks);
+  bool lags_behind(const std::vector<int64_t>& idle_watermarks) const;  // True if an epoch would raise a watermark.
+
+  uint8_t done_inputs();  // For a task that uses the enumerator, when it closes an epoch.
   // Fills in the clocks of a record, after all of this task's splits of its epoch. The first share is this task's.
   void complete(SourceRecord* record, uint8_t done_inputs);
   std::vector<int64_t> output_watermarks(const SourceRecord& record) const;  // For Outbox::close().
@@ -74,7 +79,9 @@ class SourceTime {
   std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
   std::vector<std::set<std::pair<int64_t, uint64_t>>> by_watermark_;  // For each input: the same files, lowest first.
   Clocks clocks_;
-  PartitionClock numbering_;  // For the split at hand, if its input has no clocks.
+  PartitionClock numbering_;              // For the split at hand, if its input has no clocks.
+  std::vector<int64_t> idle_watermarks_;  // Empty unless other tasks read further partitions of the same inputs.
+  bool advanced_ = false;                 // The clocks have been advanced since restore().
   uint8_t done_inputs_ = 0;
   Epoch ended_;                           // The clocks of all epochs up to here have been taken.
   std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.

@@ -1,0 +1,119 @@
+// The narrow, blocking interface to a Kafka cluster. library/ implements it with librdkafka, and fake_kafka.h in
+// memory. Each object is used by one thread at a time, and connects in its first call.
+//
+// Any call may fail with kServerAway, after which its outcome is unknown and the object should be replaced. Other
+// errors are final: kServerDenied, kServerCertificate, kServerLacks, kServerRefused and kServerUnfit.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "connectors/external/connection.h"
+
+namespace rs {
+struct KafkaHeader {
+  std::string_view name;
+  std::optional<std::string_view> value = {};
+};
+
+// It borrows all of its bytes. A null key or value differs from an empty one.
+struct KafkaMessage {
+  std::optional<std::string_view> key = {}, value = {};
+  std::span<const KafkaHeader> headers = {};
+  std::optional<int64_t> timestamp_ms = {};  // A producer uses the present time if there is none.
+  uint32_t partition = 0;                    // This and the offset are ignored by a producer.
+  int64_t offset = 0;
+};
+
+struct KafkaTopic {
+  std::string id = {};  // It changes when the topic is created again. Brokers before 2.8 give the same one for all.
+  uint32_t partitions = 0;
+};
+
+struct KafkaTopicRules {
+  bool compacts = false, deletes = false;  // Its cleanup.policy.
+  uint32_t max_message_bytes = 0;
+};
+
+using KafkaOffsets = std::map<uint32_t, int64_t>;  // By partition.
+
+class KafkaAdmin {
+ public:
+  // Besides these, offsets() accepts a time in milliseconds since 1970.
+  static constexpr int64_t kOldest = -2;
+  static constexpr int64_t kEnd = -1;        // It includes open transactions.
+  static constexpr int64_t kStableEnd = -9;  // The first offset of the oldest open transaction, or else the end.
+  virtual ~KafkaAdmin() = default;
+
+  // A broker may not know a new topic yet. If the topic `is_expected`, kServerLacks is reported only after a while.
+  virtual StatusOr<KafkaTopic> describe(const std::string& topic, bool is_expected) = 0;
+  virtual StatusOr<KafkaTopicRules> rules(const std::string& topic) = 0;
+  // It succeeds if the topic exists. Zero partitions are the broker's default.
+  virtual Status create(const std::string& topic, uint32_t partitions,
+                        const std::map<std::string, std::string>& settings) = 0;
+  virtual Status remove(const std::string& topic) = 0;  // It succeeds if the topic does not exist.
+  // For a time: the first offset at or after it, or -1 if there is none.
+  virtual StatusOr<KafkaOffsets> offsets(const std::string& topic, const std::vector<uint32_t>& partitions,
+                                         int64_t at) = 0;
+  virtual Status commit_offsets(const std::string& group, const std::string& topic, const KafkaOffsets& offsets) = 0;
+};
+
+// Reads the committed messages of chosen partitions of one topic. It belongs to no group.
+class KafkaConsumer {
+ public:
+  class Events {
+   public:
+    virtual ~Events() = default;
+    virtual void message(const KafkaMessage& message) = 0;  // It is valid during the call.
+    // All messages before this offset have been passed, and no later one is readable yet.
+    virtual void reached_end(uint32_t partition, int64_t offset) = 0;
+    virtual void out_of_range(uint32_t partition) = 0;  // The partition yields nothing more until it is started again.
+  };
+  virtual ~KafkaConsumer() = default;
+
+  virtual Status start(uint32_t partition, int64_t offset) = 0;  // The partition must not be started already.
+  virtual void stop(uint32_t partition) = 0;
+  // Passes a bounded amount of what has arrived, after waiting up to kKafkaPollNs for the first event.
+  virtual Status poll(Events* events) = 0;
+};
+constexpr int64_t kKafkaPollNs = 100'000'000;
+
+// After any error the object must be replaced. A transaction that was fenced or aborted yields kServerAway, one that
+// outlasted its timeout kKafkaTransactionTime, and a message that can never be written kKafkaRejected.
+class KafkaProducer {
+ public:
+  enum class Committed { kOnce, kAfterRetry };  // kAfterRetry: an earlier EndTxn request may still arrive.
+  virtual ~KafkaProducer() = default;           // It tries to abort an open transaction.
+
+  // Fences all earlier producers with the same transactional id, and ends their transaction.
+  virtual Status init(const std::vector<std::string>& topics) = 0;
+  // Adds messages to the open transaction, or begins one. They are copied.
+  virtual Status produce(const std::string& topic, std::span<const KafkaMessage> messages) = 0;
+  virtual StatusOr<Committed> commit() = 0;
+};
+
+struct KafkaConsumerOptions {
+  std::string topic;
+  bool details = false;  // Messages need their headers and timestamps even if their value is a line.
+  bool follows = false;  // It waits for new messages, so a prompt reached_end() matters less than few requests.
+};
+
+// Any thread may call it. Errors: kConnectionsFile.
+class KafkaLibrary {
+ public:
+  virtual ~KafkaLibrary() = default;
+  virtual StatusOr<std::unique_ptr<KafkaAdmin>> admin(const Connection& connection) = 0;
+  virtual StatusOr<std::unique_ptr<KafkaConsumer>> consumer(const Connection& connection,
+                                                            const KafkaConsumerOptions& options) = 0;
+  // `max_message_bytes` is zero if the topic's limit is not known.
+  virtual StatusOr<std::unique_ptr<KafkaProducer>> producer(const Connection& connection,
+                                                            const std::string& transactional_id,
+                                                            uint32_t max_message_bytes) = 0;
+};
+}  // namespace rs

@@ -1,0 +1,5 @@
+#include "connectors/external/libraries.h"
+
+namespace rs {
+KafkaLibrary* linked_kafka() { return nullptr; }
+}  // namespace rs

@@ -1,0 +1,27 @@
+// What the pacer knows of source tasks that read their own partitions (E20), and what it concludes from that. This is a
+// pure state machine. Nothing in it is stored: a source reports again on each connection.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "engine/message.h"
+
+namespace rs {
+class SourceReports {
+ public:
+  SourceReports(size_t sources, size_t inputs) : reports_(sources), inputs_(inputs) {}
+  void set(size_t source, SourceReport report);
+
+  bool has_input(Epoch epoch) const;  // Some source has something to record in this epoch.
+  bool is_full(Epoch epoch) const;    // Some source reads no more until this epoch closes.
+  bool is_caught_up() const;          // No source has a backlog.
+  bool has_ended() const;             // Every source has durably recorded all of its input.
+  // For each input, the watermark of a source that has no active partition in it (T5).
+  std::vector<int64_t> idle_watermarks() const;
+
+ private:
+  std::vector<std::optional<SourceReport>> reports_;
+  const size_t inputs_;
+};
+}  // namespace rs
