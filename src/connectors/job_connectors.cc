@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "connectors/external/resolve.h"
 #include "connectors/file/sink_task.h"
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
@@ -28,17 +29,28 @@ std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context)
 std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) const {
   const SourceConnector* connector = find_source(context.graph.source.connector);
   RS_CHECK(connector != nullptr, "a graph names registered connectors");
+  if (connector->external != nullptr) {
+    RS_CHECK(cluster_.external.threads != nullptr, "the job can reach other systems");
+    return connector->external->open(context, decode_end(context.graph.source.config).value(), cluster_.external);
+  }
   RS_CHECK(connector->location != Location::kCluster || cluster_.storage != nullptr, "the job can reach its source");
   return connector->open(context, cluster_.storage);
 }
 
 std::unique_ptr<Task> JobConnectors::make_local_sink(TaskId id, Incarnation self, const TaskWorld& world,
                                                      std::function<void()> woken) {
+  if (has_own_task(id))
+    return external_sink(id)->make_task(graph_, id, world, external_context(id, self, std::move(woken)));
   return std::make_unique<SinkTask>(graph_, id, self, world, std::move(woken));
 }
 
 std::unique_ptr<Sink> JobConnectors::open(TaskId task, Incarnation writer, const std::string&, std::string* last_token,
                                           std::function<void()> woken) {
+  if (const ExternalSink* external = external_sink(task)) {
+    ExternalSinkContext context = external_context(task, writer, std::move(woken));
+    context.last_token = last_token;
+    return external->open(context);
+  }
   const SinkSpecPhysical& spec = graph_.tasks[task.value].sink.value();
   const SinkConnector* connector = find_sink(spec.connector);
   RS_CHECK(connector != nullptr && connector->open != nullptr, "a sink with tokens names a connector that keeps them");
@@ -52,9 +64,62 @@ std::unique_ptr<Sink> JobConnectors::open(TaskId task, Incarnation writer, const
                           .woken = std::move(woken)});
 }
 
+const ExternalSink* JobConnectors::external_sink(TaskId task) const {
+  return external_sink_of(graph_.tasks[task.value]);
+}
+bool JobConnectors::has_own_task(TaskId task) const { return delivers_later(graph_.tasks[task.value]); }
+bool JobConnectors::may_rewind(TaskId task) const { return external_sink(task) != nullptr; }
+
+ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation self, std::function<void()> woken) const {
+  RS_CHECK(cluster_.external.threads != nullptr && cluster_.clock != nullptr, "the job can reach other systems");
+  const SinkSpecPhysical& spec = graph_.tasks[task.value].sink.value();
+  ExternalSinkContext context{.end = decode_end(spec.config).value(), .access = cluster_.external};
+  context.content = content_of(spec, context.end);
+  context.layout = cluster_.layout;
+  context.task = cluster_.one_writer ? 0 : task.value;
+  context.writer = writer_name(context.end.job, cluster_.one_writer ? 0 : context.layout, context.task);
+  context.incarnation = self.value;
+  context.temporary = cluster_.temporary;
+  context.clock = cluster_.clock;
+  context.woken = std::move(woken);
+  context.waits = [events = cluster_.events, task](const std::string& cause) {
+    if (events != nullptr) events->task_waits_for_server(task, cause);
+  };
+  return context;
+}
+
+bool has_external_ends(const Graph& graph) {
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceConnector* connector = find_source(graph.source_of(input).connector);
+    if (connector != nullptr && connector->external != nullptr) return true;
+  }
+  return std::ranges::any_of(graph.tasks, external_sink_of);
+}
+
+bool delivers_later(const TaskSpec& task) {
+  const ExternalSink* external = external_sink_of(task);
+  return external != nullptr && external->make_task != nullptr;
+}
+
+Status check_external_ends(const Graph& graph, const Libraries& libraries) {
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceBinding& source = graph.source_of(input);
+    const SourceConnector* connector = find_source(source.connector);
+    if (connector == nullptr || connector->external == nullptr) continue;
+    if (!connector->external->is_linked(libraries)) return not_linked(source.connector);
+    RS_RETURN_IF_ERROR(decode_end(source.config).status());
+  }
+  for (const TaskSpec& task : graph.tasks) {
+    if (external_sink_of(task) == nullptr) continue;
+    if (!external_sink_of(task)->is_linked(libraries)) return not_linked(task.sink->connector);
+    RS_RETURN_IF_ERROR(decode_end(task.sink->config).status());
+  }
+  return Ok();
+}
+
 bool has_cluster_connectors(const Graph& graph) {
   const auto fits = [](const auto* connector) {
-    return connector != nullptr && connector->location == Location::kCluster;
+    return connector != nullptr && (connector->location == Location::kCluster || connector->external != nullptr);
   };
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (!fits(find_source(graph.source_of(input).connector))) return false;

@@ -6,15 +6,22 @@
 #include <utility>
 
 #include "connectors/connector.h"
+#include "connectors/external/external.h"
 #include "engine/transport.h"
 
 namespace rs {
-// What a job needs to reach the cluster. A job with only local connectors leaves it empty.
+// What a job needs to reach the cluster and other systems. A job with only local connectors leaves it empty.
 struct ClusterAccess {
   StorageClient* storage = nullptr;
   std::function<Uuid(TaskId)> writer_of = nullptr;  // The id under which a sink writes, in all its incarnations.
   std::string label = {};                           // See SinkContext.
   bool temporary = false;
+  // The members below serve external connectors.
+  ExternalAccess external = {};
+  io::Clock* clock = nullptr;
+  JobEvents* events = nullptr;
+  uint32_t layout = 0;
+  bool one_writer = false;  // In one process, the sink keeps its writer and its token in all layouts.
 };
 
 class JobConnectors final : public Connectors, public SinkStore {
@@ -27,8 +34,12 @@ class JobConnectors final : public Connectors, public SinkStore {
                                         std::function<void()> woken) override;
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
                              std::function<void()> woken) override;
+  bool has_own_task(TaskId task) const override;
+  bool may_rewind(TaskId task) const override;
 
  private:
+  const ExternalSink* external_sink(TaskId task) const;  // Null for other sinks.
+  ExternalSinkContext external_context(TaskId task, Incarnation self, std::function<void()> woken) const;
   std::unique_ptr<Source> open_input(const SourceContext& context) const;
 
   const Graph& graph_;
@@ -37,4 +48,8 @@ class JobConnectors final : public Connectors, public SinkStore {
 
 // True if this version has the connectors that a stored graph names, and all of them can run on a cluster.
 bool has_cluster_connectors(const Graph& graph);
+bool has_external_ends(const Graph& graph);
+bool delivers_later(const TaskSpec& task);  // True for a sink with ExternalSink::make_task.
+// Checks that this build can open the external ends of a stored graph. Errors: kNoConnector, kStateDamaged.
+Status check_external_ends(const Graph& graph, const Libraries& libraries);
 }  // namespace rs

@@ -57,5 +57,7 @@ class SinkStore {
                                      std::string* last_token, std::function<void()> woken) = 0;
   // If true, Connectors::make_local_sink() makes the task of this sink, and open() is not called for it.
   virtual bool has_own_task(TaskId /*task*/) const { return false; }
+  // True if the output may be restored from a backup. Its token then counts fewer tuples than the task's log (E10).
+  virtual bool may_rewind(TaskId /*task*/) const { return false; }
 };
 }  // namespace rs

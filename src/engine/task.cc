@@ -245,7 +245,7 @@ std::unique_ptr<Task> make_task(const Graph& graph, TaskId id, Incarnation self,
     case TaskKind::kDurable:
       return std::make_unique<DurableTask>(graph, id, self, world, std::move(woken));
     case TaskKind::kSink:
-      if (graph.tasks[id.value].sink->mode == SinkMode::kToken)
+      if (graph.tasks[id.value].sink->mode == SinkMode::kToken && !world.sinks->has_own_task(id))
         return std::make_unique<TokenSinkTask>(graph, id, self, world, std::move(woken));
       return world.connectors->make_local_sink(id, self, world, std::move(woken));
   }

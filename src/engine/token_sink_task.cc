@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "base/variants.h"
 
 namespace rs {
@@ -29,12 +31,16 @@ Status TokenSinkTask::recover(LogContents&& contents) {
     if (history->synced) recovered_ = {history->synced->tuples, std::move(history->synced->inbox)};
     sink_ = world_.sinks->open(id_, self_, spec().sink->path, &last_token_, woken_);
   }
+  sink_->step();
   RS_RETURN_IF_ERROR(sink_->status());
-  if (!last_token_.empty()) {
-    StatusOr<TokenRecord> token = decode_token(last_token_);
-    if (!token.ok()) return token.status();
-    if (token->inbox.last > recovered_.inbox.last) recovered_ = *std::move(token);
-  }
+  RS_ASSIGN_OR_RETURN(token, last_token_.empty() ? TokenRecord() : decode_token(last_token_));
+  if (token.tuples < recovered_.tuples && sink_->keeps_tokens() && world_.sinks->may_rewind(id_))
+    return make_error(ErrorId::kDataLoss,
+                      absl::StrCat("DATA_LOSS: the output has lost ", recovered_.tuples - token.tuples,
+                                   " results that it had committed, or its record of them"),
+                      {{"where", spec().sink->connector + ":" + spec().sink->path},
+                       {"next", "restore the output to its latest state, or start over with --fresh"}});
+  if (token.inbox.last > recovered_.inbox.last) recovered_ = std::move(token);
   counters_.tuples_out.add(recovered_.tuples);
   counters_.written_before.add(recovered_.tuples);
   outbox_.start(Epoch(0), Epoch(0));
@@ -63,6 +69,8 @@ void TokenSinkTask::inbox_discard() {
 }
 
 StatusOr<io::Wake> TokenSinkTask::work() {
+  int64_t timer_ns = sink_->step();
+  const uint64_t appends_before = appends_;
   RS_RETURN_IF_ERROR(sink_->status());
   acknowledge_committed();
   RS_RETURN_IF_ERROR(write_ahead());
@@ -70,9 +78,14 @@ StatusOr<io::Wake> TokenSinkTask::work() {
     close_epoch();
     RS_RETURN_IF_ERROR(write_ahead());
   }
+  if (appends_ != appends_before) {
+    timer_ns = sink_->step();
+    RS_RETURN_IF_ERROR(sink_->status());
+  }
   log_empty_epochs();
   const bool durable_at_once = logging_ && logging_->position <= log_->durable_end();  // A log that keeps nothing.
-  return io::Wake{durable_at_once ? io::Wake::Kind::kAgain : io::Wake::Kind::kIdle};
+  if (durable_at_once) return io::Wake{io::Wake::Kind::kAgain};
+  return timer_ns == kNever ? io::Wake{} : io::Wake{io::Wake::Kind::kAt, timer_ns};
 }
 
 void TokenSinkTask::commit(Epoch epoch) {

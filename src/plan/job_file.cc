@@ -47,6 +47,17 @@ std::string fields_text(std::span<const std::string_view> fields) {
   return text;
 }
 
+// The value of `kafka:` is a whole URL, which repeats the scheme. `before` is the key with its colon.
+std::string without_own_scheme(const std::string& value, const std::string& before) {
+  const size_t slashes = value.find("://");
+  if (slashes == std::string::npos) return value;
+  const std::string scheme = value.substr(0, slashes);
+  const SinkConnector* sink = find_sink(scheme == "postgresql" ? "postgres" : scheme);
+  const bool repeats = sink != nullptr && sink->location == Location::kExternal &&
+                       before.ends_with(absl::StrCat(std::string(sink->scheme), ":"));
+  return repeats ? value.substr(slashes + 1) : value;
+}
+
 class JobFileReader {
  public:
   JobFileReader(const std::string& path, const std::string& text) : path_(path), text_(text), parser_(text, path) {}
@@ -119,7 +130,7 @@ class JobFileReader {
     token.begin = std::min<size_t>(at, text_.size());
     token.end = std::min(token.begin + node.Scalar().size(), text_.size());
     RS_CHECK(node.IsScalar() && token.begin <= token.end, "a word has a text and a place");
-    token.text = before + node.Scalar();
+    token.text = before + without_own_scheme(node.Scalar(), before);
     token.pattern = token.text;
     token.quoted = true;
     return token;
@@ -130,7 +141,7 @@ class JobFileReader {
     Token path = token(node, scheme + ":");
     if (!pattern) return path;
     path.text = scheme + ":";
-    const std::string& value = node.Scalar();
+    const std::string value = without_own_scheme(node.Scalar(), path.text);
     for (size_t i = 0; i < value.size(); ++i) {
       const bool literal = value[i] == '\\' && i + 1 < value.size();
       path.glob |= !literal && std::string_view("*?[").find(value[i]) != std::string_view::npos;

@@ -23,6 +23,14 @@ std::string inner_scheme(const std::string& scheme, const std::string& path) {
 
 std::string sink_format(const SinkSpec& sink) { return sink.csv ? "csv" : "json"; }
 
+bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
+
+// In a job file, the value of an external source or sink is a whole URL.
+template <class Address>
+std::string url_scheme(const Address& end) {
+  return end.is_external() ? end.scheme.substr(end.scheme.rfind(':') + 1) + ":" : "";
+}
+
 // A pattern as a word of a line: what acts stands bare, all else is quoted where it must be.
 std::string quote_pattern(const std::string& pattern) {
   RS_CHECK(!pattern.empty(), "a pattern matches something");
@@ -152,7 +160,7 @@ std::string table_place(const SinkSpec& sink) {
 
 std::string one_line(const JobSpec& job) {
   std::string line = pipeline_text(job, 0);
-  if (job.sink.is_table()) {
+  if (shows_format(job.sink)) {
     absl::StrAppend(&line, " > ", table_place(job.sink));
   } else if (!job.sink.is_stdout()) {
     absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(typed_path(job.sink)));
@@ -168,8 +176,9 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   std::vector<std::string> paths;
   const bool table = job.source.format != TableFormat::kNone;
   for (const PathPattern& path : job.source.paths) {
-    paths.push_back(table ? inner_scheme(job.source.scheme, path.text) : "");
-    paths.back() += job.source.on_cluster() && !table ? path.text : path_pattern(path);
+    paths.push_back(table ? inner_scheme(job.source.scheme, path.text) : url_scheme(job.source));
+    paths.back() +=
+        job.source.on_cluster() && !job.source.connector().patterns && !table ? path.text : path_pattern(path);
   }
   if (table && paths.empty()) paths = {"-"};
   const auto add_options = [&text](const TableWords& words) {
@@ -191,12 +200,12 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
     if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
   }
   const SinkSpec& sink = job.sink;
-  if (sink.is_table()) {
+  if (shows_format(sink)) {
     const std::string place = sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + typed_path(sink);
     absl::StrAppend(&text, "sink:\n  ", sink_format(sink), ": ", yaml_word(place), "\n");
   } else {
-    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ", sink.is_stdout() ? "true" : yaml_word(typed_path(sink)),
-                    "\n");
+    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ",
+                    sink.is_stdout() ? "true" : yaml_word(url_scheme(sink) + typed_path(sink)), "\n");
   }
   add_options(job.sink.options);
   add_options(job.sink.settings);

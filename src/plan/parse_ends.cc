@@ -4,12 +4,13 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
+#include "connectors/external/connection.h"
 #include "plan/parse_job.h"
 #include "plan/partitioned_output.h"
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 5> kLaterSchemes = {"http", "https", "tcp", "kafka", "s3"};
+constexpr std::array<std::string_view, 3> kLaterSchemes = {"http", "https", "tcp"};
 constexpr std::array<std::string_view, 23> kDataEndings = {
     "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
     "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
@@ -51,6 +52,15 @@ const SourceConnector* source_of(std::string_view word) {
   return found;
 }
 
+const SinkConnector* sink_named(std::string_view scheme) {
+  return find_sink(scheme == "postgresql" ? "postgres" : scheme);
+}
+
+bool sets_secret(const Token& word) {
+  const size_t equals = word.text.find('=');
+  return equals != std::string::npos && scheme_of(word.text).empty() && is_secret_setting(word.text.substr(0, equals));
+}
+
 // A first word that was surely meant as data: nobody has a program of such a name in PATH.
 bool looks_like_data(const Token& word) {
   const std::string_view text = word.text;
@@ -64,7 +74,7 @@ Token place_of_table(Token word, bool of_sink) {
   const size_t colon = word.text.find(':') + 1;
   RS_CHECK(colon > 0, "the word starts with a format");
   const std::string place = word.text.substr(colon);
-  const bool has_scheme = of_sink ? find_sink(scheme_of(place)) != nullptr : source_of(place) != nullptr;
+  const bool has_scheme = of_sink ? sink_named(scheme_of(place)) != nullptr : source_of(place) != nullptr;
   const char* const scheme = has_scheme ? "" : "file:";
   word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
   word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
@@ -136,6 +146,8 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
     if (word.text.starts_with(head) && word.text != head) {
       rest.push_back(place_of_table(word, false));
       if (connector == nullptr) connector = source_of(rest.back().text);
+    } else if (connector != nullptr && connector->location == Location::kExternal && sets_secret(word)) {
+      return at_word(word, password_in_job());
     } else if (connector == nullptr || !is_assignment(word)) {
       return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
                   head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
@@ -154,11 +166,18 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
   job_.sink.csv = word.text.starts_with("csv:");
   job_.sink.json = !job_.sink.csv;
   std::vector<Token> rest = {place_of_table(word, true)};
-  std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_assignment);
+  const SinkConnector* connector = sink_named(scheme_of(rest[0].text));
+  const auto is_table_option = [connector](const Token& more) {
+    if (connector == nullptr) return is_assignment(more);
+    const bool is_refused = connector->location == Location::kExternal && sets_secret(more);
+    return is_assignment(more) && !names_setting(more, connector->settings) && !is_refused;
+  };
+  std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_table_option);
   RS_RETURN_IF_ERROR(sink(rest, into));
-  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/'))
+  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !job_.sink.is_external())
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
-  for (const Token& option : words.subspan(1)) RS_RETURN_IF_ERROR(table_option(option, true));
+  for (const Token& option : words.subspan(1))
+    if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
   return Ok();
 }
 
@@ -169,6 +188,7 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   job_.source.scheme = connector->scheme;
   size_t names = 0;
   for (const Token& word : element) {
+    if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
     if (!connector->settings.empty() && is_assignment(word)) {
       RS_RETURN_IF_ERROR(setting(word, connector->settings, &job_.source.settings));
       continue;
@@ -216,6 +236,11 @@ Status JobParser::add_path(const Token& word, const SourceConnector& connector) 
   if (path.text.empty())
     return fail(ErrorId::kBadSource, word, head + " has no path",
                 "write the path directly after the colon, without a space");
+  if (connector.location == Location::kExternal) {
+    const std::string literal = word.text.substr(head.size());
+    RS_RETURN_IF_ERROR(at_word(word, parse_url(connector.scheme, literal).status()));
+    if (!connector.patterns) path = {literal};  // Brackets enclose an IPv6 address.
+  }
   if (path.glob && !connector.patterns)
     return fail(ErrorId::kBadSource, word, "only file: and tail: accept patterns",
                 connector.location == Location::kCluster && connector.names == SourceConnector::Names::kSeveral
@@ -233,8 +258,10 @@ Status JobParser::sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
   if (word.text.starts_with("csv:") || word.text.starts_with("json:")) return table_sink(words, into);
   const std::string_view scheme = scheme_of(word.text);
-  const SinkConnector* connector = find_sink(scheme);
+  const SinkConnector* connector = sink_named(scheme);
+  const bool is_external = connector != nullptr && connector->location == Location::kExternal;
   for (const Token& more : words.subspan(1)) {
+    if (is_external && sets_secret(more)) return at_word(more, password_in_job());
     if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
       RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
       continue;
@@ -256,19 +283,23 @@ Status JobParser::sink(TokenSpan words, size_t into) {
     if (path.empty()) return Ok();
     return fail(ErrorId::kBadSink, word, "stdout: does not accept a path", "to write a file, use > file:" + path);
   }
-  if (word.glob)
+  if (is_external) RS_RETURN_IF_ERROR(at_word(word, parse_url(connector->scheme, path).status()));
+  if (word.glob && !is_external)
     return fail(ErrorId::kBadSink, word, "a pattern cannot be a sink", "quote the name if it is meant literally");
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
                 "write the path directly after the colon, without a space");
-  job_.sink.scheme = scheme;
+  if (connector->takes_rows && job_.sink.csv)
+    return fail(ErrorId::kBadSink, word, std::string(scheme) + ": takes rows, not CSV", "remove csv: before it");
+  job_.sink.json |= connector->takes_rows;
+  job_.sink.scheme = connector->scheme;
   job_.sink.path = std::move(path);
   RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
   if (job_.sink.partitions.empty() && is_partitioned_path(job_.sink.path + "/") && scheme == "file")
     job_.notes.push_back("the braces in " + job_.sink.path +
                          " are part of the file's name; for a file for each value, end the path with a slash");
   if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
-  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders)
+  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders && !is_external)
     return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
   return at_word(word, check_no_feedback(job_.source, job_.sink));
 }

@@ -121,7 +121,8 @@ bool is_partitioned_path(std::string_view path) {
 
 Status split_partitions(SinkAddress* sink) {
   if (!is_partitioned_path(sink->path)) return Ok();
-  if (sink->scheme != "file" && sink->scheme != "hydfs") return bad_partitions("only files can be partitioned");
+  if (sink->scheme != "file" && sink->scheme != "hydfs" && !sink->connector().partitions)
+    return bad_partitions("only files can be partitioned");
   const size_t slash = sink->path.rfind('/', sink->path.find('{'));
   std::string root = sink->path.substr(0, slash == std::string::npos ? 0 : slash);
   while (root.ends_with('/')) root.pop_back();

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
+#include "connectors/external/connection.h"
 #include "operators/registry.h"
 #include "plan/rows/typed_stage.h"
 
@@ -299,14 +300,19 @@ Status error_at(ErrorId id, std::string_view line, size_t offset, std::string_vi
     return std::to_string(
         1 + std::count_if(line.begin() + from, line.begin() + offset, [](char c) { return !continues_character(c); }));
   };
-  const Picture picture = draw(line.substr(begin, end - begin), offset - begin);
+  // In a job file, a line such as `password: X` is not shown at all.
+  const std::string_view shown = line.substr(begin, end - begin);
+  const bool hides =
+      !path.empty() && line.find("://") != line.npos && is_secret_setting(shown.substr(0, shown.rfind(": ") + 1));
+  const std::string masked = hides ? std::string(shown.size(), '*') : mask_passwords(line).substr(begin, end - begin);
+  const Picture picture = draw(masked, offset - begin);
   std::string where = path.empty() ? "column " + column_from(0) + "\n" : "";
   where += picture.text + "\n" + picture.caret;
   ErrorDetails details = {{"where", where}};
-  if (!next.empty()) details.emplace_back("next", next);
-  if (path.empty()) return make_error(id, message, details);
+  if (!next.empty()) details.emplace_back("next", mask_passwords(next));
+  if (path.empty()) return make_error(id, mask_passwords(message), details);
   const std::string row = std::to_string(1 + std::count(line.begin(), line.begin() + begin, '\n'));
-  return make_error(id, std::string(path) + ":" + row + ":" + column_from(begin) + ": " + std::string(message),
+  return make_error(id, std::string(path) + ":" + row + ":" + column_from(begin) + ": " + mask_passwords(message),
                     details);
 }
 }  // namespace rs

@@ -3,11 +3,14 @@
 #include "base/check.h"
 
 namespace rs {
-bool is_live(const SourceSpec& source) { return source.unbounded() || source.scheme == "stream"; }
+bool is_live(const SourceSpec& source) {
+  return source.unbounded() || source.scheme == "stream" || source.is_external();
+}
 
 std::string new_feature_of_ends(const JobSpec& job) {
   const SourceSpec& source = job.source;
   if (!job.sink.partitions.empty()) return "partitioned output";
+  if (job.sink.is_external()) return job.sink.scheme + ":";
   if (job.sink.json) return "the sink json:";
   if (job.sink.csv && job.sink.scheme == "stream") return "the sink csv:stream:";
   if (source.format == TableFormat::kNone) return "";
@@ -31,6 +34,7 @@ VerbPtr table_reader(const JobSpec& job, bool parsed_next) {
 
 VerbPtr csv_writer(const SinkSpec& sink, const WriteRows& rows) {
   RS_CHECK(sink.csv, "the sink is a CSV table");
-  return sink.scheme == "stream" ? write_stream_rows_verb({rows}) : write_rows_verb(rows);
+  const bool needs_lines = sink.scheme == "stream" || sink.scheme == "kafka";
+  return needs_lines ? write_stream_rows_verb({rows}) : write_rows_verb(rows);
 }
 }  // namespace rs
