@@ -1,0 +1,55 @@
+// One blocking HTTP exchange. This is all that the S3 connector needs from libcurl, and all that its fake server
+// implements.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+
+namespace rs {
+namespace s3 {
+using Headers = std::map<std::string, std::string>;  // The names are in lower case.
+
+struct HttpRequest {
+  std::string method;
+  bool tls = true;
+  std::string host;        // With the port, if the endpoint names one.
+  std::string path;        // Percent-encoded.
+  std::string query = {};  // Percent-encoded, and sorted by name.
+  Headers headers = {};
+  std::string_view body = {};
+  size_t max_response_bytes = size_t{16} << 20;
+};
+
+struct HttpResponse {
+  int status = 0;
+  Headers headers = {};
+  std::string body = {};
+  bool truncated = false;  // The body was longer than the request allowed.
+};
+
+// A connection, which is opened when it is needed and then kept. It belongs to one thread.
+class Http {
+ public:
+  virtual ~Http() = default;
+  // Redirects are not followed. Errors: kServerAway, after which the outcome is unknown, and kServerCertificate.
+  virtual StatusOr<HttpResponse> send(const HttpRequest& request) = 0;
+};
+
+struct HttpOptions {
+  std::string ca_file = {};  // Empty: the certificates of the system.
+  int64_t silence_ns = 0;    // An exchange fails if the server is silent for this long.
+};
+}  // namespace s3
+
+class S3Library {
+ public:
+  virtual ~S3Library() = default;
+  virtual std::unique_ptr<s3::Http> open(const s3::HttpOptions& options) = 0;
+  virtual int64_t wall_ns() = 0;  // A request is signed with the time at which it is sent.
+};
+}  // namespace rs
