@@ -60,6 +60,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_hydfs_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/hydfs.py --short --binary $<TARGET_FILE:rainstorm>
           --client $<TARGET_FILE:bench_hydfs> --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_tap_short TIMEOUT 300 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/tap.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_rescale_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rescale.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
