@@ -1,0 +1,17 @@
+// Chooses the types of the columns that the sink creates.
+#pragma once
+#include <string_view>
+
+#include "base/status.h"
+#include "connectors/postgres/table.h"
+#include "connectors/table_shape.h"
+
+namespace rs::postgres {
+constexpr size_t kMaxColumns = 1600;  // The limit of PostgreSQL.
+
+// Returns the columns that `existing` lacks for the shape and for the JSON objects in `sample`. A column has the type
+// that the shape gives it, or else one that fits all its values in the sample. Errors: kTableUnfit.
+StatusOr<TableColumns> missing_columns(const TableColumns& existing, const TableShape& shape, std::string_view sample);
+
+Status check_column_name(std::string_view name);  // Errors: kTableUnfit.
+}  // namespace rs::postgres

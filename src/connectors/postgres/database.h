@@ -1,0 +1,70 @@
+// What one writer does in a PostgreSQL database. sql_database.h implements it in SQL, and fake_postgres.h simulates it.
+// All calls block. After kServerAway the outcome of a call is unknown. After any error, connect() comes next.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+#include "connectors/external/connection.h"
+#include "connectors/postgres/table.h"
+#include "connectors/table_shape.h"
+
+namespace rs::postgres {
+// What a job finds out when it first starts. It is stored as ExternalEnd::config.
+struct Placement {
+  std::string schema;          // Of the table, and of the progress table.
+  bool creates_table = false;  // The table was missing, so the job creates it and may add columns to it.
+};
+
+struct Target {
+  Url url;
+  std::shared_ptr<const Connections> connections;
+  std::string database = {};  // Empty: that of the connection.
+  TableName table = {};
+  bool creates_table = false;
+  TableShape shape = {};
+};
+
+// The row of a writer in the progress table.
+struct Progress {
+  uint64_t incarnation = 0;
+  uint64_t appends = 0;  // The number of epochs with rows that all incarnations have committed.
+  std::string token = {};
+};
+constexpr uint64_t kRetiredIncarnation = INT64_MAX;  // Fences a writer for good.
+
+struct Session {
+  std::string writer;
+  uint64_t incarnation = 0;
+  bool commits_durably = true;
+};
+
+class Database {
+ public:
+  virtual ~Database() = default;
+  virtual Status connect(const Session& session) = 0;
+  // Ends the writer's other sessions, except those of later incarnations, so that their locks are released.
+  virtual Status end_older_sessions() = 0;
+  // Raises the row's incarnation to the session's unless it is higher already, commits that, and returns the row. A
+  // missing row is inserted first. Fails with kServerAway if another session keeps the row locked.
+  virtual StatusOr<Progress> fence() = 0;
+  // Begins a transaction by replacing the row with `next`, provided that it has the same incarnation as `next` and
+  // this number of `appends`. Returns whether it had.
+  virtual StatusOr<bool> begin(uint64_t appends, const Progress& next) = 0;
+  virtual Status write(std::string_view lines) = 0;  // Each is a JSON object that ends with a line feed.
+  virtual Status commit() = 0;
+  virtual void disconnect() = 0;  // Rolls back an open transaction.
+};
+}  // namespace rs::postgres
+
+namespace rs {
+class PostgresLibrary {
+ public:
+  virtual ~PostgresLibrary() = default;
+  // Checks that the target can take the job's rows, and creates the progress table unless `only_checks`. It blocks.
+  virtual StatusOr<postgres::Placement> prepare(const postgres::Target& target, bool only_checks) = 0;
+  virtual std::unique_ptr<postgres::Database> open(const postgres::Target& target) = 0;  // Does not connect yet.
+};
+}  // namespace rs

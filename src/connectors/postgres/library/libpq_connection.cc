@@ -1,0 +1,174 @@
+// SqlConnection on libpq. The library runs in its non-blocking mode, so that each wait for the server has a limit.
+#include <libpq-fe.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/check.h"
+#include "connectors/external/external.h"
+#include "connectors/postgres/sql_database.h"
+#include "io/real/call_threads.h"
+
+namespace rs::postgres {
+namespace {
+constexpr int kPollMs = 50;
+constexpr size_t kCopyMessageBytes = 64u << 10;
+constexpr const char* kNoFile = "/dev/null/none";
+
+using ResultPtr = std::unique_ptr<PGresult, decltype(&PQclear)>;
+
+// libpq takes a parameter that is not given from the environment, and an empty path from the home directory. This text
+// therefore gives every parameter but `service`, which may not be empty.
+std::string connection_text(Keywords keywords) {
+  for (const char* file : {"passfile", "sslcert", "sslkey", "sslrootcert", "sslcrl"})
+    keywords.try_emplace(file, kNoFile);
+  PQconninfoOption* const options = PQconninfoParse("", nullptr);
+  RS_CHECK(options != nullptr, "libpq lists its parameters");
+  for (const PQconninfoOption* option = options; option->keyword != nullptr; ++option) {
+    const std::string_view name = option->keyword;
+    const bool needs_value = name == "service" || name == "sslcertmode";
+    if (option->envvar != nullptr && !needs_value)
+      keywords.try_emplace(option->keyword, option->compiled != nullptr ? option->compiled : "");
+  }
+  PQconninfoFree(options);
+  std::string text;
+  for (const auto& [name, value] : keywords) {
+    text.append(name).append("='");
+    for (const char c : value) text.append(c == '\'' || c == '\\' ? "\\" : "").push_back(c);
+    text.append("' ");
+  }
+  return text;
+}
+
+SqlError error_of(const PGresult* result) {
+  const auto field = [&](int code) {
+    const char* const text = PQresultErrorField(result, code);
+    return std::string(text != nullptr ? text : "");
+  };
+  SqlError error{field(PG_DIAG_SQLSTATE), field(PG_DIAG_MESSAGE_PRIMARY), field(PG_DIAG_MESSAGE_DETAIL),
+                 field(PG_DIAG_CONTEXT)};
+  if (error.message.empty()) error.message = PQresultErrorMessage(result);
+  return error;
+}
+
+class LibpqConnection final : public SqlConnection {
+ public:
+  void set_patience(int64_t ns) override { patience_ns_ = ns; }
+
+  std::optional<SqlError> connect(const Keywords& keywords) override {
+    close();
+    connection_.reset(PQconnectStart(connection_text(keywords).c_str()));
+    RS_CHECK(connection_ != nullptr, "there is memory for a connection");
+    if (PQstatus(raw()) == CONNECTION_BAD) return last_error();
+    PQsetNoticeProcessor(
+        raw(), [](void*, const char*) {}, nullptr);
+    PQsetErrorVerbosity(raw(), PQERRORS_VERBOSE);  // Only then does the text of a refused login include its SQLSTATE.
+    for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(raw())) {
+      if (step == PGRES_POLLING_FAILED || !wait(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return last_error();
+    }
+    PQsetErrorVerbosity(raw(), PQERRORS_DEFAULT);
+    return PQsetnonblocking(raw(), 1) == 0 ? std::nullopt : std::optional(last_error());
+  }
+
+  void close() override {
+    connection_.reset();
+    timed_out_ = false;
+  }
+
+  SqlResult execute(const std::string& statement, const std::vector<std::string>& parameters) override {
+    std::vector<const char*> values;
+    values.reserve(parameters.size());
+    for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+    const int count = static_cast<int>(values.size());
+    if (PQsendQueryParams(raw(), statement.c_str(), count, nullptr, values.data(), nullptr, nullptr, 0) != 1)
+      return {last_error()};
+    return receive();
+  }
+
+  std::optional<SqlError> send_copy(std::string_view rows) override {
+    while (!rows.empty()) {
+      const size_t bytes = std::min(rows.size(), kCopyMessageBytes);
+      const int queued = PQputCopyData(raw(), rows.data(), static_cast<int>(bytes));
+      if (queued < 0) return receive().error.value_or(last_error());  // The server may have reported why.
+      if (queued > 0) rows.remove_prefix(bytes);
+      if (!flush()) return last_error();
+    }
+    return std::nullopt;
+  }
+
+  SqlResult end_copy() override {
+    if (PQputCopyEnd(raw(), nullptr) != 1) return {receive().error.value_or(last_error())};
+    return receive();
+  }
+
+ private:
+  PGconn* raw() const {
+    RS_CHECK(connection_ != nullptr, "connect() comes first");
+    return connection_.get();
+  }
+
+  SqlError last_error() const {
+    if (!timed_out_) return {.message = PQerrorMessage(raw())};
+    return {.message = "no response for " + std::to_string(patience_ns_ / kSecond) + " s"};
+  }
+
+  bool wait(short events) {
+    pollfd socket{.fd = PQsocket(raw()), .events = events, .revents = 0};
+    if (socket.fd < 0) return false;
+    for (int64_t left_ns = patience_ns_; left_ns > 0 && !io::is_call_abandoned(); left_ns -= kPollMs * kMillisecond)
+      if (::poll(&socket, 1, kPollMs) > 0) return true;
+    timed_out_ = true;
+    return false;
+  }
+
+  // The server may be sending too, and stops reading unless its messages are consumed.
+  bool flush() {
+    for (int pending = PQflush(raw()); pending != 0; pending = PQflush(raw()))
+      if (pending < 0 || !wait(POLLIN | POLLOUT) || PQconsumeInput(raw()) != 1) return false;
+    return true;
+  }
+
+  // Reads until the statement is complete or awaits the data of COPY.
+  SqlResult receive() {
+    if (!flush()) return {last_error()};
+    SqlResult result;
+    while (true) {
+      while (PQisBusy(raw()) != 0)
+        if (!wait(POLLIN) || PQconsumeInput(raw()) != 1) return {result.error.value_or(last_error())};
+      const ResultPtr part(PQgetResult(raw()), PQclear);
+      if (part == nullptr) return result;
+      const ExecStatusType status = PQresultStatus(part.get());
+      if (status == PGRES_COPY_IN) return result;
+      if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) return {error_of(part.get())};
+      result.changed_rows = std::strtoull(PQcmdTuples(part.get()), nullptr, 10);
+      for (int row = 0; row < PQntuples(part.get()); ++row) {
+        std::vector<std::string>& values = result.rows.emplace_back();
+        for (int field = 0; field < PQnfields(part.get()); ++field)
+          values.emplace_back(PQgetvalue(part.get(), row, field));
+      }
+    }
+  }
+
+  int64_t patience_ns_ = kServerPatienceNs;
+  bool timed_out_ = false;
+  std::unique_ptr<PGconn, decltype(&PQfinish)> connection_{nullptr, PQfinish};
+};
+
+class Libpq final : public PostgresLibrary {
+ public:
+  StatusOr<Placement> prepare(const Target& target, bool only_checks) override {
+    return SqlDatabase(target, std::make_unique<LibpqConnection>()).prepare(only_checks);
+  }
+  std::unique_ptr<Database> open(const Target& target) override {
+    return std::make_unique<SqlDatabase>(target, std::make_unique<LibpqConnection>());
+  }
+};
+}  // namespace
+}  // namespace rs::postgres
+
+rs::PostgresLibrary* rs::linked_postgres() {
+  static auto* const library = new postgres::Libpq;
+  return library;
+}

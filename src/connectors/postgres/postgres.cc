@@ -1,0 +1,86 @@
+// The descriptor of the sink postgres://.
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/postgres/address.h"
+#include "connectors/postgres/sink.h"
+#include "connectors/registry.h"
+
+namespace rs::postgres {
+namespace {
+// The planner applies both (plan/rows/sink_table.h).
+constexpr Setting kSettings[] = {
+    {"key", "COLUMN,...", "replace rows by these columns (default: `by` and window)",
+     [](std::string_view value) {
+       if (!value.empty() && value.find(' ') == std::string_view::npos) return Ok();
+       return make_error(ErrorId::kBadValue, "key= expects names of columns, without spaces",
+                         {{"next", "write it like key=day,page"}});
+     }},
+    {"mode", "append", "add every row, even if the rows have a key",
+     [](std::string_view value) {
+       if (value == "append") return Ok();
+       return make_error(ErrorId::kBadValue, "mode=" + std::string(value) + ": invalid value",
+                         {{"next", "use mode=append, or omit it to replace rows that have the same key"}});
+     }},
+};
+
+Status check_url(std::string_view rest) {
+  RS_ASSIGN_OR_RETURN(url, parse_url("postgres", rest));
+  return parse_table_path(url.path).status();
+}
+
+StatusOr<Target> typed_target(const ExternalEnd& end, const ExternalAccess& access, std::string_view table_shape) {
+  RS_CHECK(access.libraries.postgres != nullptr, "the build has the library");
+  RS_ASSIGN_OR_RETURN(path, parse_table_path(end.url.path));
+  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(table_shape));
+  return Target{end.url, access.connections, std::move(path.database), std::move(path.table), false, std::move(shape)};
+}
+
+StatusOr<std::unique_ptr<Database>> open_database(const ExternalEnd& end, const ExternalAccess& access,
+                                                  std::string_view table_shape) {
+  RS_ASSIGN_OR_RETURN(target, typed_target(end, access, table_shape));
+  RS_ASSIGN_OR_RETURN(placement, decode_placement(end.config));
+  target.table.schema = std::move(placement.schema);
+  target.creates_table = placement.creates_table;
+  return access.libraries.postgres->open(target);
+}
+
+StatusOr<std::string> resolve_table(const ExternalRequest& request) {
+  RS_ASSIGN_OR_RETURN(target, typed_target(request.end, request.access, request.content.table_shape));
+  RS_ASSIGN_OR_RETURN(placement, request.access.libraries.postgres->prepare(target, request.only_checks));
+  return encode_placement(placement);
+}
+
+std::unique_ptr<Sink> open_table(const ExternalSinkContext& context) {
+  return std::make_unique<PostgresSink>(context,
+                                        open_database(context.end, context.access, context.content.table_shape));
+}
+
+Status fence_table_writer(const FenceRequest& request) {
+  RS_ASSIGN_OR_RETURN(database, open_database(request.end, request.access, ""));
+  const bool may_resume = request.ending == FenceRequest::Ending::kPaused;
+  RS_RETURN_IF_ERROR(database->connect({request.writer, may_resume ? request.incarnation : kRetiredIncarnation}));
+  RS_RETURN_IF_ERROR(database->end_older_sessions());
+  return database->fence().status();
+}
+
+constexpr ExternalSink kFunctions = {
+    .is_linked = [](const Libraries& libraries) { return libraries.postgres != nullptr; },
+    .resolve = resolve_table,
+    .open = open_table,
+    .fence = fence_table_writer,
+};
+}  // namespace
+}  // namespace rs::postgres
+
+namespace rs {
+const SinkConnector kPostgresSink = {
+    .scheme = "postgres",
+    .argument = "//HOST/TABLE",
+    .summary = "adds or replaces rows of a table, creating it if necessary",
+    .location = Location::kExternal,
+    .takes_rows = true,
+    .settings = postgres::kSettings,
+    .check_name = postgres::check_url,
+    .external = &postgres::kFunctions,
+};
+}  // namespace rs

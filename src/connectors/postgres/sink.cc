@@ -1,0 +1,193 @@
+#include "connectors/postgres/sink.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/variants.h"
+
+namespace rs::postgres {
+namespace {
+// Waiting epochs share a transaction up to this size. Larger ones would hold back so many acknowledgements that the
+// senders could not prepare the next transaction meanwhile.
+constexpr uint64_t kTransactionBytes = 16u << 20;
+constexpr uint64_t kCallBytes = 1u << 20;
+}  // namespace
+
+PostgresSink::PostgresSink(const ExternalSinkContext& context, StatusOr<std::unique_ptr<Database>> database)
+    : session_{context.writer, context.incarnation, !broken(Variant::kPostgresAsyncCommit)},
+      url_(context.end.url.text()),
+      clock_(*context.clock),
+      last_token_(context.last_token),
+      backoff_(context.clock, context.waits),
+      queue_(context.access.threads, "postgres", database.ok() ? std::move(*database) : nullptr, context.woken) {
+  RS_CHECK(last_token_ != nullptr && session_.incarnation < kRetiredIncarnation, "a task opens the sink");
+  if (database.ok()) {
+    connect(0);
+  } else {
+    stop(database.status());
+  }
+}
+
+void PostgresSink::write(Bytes bytes) {
+  for (auto& piece : bytes)
+    if (!piece->empty()) write_stored(std::make_shared<BytesInMemory>(std::move(piece))).IgnoreError();
+}
+
+Status PostgresSink::write_stored(const StoredPtr& bytes) {
+  RS_CHECK(last_token_ == nullptr, "nothing is written before the last token is known");
+  open_.bytes += bytes->size();
+  open_.pieces.push_back(bytes);
+  return Ok();
+}
+
+void PostgresSink::append(std::string token, Bytes bytes) {
+  write(std::move(bytes));
+  open_.token = std::move(token);
+  waiting_.push_back(std::exchange(open_, {}));
+}
+
+int64_t PostgresSink::step() {
+  while (std::optional<Reply> reply = pending_.take()) take(*std::move(reply));
+  if (phase_ == Phase::kIdle && !waiting_.empty()) begin();
+  return watch_silence();
+}
+
+int64_t PostgresSink::watch_silence() {
+  if (!pending_ || last_token_ != nullptr) return kNever;
+  if (clock_.now_ns() >= silent_at_ns_) {
+    backoff_.failed(make_error(ErrorId::kServerAway, "no response from " + url_));
+    silent_at_ns_ = clock_.now_ns() + kServerPatienceNs / 2;
+  }
+  return silent_at_ns_;
+}
+
+// A session that has failed is closed at once, so that it holds no lock during the pause.
+void PostgresSink::call(Phase phase, std::function<Reply(Database&)> function, int64_t pause_ns) {
+  RS_CHECK(!pending_ && phase_ != Phase::kStopped, "one call is made at a time");
+  phase_ = phase;
+  silent_at_ns_ = clock_.now_ns() + pause_ns + kServerPatienceNs / 2;
+  pending_ = queue_.call(
+      [function = std::move(function)](Database& database) {
+        Reply reply = function(database);
+        if (!reply.status.ok()) database.disconnect();
+        return reply;
+      },
+      pause_ns);
+}
+
+void PostgresSink::take(Reply reply) {
+  if (is_outage(reply.status)) return connect(backoff_.failed(reply.status));
+  if (!reply.status.ok()) return stop(std::move(reply.status));
+  switch (phase_) {
+    case Phase::kConnect:
+      return call(Phase::kEndOlderSessions, [](Database& database) {
+        return Reply{broken(Variant::kPostgresKeepsZombie) ? Ok() : database.end_older_sessions()};
+      });
+    case Phase::kEndOlderSessions:
+      return call(Phase::kFence, [](Database& database) {
+        StatusOr<Progress> progress = database.fence();
+        return progress.ok() ? Reply{Ok(), *std::move(progress)} : Reply{progress.status()};
+      });
+    case Phase::kFence:
+      return take_progress(std::move(reply.progress));
+    case Phase::kBegin:
+      if (reply.matched || broken(Variant::kPostgresIgnoresFence)) return write_or_commit();
+      // Reading the row again shows whether the writer is fenced, or the database has lost commits.
+      return connect(backoff_.failed(make_error(ErrorId::kServerAway, "the progress of " + url_ + " has changed")));
+    case Phase::kWrite:
+      return write_or_commit();
+    case Phase::kCommit:
+      count_commit();
+      phase_ = Phase::kIdle;
+      return backoff_.succeeded();
+    default:
+      RS_CHECK(false, "a reply belongs to a call");
+  }
+}
+
+void PostgresSink::connect(int64_t pause_ns) {
+  call(
+      Phase::kConnect, [session = session_](Database& database) { return Reply{database.connect(session)}; }, pause_ns);
+}
+
+void PostgresSink::take_progress(Progress progress) {
+  if (last_token_ != nullptr || broken(Variant::kPostgresBlindRetry)) appends_ = progress.appends;
+  if (broken(Variant::kPostgresIgnoresRewind)) appends_ = std::min(appends_, progress.appends);
+  const bool is_own = progress.incarnation == session_.incarnation;
+  if (is_own && in_doubt_ && progress.appends == appends_ + batch_ && progress.token == waiting_[batch_ - 1].token) {
+    count_commit();
+    backoff_.succeeded();
+  }
+  in_doubt_ = false;
+  if (!is_own || progress.appends > appends_)
+    return stop(make_error(ErrorId::kWriterFenced, "another process of this job has taken over " + url_));
+  if (progress.appends < appends_)
+    return stop(make_error(
+        ErrorId::kDataLoss,
+        absl::StrCat(url_, " has lost committed rows: it has ", progress.appends, " of ", appends_, " epochs"),
+        {{"next", "the database may have been restored, or have failed over; empty the table and use --fresh"}}));
+  if (last_token_ != nullptr) *std::exchange(last_token_, nullptr) = std::move(progress.token);
+  status_ = Ok();
+  phase_ = Phase::kIdle;
+  if (waiting_.empty()) backoff_.succeeded();
+}
+
+void PostgresSink::begin() {
+  RS_CHECK(!waiting_.empty() && !in_doubt_, "the outcome of the last transaction is known");
+  uint64_t bytes = waiting_.front().bytes;
+  for (batch_ = 1; batch_ < waiting_.size() && bytes + waiting_[batch_].bytes <= kTransactionBytes; ++batch_)
+    bytes += waiting_[batch_].bytes;
+  next_append_ = next_piece_ = 0;
+  const Progress next{session_.incarnation, appends_ + batch_, waiting_[batch_ - 1].token};
+  call(Phase::kBegin, [appends = appends_, next](Database& database) {
+    StatusOr<bool> matched = database.begin(appends, next);
+    if (broken(Variant::kPostgresTokenApart) && matched.value_or(false) && database.commit().ok())
+      matched = database.begin(next.appends, next);
+    return Reply{.status = matched.status(), .matched = matched.value_or(false)};
+  });
+}
+
+// Only the task's thread may read the pieces, so each call gets a few of them.
+void PostgresSink::write_or_commit() {
+  Bytes pieces;
+  for (uint64_t bytes = 0; next_append_ < batch_ && bytes < kCallBytes;) {
+    const std::vector<StoredPtr>& stored = waiting_[next_append_].pieces;
+    if (next_piece_ == stored.size()) {
+      ++next_append_;
+      next_piece_ = 0;
+      continue;
+    }
+    StatusOr<std::shared_ptr<const std::string>> piece = stored[next_piece_++]->read();
+    if (!piece.ok()) return stop(piece.status());
+    bytes += (*piece)->size();
+    pieces.push_back(*std::move(piece));
+  }
+  if (pieces.empty()) {
+    in_doubt_ = true;
+    return call(Phase::kCommit, [](Database& database) { return Reply{database.commit()}; });
+  }
+  call(Phase::kWrite, [pieces = std::move(pieces)](Database& database) {
+    for (const auto& piece : pieces)
+      if (Status written = database.write(*piece); !written.ok()) return Reply{std::move(written)};
+    return Reply{};
+  });
+}
+
+void PostgresSink::count_commit() {
+  RS_CHECK(in_doubt_ && batch_ > 0 && batch_ <= waiting_.size(), "the commit has been requested");
+  waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<ptrdiff_t>(batch_));
+  appends_ += batch_;
+  committed_ += batch_;
+  in_doubt_ = false;
+}
+
+// To the engine, kUnavailable would mean that the sink is not open yet.
+void PostgresSink::stop(Status why) {
+  RS_CHECK(!why.ok() && !pending_, "a result has shown the failure");
+  status_ = absl::IsUnavailable(why) ? absl::InternalError(why.message()) : std::move(why);
+  phase_ = Phase::kStopped;
+}
+}  // namespace rs::postgres

@@ -1,0 +1,71 @@
+// Commits epochs to PostgreSQL (E12, docs/design/0060-postgres.md). Each transaction advances the writer's row in the
+// progress table, and then writes the rows of the epochs that wait. After any outage the sink connects again and reads
+// that row, which tells it whether its last transaction was committed.
+#pragma once
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "connectors/external/backoff.h"
+#include "connectors/external/client_queue.h"
+#include "connectors/external/external.h"
+#include "connectors/postgres/database.h"
+
+namespace rs::postgres {
+class PostgresSink final : public Sink {
+ public:
+  // If `database` is an error, that is the status of the sink.
+  PostgresSink(const ExternalSinkContext& context, StatusOr<std::unique_ptr<Database>> database);
+
+  void write(Bytes bytes) override;
+  Status write_stored(const StoredPtr& bytes) override;
+  void drop() override { open_ = {}; }
+  void append(std::string token, Bytes bytes) override;
+  uint64_t committed() override { return committed_; }
+  Status status() override { return status_; }
+  int64_t step() override;
+
+ private:
+  // The call whose result is awaited.
+  enum class Phase { kConnect, kEndOlderSessions, kFence, kIdle, kBegin, kWrite, kCommit, kStopped };
+  struct Reply {
+    Status status;
+    Progress progress = {};  // Of kFence.
+    bool matched = true;     // Of kBegin.
+  };
+  struct Append {
+    std::vector<StoredPtr> pieces;  // Those of a long epoch are on disk.
+    uint64_t bytes = 0;
+    std::string token;
+  };
+
+  void call(Phase phase, std::function<Reply(Database&)> function, int64_t pause_ns = 0);
+  void take(Reply reply);
+  void connect(int64_t pause_ns);
+  void take_progress(Progress progress);
+  void begin();
+  void write_or_commit();
+  void count_commit();
+  void stop(Status why);
+  int64_t watch_silence();
+
+  const Session session_;
+  const std::string url_;
+  io::Clock& clock_;
+  std::string* last_token_;  // Null once it has been filled in.
+  Backoff backoff_;
+  ClientQueue<Database> queue_;
+  Pending<Reply> pending_;
+  Phase phase_ = Phase::kConnect;
+  int64_t silent_at_ns_ = kNever;  // From this time on, the job shows that it waits for the pending call.
+  Status status_ = absl::UnavailableError("the table is being opened");
+  Append open_;
+  std::deque<Append> waiting_;
+  size_t batch_ = 0;                         // So many of them are in the transaction.
+  size_t next_append_ = 0, next_piece_ = 0;  // What the transaction writes next.
+  bool in_doubt_ = false;                    // Its commit has been requested, and the outcome is not known.
+  uint64_t appends_ = 0;                     // Progress::appends, as far as it is known.
+  uint64_t committed_ = 0;
+};
+}  // namespace rs::postgres

@@ -1,0 +1,39 @@
+// Implements Database with SQL statements.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "connectors/postgres/database.h"
+#include "connectors/postgres/sql_session.h"
+#include "connectors/postgres/table_writer.h"
+
+namespace rs::postgres {
+// The application_name of a session. Names of one writer differ only in their last 16 bytes, and sort by incarnation.
+std::string session_name(const Session& session);
+
+class SqlDatabase final : public Database {
+ public:
+  SqlDatabase(Target target, std::unique_ptr<SqlConnection> connection)
+      : target_(std::move(target)), sql_(&target_, std::move(connection)) {}
+
+  StatusOr<Placement> prepare(bool only_checks);  // See PostgresLibrary.
+
+  Status connect(const Session& session) override;
+  Status end_older_sessions() override;
+  StatusOr<Progress> fence() override;
+  StatusOr<bool> begin(uint64_t appends, const Progress& next) override;
+  Status write(std::string_view lines) override;
+  Status commit() override;
+  void disconnect() override;
+
+ private:
+  Status prepare_progress_table(bool only_checks);
+
+  Target target_;
+  SqlSession sql_;
+  Session session_;
+  std::optional<TableWriter> writer_;  // Set from the session's first transaction on.
+};
+}  // namespace rs::postgres

@@ -1,0 +1,115 @@
+#include "connectors/postgres/statements.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "connectors/postgres/database.h"
+#include "rows/value/characters.h"
+
+namespace rs::postgres {
+namespace {
+std::string name_list(Names names) {
+  RS_CHECK(!names.empty(), "SQL has no empty lists of columns");
+  return absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) { *out += quote_name(name); });
+}
+
+std::string column_definitions(const TableColumns& columns, const char* prefix = "") {
+  RS_CHECK(!columns.empty(), "a table has a column");
+  return absl::StrJoin(columns, ", ", [&](std::string* out, const TableColumn& column) {
+    absl::StrAppend(out, prefix, quote_name(column.name), " ", column.type);
+  });
+}
+
+std::string progress_table(const std::string& schema) { return quote_table({schema, std::string(kProgressTable)}); }
+}  // namespace
+
+bool is_valid_name(std::string_view name) {
+  if (name.empty() || name.size() > kMaxNameBytes) return false;
+  while (!name.empty()) {
+    const size_t bytes = static_cast<unsigned char>(name[0]) < 0x80 ? 1 : rows::valid_character_bytes(name);
+    if (bytes == 0 || name[0] == '\0') return false;
+    name.remove_prefix(bytes);
+  }
+  return true;
+}
+
+std::string quote_name(std::string_view name) {
+  RS_CHECK(is_valid_name(name), "a name is checked before it is used");
+  std::string quoted = "\"";
+  for (const char c : name) quoted.append(c == '"' ? 2 : 1, c);
+  return quoted + '"';
+}
+
+std::string quote_table(const TableName& table) {
+  return table.schema.empty() ? quote_name(table.name) : quote_name(table.schema) + "." + quote_name(table.name);
+}
+
+std::string create_progress_table(const std::string& schema) {
+  return absl::StrCat("CREATE TABLE IF NOT EXISTS ", progress_table(schema),
+                      " (writer text PRIMARY KEY, incarnation bigint NOT NULL, appends bigint NOT NULL DEFAULT 0,"
+                      " token bytea NOT NULL DEFAULT '', target text NOT NULL,"
+                      " updated timestamptz NOT NULL DEFAULT now())");
+}
+
+// The row is rewritten even if nothing changes. Its commit then also waits until an earlier commit, which may be
+// visible already, has reached the synchronous standbys.
+std::string fence_writer(const std::string& schema) {
+  return absl::StrCat("INSERT INTO ", progress_table(schema),
+                      " AS p (writer, incarnation, target) VALUES ($1, $2, $3) ON CONFLICT (writer) DO UPDATE"
+                      " SET incarnation = greatest(p.incarnation, excluded.incarnation), updated = now()"
+                      " RETURNING incarnation, appends, encode(token, 'hex')");
+}
+
+std::string advance_writer(const std::string& schema) {
+  return absl::StrCat("UPDATE ", progress_table(schema),
+                      " SET appends = $4, token = decode($5, 'hex'), updated = now()"
+                      " WHERE writer = $1 AND incarnation = $2 AND appends = $3");
+}
+
+std::string forget_retired_writers(const std::string& schema) {
+  return absl::StrCat("DELETE FROM ", progress_table(schema), " WHERE incarnation = ", kRetiredIncarnation,
+                      " AND updated < now() - interval '7 days'");
+}
+
+std::string create_table(const TableName& table, const TableColumns& columns, Names key, bool allows_null_keys) {
+  std::string statement = absl::StrCat("CREATE TABLE ", quote_table(table), " (", column_definitions(columns));
+  if (!key.empty())
+    absl::StrAppend(&statement, allows_null_keys ? ", UNIQUE NULLS NOT DISTINCT (" : ", PRIMARY KEY (", name_list(key),
+                    ")");
+  return statement + ")";
+}
+
+std::string add_columns(const TableName& table, const TableColumns& columns) {
+  return absl::StrCat("ALTER TABLE ", quote_table(table), " ",
+                      column_definitions(columns, "ADD COLUMN IF NOT EXISTS "));
+}
+
+std::string copy_into_table(const TableName& table, Names columns) {
+  return absl::StrCat("COPY ", quote_table(table), " (", name_list(columns), ") FROM STDIN");
+}
+
+std::string create_stage(const TableColumns& columns) {
+  return absl::StrCat("CREATE TEMPORARY TABLE rainstorm_stage (", column_definitions(columns),
+                      ", rainstorm_row bigint) ON COMMIT DELETE ROWS");
+}
+
+std::string copy_into_stage(Names columns) {
+  return absl::StrCat("COPY pg_temp.rainstorm_stage (", name_list(columns), ", rainstorm_row) FROM STDIN");
+}
+
+std::string upsert_from_stage(const TableName& table, Names columns, Names key) {
+  std::string assignments;
+  for (const std::string& column : columns) {
+    if (std::ranges::count(key, column) > 0) continue;
+    absl::StrAppend(&assignments, assignments.empty() ? "UPDATE SET " : ", ", quote_name(column), " = excluded.",
+                    quote_name(column));
+  }
+  const std::string keys = name_list(key), all = name_list(columns);
+  return absl::StrCat("INSERT INTO ", quote_table(table), " (", all, ") OVERRIDING SYSTEM VALUE SELECT DISTINCT ON (",
+                      keys, ") ", all, " FROM pg_temp.rainstorm_stage ORDER BY ", keys,
+                      ", rainstorm_row DESC ON CONFLICT (", keys, ") DO ",
+                      assignments.empty() ? "NOTHING" : assignments);
+}
+}  // namespace rs::postgres
