@@ -107,8 +107,9 @@ def cost(options: argparse.Namespace) -> Result:
     rows = [[name, str(len(each)), spread(wall[name]), number(median(wall[name]) / median(wall["no tap"])),
              spread(cpu[name]), number(median(cpu[name]) / median(cpu["no tap"])),
              number(median(run.inspector_cpu_seconds for run in each))] for name, each in runs.items()]
-    return Result(f"`{STAGES}` over {COPIES * texts.base_mb} MB of {texts.kind} on {NODES} nodes, without a warm-up. The tap reads "
-                  "the output of `words` from the moment that all tasks run. The inspector is the process that serves it.\n\n" +
+    return Result(f"`{STAGES}` over {COPIES * texts.base_mb} MB of {texts.kind} on {NODES} nodes, without a warm-up. "
+                  "The tap reads the output of `words` from the moment that all tasks run. The inspector is the process that "
+                  "serves it.\n\n" +
                   table(["", "runs", "seconds", "relative", "CPU s of the tasks", "relative", "CPU s of the inspector"], rows),
                   labeled("s", wall) | labeled("CPU s", cpu))
 
