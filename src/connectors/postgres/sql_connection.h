@@ -26,8 +26,7 @@ class SqlConnection {
  public:
   virtual ~SqlConnection() = default;
   virtual void set_patience(int64_t ns) = 0;  // A call fails if the server is silent for this long.
-  // Closes the previous connection first. Parameters that are not given have libpq's built-in defaults, whatever the
-  // environment and the home directory of the process hold.
+  // Closes the previous connection first.
   virtual std::optional<SqlError> connect(const Keywords& keywords) = 0;
   virtual void close() = 0;
   // Runs one statement. After COPY FROM STDIN, only send_copy() and end_copy() may follow.

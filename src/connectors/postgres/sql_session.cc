@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/external.h"
@@ -33,6 +34,11 @@ bool is_in_any_class(const SqlError& error, std::initializer_list<std::string_vi
   return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return error.state.starts_with(prefix); });
 }
 
+bool is_this_machine(const std::string& host) {
+  const bool is_loopback = host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
+  return host.empty() || host.starts_with('/') || host == "localhost" || host == "::1" || is_loopback;
+}
+
 // A message may quote a long value or several lines.
 std::string short_line(std::string_view text) {
   constexpr size_t kMostBytes = 400;
@@ -55,6 +61,20 @@ std::string last_cause(std::string_view message) {
 }
 }  // namespace
 
+Keywords session_keywords(const Connection& connection, const std::string& database,
+                          const std::string& application_name) {
+  Keywords keywords = connection.settings;
+  if (!database.empty()) keywords["dbname"] = database;
+  keywords["application_name"] = application_name;
+  keywords["client_encoding"] = "UTF8";
+  // With these, a machine that has vanished is noticed within half a minute, also during a long statement.
+  keywords.insert({{"keepalives_idle", "10"}, {"keepalives_interval", "5"}, {"keepalives_count", "4"}});
+  const std::vector<std::string> hosts = absl::StrSplit(connection.get("hostaddr", connection.get("host")), ',');
+  if (hosts.size() > 1) keywords.try_emplace("target_session_attrs", "read-write");
+  if (!std::ranges::all_of(hosts, is_this_machine)) keywords.try_emplace("sslmode", "verify-full");
+  return keywords;
+}
+
 // Only the text tells these errors apart. It includes the SQLSTATE of the server, and libpq itself is not translated.
 Status login_error(const SqlError& error, const std::string& server) {
   const std::string cause = last_cause(error.message);
@@ -67,7 +87,7 @@ Status login_error(const SqlError& error, const std::string& server) {
                       {{"next", "name the database, as in postgres://HOST/DATABASE/TABLE, or create it"}});
   if (mentions_any(cause, {"certificate", "does not support SSL", "private key", "unknown ca"}))
     return make_error(ErrorId::kServerCertificate, message,
-                      {{"next", "check sslmode and sslrootcert of the connection, or PGSSLMODE and PGSSLROOTCERT"}});
+                      {{"next", "set sslrootcert in the connection, or PGSSLROOTCERT; sslmode=disable turns TLS off"}});
   if (cause.starts_with("invalid ") && !mentions_any(cause, {"response", "message"}))
     return make_error(ErrorId::kConnectionsFile, message, {{"next", "correct that setting of the connection"}});
   return make_error(ErrorId::kServerAway, message);
@@ -99,12 +119,7 @@ SqlSession::SqlSession(const Target* target, std::unique_ptr<SqlConnection> conn
 Status SqlSession::connect(const std::string& application_name, bool commits_durably) {
   RS_ASSIGN_OR_RETURN(settings, target_.connections->find(target_.url));
   settings_ = std::move(settings);
-  Keywords keywords = settings_.settings;
-  if (!target_.database.empty()) keywords["dbname"] = target_.database;
-  keywords["application_name"] = application_name;
-  keywords["client_encoding"] = "UTF8";
-  // With these, a machine that has vanished is noticed within half a minute, also during a long statement.
-  keywords.insert({{"keepalives_idle", "10"}, {"keepalives_interval", "5"}, {"keepalives_count", "4"}});
+  const Keywords keywords = session_keywords(settings_, target_.database, application_name);
   server_ = absl::StrCat(settings_.get("host", "localhost"), ":", settings_.get("port", "5432"));
   connection_->set_patience(kServerPatienceNs);
   if (const std::optional<SqlError> error = connection_->connect(keywords))

@@ -11,6 +11,10 @@
 namespace rs::postgres {
 using SqlRows = std::vector<std::vector<std::string>>;
 
+// Unless the connection says otherwise, a server on another machine must present a certificate for its name.
+Keywords session_keywords(const Connection& connection, const std::string& database,
+                          const std::string& application_name);
+
 // An error that may pass by itself is kServerAway. `server` names the address in the message.
 Status login_error(const SqlError& error, const std::string& server);
 Status statement_error(const SqlError& error, const std::string& server, const TableName& table);

@@ -1,6 +1,7 @@
 // SqlConnection on libpq. The library runs in its non-blocking mode, so that each wait for the server has a limit.
 #include <libpq-fe.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -15,31 +16,35 @@ namespace rs::postgres {
 namespace {
 constexpr int kPollMs = 50;
 constexpr size_t kCopyMessageBytes = 64u << 10;
-constexpr const char* kNoFile = "/dev/null/none";
 
 using ResultPtr = std::unique_ptr<PGresult, decltype(&PQclear)>;
 
-// libpq takes a parameter that is not given from the environment, and an empty path from the home directory. This text
-// therefore gives every parameter but `service`, which may not be empty.
-std::string connection_text(Keywords keywords) {
-  for (const char* file : {"passfile", "sslcert", "sslkey", "sslrootcert", "sslcrl"})
-    keywords.try_emplace(file, kNoFile);
-  PQconninfoOption* const options = PQconninfoParse("", nullptr);
-  RS_CHECK(options != nullptr, "libpq lists its parameters");
-  for (const PQconninfoOption* option = options; option->keyword != nullptr; ++option) {
-    const std::string_view name = option->keyword;
-    const bool needs_value = name == "service" || name == "sslcertmode";
-    if (option->envvar != nullptr && !needs_value)
-      keywords.try_emplace(option->keyword, option->compiled != nullptr ? option->compiled : "");
+// This version of libpq knows only the user's own file of authorities. Without that file, the system's are used.
+void add_system_authorities(Keywords* keywords) {
+  const auto mode = keywords->find("sslmode"), given = keywords->find("sslrootcert");
+  if (mode == keywords->end() || mode->second != "verify-full") return;
+  if (given == keywords->end()) {
+    const char* const home = std::getenv("HOME");
+    if (home != nullptr && ::access((std::string(home) + "/.postgresql/root.crt").c_str(), F_OK) == 0) return;
+  } else if (given->second != "system") {
+    return;
   }
-  PQconninfoFree(options);
-  std::string text;
+  for (const char* path :
+       {"/etc/ssl/cert.pem", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/certs/ca-certificates.crt"})
+    if (::access(path, R_OK) == 0) (*keywords)["sslrootcert"] = path;
+}
+
+// The name of the database is never expanded as a connection string, because it may come from a job.
+PGconn* start_connecting(Keywords keywords) {
+  add_system_authorities(&keywords);
+  std::vector<const char*> names, values;
   for (const auto& [name, value] : keywords) {
-    text.append(name).append("='");
-    for (const char c : value) text.append(c == '\'' || c == '\\' ? "\\" : "").push_back(c);
-    text.append("' ");
+    names.push_back(name.c_str());
+    values.push_back(value.c_str());
   }
-  return text;
+  names.push_back(nullptr);
+  values.push_back(nullptr);
+  return PQconnectStartParams(names.data(), values.data(), 0);
 }
 
 SqlError error_of(const PGresult* result) {
@@ -59,7 +64,7 @@ class LibpqConnection final : public SqlConnection {
 
   std::optional<SqlError> connect(const Keywords& keywords) override {
     close();
-    connection_.reset(PQconnectStart(connection_text(keywords).c_str()));
+    connection_.reset(start_connecting(keywords));
     RS_CHECK(connection_ != nullptr, "there is memory for a connection");
     if (PQstatus(raw()) == CONNECTION_BAD) return last_error();
     PQsetNoticeProcessor(
