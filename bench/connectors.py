@@ -36,8 +36,8 @@ from report import flattened, labeled, number, percentile, spread, table  # noqa
 MESSAGES, SHORT_MESSAGES = 4_000_000, 100_000
 ENGINES = ["process", "cluster", "flink", "streams", "loop"]
 PEERS = ("flink", "streams")
-# Deleted topics leave the disk at once, and a new consumer group does not wait for more members.
-BROKER_SETTINGS = {"log.segment.delete.delay.ms": 0, "group.initial.rebalance.delay.ms": 0}
+# Deleted topics leave the disk at once. The timeouts are Kafka's defaults, which the tests shorten.
+BROKER_SETTINGS = {"log.segment.delete.delay.ms": 0, "broker.session.timeout.ms": 9000, "broker.heartbeat.interval.ms": 2000}
 
 
 @contextlib.contextmanager

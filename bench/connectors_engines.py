@@ -36,11 +36,11 @@ class Job:
 
     def consumer_settings(self) -> dict[str, object]:
         return {"isolation.level": "read_committed", "max.poll.records": 10_000, "max.partition.fetch.bytes": 4 << 20,
-                "receive.buffer.bytes": -1, "enable.metrics.push": "false"}
+                "receive.buffer.bytes": -1}
 
     def producer_settings(self) -> dict[str, object]:
         return {"batch.size": 256 << 10, "linger.ms": 0 if self.for_latency else 50, "send.buffer.bytes": -1,
-                "transaction.timeout.ms": 60_000, "enable.metrics.push": "false"}
+                "transaction.timeout.ms": 60_000}
 
 
 class Engine:
@@ -174,7 +174,6 @@ class KafkaStreams(Jvm):
             "num.stream.threads": 1 if job.for_latency else THREADS,
             "statestore.cache.max.bytes": 256 << 20,  # Only the last count of a key in each commit reaches the changelog.
             "buffered.records.per.partition": 100_000,  # With fewer than one poll returns, fetching pauses after each poll.
-            "enable.metrics.push": "false",
             **prefixed("main.consumer.", job.consumer_settings()), **prefixed("producer.", job.producer_settings())}
 
 

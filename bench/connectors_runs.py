@@ -94,12 +94,11 @@ class Topics:
 
     def __init__(self, server: KafkaServer, kind: str, for_latency: bool = False) -> None:
         number = next(TOPIC_NUMBERS)
-        self.kafka, self.server = require("confluent_kafka"), server
+        self.kafka = require("confluent_kafka")
         self.job = Job(kind, server.address, f"input{number}", f"output{number}", for_latency)
         for topic in (self.job.input, self.job.output):
             server.create_topic(topic, PARTITIONS)
-        self.settings = {"bootstrap.servers": server.address, "enable.metrics.push": False}
-        self.admin = require("confluent_kafka.admin").AdminClient(self.settings)
+        self.settings, self.admin = server.client_settings(), server.admin()
         self.producer = self.kafka.Producer(self.settings | {"enable.idempotence": True, "linger.ms": 0})
         self.consumer = self.kafka.Consumer(self.settings | {"group.id": "bench", "isolation.level": "read_committed",
                                                              "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})

@@ -46,10 +46,6 @@ def record(row):
     return int((datetime.fromisoformat(start) if isinstance(start, str) else start).timestamp()) * 1000, row["page"], row["count"]
 
 
-def kafka_settings(server):
-    return {"bootstrap.servers": server.address, "enable.metrics.push": False, "reconnect.backoff.max.ms": 500, "log_level": 0}
-
-
 class Feeder:
     """Writes the same numbered events to a topic and to a bucket, exactly once in spite of the servers' faults."""
 
@@ -61,7 +57,7 @@ class Feeder:
         self.futures = []
         if "kafka" in servers:
             servers["kafka"].create_topic(INPUT, PARTITIONS)
-            self.producer = require("confluent_kafka").Producer(kafka_settings(servers["kafka"]) | {
+            self.producer = require("confluent_kafka").Producer(servers["kafka"].client_settings() | {
                 "enable.idempotence": True, "message.timeout.ms": 0, "delivery.report.only.error": True,
                 "on_delivery": lambda error, _: self.undelivered.append(error)})
         if self.s3:
@@ -119,7 +115,7 @@ class Topic:
         return "json:" + self.server.url(self.name)
 
     def messages(self):
-        consumer = self.kafka.Consumer(kafka_settings(self.server) | {
+        consumer = self.kafka.Consumer(self.server.client_settings() | {
             "group.id": "check", "enable.auto.commit": False, "isolation.level": "read_committed", "enable.partition.eof": True,
             "fetch.wait.max.ms": 10, "fetch.queue.backoff.ms": 10})
         consumer.assign([self.kafka.TopicPartition(self.name, partition, self.kafka.OFFSET_BEGINNING) for partition in (0, 1)])
@@ -138,15 +134,14 @@ class Topic:
         return [record(json.loads(message.value())) for message in self.messages()]
 
     def repeat(self):
-        producer = self.kafka.Producer(kafka_settings(self.server) | {"enable.idempotence": True})
+        producer = self.kafka.Producer(self.server.client_settings() | {"enable.idempotence": True})
         producer.produce(self.name, self.messages()[-1].value())
         check(producer.flush(PATIENCE_S) == 0, "Kafka did not take a message")
 
     def lose(self):
         first = self.messages()[0]
-        admin = require("confluent_kafka.admin").AdminClient(kafka_settings(self.server))
         new_start = self.kafka.TopicPartition(self.name, first.partition(), first.offset() + 1)
-        for deletion in admin.delete_records([new_start]).values():
+        for deletion in self.server.admin().delete_records([new_start]).values():
             deletion.result()
 
 
