@@ -87,6 +87,7 @@ void EngineHost::boot() {
   ++counts_.boots;
   ++boot_number_;
   process_.emplace(world_.boot());
+  postgres_.run_in(process_->id);
   draining_ = leaving_;
   Status ready = open_logs();
   if (ready.ok()) ready = open_streams();
@@ -160,6 +161,8 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
                   .events = life.get(),
                   .sinks = &sinks_,
                   .connectors = &connectors_};
+  const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[task.value].sink;
+  if (sink && sink->connector == "postgres") world.sinks = &postgres_;
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   if (job_.state_bytes > 0) {

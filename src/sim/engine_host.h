@@ -21,6 +21,7 @@
 #include "sim/log_watch.h"
 #include "sim/network.h"
 #include "sim/shape.h"
+#include "sim/sim_postgres.h"
 #include "sim/sim_sinks.h"
 
 namespace rs::sim {
@@ -56,6 +57,7 @@ class EngineHost : public Exchange, Incarnations {
   io::ProcessId process() const { return process_->id; }
   SimNetwork& network() { return network_; }
   const SimNetwork& network() const { return network_; }
+  SimPostgres& postgres() { return postgres_; }
   Excuses& excuses() { return excuses_; }
   std::function<void()>& before_boot() { return before_boot_; }  // while nothing runs: damage at rest
   void check_held();                                             // at the end
@@ -106,6 +108,7 @@ class EngineHost : public Exchange, Incarnations {
   std::unique_ptr<Journal> journal_;
   NullLogStore nothing_;
   SimSinks sinks_;
+  SimPostgres postgres_{&world_};
   JobConnectors connectors_{&job_.graph};
   std::unique_ptr<io::SimStream> stream_in_;
   std::unique_ptr<io::File> stream_out_;

@@ -45,6 +45,9 @@ void FaultInjector::plan(int64_t horizon_ns) {
   at_random("restore", horizon_ns, &FaultInjector::restore);
   at_random("drain", horizon_ns, &FaultInjector::drain);
   at_random("operator_error", horizon_ns, &FaultInjector::operator_error);
+  at_random("server_crash", horizon_ns, &FaultInjector::server_crash);
+  at_random("server_break", horizon_ns, &FaultInjector::server_break);
+  at_random("server_rewind", horizon_ns, &FaultInjector::server_rewind);
 }
 
 void FaultInjector::at_random(const std::string& name, int64_t horizon_ns, Act act) {
@@ -238,6 +241,16 @@ void FaultInjector::restore() {
 }
 
 void FaultInjector::drain() { host_.drain(); }
+
+void FaultInjector::server_crash() { host_.postgres().crash(static_cast<int64_t>(random_.below(200'000'000))); }
+
+void FaultInjector::server_break() { host_.postgres().break_connections(1); }
+
+void FaultInjector::server_rewind() {
+  host_.excuses().damaged = true;
+  host_.network().watch().state_was_damaged();
+  host_.postgres().rewind(static_cast<int64_t>(random_.below(10'000'000)));
+}
 
 void FaultInjector::mend() {
   mended_ = true;

@@ -25,6 +25,9 @@
 //   restore         the job is killed, and a log is replaced by a copy of itself
 //   drain           somebody sends INT: the job leaves when what it took in is done, and is run again
 //   wall_jump       somebody sets the clock
+//   server_crash    the PostgreSQL server loses its sessions and what was not durable, and is down for a while
+//   server_break    a connection to it breaks, before or after a request has taken effect
+//   server_rewind   a recent backup of it is restored
 #pragma once
 #include <map>
 #include <string>
@@ -68,6 +71,9 @@ class FaultInjector {
   FutureLog& some_log();
   void write_log(FutureLog* log, size_t bytes);
   void drain();
+  void server_crash();
+  void server_break();
+  void server_rewind();
   TaskId some_task();
   std::vector<std::string> segments() const;
   void later(int64_t most_ns, std::function<void()> act);

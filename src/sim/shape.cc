@@ -33,7 +33,7 @@ SinkMode sink_mode(const std::string& what) {
   static const std::map<std::string, SinkMode> kModes = {
       {"append", SinkMode::kAppend},       {"lean", SinkMode::kAppendLean}, {"final", SinkMode::kFinal},
       {"temporary", SinkMode::kTemporary}, {"stream", SinkMode::kStream},   {"token", SinkMode::kToken},
-      {"refused", SinkMode::kAppend}};
+      {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken}};
   RS_CHECK(kModes.contains(what), "a sink's mode is one of the table");
   return kModes.at(what);
 }
@@ -231,6 +231,7 @@ class Builder {
       case Kind::kSink:
         task.kind = TaskKind::kSink;
         task.sink = SinkSpecPhysical{.mode = sink_mode(stage.what), .path = absl::StrCat("out/", stage.name)};
+        if (stage.what == "postgres") task.sink->connector = stage.what;
         break;
     }
     return task;

@@ -132,10 +132,10 @@ class Parser {
 
 const std::vector<std::string>& fault_names() {
   static const std::vector<std::string> kNames = {
-      "task_crash",  "zombie",     "process_crash",  "crash_in_disk", "power_loss", "sync_error",
-      "full_disk",   "slow_disk",  "flip",           "break",         "ack_late",   "pause",
-      "child_crash", "child_hang", "input",          "wall_jump",     "grow",       "rotate",
-      "drain",       "read_error", "operator_error", "restore"};
+      "task_crash", "zombie",       "process_crash", "crash_in_disk", "power_loss", "sync_error",  "full_disk",
+      "slow_disk",  "flip",         "break",         "ack_late",      "pause",      "child_crash", "child_hang",
+      "input",      "wall_jump",    "grow",          "rotate",        "drain",      "read_error",  "operator_error",
+      "restore",    "server_crash", "server_break",  "server_rewind"};
   return kNames;
 }
 
