@@ -20,9 +20,11 @@ constexpr uint64_t kWindowBytes = uint64_t{1} << 20;  // Under a rate a file is 
 
 class HydfsSource final : public FileSource {
  public:
-  HydfsSource(const SourceContext& context, std::unique_ptr<RemoteFiles> files)
+  HydfsSource(const SourceContext& context, std::unique_ptr<RemoteFiles> files,
+              std::unique_ptr<StorageClient> own_client = nullptr)
       : FileSource(context.graph, files.get(), context.sequential),
         inputs_(context.graph.files),
+        own_client_(std::move(own_client)),
         files_(std::move(files)),
         most_windows_(clock_of_input(context.graph) == nullptr ? 2 : 16) {}
 
@@ -52,6 +54,7 @@ class HydfsSource final : public FileSource {
   }
 
   const std::vector<InputFile>& inputs_;
+  const std::unique_ptr<StorageClient> own_client_;  // Null if the client belongs to the process.
   const std::unique_ptr<RemoteFiles> files_;
   const size_t most_windows_;  // With clocks several files take turns.
   std::deque<Split> windows_;  // Those that are held, the most recent one last.
@@ -98,6 +101,11 @@ std::unique_ptr<Sink> open_output(const SinkContext& context) {
   return std::make_unique<StorageSink>(context, output_file(context.spec), context.spec.config.substr(kUuidBytes));
 }
 }  // namespace
+
+std::unique_ptr<Source> open_remote_files(const SourceContext& context, std::unique_ptr<StorageClient> client) {
+  auto files = std::make_unique<RemoteFiles>(context.graph, client.get(), context.woken);
+  return std::make_unique<HydfsSource>(context, std::move(files), std::move(client));
+}
 
 const SourceConnector kHydfsSource = {
     .scheme = "hydfs",

@@ -16,6 +16,9 @@ namespace rs {
 // Fails with kInputKind if a file that begins with these bytes is not plain text.
 Status check_plain_text(const std::string& name, std::string_view head);
 
+// A source of the graph's files, which it reads through this client instead of from HyDFS.
+std::unique_ptr<Source> open_remote_files(const SourceContext& context, std::unique_ptr<StorageClient> client);
+
 class RemoteFiles final : public io::Directory {
  public:
   RemoteFiles(const Graph& graph, StorageClient* client, const std::function<void()>& woken);

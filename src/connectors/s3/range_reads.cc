@@ -1,0 +1,58 @@
+#include "connectors/s3/range_reads.h"
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/hydfs/remote_files.h"
+#include "connectors/s3/client.h"
+#include "format/packing.h"
+
+namespace rs::s3 {
+namespace {
+class RangeReply final : public PendingReply {
+ public:
+  RangeReply(Client* client, Call<storage::Reply>::Function function) : call_(client, std::move(function)) {}
+  std::optional<StatusOr<storage::Reply>> take() override { return call_.take(); }
+
+ private:
+  Call<storage::Reply> call_;
+};
+
+StatusOr<storage::Reply> read_plain(Bucket& bucket, const Object& object, const storage::Read& read) {
+  RS_ASSIGN_OR_RETURN(bytes, bucket.read(object, read.offset, read.length));
+  if (read.offset == 0 && packing_of(bytes) != Packing::kNone)
+    return make_error(ErrorId::kInputKind, read.target.name + " is compressed or binary, unlike the other objects",
+                      {{"next", "add read=in-order after the source, and start over"}});
+  return storage::Reply(storage::Bytes{std::move(bytes)});
+}
+
+class RangeReads final : public StorageClient {
+ public:
+  RangeReads(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access,
+             std::vector<Object> objects)
+      : client_(access, end.url, Backoff(context.clock, context.waits), context.woken) {
+    RS_CHECK(objects.size() == context.graph.files.size(), "each object is a file of the job");
+    for (size_t i = 0; i < objects.size(); ++i) objects_[context.graph.files[i].path] = std::move(objects[i]);
+  }
+
+  std::unique_ptr<PendingReply> send(storage::Request request, std::function<void()>) override {
+    const auto* const read = std::get_if<storage::Read>(&request);
+    RS_CHECK(read != nullptr, "a source of files only reads");
+    return std::make_unique<RangeReply>(&client_, [object = objects_.at(read->target.name), range = *read](
+                                                      Bucket& bucket) { return read_plain(bucket, object, range); });
+  }
+
+ private:
+  Client client_;
+  std::map<std::string, Object> objects_;  // By the name of the file.
+};
+}  // namespace
+
+std::unique_ptr<Source> open_ranges(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access,
+                                    std::vector<Object> objects) {
+  return open_remote_files(context, std::make_unique<RangeReads>(context, end, access, std::move(objects)));
+}
+}  // namespace rs::s3

@@ -1,0 +1,23 @@
+// AWS Signature Version 4 for S3, and the percent-encoding on which it depends.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "connectors/s3/http.h"
+
+namespace rs::s3 {
+struct Credentials {
+  std::string access_key_id, secret_access_key;
+  std::string session_token = {};
+};
+
+std::string encode_path(std::string_view path);  // Escapes all bytes except the unreserved ones and slashes.
+std::string encode_query(const std::map<std::string, std::string>& parameters);  // The names need no escapes.
+std::optional<std::string> decode_key(std::string_view encoded);                 // As in a listing, where + is a space.
+
+// Adds the Authorization header and those that it requires. The signature covers the body and all headers.
+void sign(const Credentials& credentials, const std::string& region, int64_t wall_ns, HttpRequest* request);
+}  // namespace rs::s3
