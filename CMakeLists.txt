@@ -18,6 +18,7 @@ rs_module(format   USES io LIBS re2 isal zstd)
 target_link_libraries(format_test PRIVATE simdjson)  # The oracle for the JSON scanner.
 rs_module(engine   USES format)
 rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
+rs_module(converter USES rows)
 rs_module(operators ONE_UNIT_EXCEPT aggregate stats table USES engine rows)
 include(cmake/connectors.cmake)
 rs_module(connectors WITHOUT ${omitted_connector_sources} ONE_UNIT_EXCEPT file tail kafka postgres s3
@@ -52,6 +53,7 @@ add_executable(rainstorm_sim src/main/sim_main.cc)
 target_link_libraries(rainstorm_sim PRIVATE sim)
 
 include(cmake/install.cmake)
+include(cmake/parquet.cmake)
 add_subdirectory(test)
 add_subdirectory(bench)
 add_subdirectory(fuzz)

@@ -1,0 +1,92 @@
+// A Parquet file as its specification describes it: a tree of fields, and for each leaf a column of values with
+// definition and repetition levels. Apache Arrow implements these interfaces (main/parquet_library.cc). It handles
+// pages, encodings and compression; what a value means and how it is spelled is decided in this module alone.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+
+namespace rs::converter {
+enum class Repetition { kRequired, kOptional, kRepeated };
+enum class Physical { kGroup, kBoolean, kInt32, kInt64, kInt96, kFloat, kDouble, kBytes, kFixedBytes };
+enum class Logical {
+  kNone,
+  kInteger,
+  kDecimal,
+  kFloat16,
+  kText,
+  kJson,
+  kUuid,
+  kDate,
+  kTime,
+  kTimestamp,
+  kInterval,
+  kNull,
+  kList,
+  kMap,
+};
+
+struct SchemaNode {
+  std::string name;
+  Repetition repetition = Repetition::kOptional;
+  Physical physical = Physical::kGroup;
+  Logical logical = Logical::kNone;
+  int length = 0;     // Of kFixedBytes.
+  int precision = 0;  // The digits of a decimal, or the bits of an integer.
+  int scale = 0;      // The digits after the point of a decimal, or of the seconds of a time.
+  bool is_unsigned = false, is_utc = false;
+  std::vector<SchemaNode> children = {};
+};
+
+// Consecutive entries of a column. Each has two levels, and only those that are fully defined have a value.
+struct ColumnBatch {
+  std::vector<int16_t> definitions, repetitions;
+  std::vector<int64_t> integers;  // Booleans and integers. For the other types but floats: where each ends in `bytes`.
+  std::vector<double> reals;
+  std::string bytes;
+
+  std::string_view bytes_at(size_t value) const {
+    const int64_t begin = value == 0 ? 0 : integers[value - 1];
+    return std::string_view(bytes).substr(static_cast<size_t>(begin), static_cast<size_t>(integers[value] - begin));
+  }
+  void add_bytes(std::string_view value) { integers.push_back(static_cast<int64_t>(bytes.append(value).size())); }
+  void clear() {
+    definitions.clear();
+    repetitions.clear();
+    integers.clear();
+    reals.clear();
+    bytes.clear();
+  }
+};
+
+// Columns are numbered in the order of the leaves. Errors: kDataLoss if the file is damaged.
+class ColumnReader {
+ public:
+  virtual ~ColumnReader() = default;
+  virtual const SchemaNode& schema() const = 0;
+  virtual size_t row_groups() const = 0;
+  virtual StatusOr<int64_t> open_row_group(size_t group) = 0;  // Returns the number of its rows.
+  virtual Status read(size_t column, ColumnBatch* batch) = 0;  // The batch is empty at the end of the row group.
+};
+
+class ColumnWriter {
+ public:
+  virtual ~ColumnWriter() = default;
+  virtual Status write(const std::vector<ColumnBatch>& columns) = 0;  // Adds whole rows to the open row group.
+  virtual Status end_row_group() = 0;
+  virtual Status close() = 0;
+};
+
+using Output = std::function<Status(std::string_view bytes)>;
+
+// These three are defined by the program that links Arrow.
+StatusOr<std::unique_ptr<ColumnReader>> open_reader(int descriptor);  // It takes the descriptor over.
+StatusOr<std::unique_ptr<ColumnWriter>> open_writer(const SchemaNode& schema, const std::string& compression,
+                                                    Output output);
+std::string library_version();
+}  // namespace rs::converter

@@ -1,0 +1,225 @@
+#include "converter/infer_types.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "converter/fields.h"
+#include "converter/member_index.h"
+#include "converter/parse_value.h"
+
+namespace rs::converter {
+namespace {
+constexpr size_t kInferredDepthLimit = 24;  // What lies deeper is kept as JSON.
+
+struct NumberRange {
+  bool all_int64 = true, all_double = true, all_decimal = true;
+  int whole_digits = 1, scale = 0;
+
+  void add(const JsonValue& number, ColumnBatch* scratch) {
+    const bool is_integer = number.kind == JsonValue::Kind::kInteger;
+    if (is_integer && number.text.size() <= 15) {
+      whole_digits = std::max(whole_digits, static_cast<int>(number.text.size()));
+      return;
+    }
+    all_int64 = all_int64 && is_integer && fits_exactly({Kind::kInt64}, number, scratch);
+    all_double = all_double && survives_as_double(number.text);
+    const std::optional<ExactNumber> exact = all_decimal ? exact_number(number.text) : std::nullopt;
+    all_decimal = exact.has_value();
+    if (!exact) return;
+    whole_digits = std::max(whole_digits, exact->length + exact->exponent);
+    scale = std::max(scale, -exact->exponent);
+    all_decimal = whole_digits + scale <= kParquetDecimalDigits;
+  }
+
+  ParquetType type() const {
+    if (all_int64) return {Kind::kInt64};
+    if (all_double || !all_decimal || whole_digits + scale > kParquetDecimalDigits) return {Kind::kDouble};
+    return {.kind = Kind::kDecimal, .precision = kParquetDecimalDigits, .scale = scale};
+  }
+};
+
+struct StringRange {
+  bool all_times = true;
+  TimeSpelling times = {.fits_nanos = true};
+
+  void add(const JsonValue& string) {
+    const std::optional<TimeSpelling> time =
+        all_times ? time_spelling(string.text.substr(1, string.text.size() - 2)) : std::nullopt;
+    all_times = time.has_value();
+    if (!time) return;
+    times = {times.has_clock || time->has_clock, times.has_zone || time->has_zone, times.has_nanos || time->has_nanos,
+             times.fits_nanos && time->fits_nanos};
+  }
+
+  Kind kind() const {
+    if (!all_times || (times.has_nanos && !times.fits_nanos)) return Kind::kText;
+    if (!times.has_clock) return Kind::kDate;
+    if (times.has_nanos) return times.has_zone ? Kind::kTimestampNanosUtc : Kind::kTimestampNanos;
+    return times.has_zone ? Kind::kTimestampUtc : Kind::kTimestamp;
+  }
+};
+
+// What has been seen at one place in the rows.
+struct Seen {
+  const ParquetType* preferred = nullptr;
+  bool is_fixed = false;
+  bool fits = true;  // All values fit the preferred type, apart from what its children say.
+  bool booleans = false, numbers = false, strings = false, arrays = false, objects = false;
+  bool is_opaque = false;  // It is too deep or has too many keys.
+  NumberRange number_range = {};
+  StringRange string_range = {};
+  MemberIndex index = {};
+  std::vector<Seen> members = {};
+  std::vector<Seen> element = {};  // At most one: of the arrays, or of the values of a preferred map.
+
+  bool prefers(Kind kind) const { return preferred != nullptr && preferred->kind == kind; }
+  Seen& element_of(Kind container) {
+    if (element.empty()) element.push_back({prefers(container) ? &preferred->children.back() : nullptr});
+    return element[0];
+  }
+  size_t add_member(std::string_view name) {
+    members.push_back({preferred != nullptr ? preferred->member(name) : nullptr});
+    return index.add(name);
+  }
+};
+
+ParquetType chosen_type(const Seen& seen);
+
+ParquetType chosen_struct(const Seen& seen) {
+  ParquetType type{Kind::kStruct};
+  for (size_t i = 0; i < seen.members.size(); ++i)
+    type.children.emplace_back(chosen_type(seen.members[i])).name = seen.index.names()[i];
+  for (size_t i = 0; seen.prefers(Kind::kStruct) && i < seen.preferred->children.size(); ++i)
+    if (!seen.index.find(seen.preferred->children[i].name, i)) type.children.push_back(seen.preferred->children[i]);
+  return type;
+}
+
+ParquetType chosen_type(const Seen& seen) {
+  const int kinds = seen.booleans + seen.numbers + seen.strings + seen.arrays + seen.objects;
+  const bool keeps = seen.preferred != nullptr && (kinds == 0 || (seen.fits && !seen.preferred->is_nested()));
+  ParquetType type;
+  if (keeps) {
+    type = *seen.preferred;
+  } else if (seen.is_opaque || kinds > 1) {
+    type.kind = seen.arrays || seen.objects ? Kind::kJson : Kind::kText;
+  } else if (seen.arrays) {
+    type = {.kind = Kind::kList, .children = {chosen_type(seen.element[0])}};
+  } else if (seen.objects && seen.prefers(Kind::kMap)) {
+    const ParquetType key = seen.fits ? seen.preferred->children[0] : ParquetType{Kind::kText};
+    type = {.kind = Kind::kMap, .children = {key, chosen_type(seen.element[0])}};
+  } else if (seen.objects) {
+    type = chosen_struct(seen);
+    if (type.children.empty()) type.kind = Kind::kJson;
+  } else if (seen.numbers) {
+    type = seen.number_range.type();
+  } else if (kinds > 0) {
+    type.kind = seen.booleans ? Kind::kBoolean : seen.string_range.kind();
+  }
+  type.name.clear();
+  return type;
+}
+}  // namespace
+
+class TypeInference::Rows {
+ public:
+  explicit Rows(TypeHints hints) : hints_(std::move(hints)) {
+    for (const ParquetType& column : hints_.fixed.children) {
+      const auto known = std::ranges::find(hints_.preferred.children, column.name, &ParquetType::name);
+      (known != hints_.preferred.children.end() ? *known : hints_.preferred.children.emplace_back()) = column;
+    }
+    row_.preferred = &hints_.preferred;
+    keep_order(&row_);
+  }
+
+  Status add(std::string_view line) {
+    const std::vector<JsonValue>* members = json_.members_of_row(line);
+    if (members == nullptr) return absl::InvalidArgumentError("a row is not a JSON object");
+    add_members(*members, 0, &row_);
+    if (!row_.is_opaque) return Ok();
+    return absl::InvalidArgumentError(absl::StrCat("the rows have more than ", kMaxColumns, " different columns"));
+  }
+
+  ParquetType columns() const {
+    ParquetType all = chosen_struct(row_);
+    if (all.children.empty()) all.children.push_back({Kind::kAny, "line"});  // Readers refuse a file without columns.
+    return all;
+  }
+
+ private:
+  void keep_order(Seen* seen) {
+    if (!hints_.continues || !seen->prefers(Kind::kStruct) || !seen->members.empty()) return;
+    for (const ParquetType& member : seen->preferred->children) add_member(member.name, seen);
+  }
+
+  size_t add_member(std::string_view name, Seen* seen) {
+    const size_t position = seen->add_member(name);
+    seen->members[position].is_fixed = seen == &row_ && hints_.fixed.member(name) != nullptr;
+    nested_members_ += seen != &row_;
+    return position;
+  }
+
+  void add_members(std::span<const JsonValue> members, size_t depth, Seen* seen) {
+    RS_CHECK(members.size() % 2 == 0, "each key has a value");
+    keep_order(seen);
+    size_t likely = 0;
+    for (size_t i = 0; i < members.size(); i += 2) {
+      const std::string_view name = members[i].content(&key_);
+      std::optional<size_t> position = seen->index.find(name, likely);
+      if (!position) {
+        const size_t count = seen->members.size();
+        seen->is_opaque =
+            depth == 0 ? count >= kMaxColumns : count >= kMaxStructMembers || nested_members_ >= kMaxColumns;
+        if (seen->is_opaque) return;
+        position = add_member(name, seen);
+      }
+      add_value(members[i + 1], depth + 1, &seen->members[*position]);
+      likely = *position + 1;
+    }
+  }
+
+  void add_entries(std::span<const JsonValue> entries, size_t depth, Seen* map) {
+    Seen& values = map->element_of(Kind::kMap);
+    for (size_t i = 0; i < entries.size(); i += 2) {
+      scratch_.clear();
+      map->fits = map->fits && parse_value(map->preferred->children[0], entries[i], &scratch_);
+      add_value(entries[i + 1], depth + 1, &values);
+    }
+  }
+
+  void add_value(const JsonValue& value, size_t depth, Seen* seen) {
+    if (value.is_null() || seen->is_fixed) return;
+    if (seen->preferred != nullptr && !seen->preferred->is_nested() && seen->fits)
+      seen->fits = (hints_.continues && seen->prefers(Kind::kText)) || fits_exactly(*seen->preferred, value, &scratch_);
+    seen->booleans |= value.is_boolean();
+    seen->numbers |= value.is_number();
+    seen->strings |= value.is_string();
+    seen->arrays |= value.is_array();
+    seen->objects |= value.is_object();
+    if (value.is_number()) seen->number_range.add(value, &scratch_);
+    if (value.is_string()) seen->string_range.add(value);
+    if (!value.is_array() && !value.is_object()) return;
+    seen->is_opaque |= depth > kInferredDepthLimit;
+    if (seen->is_opaque) return;
+    const std::span<const JsonValue> children = json_.children(value, depth);
+    if (value.is_object())
+      return seen->prefers(Kind::kMap) ? add_entries(children, depth, seen) : add_members(children, depth, seen);
+    Seen& element = seen->element_of(Kind::kList);
+    for (const JsonValue& child : children) add_value(child, depth + 1, &element);
+  }
+
+  TypeHints hints_;
+  Seen row_;
+  size_t nested_members_ = 0;
+  JsonLevels json_;
+  ColumnBatch scratch_;
+  std::string key_;
+};
+
+TypeInference::TypeInference(TypeHints hints) : rows_(std::make_unique<Rows>(std::move(hints))) {}
+TypeInference::~TypeInference() = default;
+Status TypeInference::add_row(std::string_view line) { return rows_->add(line); }
+ParquetType TypeInference::columns() const { return rows_->columns(); }
+}  // namespace rs::converter

@@ -1,0 +1,31 @@
+// Chooses the types of the columns from all rows, before any is written. Each type holds all values of its column.
+#pragma once
+#include <memory>
+#include <string_view>
+
+#include "base/status.h"
+#include "format/parquet/types.h"
+
+namespace rs::converter {
+constexpr size_t kMaxColumns = 10'000;      // Of a row, and also of all structs within it together.
+constexpr size_t kMaxStructMembers = 1000;  // Objects with more distinct keys are kept as JSON.
+
+// Each of these is a kStruct of columns.
+struct TypeHints {
+  ParquetType fixed{ParquetType::Kind::kStruct};      // Used whatever the values are.
+  ParquetType preferred{ParquetType::Kind::kStruct};  // Used if all values fit exactly.
+  bool continues = false;  // `preferred` is that of an earlier file: its order stays, and its text takes any value.
+};
+
+class TypeInference {
+ public:
+  explicit TypeInference(TypeHints hints);
+  ~TypeInference();
+  Status add_row(std::string_view line);  // Errors: kInvalidArgument.
+  ParquetType columns() const;            // There is at least one.
+
+ private:
+  class Rows;
+  const std::unique_ptr<Rows> rows_;
+};
+}  // namespace rs::converter

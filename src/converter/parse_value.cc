@@ -1,0 +1,255 @@
+#include "converter/parse_value.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "base/check.h"
+#include "converter/fields.h"
+#include "rows/value/times.h"
+
+namespace rs::converter {
+namespace {
+template <class Number>
+bool read_all(std::string_view text, Number* number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+__int128 ten_to(int exponent) {
+  RS_CHECK(exponent >= 0 && exponent <= kParquetDecimalDigits, "the power fits into 128 bits");
+  __int128 power = 1;
+  while (exponent-- > 0) power *= 10;
+  return power;
+}
+
+// The number times 10^scale, rounded half away from zero. nullopt if that has more than `precision` digits.
+std::optional<__int128> scaled(const ExactNumber& number, int precision, int scale) {
+  const int shift = number.exponent + scale;
+  if (number.digits == 0 || -shift > number.length) return 0;
+  if (number.length + shift > precision) return std::nullopt;
+  if (shift >= 0) return number.digits * ten_to(shift);
+  const __int128 unit = ten_to(-shift), size = number.digits < 0 ? -number.digits : number.digits;
+  const __int128 rounded = (size + unit / 2) / unit;
+  if (rounded >= ten_to(precision)) return std::nullopt;
+  return number.digits < 0 ? -rounded : rounded;
+}
+
+template <class Real>
+bool survives_as(std::string_view text) {
+  Real real = 0;
+  if (!read_all(text, &real)) return false;
+  if (!std::isfinite(real)) return true;
+  char again[64];
+  const std::optional<ExactNumber> exact = exact_number(text);
+  if (!exact) return false;
+  const auto printed_as = [&](std::chars_format format) {
+    const auto [end, error] = std::to_chars(again, again + sizeof again, real, format);
+    return error == std::errc() && exact == exact_number({again, end});
+  };
+  return printed_as(std::chars_format::scientific) || printed_as(std::chars_format::fixed);
+}
+
+bool add_integer(Kind kind, std::string_view text, ColumnBatch* batch) {
+  const bool is_unsigned = kind >= Kind::kUint8;
+  const int bits = 8 << (static_cast<int>(kind) - static_cast<int>(is_unsigned ? Kind::kUint8 : Kind::kInt8));
+  int64_t plain = 0;
+  std::optional<__int128> number;
+  if (read_all(text, &plain)) {
+    number = plain;
+  } else if (const std::optional<ExactNumber> exact = exact_number(text); exact && exact->exponent >= 0) {
+    number = scaled(*exact, kParquetDecimalDigits, 0);
+  }
+  const __int128 end = __int128{1} << (is_unsigned ? bits : bits - 1);
+  if (!number || *number >= end || *number < (is_unsigned ? 0 : -end)) return false;
+  batch->integers.push_back(static_cast<int64_t>(*number));
+  return true;
+}
+
+template <class Real>
+bool add_real(std::string_view text, ColumnBatch* batch) {
+  Real real = 0;
+  if (!read_all(text, &real)) return false;
+  batch->reals.push_back(real);
+  return true;
+}
+
+bool add_decimal(const ParquetType& type, std::string_view text, ColumnBatch* batch) {
+  const std::optional<ExactNumber> exact = exact_number(text);
+  const std::optional<__int128> number = exact ? scaled(*exact, type.precision, type.scale) : std::nullopt;
+  if (!number) return false;
+  if (type.precision <= 18) {
+    batch->integers.push_back(static_cast<int64_t>(*number));
+    return true;
+  }
+  char bytes[16];
+  for (int i = 0; i < 16; ++i) bytes[i] = static_cast<char>(*number >> (120 - 8 * i));
+  batch->add_bytes({bytes, sizeof bytes});
+  return true;
+}
+
+bool add_boolean(std::string_view text, ColumnBatch* batch) {
+  constexpr const char* kWords[] = {"false", "true", "f", "t", "no", "yes", "n", "y", "0", "1"};
+  const auto is_word = [&](const char* word) { return absl::EqualsIgnoreCase({text.data(), text.size()}, word); };
+  const auto* found = std::ranges::find_if(kWords, is_word);
+  if (found != std::end(kWords)) batch->integers.push_back((found - kWords) % 2);
+  return found != std::end(kWords);
+}
+
+bool add_uuid(std::string_view text, ColumnBatch* batch) {
+  if (text.size() != 36 || text[8] != '-' || text[13] != '-' || text[18] != '-' || text[23] != '-') return false;
+  std::string digits(text);
+  std::erase(digits, '-');
+  if (digits.size() != 32 || !std::ranges::all_of(digits, absl::ascii_isxdigit)) return false;
+  batch->add_bytes(absl::HexStringToBytes(digits));
+  return true;
+}
+
+bool add_blob(std::string_view text, ColumnBatch* batch) {
+  std::string bytes;
+  if (!absl::Base64Unescape({text.data(), text.size()}, &bytes)) return false;
+  batch->add_bytes(bytes);
+  return true;
+}
+
+bool add_clock(std::string_view text, ColumnBatch* batch) {
+  const std::optional<rows::Ticks> clock = rows::parse_duration(text);
+  if (!clock || clock->form == rows::Ticks::Form::kComplete || clock->micros < 0 || clock->micros > rows::kDayMicros)
+    return false;
+  batch->integers.push_back(clock->micros);
+  return true;
+}
+
+bool has_nanos(Kind kind) { return kind == Kind::kTimestampNanos || kind == Kind::kTimestampNanosUtc; }
+bool fits_nanos(int64_t micros) { return std::abs(micros) < INT64_MAX / 1000 - 1; }
+bool is_infinite_time(std::string_view text) { return text == "infinity" || text == "-infinity"; }
+
+std::optional<rows::Ticks> any_time(std::string_view text, bool is_number) {
+  if (!is_number) return rows::parse_time(text);
+  int64_t whole = 0;
+  double real = 0;
+  const std::optional<int64_t> micros = read_all(text, &whole)  ? rows::unix_time(rows::Value::of_integer(whole))
+                                        : read_all(text, &real) ? rows::unix_time(rows::Value::of_float(real))
+                                                                : std::nullopt;
+  return micros ? std::optional(rows::Ticks{*micros}) : std::nullopt;
+}
+
+bool add_time(Kind kind, std::string_view text, bool is_number, ColumnBatch* batch) {
+  if (is_infinite_time(text)) {
+    batch->integers.push_back((kind == Kind::kDate ? INT32_MAX : INT64_MAX) * (text[0] == '-' ? -1 : 1));
+    return true;
+  }
+  const std::optional<rows::Ticks> time = any_time(text, is_number);
+  if (!time || time->form != rows::Ticks::Form::kComplete || (has_nanos(kind) && !fits_nanos(time->micros)))
+    return false;
+  batch->integers.push_back(kind == Kind::kDate ? rows::floor_divide(time->micros, rows::kDayMicros)
+                            : has_nanos(kind)   ? time->micros * 1000 + time->nanos
+                                                : time->micros);
+  return true;
+}
+
+bool is_exact_time(Kind kind, std::string_view text) {
+  const std::optional<TimeSpelling> time = time_spelling(text);
+  if (!time) return is_infinite_time(text);
+  if (kind == Kind::kDate) return !time->has_clock;
+  const bool is_utc = kind == Kind::kTimestampUtc || kind == Kind::kTimestampNanosUtc;
+  return (is_utc || !time->has_zone) && (has_nanos(kind) || !time->has_nanos);
+}
+}  // namespace
+
+std::optional<ExactNumber> exact_number(std::string_view text) {
+  const bool negative = text.starts_with('-');
+  if (negative || text.starts_with('+')) text.remove_prefix(1);
+  ExactNumber number;
+  const size_t mark = text.find_first_of("eE");
+  if (mark != text.npos) {
+    int16_t exponent = 0;
+    if (!read_all(text.substr(mark + (text.substr(mark + 1).starts_with('+') ? 2 : 1)), &exponent)) return std::nullopt;
+    number.exponent = exponent;
+    text = text.substr(0, mark);
+  }
+  int zeros = 0;  // They count once another digit follows them.
+  bool after_point = false;
+  for (const char c : text) {
+    if (c == '.' && !std::exchange(after_point, true)) continue;
+    if (!absl::ascii_isdigit(c)) return std::nullopt;
+    number.exponent -= after_point;
+    zeros += number.length > 0;
+    if (c == '0') continue;
+    number.length += std::max(zeros, 1);
+    if (number.length > kParquetDecimalDigits) return std::nullopt;
+    number.digits = number.digits * ten_to(std::exchange(zeros, 0)) + (c - '0');
+  }
+  if (text.size() == (after_point ? 1u : 0u)) return std::nullopt;
+  number.exponent = number.digits == 0 ? 0 : number.exponent + zeros;
+  if (negative) number.digits = -number.digits;
+  return number;
+}
+
+bool survives_as_double(std::string_view number) {
+  return (number.size() <= 15 && number.find_first_of("eE") == number.npos) || survives_as<double>(number);
+}
+
+std::optional<TimeSpelling> time_spelling(std::string_view text) {
+  const bool is_iso = text.size() >= 10 && text[4] == '-' && text[7] == '-' && (text.size() == 10 || text.size() >= 16);
+  const bool is_logged = text.size() == 26 && text[2] == '/' && text[6] == '/' && text[11] == ':';
+  const std::optional<rows::Ticks> time = is_iso || is_logged ? rows::parse_time(text) : std::nullopt;
+  if (!time || time->form != rows::Ticks::Form::kComplete) return std::nullopt;
+  return TimeSpelling{.has_clock = text.size() > 10,
+                      .has_zone = text.size() > 16 && text.find_first_of("Zz+-UG", 16) != text.npos,
+                      .has_nanos = time->nanos != 0,
+                      .fits_nanos = fits_nanos(time->micros)};
+}
+
+bool parse_value(const ParquetType& type, const JsonValue& value, ColumnBatch* batch) {
+  RS_CHECK(!type.is_nested() && !value.is_null(), "only a leaf that is not null has a value");
+  std::string scratch;
+  const std::string_view text = type.kind == Kind::kJson ? value.text : value.content(&scratch);
+  switch (type.kind) {
+    case Kind::kAny:
+    case Kind::kText:
+    case Kind::kJson:
+      batch->add_bytes(text);
+      return true;
+    case Kind::kBoolean:
+      return add_boolean(text, batch);
+    case Kind::kFloat:
+      return add_real<float>(text, batch);
+    case Kind::kDouble:
+      return add_real<double>(text, batch);
+    case Kind::kDecimal:
+      return add_decimal(type, text, batch);
+    case Kind::kBlob:
+      return value.is_string() && add_blob(text, batch);
+    case Kind::kUuid:
+      return add_uuid(text, batch);
+    case Kind::kTime:
+      return add_clock(text, batch);
+    default:
+      return type.kind <= Kind::kUint64 ? add_integer(type.kind, text, batch)
+                                        : add_time(type.kind, text, value.is_number(), batch);
+  }
+}
+
+bool fits_exactly(const ParquetType& type, const JsonValue& value, ColumnBatch* scratch) {
+  if (type.kind == Kind::kJson) return true;
+  if (type.kind == Kind::kAny || type.is_nested()) return false;
+  if (type.kind == Kind::kText) return value.is_string();
+  if (type.kind == Kind::kBoolean) return value.is_boolean();
+  if (type.kind == Kind::kDouble) return value.is_number() && survives_as_double(value.text);
+  if (type.kind == Kind::kFloat) return value.is_number() && survives_as<float>(value.text);
+  scratch->clear();
+  if (!parse_value(type, value, scratch)) return false;
+  if (type.kind <= Kind::kUint64) return value.kind == JsonValue::Kind::kInteger;
+  if (type.kind == Kind::kDecimal) return value.is_number() && exact_number(value.text)->exponent + type.scale >= 0;
+  if (!value.is_string()) return false;
+  const std::string_view text = value.text.substr(1, value.text.size() - 2);
+  if (type.kind == Kind::kBlob) return absl::Base64Escape(scratch->bytes) == text;
+  if (type.kind == Kind::kTime) return text.size() >= 8 && text.size() <= 15;
+  return type.kind == Kind::kUuid || is_exact_time(type.kind, text);
+}
+}  // namespace rs::converter

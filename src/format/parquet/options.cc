@@ -1,0 +1,34 @@
+#include "format/parquet/options.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kParquetOptionsVersion = 1;
+}  // namespace
+
+std::string encode_parquet_options(const ParquetOptions& options) {
+  std::string bytes;
+  put_varint(&bytes, kParquetOptionsVersion);
+  put_string(&bytes, options.types);
+  put_string(&bytes, options.preferred);
+  put_string(&bytes, options.compression);
+  put_varint(&bytes, options.roll_bytes);
+  put_varint(&bytes, options.roll_ns);
+  return bytes;
+}
+
+StatusOr<ParquetOptions> decode_parquet_options(std::string_view bytes) {
+  ByteReader in(bytes);
+  const uint64_t version = in.varint();
+  ParquetOptions options;
+  options.types = in.string();
+  options.preferred = in.string();
+  options.compression = in.string();
+  options.roll_bytes = in.varint();
+  options.roll_ns = in.varint();
+  if (in.ok() && in.done() && version == kParquetOptionsVersion) return options;
+  return make_error(ErrorId::kStateDamaged, "the description of the Parquet output is damaged");
+}
+}  // namespace rs
