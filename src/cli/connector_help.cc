@@ -77,7 +77,7 @@ SchemaPart schema_part(std::span<const Connector* const> connectors) {
 
 template <class Connector>
 std::vector<std::string> prefixes_of(std::span<const Connector* const> connectors) {
-  std::vector<std::string> prefixes = {"csv:", "json:"};
+  std::vector<std::string> prefixes = {"csv:", "json:", "parquet:"};
   for (const Connector* connector : connectors) prefixes.push_back(std::string(connector->scheme) + ":");
   return prefixes;
 }

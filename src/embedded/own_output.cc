@@ -54,7 +54,6 @@ bool wrote_quarantine(const StateJob& record, StateFolder* state, io::Directory*
 }
 
 void remove_kept_result(const StateJob& record, io::Directory* directory) {
-  if (!record.final_values) return;
-  directory->remove(result_path(record.sink_path, SinkMode::kFinal, record.job_id)).IgnoreError();
+  if (!record.sink_path.empty()) remove_unpublished(record.sink_path, record.job_id, directory);
 }
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
 #include "format/packed_file.h"
+#include "format/parquet/converter.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -38,6 +39,7 @@ Status RunSite::look() {
     RS_RETURN_IF_ERROR(look_at_input(job.source_of(input), &listed[input]));
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
+  if (job.sink.parquet) RS_RETURN_IF_ERROR(check_converter());
   if (job.sink.is_local_file()) {
     RS_RETURN_IF_ERROR(check_not_input(job.sink.path));
     return look_at_sink();
@@ -127,6 +129,9 @@ Status RunSite::look_at_sink() {
   }
   output_exists = true;
   sink_is_stream = stat->type == io::FileStat::Type::kOther;
+  if (sink_is_stream && job.sink.parquet)
+    return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
+                      {{"next", "write to a regular file"}});
   if (!sink_is_stream || !options_.state) return Ok();
   return make_error(
       ErrorId::kStateStdout,

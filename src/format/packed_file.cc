@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "format/file_view.h"
 #include "format/line_limit.h"
+#include "format/parquet/converter.h"
 #include "format/unpacker.h"
 
 namespace rs {
@@ -138,14 +139,23 @@ class TextFile final : public FileView {
   Status open_layer(bool ended) {
     const Packing packing = packing_of(head_);
     if (packing == Packing::kOther) return not_text(head_, name_, argument_);
+    std::string path = packing == Packing::kParquet ? path_on_disk() : "";
     file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
-    is_text_ = packing == Packing::kNone;
+    if (packing == Packing::kParquet) file_ = parquet_text(std::move(file_), std::move(path), name_);
+    is_text_ = packing == Packing::kNone || packing == Packing::kParquet;
     if (is_text_) return Ok();
     if (++layers_ > kMostLayers)
       return make_error(ErrorId::kInputKind, absl::StrCat(name_, " is compressed more than ", kMostLayers, " times"),
                         {{"next", "decompress it first"}});
     file_ = std::make_unique<PackedFile>(std::move(file_), packing, name_);
     return Ok();
+  }
+
+  // Empty for a pipe, and for the content of a compressed file.
+  std::string path_on_disk() {
+    const StatusOr<io::FileStat> stat = file_->stat();
+    const bool is_regular = stat.ok() && stat->type == io::FileStat::Type::kRegular;
+    return is_regular ? file_->path().value_or("") : "";
   }
 
   const std::string name_, argument_;

@@ -1,5 +1,5 @@
-// The text that a .gz, .zst or UTF-16 file stands for, as a file that is only read. Members (gzip) and frames (zstd)
-// may follow one another; zeros behind a gzip member are padding.
+// The text that a .gz, .zst, UTF-16 or Parquet file stands for, as a file that is only read. Members (gzip) and frames
+// (zstd) may follow one another; zeros behind a gzip member are padding.
 //
 // It is read from the front. The newest megabytes of the text are held, so going back a little costs nothing, and going
 // back further begins anew. Memory is bounded whatever the file declares: a zstd window of 128 MiB at most.

@@ -26,7 +26,6 @@ constexpr BinaryFormat kBinaryFormats[] = {
     {"a zip archive", "unzip -p FILE", "PK\5\6"},
     {"a 7z archive", "7z x -so FILE", "7z\xbc\xaf\x27\x1c"},
     {"a rar archive", "unrar p -inul FILE", "Rar!\x1a\x07"},
-    {"a Parquet file", "duckdb -csv -c \"FROM read_parquet('FILE')\"", "PAR1\x15"},
     {"compressed by xz", "xz -dc FILE", "\3757zXZ"},
     {"compressed by bzip2", "bzip2 -dc FILE", "BZh", 4, "1AY&SY"},
     {"compressed by bzip2", "bzip2 -dc FILE", "BZh", 4, "\x17rE8P\x90"},
@@ -70,6 +69,7 @@ Packing packing_of(std::string_view beginning) {
   const bool skippable_frame =  // pzstd begins with one.
       beginning.size() > 3 && (beginning[0] & 0xf0) == 0x50 && beginning.substr(1, 3) == "\x2a\x4d\x18";
   if (skippable_frame) return Packing::kZstd;
+  if (beginning.starts_with("PAR1\x15")) return Packing::kParquet;
   if (binary_format(beginning) != nullptr) return Packing::kOther;
   return beginning.starts_with("\xff\xfe") || beginning.starts_with("\xfe\xff") ? Packing::kUtf16 : Packing::kNone;
 }
@@ -84,8 +84,7 @@ StatusOr<Packing> packing_of(io::File& file) {
 Status not_text(std::string_view beginning, const std::string& name, const std::string& argument) {
   const BinaryFormat* const format = binary_format(beginning);
   RS_CHECK(format != nullptr, "only a known format is refused");
-  const std::string quoted = argument.starts_with('\'') ? argument : "'" + argument + "'";
-  const std::string command = absl::StrReplaceAll(format->command, {{"'FILE'", quoted}, {"FILE", argument}});
+  const std::string command = absl::StrReplaceAll(format->command, {{"FILE", argument}});
   return make_error(ErrorId::kInputKind, absl::StrCat(name, " is ", format->name, " and cannot be read as text"),
                     {{"next", absl::StrCat("convert it first: ", command, " | rainstorm run '...'")}});
 }

@@ -86,6 +86,7 @@ class SegmentFinisher {
     if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
     SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
     sink.partitioning = table_.partitioning;
+    sink.parquet = table_.parquet;
     if (job_.sink.is_stdout() || options_.sink_is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
@@ -129,6 +130,7 @@ class SegmentFinisher {
     SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
     sink.partitioning = table_.partitioning;
     sink.table_shape = table_.table_shape;
+    sink.parquet = table_.parquet;
     if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
     return sink;
   }

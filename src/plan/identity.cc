@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "format/parquet/protocol.h"
 #include "io/path.h"
 #include "operators/registry.h"
 
@@ -151,7 +152,10 @@ void add_source(const SourceSpec& source, std::string_view working_directory, st
                      (source.on_cluster() ? path.text : io::absolute_path(path.text, working_directory)));
   if (!source.settings.empty()) lines->push_back("with" + settings_text(source.settings));
   if (source.paths.empty()) lines->push_back(scheme);
-  if (source.format != TableFormat::kNone) lines->push_back(table_text(source.format, source.options));
+  if (source.parquet)
+    lines->push_back(std::string("as parquet ") + kParquetProtocol);
+  else if (source.format != TableFormat::kNone)
+    lines->push_back(table_text(source.format, source.options));
 }
 
 std::string program_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
@@ -238,7 +242,10 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
                   (job.sink.is_local_file() ? io::absolute_path(job.sink.path, working_directory) : job.sink.path) +
                   (job.sink.partitions.empty() ? "" : "/" + job.sink.partitions) + settings_text(job.sink.settings);
   if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
-  if (job.sink.json) identity.sink = table_text(TableFormat::kJson, job.sink.options) + " " + identity.sink;
+  // The options of a Parquet sink apply only to files that are not written yet, so they may change between starts.
+  if (job.sink.parquet) identity.sink = "as parquet " + identity.sink;
+  if (job.sink.json && !job.sink.parquet)
+    identity.sink = table_text(TableFormat::kJson, job.sink.options) + " " + identity.sink;
   return identity;
 }
 

@@ -10,6 +10,7 @@
 #include "base/suggest.h"
 #include "io/yaml_document.h"
 #include "plan/parse_job.h"
+#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {
@@ -38,6 +39,8 @@ Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
     schemes.push_back({format == TableFormat::kCsv ? "csv" : "json", {options.begin(), options.end()}});
     schemes.back().second.insert(schemes.back().second.end(), settings.begin(), settings.end());
   }
+  if (of_sink) settings.insert(settings.end(), parquet_option_names().begin(), parquet_option_names().end());
+  schemes.push_back({"parquet", settings});
   return schemes;
 }
 

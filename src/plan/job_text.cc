@@ -14,14 +14,18 @@ namespace rs {
 namespace {
 constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
-const char* format_text(TableFormat format) { return format == TableFormat::kCsv ? "csv" : "json"; }
+// `submit` uploads the rows of a Parquet file as JSON Lines.
+const char* format_text(const SourceSpec& source) {
+  if (source.parquet && source.scheme != "hydfs") return "parquet";
+  return source.format == TableFormat::kCsv ? "csv" : "json";
+}
 
 // What stands between `csv:` or `json:` and a path. A file needs its scheme only if its name could be taken for one.
 std::string inner_scheme(const std::string& scheme, const std::string& path) {
   return scheme == "file" && path != "-" && !has_known_scheme(path) ? "" : scheme + ":";
 }
 
-std::string sink_format(const SinkSpec& sink) { return sink.csv ? "csv" : "json"; }
+std::string sink_format(const SinkSpec& sink) { return sink.parquet ? "parquet" : sink.csv ? "csv" : "json"; }
 
 bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
 
@@ -61,7 +65,7 @@ std::string options_text(const Settings& options) {
 std::string source_words(const SourceSpec& source) {
   std::string line;
   const bool table = source.format != TableFormat::kNone;
-  const std::string scheme = table ? format_text(source.format) : source.scheme;
+  const std::string scheme = table ? format_text(source) : source.scheme;
   for (const PathPattern& path : source.paths)
     absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":", table ? inner_scheme(source.scheme, path.text) : "",
                     path.glob           ? quote_pattern(path.text)
@@ -187,7 +191,7 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   const bool single =
       paths.size() == 1 && !(job.source.scheme == "tail" && paths[0].find_first_of(kActs) != kActs.npos);
   const std::string value = paths.empty() ? "true" : single ? yaml_word(paths[0]) : yaml_list(paths);
-  absl::StrAppend(&text, "  ", table ? format_text(job.source.format) : job.source.scheme, ": ", value, "\n");
+  absl::StrAppend(&text, "  ", table ? format_text(job.source) : job.source.scheme, ": ", value, "\n");
   add_options(job.source.options);
   add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");

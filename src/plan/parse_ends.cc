@@ -7,6 +7,7 @@
 #include "connectors/external/connection.h"
 #include "plan/parse_job.h"
 #include "plan/partitioned_output.h"
+#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {
@@ -31,7 +32,7 @@ std::string_view scheme_of(std::string_view word) {
 
 // The schemes of all connectors and of the table formats.
 std::vector<std::string_view> known_schemes() {
-  std::vector<std::string_view> schemes = {"csv", "json"};
+  std::vector<std::string_view> schemes = {"csv", "json", "parquet"};
   for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
   for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
   return schemes;
@@ -55,6 +56,8 @@ const SourceConnector* source_of(std::string_view word) {
 const SinkConnector* sink_named(std::string_view scheme) {
   return find_sink(scheme == "postgresql" ? "postgres" : scheme);
 }
+
+bool is_table_format(std::string_view scheme) { return scheme == "csv" || scheme == "json" || scheme == "parquet"; }
 
 bool sets_secret(const Token& word) {
   const size_t equals = word.text.find('=');
@@ -117,8 +120,8 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
     return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
                 source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
                        : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
-  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json:")
-                            : list_schemes("sinks are", sink_connectors(), " csv: json:");
+  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json: parquet:")
+                            : list_schemes("sinks are", sink_connectors(), " csv: json: parquet:");
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
@@ -132,7 +135,9 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
   const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
   const TableFormat format = !of_sink ? job_.source.format : job_.sink.csv ? TableFormat::kCsv : TableFormat::kJson;
-  RS_RETURN_IF_ERROR(at_word(word, parse_table_options(option, of_sink, format).status()));
+  const bool is_parquet = of_sink && job_.sink.parquet;
+  RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
+                                              : parse_table_options(option, of_sink, format).status()));
   if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
   return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
@@ -140,6 +145,7 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
 Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   const std::string head = std::string(scheme) + ":";
   job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
+  job_.source.parquet = scheme == "parquet";
   std::vector<Token> rest;
   const SourceConnector* connector = nullptr;
   for (const Token& word : element) {
@@ -158,13 +164,15 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
     }
   }
   RS_CHECK(!rest.empty(), "the first word names a file");
-  return source(rest, scheme_of(rest.front().text));
+  RS_RETURN_IF_ERROR(source(rest, scheme_of(rest.front().text)));
+  return job_.source.parquet ? at_word(element.front(), check_parquet_source(job_.source)) : Ok();
 }
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
   job_.sink.csv = word.text.starts_with("csv:");
   job_.sink.json = !job_.sink.csv;
+  job_.sink.parquet = word.text.starts_with("parquet:");
   std::vector<Token> rest = {place_of_table(word, true)};
   const SinkConnector* connector = sink_named(scheme_of(rest[0].text));
   const auto is_table_option = [connector](const Token& more) {
@@ -178,11 +186,11 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
-  return Ok();
+  return job_.sink.parquet ? at_word(word, check_parquet_sink(job_.sink)) : Ok();
 }
 
 Status JobParser::source(TokenSpan element, std::string_view scheme) {
-  if (scheme == "csv" || scheme == "json") return table_source(element, scheme);
+  if (is_table_format(scheme)) return table_source(element, scheme);
   const SourceConnector* connector = source_of(element.front().text);
   if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
   job_.source.scheme = connector->scheme;
@@ -256,7 +264,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
   if (word.kind != Token::Kind::kWord)
     return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
-  if (word.text.starts_with("csv:") || word.text.starts_with("json:")) return table_sink(words, into);
+  if (is_table_format(scheme_of(word.text))) return table_sink(words, into);
   const std::string_view scheme = scheme_of(word.text);
   const SinkConnector* connector = sink_named(scheme);
   const bool is_external = connector != nullptr && connector->location == Location::kExternal;
@@ -295,6 +303,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   job_.sink.scheme = connector->scheme;
   job_.sink.path = std::move(path);
   RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
+  if (job_.sink.parquet) RS_RETURN_IF_ERROR(at_word(word, split_directory(&job_.sink)));
   if (job_.sink.partitions.empty() && is_partitioned_path(job_.sink.path + "/") && scheme == "file")
     job_.notes.push_back("the braces in " + job_.sink.path +
                          " are part of the file's name; for a file for each value, end the path with a slash");

@@ -133,7 +133,16 @@ Status split_partitions(SinkAddress* sink) {
   return path_pieces(sink->partitions).status();
 }
 
+Status split_directory(SinkAddress* sink) {
+  if (!sink->is_local_file() || !sink->path.ends_with('/') || !sink->partitions.empty()) return Ok();
+  sink->path += "{x}/";
+  RS_RETURN_IF_ERROR(split_partitions(sink));
+  sink->partitions = kSinglePartition;
+  return Ok();
+}
+
 std::string typed_path(const SinkAddress& sink) {
+  if (sink.partitions == kSinglePartition) return sink.path + "/";
   return sink.partitions.empty() ? sink.path : absl::StrCat(sink.path, "/", sink.partitions);
 }
 
@@ -145,7 +154,7 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
         (input.text.starts_with(root) || (input.text.ends_with('/') && root.starts_with(input.text))))
       return make_error(ErrorId::kOutputIsInput, "the job would read its own output hydfs:" + root,
                         {{"next", "choose an output that the source does not read"}});
-  RS_ASSIGN_OR_RETURN(pieces, path_pieces(job.sink.partitions));
+  RS_ASSIGN_OR_RETURN(pieces, path_pieces(job.sink.partitions == kSinglePartition ? "" : job.sink.partitions));
   std::vector<rows::Expression> parts = {path_text("/")};
   for (PathPiece& piece : pieces) {
     parts.push_back(path_text(piece.text));

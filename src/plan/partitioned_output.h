@@ -11,6 +11,7 @@ namespace rs {
 bool is_partitioned_path(std::string_view path);
 // If sink->path is partitioned, moves everything after its fixed directory to sink->partitions. Errors: kBadSink.
 Status split_partitions(SinkAddress* sink);
+Status split_directory(SinkAddress* sink);  // The same for a local directory without braces, which has one partition.
 std::string typed_path(const SinkAddress& sink);  // Puts the two together again.
 
 // Adds the step that computes the partition of each row, as "/2026-03-01/NO/". A CSV sink writes it as a first column.

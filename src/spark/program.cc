@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "connectors/file/inputs.h"
 #include "connectors/file/output.h"
+#include "format/packing.h"
 #include "format/text/python_text.h"
 #include "plan/job_text.h"
 #include "plan/pattern_files.h"
@@ -73,12 +74,20 @@ class ProgramWriter {
     body_.append(statement.empty() ? 0 : 4 * depth, ' ').append(statement).append("\n");
   }
 
+  bool is_parquet(const InputPath& input) const {
+    const auto file = files_.open(input.path, io::OpenMode::kRead);
+    return file.ok() && packing_of(**file).value_or(Packing::kNone) == Packing::kParquet;
+  }
+
   Status look_at_inputs() {
     const bool is_table = job_.source.format != TableFormat::kNone;
     const SourceSpec copy{{"file", {{launch_.stdin_copy}}}};
     StatusOr<std::vector<InputPath>> found = expand_inputs(launch_.stdin_copy.empty() ? job_.source : copy, files_);
     if (found.ok()) inputs_ = *found;
     if (is_table || error_id(found.status()) != ErrorId::kNoInput) RS_RETURN_IF_ERROR(found.status());
+    if (job_.source.parquet || job_.sink.parquet ||
+        std::ranges::any_of(inputs_, [this](const InputPath& input) { return is_parquet(input); }))
+      return not_in_spark("Parquet", "the generated program reads and writes only text", "omit --engine spark");
     if (to_file())
       RS_RETURN_IF_ERROR(check_output(job_.sink.path, job_.source, inputs_, options_.working_directory, files_));
     if (!is_table) return Ok();

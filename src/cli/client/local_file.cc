@@ -4,8 +4,10 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/parquet/parquet_files.h"
 #include "format/file_view.h"
 #include "format/packed_file.h"
+#include "format/parquet/converter.h"
 #include "format/table/record_view.h"
 
 namespace rs {
@@ -130,8 +132,24 @@ Status LocalOutput::write(std::string_view bytes) {
   return written.ok() ? Ok() : output_failed(target_, written);
 }
 
+Status LocalOutput::convert_to_parquet(std::string_view options) {
+  RS_ASSIGN_OR_RETURN(decoded, decode_parquet_options(options));
+  parquet_ = std::move(decoded);
+  return check_converter();
+}
+
+// Replaces the rows in the temporary file by their Parquet file.
+Status LocalOutput::convert() {
+  const std::string converted = temporary_ + ".converted";
+  Status done = convert_files({{temporary_, converted, target_}}, *parquet_, "", directory_).status();
+  if (done.ok()) done = directory_->rename(converted, temporary_);
+  if (!done.ok()) directory_->remove(converted).IgnoreError();
+  return done.ok() || error_id(done) ? done : output_failed(target_, done);
+}
+
 Status LocalOutput::publish() {
   RS_CHECK(file_ != nullptr, "it appears once");
+  if (parquet_) RS_RETURN_IF_ERROR(convert());
   Status done = file_->fdatasync();
   if (done.ok()) done = directory_->rename(temporary_, target_);
   if (!done.ok()) return output_failed(target_, done);

@@ -1,10 +1,12 @@
 // The local ends of a transfer: a file or standard input that is read in pieces, a file that appears when it is whole.
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cli/client/backend.h"
 #include "cli/console.h"
+#include "format/parquet/options.h"
 #include "format/table/dialect.h"
 
 namespace rs {
@@ -45,14 +47,18 @@ class LocalOutput {
   ~LocalOutput();  // what was not published goes away
   LocalOutput(LocalOutput&& other) noexcept = default;
 
+  // What is written is JSON Lines, and publish() converts it. `options` is SinkSpecPhysical::parquet.
+  Status convert_to_parquet(std::string_view options);
   Status write(std::string_view bytes);
   Status publish();  // durable, then under its own name
   const std::string& target() const { return target_; }
 
  private:
   LocalOutput() = default;
+  Status convert();
 
   std::string target_, temporary_;
+  std::optional<ParquetOptions> parquet_;
   std::unique_ptr<io::File> file_;
   io::Directory* directory_ = nullptr;
 };

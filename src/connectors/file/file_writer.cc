@@ -5,10 +5,13 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "connectors/parquet/parquet_files.h"
 #include "io/path.h"
 
 namespace rs {
 namespace {
+constexpr char kStagedEnding[] = ".jsonl";
+
 std::string prefix_of(const std::string& output, SinkMode mode) {
   const std::string name = output.substr(output.rfind('/') + 1);
   return absl::StrCat(".", name.substr(0, 200), mode == SinkMode::kFinal ? ".rainstorm-state-" : ".rainstorm-run-");
@@ -19,36 +22,55 @@ std::string result_path(const std::string& output, SinkMode mode, uint64_t job_i
   return absl::StrCat(io::folder_of(output), "/", prefix_of(output, mode), absl::Hex(job_id));
 }
 
+void remove_unpublished(const std::string& output, uint64_t job_id, io::Directory* directory) {
+  const std::string result = result_path(output, SinkMode::kFinal, job_id);
+  directory->remove(result).IgnoreError();
+  directory->remove(result + kStagedEnding).IgnoreError();
+  remove_staging_directory(staging_directory(output, job_id), directory).IgnoreError();
+}
+
 Status finished_without_output(const std::string& path) {
   return make_error(ErrorId::kDataLoss,
                     absl::StrCat("the job has finished, but its output ", path, " no longer exists"),
                     {{"next", "restore the file, or add --fresh to run the job again"}});
 }
 
-FileWriter::FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, io::File* stream)
-    : spec_(spec), directory_(directory), stream_(stream) {}
+FileWriter::FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, io::File* stream, uint64_t job_id)
+    : spec_(spec), directory_(directory), stream_(stream), job_id_(job_id) {}
 
 FileWriter::~FileWriter() {
   if (spec_.mode == SinkMode::kTemporary && !temporary_.empty()) remove_temporary().IgnoreError();
 }
 
 Status FileWriter::remove_temporary() {
+  if (stages_one_file())
+    RS_RETURN_IF_ERROR(remove_if_present(temporary_ + kStagedEnding, directory_));
+  else if (!spec_.parquet.empty())
+    return remove_staging_directory(temporary_, directory_);
   if (!spec_.partitioning.empty()) RS_RETURN_IF_ERROR(remove_partitions(temporary_, directory_));
-  const Status removed = directory_->remove(temporary_);
-  return absl::IsNotFound(removed) ? Ok() : removed;
+  return remove_if_present(temporary_, directory_);
 }
 
 Status FileWriter::open_partitions(const std::string& root) {
   RS_ASSIGN_OR_RETURN(partitioning, decode_partitioning(spec_.partitioning));
-  partitions_.emplace(root, partitioning, directory_);
-  return Ok();
+  if (spec_.parquet.empty()) {
+    partitions_.emplace(root, partitioning, directory_);
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(options, decode_parquet_options(spec_.parquet));
+  return parquet_.emplace(spec_.path, root, partitioning, options, directory_).open();
+}
+
+std::string FileWriter::appended_path() const {
+  return stages_one_file() ? result_path(spec_.path, SinkMode::kFinal, job_id_) + kStagedEnding : spec_.path;
 }
 
 std::string FileWriter::folder() const { return io::folder_of(spec_.path); }
 
 Status FileWriter::open_output() {
-  if (!spec_.partitioning.empty()) return open_partitions(spec_.path);
-  StatusOr<std::unique_ptr<io::File>> file = directory_->open(spec_.path, io::OpenMode::kCreate);
+  if (!spec_.partitioning.empty())
+    return open_partitions(spec_.parquet.empty() ? spec_.path : staging_directory(spec_.path, job_id_));
+  StatusOr<std::unique_ptr<io::File>> file = directory_->open(appended_path(), io::OpenMode::kCreate);
   if (!file.ok()) return file.status();
   file_ = *std::move(file);
   StatusOr<int64_t> holder = file_->lock("");
@@ -75,25 +97,27 @@ Status FileWriter::open_temporary(uint64_t job_id) {
   const bool state = spec_.mode == SinkMode::kFinal;
   if (!spec_.partitioning.empty()) {
     RS_CHECK(!state, "with a state, partitions are appended to");
-    temporary_ = spec_.path + "/.rainstorm-run";  // The lock of the output keeps other jobs out.
-    RS_RETURN_IF_ERROR(remove_partitions(temporary_, directory_));
+    // The lock of the output keeps other jobs out.
+    temporary_ = spec_.parquet.empty() ? spec_.path + "/.rainstorm-run" : staging_directory(spec_.path, 0);
+    RS_RETURN_IF_ERROR(spec_.parquet.empty() ? remove_partitions(temporary_, directory_) : remove_temporary());
     return open_partitions(temporary_);
   }
   temporary_ = result_path(spec_.path, spec_.mode, job_id);
   if (!state && !broken(Variant::kTemporaryLeft)) sweep(prefix_of(spec_.path, spec_.mode));
   RS_RETURN_IF_ERROR(remove_temporary());  // An earlier start may have left one.
-  StatusOr<std::unique_ptr<io::File>> file = directory_->open_like(temporary_, io::OpenMode::kCreateNew, spec_.path);
+  const std::string path = stages_one_file() ? temporary_ + kStagedEnding : temporary_;
+  StatusOr<std::unique_ptr<io::File>> file = directory_->open_like(path, io::OpenMode::kCreateNew, spec_.path);
   if (!file.ok()) return file.status();
   file_ = *std::move(file);
   return state ? Ok() : file_->lock("").status();
 }
 
 Status FileWriter::write(std::string_view bytes) {
-  return partitions_ ? partitions_->write(bytes) : (file_ ? file_.get() : stream_)->append(bytes);
+  return partitions() ? partitions()->write(bytes) : (file_ ? file_.get() : stream_)->append(bytes);
 }
 
 Status FileWriter::pwrite(uint64_t offset, std::string_view bytes) {
-  if (partitions_) return partitions_->write(bytes);
+  if (partitions()) return partitions()->write(bytes);
   if (failpoints_armed()) {  // a write is not atomic
     RS_RETURN_IF_ERROR(file_->pwrite(offset, bytes.substr(0, bytes.size() / 2)));
     failpoint("sink.mid-pwrite");
@@ -113,19 +137,29 @@ bool FileWriter::holds(uint64_t offset, const std::vector<Chunk>& chunks) {
 }
 
 Status FileWriter::sync() {
-  if (partitions_) return partitions_->sync();
+  if (partitions()) return partitions()->sync();
   RS_RETURN_IF_ERROR(file_->fdatasync());
   if (directory_synced_) return Ok();
   directory_synced_ = true;
   return directory_->sync(folder());
 }
 
+Status FileWriter::convert_staged_file() {
+  if (temporary_.empty()) temporary_ = result_path(spec_.path, SinkMode::kFinal, job_id_);
+  RS_ASSIGN_OR_RETURN(options, decode_parquet_options(spec_.parquet));
+  return convert_files({{temporary_ + kStagedEnding, temporary_, spec_.path}}, options, "", directory_).status();
+}
+
 StatusOr<FinalRecord> FileWriter::seal_temporary(uint64_t digest) {
-  if (partitions_) {
-    RS_RETURN_IF_ERROR(partitions_->sync());
+  if (partitions()) {
+    RS_RETURN_IF_ERROR(partitions()->sync());
+    if (parquet_) RS_RETURN_IF_ERROR(parquet_->convert_all());
     return FinalRecord{temporary_};
   }
-  if (!broken(Variant::kTemporaryUnsynced)) RS_RETURN_IF_ERROR(file_->fdatasync());
+  if (stages_one_file())
+    RS_RETURN_IF_ERROR(convert_staged_file());
+  else if (!broken(Variant::kTemporaryUnsynced))
+    RS_RETURN_IF_ERROR(file_->fdatasync());
   RS_RETURN_IF_ERROR(directory_->sync(folder()));
   StatusOr<io::FileStat> stat = directory_->stat(temporary_);
   if (!stat.ok()) return stat.status();
@@ -145,6 +179,8 @@ Status FileWriter::refuse_foreign_output(const FinalRecord& record) {
 }
 
 Status FileWriter::publish(const FinalRecord& record) {
+  if (parquet_) return parquet_->publish_all(true);
+  if (stages_one_file()) RS_RETURN_IF_ERROR(remove_if_present(record.temporary + kStagedEnding, directory_));
   if (partitions_) {
     RS_RETURN_IF_ERROR(partitions_->move_to(spec_.path));
     return remove_temporary();
@@ -169,7 +205,7 @@ Status FileWriter::publish(const FinalRecord& record) {
 }
 
 StatusOr<uint64_t> FileWriter::output_size() {
-  StatusOr<io::FileStat> stat = directory_->stat(spec_.path);
+  StatusOr<io::FileStat> stat = directory_->stat(appended_path());
   if (stat.status().code() == absl::StatusCode::kNotFound) return 0;
   if (!stat.ok()) return stat.status();
   return stat->size;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/parquet/parquet_directory.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "engine/graph.h"
 #include "engine/task_log.h"
@@ -14,12 +15,15 @@ namespace rs {
 // Where an output stands until it is renamed.
 std::string result_path(const std::string& output, SinkMode mode, uint64_t job_id);
 
+// Removes what a discarded state has not published: its result, and the rows that it has staged for Parquet.
+void remove_unpublished(const std::string& output, uint64_t job_id, io::Directory* directory);
+
 // kDataLoss
 Status finished_without_output(const std::string& path);
 
 class FileWriter {
  public:
-  FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, io::File* stream);
+  FileWriter(const SinkSpecPhysical& spec, io::Directory* directory, io::File* stream, uint64_t job_id = 0);
   FileWriter(const FileWriter&) = delete;
   FileWriter& operator=(const FileWriter&) = delete;
   ~FileWriter();                                                  // kTemporary that was not published is removed
@@ -34,10 +38,18 @@ class FileWriter {
   StatusOr<uint64_t> output_size();                               // 0: missing
   // Set by open_output() and open_temporary() if the output is partitioned. The methods above then pass their bytes to
   // it, and offsets have no meaning.
-  PartitionWriter* partitions() { return partitions_ ? &*partitions_ : nullptr; }
+  PlacedWriter* partitions() { return parquet_ ? static_cast<PlacedWriter*>(&*parquet_) : lines(); }
+  ParquetDirectory* parquet_directory() { return parquet_ ? &*parquet_ : nullptr; }  // The same, if it holds Parquet.
+
+  // The rows of a single Parquet file are staged as JSON Lines beside it, and seal_temporary() converts them. In the
+  // modes that append, that staged file takes the place of the output until then.
+  bool stages_one_file() const { return !spec_.parquet.empty() && spec_.partitioning.empty(); }
+  std::string appended_path() const;
 
  private:
+  PartitionWriter* lines() { return partitions_ ? &*partitions_ : nullptr; }
   Status open_partitions(const std::string& root);
+  Status convert_staged_file();
   Status remove_temporary();
   std::string folder() const;
   void sweep(const std::string& prefix);
@@ -45,8 +57,10 @@ class FileWriter {
   SinkSpecPhysical spec_;
   io::Directory* directory_;
   io::File* stream_;
+  const uint64_t job_id_;
   std::unique_ptr<io::File> file_;
   std::optional<PartitionWriter> partitions_;
+  std::optional<ParquetDirectory> parquet_;
   std::string temporary_;
   bool directory_synced_ = false;
 };

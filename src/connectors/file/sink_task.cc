@@ -39,7 +39,7 @@ StatusOr<std::string> placement_of(const LoggedEpoch& logged) {
 SinkTask::SinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
       mode_(spec().sink->mode),
-      writer_(*spec().sink, world.directory, world.stream_out) {}
+      writer_(*spec().sink, world.directory, world.stream_out, graph.job_id) {}
 
 Status SinkTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
@@ -52,10 +52,10 @@ Status SinkTask::recover(LogContents&& contents) {
     end_ = history->synced->offset;
     counters_.tuples_out.add(history->synced->tuples);
   }
-  Epoch synced = durable_ = state.last;
+  Epoch synced = synced_ = durable_ = state.last;
   counters_.settled.set(synced.value);
   std::erase_if(history->epochs, [&](const LoggedEpoch& logged) { return logged.record.epoch <= synced; });
-  if (appends()) RS_RETURN_IF_ERROR(recover_append(&*history));
+  if (appends() && !history->final) RS_RETURN_IF_ERROR(recover_append(&*history));
   for (LoggedEpoch& logged : history->epochs) {
     const EpochRecord& record = logged.record;
     if (lean() && !broken(Variant::kLeanStatesRecorded)) {
@@ -101,7 +101,7 @@ Status SinkTask::recover_append(TaskHistory* history) {
   if (*size > explained && !broken(Variant::kBadTailDropped)) {
     return make_error(
         ErrorId::kDataLoss,
-        absl::StrCat(spec().sink->path, " has ", *size, " bytes, but the state accounts for only ", explained),
+        absl::StrCat(writer_.appended_path(), " has ", *size, " bytes, but the state accounts for only ", explained),
         {{"next", "restore the file that this state wrote, or start over with --fresh"}});
   }
   return Ok();
@@ -112,7 +112,7 @@ Status SinkTask::check_length(uint64_t size) const {
   if (size >= end_) return Ok();
   const std::string what = size == 0 ? " is missing or empty" : absl::StrCat(" was truncated to ", size, " bytes");
   return make_error(ErrorId::kDataLoss,
-                    absl::StrCat("the output ", spec().sink->path, what, "; ", end_, " bytes had been written"),
+                    absl::StrCat("the output ", writer_.appended_path(), what, "; ", end_, " bytes had been written"),
                     {{"next", "restore the file that this state wrote, or start over with --fresh"}});
 }
 
@@ -138,11 +138,20 @@ StatusOr<io::Wake> SinkTask::work() {
   }
   if (!syncing_ && sync_due()) RS_RETURN_IF_ERROR(sync_output());
   settle_sync();
+  RS_RETURN_IF_ERROR(publish_parquet());
   RS_RETURN_IF_ERROR(finish());
-  if (!pending_.empty() && !syncing_ && unsynced_ > 0) {
-    return io::Wake{io::Wake::Kind::kAt, oldest_unsynced_ns_ + kSyncNs};
-  }
-  return io::Wake{};
+  int64_t wake_ns = writer_.parquet_directory() != nullptr ? writer_.parquet_directory()->due_ns() : kNever;
+  if (!pending_.empty() && !syncing_ && unsynced_ > 0) wake_ns = std::min(wake_ns, oldest_unsynced_ns_ + kSyncNs);
+  return wake_ns == kNever ? io::Wake{} : io::Wake{io::Wake::Kind::kAt, wake_ns};
+}
+
+Status SinkTask::publish_parquet() {
+  ParquetDirectory* const files = writer_.parquet_directory();
+  if (files == nullptr || !appends()) return Ok();
+  if (inbox_.all_final()) files->end_batch();
+  RS_RETURN_IF_ERROR(files->publish_due(synced_, world_.clock->now_ns()));
+  for (const std::string& warning : files->take_warnings()) world_.events->task_noted(id_, warning);
+  return Ok();
 }
 
 Status SinkTask::close_epoch() {
@@ -185,6 +194,8 @@ Status SinkTask::close_epoch() {
 
 Status SinkTask::record_placement() {
   Pending& pending = pending_.back();
+  if (ParquetDirectory* files = writer_.parquet_directory())
+    files->open_epoch(pending.record.epoch, world_.clock->now_ns());
   for (const Chunk& chunk : pending.chunks) {
     RS_ASSIGN_OR_RETURN(whole, loaded(chunk));
     RS_RETURN_IF_ERROR(writer_.partitions()->reserve(*whole.payload));
@@ -280,7 +291,7 @@ Status SinkTask::write_recorded() {
 }
 
 Status SinkTask::write_epoch(const Pending& pending) {
-  PartitionWriter* const partitions = writer_.partitions();
+  PlacedWriter* const partitions = writer_.partitions();
   if (partitions != nullptr) RS_RETURN_IF_ERROR(partitions->begin(pending.placement));
   uint64_t offset = pending.record.offset;
   for (const Chunk& chunk : pending.chunks) {
@@ -320,7 +331,8 @@ void SinkTask::settle_sync() {
   if (!syncing_ || log_->durable_end() < syncing_->second) return;
   failpoint("sink.synced-durable");
   if (lean()) inbox_.durable(durable_ = std::max(durable_, syncing_->first));
-  counters_.settled.set(syncing_->first.value);
+  synced_ = syncing_->first;
+  counters_.settled.set(synced_.value);
   while (!pending_.empty() && pending_.front().record.epoch <= syncing_->first) pending_.pop_front();
   uint64_t needed = syncing_->second;
   if (!pending_.empty()) needed = std::min(needed, pending_.front().first_position);
@@ -335,6 +347,19 @@ Status SinkTask::publish() {
   if (mode_ != SinkMode::kTemporary) return Ok();
   RS_CHECK(finished_ && final_, "the result is whole");
   return writer_.publish(*final_);
+}
+
+// Converts the rows that were appended for one Parquet file. From here on the file is published as final values are.
+Status SinkTask::seal_staged_file() {
+  RS_CHECK(appends() && pending_.empty() && !final_, "all rows are synced, and are converted once");
+  RS_ASSIGN_OR_RETURN(size, writer_.output_size());
+  RS_RETURN_IF_ERROR(check_length(size));
+  RS_ASSIGN_OR_RETURN(sealed, writer_.seal_temporary(0));
+  final_ = std::move(sealed);
+  SectionWriter writer(log_.get());
+  writer.final(*final_);
+  sealed_position_ = writer.end();
+  return Ok();
 }
 
 // E18: FINISHED when the final epoch is durable in the output itself.
@@ -354,9 +379,12 @@ Status SinkTask::finish() {
   bool unsynced = !pending_.empty() || syncing_;
   if (broken(Variant::kFinishedUnsynced)) unsynced = !pending_.empty() && !pending_.back().written;
   if (unsynced) return Ok();
+  if (writer_.stages_one_file() && !final_) RS_RETURN_IF_ERROR(seal_staged_file());
+  if (log_->durable_end() < sealed_position_) return Ok();
   if (!finishing_) {
     if (final_) RS_RETURN_IF_ERROR(writer_.publish(*final_));
-    if (appends() && writer_.partitions() == nullptr) {
+    if (ParquetDirectory* files = writer_.parquet_directory()) RS_RETURN_IF_ERROR(files->publish_all(false));
+    if (appends() && writer_.partitions() == nullptr && !final_) {
       StatusOr<uint64_t> size = writer_.output_size();
       RS_RETURN_IF_ERROR(size.ok() ? check_length(*size) : size.status());
     }

@@ -42,6 +42,8 @@ class SinkTask : public Task {
   Status write_recorded();
   Status sync_output();
   void settle_sync();
+  Status publish_parquet();
+  Status seal_staged_file();
   Status finish();
   bool lean() const { return mode_ == SinkMode::kAppendLean; }
   bool appends() const { return mode_ == SinkMode::kAppend || lean(); }
@@ -60,6 +62,8 @@ class SinkTask : public Task {
   int64_t oldest_unsynced_ns_ = 0;
   std::optional<std::pair<Epoch, uint64_t>> syncing_;  // SYNCED record on its way: epoch, position
   std::optional<uint64_t> finishing_;                  // FINAL or FINISHED record on its way
+  uint64_t sealed_position_ = 0;  // Of the FINAL record of a Parquet file whose rows were appended.
+  Epoch synced_;                  // The last epoch that a durable SYNCED record covers.
   std::optional<FinalRecord> final_;
   bool finished_ = false;
 };

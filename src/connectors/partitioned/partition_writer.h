@@ -1,6 +1,4 @@
-// Writes partitioned output to a local directory. To the sink task it is one sequence of bytes under the rules of E12a.
-// What replaces the offset of an epoch is its *placement*: the range that the epoch takes in each of its files. The
-// placement is durable before any of these bytes is written, so a replay writes the same bytes to the same places.
+// Writes partitioned output to a local directory: one file of lines for each partition.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -10,25 +8,22 @@
 #include <string_view>
 
 #include "connectors/partitioned/partitioning.h"
+#include "connectors/partitioned/placed_writer.h"
 #include "io/file.h"
 
 namespace rs {
-class PartitionWriter {
+class PartitionWriter final : public PlacedWriter {
  public:
   // Creates directories below `root` as it needs them.
   PartitionWriter(std::string root, const Partitioning& partitioning, io::Directory* directory);
 
-  // Before an epoch is recorded, all of its bytes are passed to reserve(), and take_placement() goes into the record.
-  Status reserve(std::string_view bytes);
-  std::string take_placement();
-  // Recovery passes the placements of the epochs that are not known to be synced, oldest first.
-  Status restore(std::string_view placement);
-
-  // Without begin(), each file is written from its start.
-  Status begin(std::string_view placement);
-  Status write(std::string_view bytes);
-  Status flush();  // After the last bytes of an epoch.
-  Status sync();   // Makes everything that was written durable, the names too.
+  Status reserve(std::string_view bytes) override;
+  std::string take_placement() override;
+  Status restore(std::string_view placement) override;
+  Status begin(std::string_view placement) override;
+  Status write(std::string_view bytes) override;
+  Status flush() override;
+  Status sync() override;
 
   // Moves the files that were written without begin() to the same places below `root`, replacing what is there.
   Status move_to(const std::string& root);

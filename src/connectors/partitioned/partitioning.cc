@@ -1,6 +1,7 @@
 #include "connectors/partitioned/partitioning.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -29,9 +30,20 @@ StatusOr<Partitioning> decode_partitioning(std::string_view bytes) {
   return make_error(ErrorId::kStateDamaged, "the description of the partitioned output is damaged");
 }
 
+std::string parquet_part_name(uint64_t epoch) {
+  return absl::StrCat("part-", absl::Dec(epoch, absl::kZeroPad10), ".parquet");
+}
+
+bool is_parquet_part(std::string_view name) {
+  uint64_t epoch = 0;
+  if (name.starts_with("part-")) std::from_chars(name.data() + 5, name.data() + name.size(), epoch);
+  return epoch > 0 && name == parquet_part_name(epoch);
+}
+
 bool is_partition_file(std::string_view path) {
   const size_t slash = path.rfind('/');
-  return slash != 0 && std::ranges::count(kPartitionFiles, path.substr(slash + 1)) > 0;
+  const std::string_view name = path.substr(slash + 1);
+  return is_parquet_part(name) || (slash != 0 && std::ranges::count(kPartitionFiles, name) > 0);
 }
 
 bool is_partition_byte(char c) {

@@ -3,6 +3,7 @@
 // the one file of that directory.
 #pragma once
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -22,6 +23,13 @@ struct Partitioning {
 };
 std::string encode_partitioning(const Partitioning& partitioning);
 StatusOr<Partitioning> decode_partitioning(std::string_view bytes);  // Errors: kStateDamaged.
+
+// The value of SinkAddress::partitions for a directory of Parquet files that is not divided any further.
+constexpr std::string_view kSinglePartition = "./";
+
+// A local directory has any number of Parquet files, each named after its first epoch: part-0000000017.parquet.
+std::string parquet_part_name(uint64_t epoch);
+bool is_parquet_part(std::string_view name);
 
 // True if a path below the output, with a leading slash, is that of a partition's file.
 bool is_partition_file(std::string_view path);

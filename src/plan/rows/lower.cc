@@ -19,6 +19,7 @@
 #include "plan/rows/sink_table.h"
 #include "plan/rows/spelling.h"
 #include "plan/table/ends.h"
+#include "plan/table/parquet_ends.h"
 #include "plan/time/pending_time.h"
 
 namespace rs {
@@ -165,7 +166,7 @@ class RowLowering {
   // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows
   // or before a sink that takes rows.
   bool words_reach_rows() const {
-    bool named = sink_takes_rows();
+    bool named = sink_takes_rows() || job_.sink.parquet;
     for (const StageSpec* stage : later_stages(job_, index_)) {
       const VerbDescriptor* verb = verb_of_stage(*stage);
       if (verb == nullptr) return takes_rows(*stage);
@@ -398,13 +399,17 @@ class RowLowering {
       key = key_.for_sink(job_.sink, &builder());
     }
     RS_RETURN_IF_ERROR(key.status());
-    if (sink_takes_rows() || job_.sink.parquet)
-      stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    if (sink_takes_rows()) stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    if (job_.sink.parquet) {
+      RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
+      stages_.parquet = std::move(options);
+    }
     flush_result(builder().json());
     return Ok();
   }
 
   Status finish_csv() {
+    RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
     if (builder().is_open())
       return make_error(ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",
                         {{"columns", names_text(builder().known_names())},

@@ -30,6 +30,7 @@ struct TableStages {
   std::vector<VerbPtr> joined_reads;    // What `read` is for the first input, for each further one.
   std::string partitioning;             // See SinkSpecPhysical.
   std::string table_shape;              // See SinkSpecPhysical.
+  std::string parquet;                  // See SinkSpecPhysical.
   ResultShape result;
   VerbPtr write;       // Comes before a csv: sink,
   std::string header;  // whose first line this is, with its line end.

@@ -51,7 +51,8 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 }
 
 // The options that only words_of() writes. Messages do not offer them.
-constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble"}, kWrittenJsonOptions[] = {"columns", "glued"};
+constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble"},
+                           kWrittenJsonOptions[] = {"columns", "glued", "schema"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -90,6 +91,10 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
+  if (name == "schema") {
+    to->parquet_columns = value;
+    return "";
+  }
   if (name == "preamble") {
     to->syntax.skipped = split_cells(value, {});
     return "";
@@ -131,8 +136,8 @@ StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink
   const bool is_json = format == TableFormat::kJson;
   TableOptions options;
   for (const auto& [name, value] : words) {
-    const bool is_written =
-        !of_sink && std::ranges::count(is_json ? kWrittenJsonOptions : kWrittenCsvOptions, name) > 0;
+    const bool is_written = !of_sink && (is_json ? std::ranges::count(kWrittenJsonOptions, name)
+                                                 : std::ranges::count(kWrittenCsvOptions, name)) > 0;
     if (std::ranges::count(known, name) == 0 && !is_written) {
       const std::string near(nearest(name, known));
       const std::string all =
@@ -160,6 +165,7 @@ TableWords words_of(const SourceTable& table) {
     words["columns"] = table.names == std::vector<std::string>{""} ? "\"\"" : cells_text(table.names);
   if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
   if (syntax.glued) words["glued"] = "true";
+  if (!table.parquet_columns.empty()) words["schema"] = table.parquet_columns;
   if (table.format != TableFormat::kCsv) return words;
   const auto mark = [](std::string* out, DecimalMark each) { *out += name_in(kMarkNames, each); };
   const auto offset = [](std::string* out, const RecordLayout& file) { *out += std::to_string(file.offset); };
@@ -180,7 +186,11 @@ TableWords words_of(const SourceTable& table) {
 StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
   RS_ASSIGN_OR_RETURN(options, parse_table_options(words, false, format));
   if (format == TableFormat::kJson)
-    return SourceTable{.format = format, .names = options.columns, .has_all_names = false, .syntax = options.syntax};
+    return SourceTable{.format = format,
+                       .names = options.columns,
+                       .has_all_names = false,
+                       .syntax = options.syntax,
+                       .parquet_columns = options.parquet_columns};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",

@@ -27,6 +27,7 @@ struct TableOptions {
   std::optional<char> comment;  // 0 says that there are no comments.
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.
+  std::string parquet_columns;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
 bool is_released_option(std::string_view name);  // Of a csv: source, in the releases before rows.
@@ -44,8 +45,9 @@ struct SourceTable {
   std::vector<DecimalMark> decimals;  // Of CSV: one for each column.
   std::vector<RecordLayout> files;    // A live table has one, whatever it reads.
   RowSyntax syntax;
-  std::string description;         // What was recognized, for --plan.
-  std::vector<std::string> notes;  // Warnings: the guesses that may make the result wrong.
+  std::string description;           // What was recognized, for --plan.
+  std::vector<std::string> notes;    // Warnings: the guesses that may make the result wrong.
+  std::string parquet_columns = {};  // Of Parquet: the columns of its first file (format/parquet/types.h), if known.
 };
 
 // Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose

@@ -1,0 +1,141 @@
+#include "plan/table/parquet_ends.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "format/parquet/types.h"
+#include "plan/table/columns.h"
+#include "storage/start.h"
+
+namespace rs {
+namespace {
+bool read_roll_size(std::string_view text, uint64_t* bytes) {
+  constexpr std::pair<std::string_view, uint64_t> kUnits[] = {
+      {"KiB", 1u << 10}, {"MiB", 1u << 20}, {"GiB", 1u << 30}, {"kB", 1000}, {"MB", 1'000'000}, {"GB", 1'000'000'000}};
+  uint32_t number = 0;
+  const std::string_view unit(std::from_chars(text.data(), text.data() + text.size(), number).ptr, text.end());
+  const auto* found = std::ranges::find(kUnits, unit, &std::pair<std::string_view, uint64_t>::first);
+  *bytes = found == std::end(kUnits) ? 0 : number * found->second;
+  return *bytes > 0;
+}
+
+Status read_parquet_option(const std::string& name, const std::string& value, ParquetOptions* to) {
+  const auto unless = [&](bool good, const char* takes) {
+    if (good) return Ok();
+    return make_error(ErrorId::kBadValue, "`" + value + "` is not a valid value for " + name + "=",
+                      {{"next", std::string("use ") + takes}});
+  };
+  if (name == "types") {
+    to->types = value;
+    return parse_parquet_columns(value).status();
+  }
+  if (name == "compression") {
+    to->compression = value;
+    return unless(value == "zstd" || value == "snappy" || value == "gzip" || value == "none",
+                  "zstd, snappy, gzip or none");
+  }
+  if (name == "size") return unless(read_roll_size(value, &to->roll_bytes), "a size with its unit, such as 128MiB");
+  if (name == "age") {
+    to->roll_ns = static_cast<uint64_t>(storage::parse_duration_ns(value).value_or(0));
+    return unless(to->roll_ns > 0, "a duration with its unit, such as 60s or 10m");
+  }
+  return make_error(ErrorId::kBadValue, "parquet: has no option `" + name + "` here",
+                    {{"next", "its options are types, compression, size and age"}});
+}
+
+ParquetType source_columns(const SourceSpec& source) {
+  const std::string text = source.table ? source.table->parquet_columns : "";
+  return parse_parquet_columns(text).value_or(ParquetType{ParquetType::Kind::kStruct});
+}
+
+ParquetType::Kind parquet_kind_of(std::optional<rows::Type> type) {
+  if (type == rows::Type::kBoolean) return ParquetType::Kind::kBoolean;
+  if (type == rows::Type::kInteger) return ParquetType::Kind::kInt64;
+  if (type == rows::Type::kFloat) return ParquetType::Kind::kDouble;
+  if (type == rows::Type::kTime) return ParquetType::Kind::kTimestampUtc;
+  return type == rows::Type::kText ? ParquetType::Kind::kText : ParquetType::Kind::kAny;
+}
+
+// A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
+ParquetType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
+  const ParquetType source = source_columns(job.source);
+  ParquetType all{ParquetType::Kind::kStruct};
+  for (const ParquetType& column : source.children)
+    if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
+  for (const RowColumn& column : rows.columns()) {
+    const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
+    if (is_path || all.member(column.name) != nullptr) continue;
+    const ParquetType* const known = column.type ? nullptr : source.member(column.name);
+    all.children.push_back(known != nullptr ? *known : ParquetType{parquet_kind_of(column.type), column.name});
+  }
+  return all;
+}
+}  // namespace
+
+std::span<const std::string_view> parquet_option_names() {
+  static constexpr std::string_view kNames[] = {"types", "compression", "size", "age"};
+  return kNames;
+}
+
+StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unbounded) {
+  ParquetOptions options;
+  if (!unbounded) options.roll_bytes = options.roll_ns = UINT64_MAX;
+  for (const auto& [name, value] : words) RS_RETURN_IF_ERROR(read_parquet_option(name, value, &options));
+  return options;
+}
+
+Status check_parquet_source(const SourceAddress& source) {
+  if (source.is_stdin() || source.scheme == "file" || source.scheme == "dir" || source.scheme.ends_with("s3"))
+    return Ok();
+  return make_error(ErrorId::kBadSource, "parquet: cannot read from " + source.scheme + ":",
+                    {{"next", source.scheme == "hydfs" ? "rainstorm fs cat NAME | rainstorm submit 'parquet:- | ...'"
+                                                       : "it reads local files, standard input and s3://"}});
+}
+
+Status check_parquet_sink(const SinkSpec& sink) {
+  RS_CHECK(sink.parquet && sink.json, "the rows of a Parquet sink are JSON");
+  if (!sink.is_local_file() && sink.scheme != "s3")
+    return make_error(ErrorId::kBadSink, "parquet: cannot write to " + sink.scheme + ":",
+                      {{"next", "use parquet:FILE, parquet:DIRECTORY/ or parquet:s3://BUCKET/PREFIX/"}});
+  const bool rolls = sink.options.contains("size") || sink.options.contains("age");
+  if (!rolls || (sink.is_local_file() && !sink.partitions.empty())) return Ok();
+  return make_error(ErrorId::kBadSink, "size= and age= apply only to a directory of Parquet files",
+                    {{"next", "end the path with a slash, or omit the option"}});
+}
+
+Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
+  const ParquetType source = source_columns(job.source);
+  if (!rows->is_open() || source.children.empty() || !job.joined.empty()) return Ok();
+  std::vector<RowColumn> columns;
+  for (const ParquetType& column : source.children) {
+    if (!rows->has_column(column.name)) return Ok();  // A stage has replaced the rows.
+    RS_ASSIGN_OR_RETURN(found, rows->find(column.name));
+    columns.push_back(std::move(found));
+  }
+  for (const RowColumn& added : rows->columns())
+    if (source.member(added.name) == nullptr) columns.push_back(added);
+  rows->select(std::move(columns));
+  return Ok();
+}
+
+StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
+  RS_CHECK(job.sink.parquet, "the sink writes Parquet");
+  if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty())
+    return make_error(ErrorId::kBadSink, "a Parquet file is written when the job ends, but this source never ends",
+                      {{"next", "write to a directory, which gets a new file every minute: > parquet:DIRECTORY/"}});
+  RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
+  RS_ASSIGN_OR_RETURN(fixed, parse_parquet_columns(options.types));
+  const ParquetType preferred = preferred_columns(job, rows);
+  for (const ParquetType& column : fixed.children) {
+    if (!rows.is_open() && preferred.member(column.name) == nullptr)
+      return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",
+                        {{"columns", names_text(rows.known_names())}});
+  }
+  options.preferred = parquet_columns_text(preferred);
+  return encode_parquet_options(options);
+}
+}  // namespace rs

@@ -1,0 +1,25 @@
+// What the planner needs for the parquet: ends of a job. To the stages between them, both are JSON Lines.
+#pragma once
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "format/parquet/options.h"
+#include "operators/table/row_builder.h"
+#include "plan/job.h"
+
+namespace rs {
+std::span<const std::string_view> parquet_option_names();  // Of a sink. A source has none.
+// Errors: kBadValue. Unless the job is `unbounded`, the files of a directory end only where the options say so.
+StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unbounded);
+
+// These refuse the places that cannot hold Parquet (kBadSource, kBadSink).
+Status check_parquet_source(const SourceAddress& source);
+Status check_parquet_sink(const SinkSpec& sink);
+
+// Gives open rows the columns of the job's Parquet source, so that a csv: sink can write them.
+Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);
+
+// The value of SinkSpecPhysical::parquet for these rows. Errors: kBadSink, kNoColumn.
+StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows);
+}  // namespace rs
