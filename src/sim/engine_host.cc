@@ -88,6 +88,7 @@ void EngineHost::boot() {
   ++boot_number_;
   process_.emplace(world_.boot());
   postgres_.run_in(process_->id);
+  s3_.run_in(process_->id);
   draining_ = leaving_;
   Status ready = open_logs();
   if (ready.ok()) ready = open_streams();
@@ -163,6 +164,8 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
                   .connectors = &connectors_};
   const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[task.value].sink;
   if (sink && sink->connector == "postgres") world.sinks = &postgres_;
+  if (sink && sink->connector == "s3") world.sinks = s3_.connectors();
+  if (s3_.connectors() != nullptr) world.connectors = s3_.connectors();
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   if (job_.state_bytes > 0) {
@@ -367,7 +370,8 @@ void EngineHost::job_failed(const Status& why) {
   const std::optional<ErrorId> id = error_id(why);
   const absl::StatusCode code = why.code();
   bool damage = code == absl::StatusCode::kDataLoss;
-  bool input = id == ErrorId::kInputChanged || (id == ErrorId::kNondeterminism && excuses_.input_changed);
+  bool input = id == ErrorId::kInputChanged || id == ErrorId::kSourceVanished ||
+               (id == ErrorId::kNondeterminism && excuses_.input_changed);
   bool lie = id == ErrorId::kNondeterminism && job_.lies;
   bool unclaimed = id == ErrorId::kOutputExists;  // the damaged record was the one that made the output the state's own
   bool for_good = ((damage || unclaimed) && excuses_.damaged) || (input && excuses_.input_changed) || lie;

@@ -22,6 +22,7 @@
 #include "sim/network.h"
 #include "sim/shape.h"
 #include "sim/sim_postgres.h"
+#include "sim/sim_s3.h"
 #include "sim/sim_sinks.h"
 
 namespace rs::sim {
@@ -58,6 +59,7 @@ class EngineHost : public Exchange, Incarnations {
   SimNetwork& network() { return network_; }
   const SimNetwork& network() const { return network_; }
   SimPostgres& postgres() { return postgres_; }
+  SimS3& s3() { return s3_; }
   Excuses& excuses() { return excuses_; }
   std::function<void()>& before_boot() { return before_boot_; }  // while nothing runs: damage at rest
   void check_held();                                             // at the end
@@ -109,6 +111,7 @@ class EngineHost : public Exchange, Incarnations {
   NullLogStore nothing_;
   SimSinks sinks_;
   SimPostgres postgres_{&world_};
+  SimS3 s3_{&world_, &job_};
   JobConnectors connectors_{&job_.graph};
   std::unique_ptr<io::SimStream> stream_in_;
   std::unique_ptr<io::File> stream_out_;

@@ -163,6 +163,10 @@ void FaultInjector::input() {
   // Once: a file that is written to and then grows cannot be told from one that only grew.
   if (counts_["input"] > 1) return;
   if (job_.graph.source.connector == "stdin") return host_.bring_other_stream();
+  if (job_.graph.source.connector == "s3") {
+    host_.excuses().input_changed = host_.s3().replace_input();
+    return;
+  }
   const InputFile& file = random_.pick(job_.graph.files);
   std::string bytes = world_.disk.contents(file.path);
   uint64_t how = job_.endless() ? 1 : random_.below(4);
@@ -242,9 +246,16 @@ void FaultInjector::restore() {
 
 void FaultInjector::drain() { host_.drain(); }
 
-void FaultInjector::server_crash() { host_.postgres().crash(static_cast<int64_t>(random_.below(200'000'000))); }
+void FaultInjector::server_crash() {
+  const auto down_ns = static_cast<int64_t>(random_.below(200'000'000));
+  host_.postgres().crash(down_ns);
+  host_.s3().crash(down_ns);
+}
 
-void FaultInjector::server_break() { host_.postgres().break_connections(1); }
+void FaultInjector::server_break() {
+  host_.postgres().break_connections(1);
+  host_.s3().break_connection();
+}
 
 void FaultInjector::server_rewind() {
   host_.excuses().damaged = true;

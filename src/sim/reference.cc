@@ -150,7 +150,7 @@ std::vector<Expected> compute_reference(const Workload& workload, const std::vec
     for (const std::string& file : stage.kind == StageSpec::Kind::kSource ? files : Lines()) {
       for (std::string& line : lines_of(file)) in.push_back(std::move(line));
     }
-    if (!keeps_order(stage) || (workload.input == "logs" && files.size() > 1))
+    if (!keeps_order(stage) || ((workload.input == "logs" || workload.input == "prefix") && files.size() > 1))
       expected.compare = std::max(expected.compare, Compare::kMultiset);
     if (stage.what == "changes") expected.compare = Compare::kRising;
     if (stage.what == "nondeterministic") expected.compare = Compare::kMarked;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -33,7 +34,7 @@ SinkMode sink_mode(const std::string& what) {
   static const std::map<std::string, SinkMode> kModes = {
       {"append", SinkMode::kAppend},       {"lean", SinkMode::kAppendLean}, {"final", SinkMode::kFinal},
       {"temporary", SinkMode::kTemporary}, {"stream", SinkMode::kStream},   {"token", SinkMode::kToken},
-      {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken}};
+      {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken},  {"s3", SinkMode::kToken}};
   RS_CHECK(kModes.contains(what), "a sink's mode is one of the table");
   return kModes.at(what);
 }
@@ -96,7 +97,8 @@ class Builder {
   std::vector<std::string> make_input() {
     const bool numbers = knob("numbers") != 0;
     const uint64_t bytes = knob("bytes");
-    std::vector<std::string> files(workload_.input == "files" ? std::max<uint64_t>(1, knob("files")) : 1);
+    const bool in_s3 = workload_.input == "objects" || workload_.input == "prefix";
+    std::vector<std::string> files(workload_.input == "files" || in_s3 ? std::max<uint64_t>(1, knob("files")) : 1);
     uint64_t written = 0, serial = 0;
     for (std::string& file : files) {
       uint64_t size = &file == &files.back() ? bytes - std::min(bytes, written) : random_.below(bytes / 2 + 1);
@@ -107,6 +109,7 @@ class Builder {
     }
     if (workload_.input == "stream") return make_stream(files);
     std::vector<std::string> there = files;
+    if (in_s3) job_.objects = std::exchange(there, {});
     if (workload_.input == "tail") {
       there[0].resize(random_.below(there[0].size() + 1));
       job_.logs = {{"in/0", files[0].substr(there[0].size())}};
@@ -194,6 +197,8 @@ class Builder {
     source.packed = workload_.input == "packed";
     if (!job_.logs.empty()) source = {.connector = "tail", .endless = true};
     if (workload_.input == "stream") source.connector = "stdin";
+    if (workload_.input == "objects") source.connector = "s3";
+    if (workload_.input == "prefix") source = {.connector = "tail:s3", .endless = true};
   }
 
   void add_tasks(const StageSpec& stage) {
@@ -231,7 +236,7 @@ class Builder {
       case Kind::kSink:
         task.kind = TaskKind::kSink;
         task.sink = SinkSpecPhysical{.mode = sink_mode(stage.what), .path = absl::StrCat("out/", stage.name)};
-        if (stage.what == "postgres") task.sink->connector = stage.what;
+        if (stage.what == "postgres" || stage.what == "s3") task.sink->connector = stage.what;
         break;
     }
     return task;

@@ -39,6 +39,7 @@ struct Job {
   bool keeps_state = true;            // else each start begins anew
   uint64_t total = 0;                 // lines of the input
   std::vector<FutureLog> logs;        // of a tail
+  std::vector<std::string> objects;   // The texts of an input in S3.
   std::string stream, other_stream;   // the other one is not what a state has begun with
   uint64_t state_bytes = 0;           // A task spills what exceeds this. Zero: it has no scratch space.
   bool endless() const { return graph.source.endless; }

@@ -95,9 +95,10 @@ class Parser {
   }
 
   Status input(const std::vector<std::string>& words) {
-    constexpr std::array<std::string_view, 5> kInputs = {"files", "packed", "tail", "logs", "stream"};
+    constexpr std::array<std::string_view, 7> kInputs = {"files",  "packed",  "tail",  "logs",
+                                                         "stream", "objects", "prefix"};
     if (words.size() != 1 || std::find(kInputs.begin(), kInputs.end(), words[0]) == kInputs.end())
-      return absl::InvalidArgumentError("input = files, packed, tail, logs or stream");
+      return absl::InvalidArgumentError("input = files, packed, tail, logs, stream, objects or prefix");
     workload_.input = words[0];
     return Ok();
   }

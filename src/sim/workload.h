@@ -6,6 +6,7 @@
 //   input = files|packed|tail|stream   some packed files are compressed, a tail grows while the job runs, a stream
 //   comes
 //                                 anew to each start
+//   input = objects|prefix        objects in S3: all are there at the start, or they appear while the job runs
 //   query = NAME ...              instead of stages: the seed picks one of these (time/timed_query.h)
 //   knob NAME = LOW [HIGH]        a number that each seed draws anew
 //   fault NAME = LOW [HIGH]       how many of it a seed may meet
