@@ -1,0 +1,128 @@
+// The descriptors of `kafka://` as a source and as a sink.
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "connectors/kafka/kafka_sink.h"
+#include "connectors/kafka/kafka_source.h"
+#include "connectors/kafka/resolve.h"
+#include "connectors/registry.h"
+#include "storage/start.h"
+
+namespace rs {
+namespace {
+constexpr size_t kLongestTopicName = 249;
+constexpr uint32_t kMostNewPartitions = 10'000;
+
+Status check_kafka_setting(bool is_valid, const char* name, std::string_view value, const char* next) {
+  if (is_valid) return Ok();
+  return make_error(ErrorId::kBadValue, name + ("=" + std::string(value)) + ": invalid value", {{"next", next}});
+}
+
+bool is_topic_name(std::string_view name) {
+  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; };
+  return !name.empty() && name.size() <= kLongestTopicName && name != "." && name != ".." &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+Status check_kafka_url(std::string_view rest) {
+  RS_ASSIGN_OR_RETURN(url, parse_url("kafka", rest));
+  if (!url.user.empty())
+    return make_error(ErrorId::kBadUrl, "a Kafka URL has no user name",
+                      {{"next", "set sasl.username in a connection"}});
+  if (!url.host.empty() && is_topic_name(url.path)) return Ok();
+  return make_error(ErrorId::kBadUrl, url.text() + " does not name a host and a topic",
+                    {{"next",
+                      "write kafka://HOST:PORT/TOPIC; a topic's name has letters, digits, dots, dashes and "
+                      "underscores"}});
+}
+
+Status check_kafka_format(std::string_view value) {
+  return check_kafka_setting(value == "lines" || value == "envelope", "format", value, "use lines or envelope");
+}
+
+constexpr Setting kKafkaSourceSettings[] = {
+    {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest message)",
+     [](std::string_view value) { return storage::parse_start(value).status(); }},
+    {"until", "end", "stop where the topic ended when the job first started",
+     [](std::string_view value) {
+       return check_kafka_setting(value == "end", "until", value,
+                                  "use until=end, or omit it for a job that never ends");
+     }},
+    {"format", "lines|envelope", "the value alone (default), or the message as JSON", check_kafka_format},
+    {"tombstones", "skip", "leave out messages whose value is null",
+     [](std::string_view value) { return check_kafka_setting(value == "skip", "tombstones", value, "use skip"); }},
+    {"group", "NAME|none", "the consumer group that shows the job's lag",
+     [](std::string_view value) {
+       return check_kafka_setting(is_topic_name(value), "group", value, "use letters, digits, dots and dashes");
+     }},
+};
+
+constexpr Setting kKafkaSinkSettings[] = {
+    {"format", "lines|envelope", "the value alone (default), or the message as JSON", check_kafka_format},
+    {"key", "COLUMNS|none", "the key of each message (default: that of `by`)",
+     [](std::string_view value) {
+       const bool is_list = ("," + std::string(value) + ",").find(",,") == std::string::npos;
+       return check_kafka_setting(is_list, "key", value, "list columns by name or number, as in key=user,page");
+     }},
+    {"partitions", "N", "the partitions of a topic that has to be created",
+     [](std::string_view value) {
+       uint32_t count = 0;
+       const bool is_count = absl::SimpleAtoi(std::string(value), &count) && count > 0 && count <= kMostNewPartitions;
+       return check_kafka_setting(is_count, "partitions", value, "use a number from 1 to 10000");
+     }},
+    {"progress", "TOPIC", "a compacted topic for the job's commits",
+     [](std::string_view value) {
+       return check_kafka_setting(is_topic_name(value), "progress", value, "name a topic");
+     }},
+};
+
+bool links_kafka(const Libraries& libraries) { return libraries.kafka != nullptr; }
+bool follows_topic(const SourceAddress& source) { return !source.settings.contains("until"); }
+
+constexpr ExternalSource kExternalKafkaSource = {
+    .is_linked = links_kafka,
+    .resolve = resolve_kafka_source,
+    .open = [](const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access)
+        -> std::unique_ptr<Source> { return std::make_unique<KafkaSource>(context, end, access); },
+};
+
+constexpr ExternalSink kExternalKafkaSink = {
+    .is_linked = links_kafka,
+    .resolve = resolve_kafka_sink,
+    .open = [](const ExternalSinkContext& context) -> std::unique_ptr<Sink> {
+      return std::make_unique<KafkaSink>(context);
+    },
+    .fence = fence_kafka_writer,
+};
+}  // namespace
+
+const SourceConnector kKafkaSource = {
+    .scheme = "kafka",
+    .argument = "//HOST/TOPIC",
+    .summary = "a Kafka topic; never ends unless until=end is given",
+    .location = Location::kExternal,
+    .names = SourceConnector::Names::kOne,
+    .repeatable = false,
+    .partitioned = true,
+    .names_logs = false,
+    .settings = kKafkaSourceSettings,
+    .check_name = check_kafka_url,
+    .is_endless = follows_topic,
+    .reads =
+        [](const SourceAddress& source, const SinkAddress& sink) {
+          return follows_topic(source) && sink.scheme == source.scheme && sink.path == source.paths.at(0).text;
+        },
+    .external = &kExternalKafkaSource,
+};
+
+const SinkConnector kKafkaSink = {
+    .scheme = "kafka",
+    .argument = "//HOST/TOPIC",
+    .summary = "a Kafka topic, in transactions; created if necessary",
+    .location = Location::kExternal,
+    .settings = kKafkaSinkSettings,
+    .check_name = check_kafka_url,
+    .external = &kExternalKafkaSink,
+};
+}  // namespace rs

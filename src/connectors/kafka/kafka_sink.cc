@@ -1,0 +1,212 @@
+#include "connectors/kafka/kafka_sink.h"
+
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/variants.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kKafkaCallBytes = 2u << 20;     // The lines that one call sends.
+constexpr uint64_t kTransactionBytes = 32u << 20;  // No further epoch joins a transaction of this size.
+constexpr uint32_t kMostTransactionTimeouts = 3;   // One or two may be due to a pause of this process.
+}  // namespace
+
+KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), backoff_(context.clock, context.waits) {
+  RS_CHECK(context.incarnation > 0 && context.last_token != nullptr, "the sink has an incarnation and a task");
+  const ExternalEnd& end = context.end;
+  const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(end.config);
+  const bool envelope = end.settings.contains("format") && end.settings.at("format") == "envelope";
+  auto maker = output ? KafkaMessageMaker::create(context.content, envelope, output->key)
+                      : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
+  if (!maker.ok()) {
+    status_ = maker.status();
+    phase_ = Phase::kFailed;
+    return;
+  }
+  auto writer =
+      std::make_unique<KafkaWriter>(KafkaCluster(end.url, context.access), *output, context.writer, *std::move(maker));
+  queue_.emplace(context.access.threads, "kafka-sink", std::move(writer), context.woken);
+  reopen(0);
+}
+
+void KafkaSink::write(Bytes bytes) {
+  for (std::shared_ptr<const std::string>& piece : bytes)
+    write_stored(std::make_shared<BytesInMemory>(std::move(piece))).IgnoreError();
+}
+
+// Nothing is sent before its epoch is complete. It would join the open transaction, which commits an earlier epoch.
+Status KafkaSink::write_stored(const StoredPtr& bytes) {
+  open_.bytes += bytes->size();
+  open_.pieces.push_back(bytes);
+  return Ok();
+}
+
+void KafkaSink::append(std::string token, Bytes bytes) {
+  RS_CHECK(!absl::IsUnavailable(status_), "the task appends only after it has read the token");
+  write(std::move(bytes));
+  open_.token = std::move(token);
+  waiting_.push_back(std::exchange(open_, {}));
+}
+
+int64_t KafkaSink::step() {
+  Status status;
+  if (std::optional<Outcome> outcome = call_.take()) status = take(*std::move(outcome));
+  if (status.ok() && phase_ == Phase::kIdle && !waiting_.empty()) status = begin_transaction(next_epochs());
+  if (!status.ok()) {
+    status_ = std::move(status);
+    phase_ = Phase::kFailed;
+  }
+  return kNever;
+}
+
+Status KafkaSink::take(Outcome outcome) {
+  if (!outcome.status.ok()) return take_error(outcome.status);
+  const bool reads_first = broken(Variant::kKafkaReadsBeforeFencing);
+  switch (std::exchange(phase_, Phase::kIdle)) {
+    case Phase::kFencing:
+      if (reads_first) return resume();
+      search(0);
+      return Ok();
+    case Phase::kSearching:
+      if (last_.incarnation > outcome.marker.incarnation ||
+          (last_.incarnation == outcome.marker.incarnation && last_.appends > outcome.marker.appends))
+        return make_error(ErrorId::kDataLoss, "the brokers have lost transactions in " + context_.end.url.text(),
+                          {{"why", "the job's marker is older than one that they had confirmed"}});
+      last_ = std::move(outcome.marker);
+      if (!reads_first) return resume();
+      fence(0);
+      return Ok();
+    case Phase::kSending:
+      return send();
+    case Phase::kCommitting:
+      finish_transaction();
+      // The first EndTxn request may be delayed, and would commit a part of this producer's next transaction.
+      if (outcome.was_retried && !broken(Variant::kKafkaKeepsProducer)) reopen(0);
+      return Ok();
+    case Phase::kIdle:
+    case Phase::kFailed:
+      break;
+  }
+  RS_CHECK(false, "a result belongs to a call");
+}
+
+// Being fenced is no reason to stop: a zombie that started late does that too, and so does a transaction timeout.
+Status KafkaSink::take_error(const Status& error) {
+  const bool is_timeout = error_id(error) == ErrorId::kKafkaTransactionTime;
+  if (is_timeout ? ++timeouts_ >= kMostTransactionTimeouts : !is_outage(error)) return error;
+  reopen(backoff_.failed(error));
+  return Ok();
+}
+
+void KafkaSink::reopen(int64_t pause_ns) {
+  broken(Variant::kKafkaReadsBeforeFencing) ? search(pause_ns) : fence(pause_ns);
+}
+
+void KafkaSink::fence(int64_t pause_ns) {
+  phase_ = Phase::kFencing;
+  call_ = queue_->call(
+      [](KafkaWriter& writer) {
+        const Status checked = writer.check_topics();
+        return Outcome{checked.ok() ? writer.fence() : checked};
+      },
+      pause_ns);
+}
+
+void KafkaSink::search(int64_t pause_ns) {
+  phase_ = Phase::kSearching;
+  call_ = queue_->call(
+      [](KafkaWriter& writer) {
+        StatusOr<KafkaMarker> marker = writer.find_marker();
+        return Outcome{marker.status(), marker.value_or(KafkaMarker{})};
+      },
+      pause_ns);
+}
+
+// A predecessor's token counts only once it is committed again under this incarnation. Until then the predecessor could
+// fence this sink, find no successor in the marker, and commit more.
+Status KafkaSink::resume() {
+  if (last_.incarnation > context_.incarnation && !broken(Variant::kKafkaIgnoresSuccessor))
+    return make_error(ErrorId::kWriterFenced, absl::StrCat("incarnation ", last_.incarnation,
+                                                           " of this task now writes to ", context_.end.url.text()));
+  if (last_.incarnation != context_.incarnation) return begin_transaction(0);
+  if (broken(Variant::kKafkaResendsAll)) last_.appends = committed_;
+  if (last_.appends < committed_ || last_.appends - committed_ > waiting_.size())
+    return make_error(ErrorId::kWriterFenced, "a copy of this job writes to " + context_.end.url.text());
+  commit_epochs(last_.appends - committed_);
+  if (waiting_.empty()) backoff_.succeeded();
+  return Ok();
+}
+
+size_t KafkaSink::next_epochs() const {
+  size_t epochs = 1;
+  uint64_t bytes = waiting_.front().bytes;
+  for (; epochs < waiting_.size() && bytes < kTransactionBytes && timeouts_ == 0; ++epochs)
+    bytes += waiting_[epochs].bytes;
+  return epochs;
+}
+
+Status KafkaSink::begin_transaction(size_t epochs) {
+  RS_CHECK(epochs <= waiting_.size(), "a transaction holds complete epochs");
+  const bool has_new_token = epochs > 0 && !(broken(Variant::kKafkaMarkerApart) && committed_ % 2 == 0);
+  const std::string& token = has_new_token ? waiting_[epochs - 1].token : last_.token;
+  transaction_ = {.epochs = epochs, .marker = {context_.incarnation, committed_ + epochs, token}};
+  if (epochs > 0 && broken(Variant::kKafkaHalfEpoch))
+    std::ranges::move(std::exchange(open_.pieces, {}), std::back_inserter(waiting_[epochs - 1].pieces));
+  return send();
+}
+
+// Sends the next pieces of the transaction, with the marker if they are the last ones, and after that commits.
+Status KafkaSink::send() {
+  Transaction& open = transaction_;
+  if (open.has_marker) {
+    const bool checks = context_.clock->now_ns() >= next_check_ns_;
+    if (checks) next_check_ns_ = context_.clock->now_ns() + kSecond;
+    phase_ = Phase::kCommitting;
+    call_ = queue_->call([checks](KafkaWriter& writer) {
+      if (Status checked = checks ? writer.check_topics() : Ok(); !checked.ok()) return Outcome{std::move(checked)};
+      const StatusOr<KafkaProducer::Committed> result = writer.commit();
+      return Outcome{result.status(), {}, result.ok() && *result == KafkaProducer::Committed::kAfterRetry};
+    });
+    return Ok();
+  }
+  Bytes lines;
+  for (uint64_t bytes = 0; open.epoch < open.epochs && bytes < kKafkaCallBytes;) {
+    const std::vector<StoredPtr>& pieces = waiting_[open.epoch].pieces;
+    if (open.piece == pieces.size()) {
+      ++open.epoch;
+      open.piece = 0;
+      continue;
+    }
+    RS_ASSIGN_OR_RETURN(piece, pieces[open.piece++]->read());
+    bytes += piece->size();
+    lines.push_back(std::move(piece));
+  }
+  open.has_marker = open.epoch == open.epochs;
+  phase_ = Phase::kSending;
+  const std::optional<KafkaMarker> marker = open.has_marker ? std::optional(open.marker) : std::nullopt;
+  call_ = queue_->call([lines = std::move(lines), marker](KafkaWriter& writer) {
+    const Status sent = writer.send(lines);
+    return Outcome{sent.ok() && marker ? writer.send_marker(*marker) : sent};
+  });
+  return Ok();
+}
+
+void KafkaSink::finish_transaction() {
+  last_ = transaction_.marker;
+  commit_epochs(transaction_.epochs);
+  backoff_.succeeded();
+}
+
+// It is called when last_ is this incarnation's marker. The first one opens the sink.
+void KafkaSink::commit_epochs(size_t epochs) {
+  RS_CHECK(last_.incarnation == context_.incarnation && last_.appends == committed_ + epochs, "the marker covers them");
+  if (!status_.ok()) *context_.last_token = last_.token;
+  status_ = Ok();
+  waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(epochs));
+  committed_ += epochs;
+  if (epochs > 0) timeouts_ = 0;
+}
+}  // namespace rs

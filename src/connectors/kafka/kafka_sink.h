@@ -1,0 +1,74 @@
+// The sink `kafka://` (E12, docs/design/0059-kafka.md). A transaction holds whole epochs and a marker with the token of
+// the last one. Whenever the outcome of a call is in doubt, the sink fences again, and the marker says what to resend.
+#pragma once
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "connectors/external/client_queue.h"
+#include "connectors/kafka/writer.h"
+#include "engine/sink.h"
+
+namespace rs {
+class KafkaSink final : public Sink {
+ public:
+  explicit KafkaSink(const ExternalSinkContext& context);
+
+  int64_t step() override;
+  void write(Bytes bytes) override;
+  Status write_stored(const StoredPtr& bytes) override;
+  void drop() override { open_ = {}; }
+  void append(std::string token, Bytes bytes) override;
+  uint64_t committed() override { return committed_; }
+  Status status() override { return status_; }
+
+ private:
+  // The call that is running.
+  enum class Phase { kFencing, kSearching, kSending, kCommitting, kIdle, kFailed };
+  struct Outcome {
+    Status status;
+    KafkaMarker marker = {};   // After kSearching.
+    bool was_retried = false;  // After kCommitting.
+  };
+  struct EpochLines {
+    std::vector<StoredPtr> pieces = {};  // Those of a long epoch are on disk.
+    uint64_t bytes = 0;
+    std::string token = {};
+  };
+  struct Transaction {
+    size_t epochs = 0;            // It holds the first so many of waiting_.
+    size_t epoch = 0, piece = 0;  // The next piece to send.
+    KafkaMarker marker = {};
+    bool has_marker = false;  // The marker has been sent, after all pieces.
+  };
+
+  Status take(Outcome outcome);
+  Status take_error(const Status& error);
+  void reopen(int64_t pause_ns);
+  void fence(int64_t pause_ns);
+  void search(int64_t pause_ns);
+  Status resume();
+  Status begin_transaction(size_t epochs);
+  size_t next_epochs() const;
+  Status send();
+  void finish_transaction();
+  void commit_epochs(size_t epochs);
+
+  const ExternalSinkContext context_;
+  Backoff backoff_;
+  std::optional<ClientQueue<KafkaWriter>> queue_;
+  Pending<Outcome> call_;
+  Phase phase_ = Phase::kIdle;
+  Status status_ = absl::UnavailableError("the output is being opened");
+
+  KafkaMarker last_;  // The last marker that is known to be committed.
+  EpochLines open_;   // Written since the last append().
+  std::deque<EpochLines> waiting_;
+  Transaction transaction_;
+  uint64_t committed_ = 0;
+  int64_t next_check_ns_ = 0;  // When the ids of the topics are compared again.
+  uint32_t timeouts_ = 0;      // Transactions in a row that outlasted their timeout.
+};
+}  // namespace rs

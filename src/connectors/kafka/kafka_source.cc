@@ -1,0 +1,268 @@
+#include "connectors/kafka/kafka_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "format/text/scan.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kFetchAheadBytes = 4u << 20;    // No fetch starts while so much is waiting to be handed out.
+constexpr uint64_t kKafkaBacklogBytes = 4u << 20;  // With more unread input, epochs are long (E1).
+constexpr uint64_t kLoggedEpochBytes = 2u << 20;   // The lines of a compacted topic in one record of the log.
+constexpr uint64_t kAssumedMessageBytes = 100;     // Until a message has been read.
+
+bool has_setting(const Settings& settings, const std::string& name, std::string_view value) {
+  const auto found = settings.find(name);
+  return found != settings.end() && found->second == value;
+}
+
+KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end) {
+  const std::vector<TaskId>& sources = context.graph.sources;
+  return {.extent = decode_kafka<KafkaExtent>(end.config).value_or(KafkaExtent{}),
+          .format = kafka_line_format(end.settings),
+          .reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin()),
+          .readers = static_cast<uint32_t>(sources.size()),
+          .skips_missing = context.graph.source.skip_missing};
+}
+
+std::string lag_group(const ExternalEnd& end) {
+  const auto given = end.settings.find("group");
+  if (given != end.settings.end()) return given->second == "none" ? "" : given->second;
+  return "rainstorm-" + (end.name.empty() ? uuid_text(end.job) : end.name);
+}
+}  // namespace
+
+KafkaLineFormat kafka_line_format(const Settings& settings) {
+  return {has_setting(settings, "format", "envelope"), has_setting(settings, "tombstones", "skip")};
+}
+
+KafkaSource::KafkaSource(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access)
+    : context_(context),
+      url_(end.url),
+      access_(access),
+      reading_(kafka_reading(context, end)),
+      splits_(context, url_, access, reading_, waits_of(kReplaying)),
+      monitor_(context, url_, access, lag_group(end), waits_of(kMonitoring)),
+      backoff_(context.clock, waits_of(kFetching)) {}
+
+// The task shows one cause for as long as any of its parts waits.
+Backoff::Waits KafkaSource::waits_of(Waiter waiter) {
+  return [this, waiter](const std::string& cause) {
+    const auto shown = [this] {
+      const auto first = std::ranges::find_if_not(causes_, &std::string::empty);
+      return first == causes_.end() ? std::string() : *first;
+    };
+    const std::string before = shown();
+    causes_.at(waiter) = cause;
+    if (context_.waits && shown() != before) context_.waits(shown());
+  };
+}
+
+KafkaSource::Partition& KafkaSource::partition(uint32_t number) {
+  const auto [entry, is_new] = partitions_.try_emplace(number);
+  if (is_new) entry->second.name = absl::StrCat(url_.text(), " partition ", number);
+  return entry->second;
+}
+
+Status KafkaSource::restore(std::span<const LoggedSource> records) {
+  const KafkaExtent& extent = reading_.extent;
+  const auto damaged = [this] {
+    return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + url_.text());
+  };
+  if (extent.begin.empty() || (is_finite() && extent.end.size() != extent.begin.size())) return damaged();
+  for (uint32_t number = reading_.reader; number < extent.begin.size(); number += reading_.readers)
+    partition(number).fetched = extent.begin[number];
+  for (const LoggedSource& logged : records) {
+    std::optional<KafkaPosition> position = decode_kafka<KafkaPosition>(logged.record.position);
+    if (!position) return damaged();
+    for (const KafkaCursor& cursor : position->cursors) {
+      if (cursor.partition % reading_.readers != reading_.reader) return damaged();
+      if (is_finite() && cursor.partition >= extent.end.size()) return damaged();
+      partition(cursor.partition).fetched = cursor.offset;
+      partition(cursor.partition).bytes = cursor.bytes;
+    }
+    splits_.restore(std::move(position->splits));
+  }
+  KafkaOffsets offsets;
+  for (auto& [number, each] : partitions_) {
+    offsets[number] = each.recorded = each.fetched;
+    if (is_finite()) each.end = extent.end[number];
+  }
+  measure_backlog();
+  auto fetcher = std::make_unique<KafkaFetcher>(KafkaCluster(url_, access_), reading_, std::move(offsets));
+  queue_.emplace(access_.threads, "kafka-fetch", std::move(fetcher), context_.woken);
+  return Ok();
+}
+
+std::string KafkaSource::position() {
+  KafkaPosition position{.splits = splits_.close_epoch()};
+  for (auto& [number, each] : partitions_) {
+    RS_CHECK(each.offset() >= each.recorded, "a position never goes back");
+    each.recorded = each.offset();
+    position.cursors.push_back({number, each.recorded, each.bytes});
+  }
+  moved_ = false;
+  return encode_kafka(std::move(position));
+}
+
+void KafkaSource::acknowledge(const Split& split) { splits_.acknowledge(split); }
+
+KafkaOffsets KafkaSource::acknowledged_offsets() const {
+  KafkaOffsets offsets;
+  for (const auto& [number, each] : partitions_)
+    offsets[number] = splits_.first_unacknowledged(number).value_or(each.offset());
+  return offsets;
+}
+
+StatusOr<int64_t> KafkaSource::discover() {
+  splits_.forget_acknowledged();
+  if (const std::optional<KafkaLagMonitor::Ends> ends = monitor_.take()) take_ends(*ends);
+  const auto is_acknowledged = [this](const auto& entry) { return !splits_.first_unacknowledged(entry.first); };
+  if (is_input_done(0) && std::ranges::all_of(partitions_, is_acknowledged)) {
+    lag_committed_ = monitor_.finish(acknowledged_offsets());
+    context_.counters->lag_bytes.set(0);
+    return kNever;
+  }
+  if (context_.clock->now_ns() >= monitor_.next_ns()) monitor_.check(acknowledged_offsets());
+  return monitor_.next_ns();
+}
+
+// A position that has only passed control records is recorded too. Otherwise retention, when it deletes those, would
+// seem to have overtaken the job.
+void KafkaSource::take_ends(const KafkaLagMonitor::Ends& ends) {
+  uint64_t lag = 0;
+  for (const auto& [number, acknowledged] : acknowledged_offsets()) {
+    Partition& each = partitions_.at(number);
+    if (const auto end = ends.offsets.find(number); end != ends.offsets.end() && !is_finite()) {
+      each.end = end->second;
+      each.end_ns = ends.asked_ns;
+    }
+    lag += static_cast<uint64_t>(std::max<int64_t>(0, each.end - acknowledged));
+    moved_ |= each.offset() > each.recorded;
+  }
+  context_.counters->lag_bytes.set(lag * (sample_lines_ == 0 ? kAssumedMessageBytes : sample_bytes_ / sample_lines_));
+  measure_backlog();
+}
+
+// A partition that is blocked by an open transaction is no backlog. Logged lines keep epochs short in any case.
+void KafkaSource::measure_backlog() {
+  uint64_t unread = 0;
+  unfinished_ = 0;
+  for (const auto& [number, each] : partitions_) {
+    if (each.fetched >= each.end) continue;
+    ++unfinished_;
+    if (!each.exhausted) unread += static_cast<uint64_t>(each.end - each.fetched);
+  }
+  const uint64_t message_bytes = sample_lines_ == 0 ? kAssumedMessageBytes : sample_bytes_ / sample_lines_;
+  caught_up_ = reading_.extent.logs_lines || unread * message_bytes + ready_bytes_ < kKafkaBacklogBytes;
+}
+
+// The next fetch runs while the lines of this one are processed.
+Status KafkaSource::keep_fetching() {
+  int64_t pause_ns = 0;
+  if (std::optional<StatusOr<KafkaFetched>> fetched = fetching_.take()) {
+    if (is_outage(fetched->status())) {
+      pause_ns = backoff_.failed(fetched->status());
+    } else {
+      RS_RETURN_IF_ERROR(fetched->status());
+      backoff_.succeeded();
+      take_fetched(**std::move(fetched));
+    }
+  }
+  if (!fetching_ && ready_bytes_ < kFetchAheadBytes && (!is_finite() || unfinished_ > 0))
+    fetching_ = queue_->call([](KafkaFetcher& fetcher) { return fetcher.fetch(); }, pause_ns);
+  return Ok();
+}
+
+void KafkaSource::take_fetched(KafkaFetched fetched) {
+  for (const auto& [number, offset] : fetched.offsets) {
+    partition(number).fetched = offset;
+    partition(number).exhausted = false;
+  }
+  for (const uint32_t number : fetched.exhausted) partition(number).exhausted = true;
+  for (KafkaRun& run : fetched.runs) {
+    RS_CHECK(run.count > 0 && run.end <= partition(run.partition).fetched, "a run has lines that were fetched");
+    ready_bytes_ += run.lines.size();
+    sample_bytes_ += run.lines.size();
+    sample_lines_ += run.count;
+    ready_.insert(run.partition);
+    partition(run.partition).runs.push_back(std::move(run));
+  }
+  for (const std::string& range : fetched.skipped) context_.note("skipped deleted messages: " + range);
+  measure_backlog();
+}
+
+// With clocks the partition that is furthest behind comes first, so that few windows are open. Otherwise they take
+// turns.
+uint32_t KafkaSource::next_partition(const Demand& demand) const {
+  RS_CHECK(!ready_.empty(), "some partition has lines");
+  const auto after = ready_.upper_bound(last_offered_);
+  uint32_t next = after == ready_.end() ? *ready_.begin() : *after;
+  if (!demand.watermark_of) return next;
+  int64_t lowest = demand.watermark_of(0, next);
+  for (const uint32_t number : ready_) {
+    const int64_t watermark = demand.watermark_of(0, number);
+    if (watermark < lowest) next = number;
+    lowest = std::min(lowest, watermark);
+  }
+  return next;
+}
+
+StatusOr<Offer> KafkaSource::poll(const Demand& demand) {
+  RS_CHECK(queue_.has_value() && demand.lines > 0, "the source is restored, and lines are wanted");
+  RS_RETURN_IF_ERROR(keep_fetching());
+  if (is_input_done(0)) return Offer{.kind = Offer::Kind::kEnd};
+  if (ready_.empty() || splits_.logged_bytes() >= kLoggedEpochBytes) return Offer{.kind = Offer::Kind::kWait};
+  const uint32_t number = next_partition(demand);
+  last_offered_ = number;
+  Partition& from = partitions_.at(number);
+  KafkaRun& front = from.runs.front();
+  const bool is_whole = front.count <= demand.lines;
+  KafkaRun run = is_whole ? std::move(front) : front.take_first(static_cast<uint32_t>(demand.lines));
+  if (is_whole) from.runs.pop_front();
+  if (from.runs.empty()) ready_.erase(number);
+  const uint64_t begin = from.bytes;
+  from.bytes += run.lines.size();
+  ready_bytes_ -= run.lines.size();
+  if (ready_.empty()) measure_backlog();
+  return Offer{Offer::Kind::kSplit, number, begin, from.bytes, splits_.add(begin, std::move(run))};
+}
+
+// A partition is caught up only as of the last time that a broker named its end, so no time passes in an outage (T5).
+void KafkaSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
+  for (const auto& [number, listed] : partitions_) {
+    PartitionInfo info{.id = number, .name = listed.name};
+    const bool is_read = listed.runs.empty() && listed.fetched >= listed.end;
+    if (is_read && is_finite()) {
+      info.state = PartitionState::kFinished;
+    } else if (is_read && listed.end_ns) {
+      info.state = PartitionState::kCaughtUp;
+      info.caught_up_ns = *listed.end_ns;
+    }
+    each(info);
+  }
+}
+
+Status KafkaSource::refusal(const Split& split) {
+  const KafkaRun* const run = splits_.run_of(split);
+  if (run == nullptr || run->refusal == KafkaRefusal::kNone) return Ok();
+  if (run->refusal == KafkaRefusal::kNull)
+    return make_error(
+        ErrorId::kKafkaValue, "the value of a message is null",
+        {{"next", "add tombstones=skip or format=envelope after the source, or use --on-error quarantine"}});
+  return make_error(ErrorId::kKafkaValue, "the value of a message has several lines",
+                    {{"next", "add format=envelope after the source, or use --on-error quarantine"}});
+}
+
+std::string KafkaSource::place(const Split& split, const Fault& fault) {
+  const KafkaRun* const run = splits_.run_of(split);
+  if (run == nullptr) return name(split.file);
+  if (!fault.offset) return kafka_range_text(url_.text(), split.file, run->first, run->end);
+  const std::string_view before = std::string_view(run->lines).substr(0, *fault.offset - split.begin);
+  const int64_t offset = run->offset_of(static_cast<uint32_t>(count_newlines(before)));
+  return kafka_range_text(url_.text(), split.file, offset, offset + 1);
+}
+}  // namespace rs

@@ -1,0 +1,228 @@
+// A transactional producer. Every message is checked twice: when it is queued, and in its delivery report.
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/kafka/library/handle.h"
+
+namespace rs {
+namespace {
+using RdError = RdPtr<rd_kafka_error_t, rd_kafka_error_destroy>;
+constexpr int16_t kEndTxnApiKey = 26;
+constexpr int kAbortMs = 1000;
+constexpr uint32_t kLargestBatchBytes = 1'000'000, kSmallestLimitBytes = 1000, kLargestLimitBytes = 32u << 20;
+constexpr uint32_t kQueuedKiB = 16u << 10;
+
+class RdProducer final : public KafkaProducer {
+ public:
+  explicit RdProducer(const Connection& connection) : handle_(connection) {}
+  ~RdProducer() override {
+    if (began_ && !is_silent_) RdError(rd_kafka_abort_transaction(handle_.get(), kAbortMs)).reset();
+  }
+
+  // The partitioner is that of the Java clients, so that both send a key to the same partition.
+  Status open(const std::string& transactional_id, uint32_t max_message_bytes) {
+    RdHandle::Options options{.defaults = {{"partitioner", "murmur2_random"},
+                                           {"retry.backoff.ms", "10"},
+                                           {"queue.buffering.max.messages", "200000"},
+                                           {"queue.buffering.max.kbytes", absl::StrCat(kQueuedKiB)}},
+                              .forced = {{"transactional.id", transactional_id}}};
+    if (max_message_bytes > 0) {
+      const uint32_t limit = std::clamp(max_message_bytes, kSmallestLimitBytes, kLargestLimitBytes);
+      options.defaults["message.max.bytes"] = absl::StrCat(limit);
+      options.defaults["batch.size"] = absl::StrCat(std::min(limit, kLargestBatchBytes));
+      options.defaults["queue.buffering.max.kbytes"] = absl::StrCat(std::max(kQueuedKiB, limit >> 9));
+    }
+    options.prepare = [this](rd_kafka_conf_t* conf) {
+      rd_kafka_conf_set_dr_msg_cb(conf, on_delivery);
+      rd_kafka_conf_interceptor_add_on_new(conf, "rainstorm", on_new, this);
+    };
+    return handle_.open(options);
+  }
+
+  // Asking for the topics first connects at once. The library would otherwise wait for its timers.
+  Status init(const std::vector<std::string>& topics) override {
+    for (const std::string& name : topics) {
+      RdTopic& topic = topics_[name];
+      topic.reset(rd_kafka_topic_new(handle_.get(), name.c_str(), nullptr));
+      if (!topic) return handle_.error(rd_kafka_last_error(), "open topic " + name);
+      const rd_kafka_metadata_t* metadata = nullptr;
+      const rd_kafka_resp_err_t code = rd_kafka_metadata(handle_.get(), 0, topic.get(), &metadata, kRdPatienceMs);
+      if (code == RD_KAFKA_RESP_ERR_NO_ERROR) rd_kafka_metadata_destroy(metadata);
+      RS_RETURN_IF_ERROR(handle_.serve());
+      if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return handle_.error(code, "look up topic " + name);
+    }
+    return finish("start a transactional producer", rd_kafka_init_transactions);
+  }
+
+  Status produce(const std::string& name, std::span<const KafkaMessage> messages) override {
+    rd_kafka_topic_t* const topic = topics_.at(name).get();
+    if (!began_) {
+      if (const RdError error{rd_kafka_begin_transaction(handle_.get())})
+        return failure(rd_kafka_error_code(error.get()), "begin a transaction", rd_kafka_error_string(error.get()));
+      began_.emplace();
+    }
+    for (RdStopwatch silence; !messages.empty();) {
+      rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR_NO_ERROR;
+      const size_t queued = is_plain(messages[0]) ? queue_plain(topic, messages, &code) : queue(topic, messages, &code);
+      messages = messages.subspan(queued);
+      const bool is_full = code == RD_KAFKA_RESP_ERR__QUEUE_FULL;
+      RS_RETURN_IF_ERROR(handle_.serve(is_full ? kRdSliceMs : 0));
+      if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) return too_large(name, messages[0]);
+      if (code != RD_KAFKA_RESP_ERR_NO_ERROR && !is_full) return failure(code, "write to topic " + name);
+      if (queued > 0) silence = {};
+      if (silence.elapsed_ms() > kRdPatienceMs) return failure(RD_KAFKA_RESP_ERR__TIMED_OUT, "write to topic " + name);
+    }
+    return Ok();
+  }
+
+  StatusOr<Committed> commit() override {
+    RS_CHECK(began_.has_value(), "a transaction has a message");
+    const uint64_t requests = end_requests_.load();
+    RS_RETURN_IF_ERROR(finish("commit a transaction", rd_kafka_commit_transaction));
+    if (delivery_error_ != RD_KAFKA_RESP_ERR_NO_ERROR)
+      return make_error(ErrorId::kDataLoss, "a transaction was committed without a message for " + failed_topic_);
+    began_.reset();
+    return end_requests_.load() - requests > 1 ? Committed::kAfterRetry : Committed::kOnce;
+  }
+
+ private:
+  static rd_kafka_resp_err_t on_new(rd_kafka_t* client, const rd_kafka_conf_t*, void* self, char*, size_t) {
+    const auto on_sent = [](rd_kafka_t*, int, const char*, int32_t, int16_t api_key, int16_t, int32_t, size_t,
+                            void* producer) {
+      if (api_key == kEndTxnApiKey) ++static_cast<RdProducer*>(producer)->end_requests_;
+      return RD_KAFKA_RESP_ERR_NO_ERROR;
+    };
+    return rd_kafka_interceptor_add_on_request_sent(client, "rainstorm", on_sent, self);
+  }
+
+  static void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
+    RdProducer& self = *static_cast<RdProducer*>(message->_private);
+    ++self.deliveries_;
+    if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || self.delivery_error_ != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+    self.delivery_error_ = message->err;
+    self.failed_topic_ = rd_kafka_topic_name(message->rkt);
+  }
+
+  // The library takes a null pointer for a null value, and writes to none of these bytes.
+  static void* pointer_to(std::optional<std::string_view> bytes) {
+    return !bytes ? nullptr : const_cast<char*>(bytes->empty() ? "" : bytes->data());
+  }
+  static size_t size_of(std::optional<std::string_view> bytes) { return bytes ? bytes->size() : 0; }
+  static bool is_plain(const KafkaMessage& message) { return message.headers.empty() && !message.timestamp_ms; }
+
+  // Both functions return how many of the first messages were queued, and set `code` to why the next one was not.
+  size_t queue_plain(rd_kafka_topic_t* topic, std::span<const KafkaMessage> messages, rd_kafka_resp_err_t* code) {
+    batch_.clear();
+    for (const KafkaMessage& message : messages) {
+      if (!is_plain(message)) break;
+      rd_kafka_message_t& raw = batch_.emplace_back();
+      raw.payload = pointer_to(message.value);
+      raw.len = size_of(message.value);
+      raw.key = pointer_to(message.key);
+      raw.key_len = size_of(message.key);
+      raw._private = this;
+    }
+    // Once the queue is full, the library refuses the rest of the batch, so the order is kept.
+    rd_kafka_produce_batch(topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, batch_.data(),
+                           static_cast<int>(batch_.size()));
+    const auto refused = std::ranges::find_if(batch_, [](const auto& raw) { return raw.err != 0; });
+    if (refused != batch_.end()) *code = refused->err;
+    return static_cast<size_t>(refused - batch_.begin());
+  }
+
+  size_t queue(rd_kafka_topic_t* topic, std::span<const KafkaMessage> messages, rd_kafka_resp_err_t* code) {
+    size_t queued = 0;
+    for (; queued < messages.size() && !is_plain(messages[queued]); ++queued) {
+      const KafkaMessage& message = messages[queued];
+      rd_kafka_headers_t* const headers = rd_kafka_headers_new(message.headers.size());
+      for (const KafkaHeader& header : message.headers)
+        rd_kafka_header_add(headers, static_cast<const char*>(pointer_to(header.name)),
+                            static_cast<ssize_t>(header.name.size()), pointer_to(header.value),
+                            static_cast<ssize_t>(size_of(header.value)));
+      *code = rd_kafka_producev(handle_.get(), RD_KAFKA_V_RKT(topic), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
+                                RD_KAFKA_V_KEY(pointer_to(message.key), size_of(message.key)),
+                                RD_KAFKA_V_VALUE(pointer_to(message.value), size_of(message.value)),
+                                RD_KAFKA_V_TIMESTAMP(message.timestamp_ms.value_or(0)), RD_KAFKA_V_HEADERS(headers),
+                                RD_KAFKA_V_OPAQUE(this), RD_KAFKA_V_END);
+      if (*code == RD_KAFKA_RESP_ERR_NO_ERROR) continue;
+      rd_kafka_headers_destroy(headers);
+      break;
+    }
+    return queued;
+  }
+
+  // After a timeout the same call resumes its operation, so it can wait in slices for as long as messages are
+  // delivered.
+  Status finish(const std::string& action, rd_kafka_error_t* (*call)(rd_kafka_t*, int)) {
+    constexpr int kCallMs = 500;
+    for (RdStopwatch silence;;) {
+      const uint64_t before = deliveries_;
+      const RdError error(call(handle_.get(), kCallMs));
+      if (!error) {
+        handle_.forget_trouble();
+        return Ok();
+      }
+      RS_RETURN_IF_ERROR(handle_.serve());
+      if (deliveries_ != before) silence = {};
+      if (rd_kafka_error_is_retriable(error.get()) == 0 || silence.elapsed_ms() > kRdPatienceMs)
+        return failure(rd_kafka_error_code(error.get()), action, rd_kafka_error_string(error.get()));
+    }
+  }
+
+  // The first report of a lost message explains more than the state that it left the producer in.
+  Status failure(rd_kafka_resp_err_t code, const std::string& action, const char* detail = nullptr) {
+    is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT;
+    Status error = delivery_error_ == RD_KAFKA_RESP_ERR_NO_ERROR
+                       ? handle_.error(code, action, detail)
+                       : handle_.error(delivery_error_, "write to topic " + failed_topic_);
+    if (delivery_error_ == RD_KAFKA_RESP_ERR_INVALID_RECORD)
+      return make_error(
+          ErrorId::kKafkaRejected, report_of(error).message,
+          {{"next", "if the topic is compacted, every message needs a key: add key=COLUMN after the sink"}});
+    int64_t timeout_ms = 0;
+    const bool has_timeout = absl::SimpleAtoi(handle_.property("transaction.timeout.ms"), &timeout_ms);
+    RS_CHECK(has_timeout, "the timeout is a number");
+    if (error_id(error) != ErrorId::kServerAway || is_silent_ || !began_ || began_->elapsed_ms() < timeout_ms)
+      return error;
+    return make_error(ErrorId::kKafkaTransactionTime,
+                      absl::StrCat("a Kafka transaction took longer than its timeout of ", timeout_ms, " ms"),
+                      {{"next", "raise transaction.timeout.ms in the connection"}});
+  }
+
+  Status too_large(const std::string& topic, const KafkaMessage& message) const {
+    return make_error(
+        ErrorId::kKafkaRejected,
+        absl::StrCat("a result of ", size_of(message.value), " bytes is too large for topic ", topic),
+        {{"why", "a message and its overhead may have " + handle_.property("message.max.bytes") + " bytes"},
+         {"next", "raise the topic's max.message.bytes, or filter such lines out"}});
+  }
+
+  // The callbacks use these until the handle is destroyed.
+  std::atomic<uint64_t> end_requests_ = 0;  // The library's threads count them.
+  uint64_t deliveries_ = 0;
+  rd_kafka_resp_err_t delivery_error_ = RD_KAFKA_RESP_ERR_NO_ERROR;
+  std::string failed_topic_;
+
+  RdHandle handle_;
+  std::map<std::string, RdTopic> topics_;
+  std::optional<RdStopwatch> began_;  // Set while a transaction is open.
+  bool is_silent_ = false;            // The brokers have stopped answering.
+  std::vector<rd_kafka_message_t> batch_;
+};
+}  // namespace
+
+StatusOr<std::unique_ptr<KafkaProducer>> open_rd_producer(const Connection& connection,
+                                                          const std::string& transactional_id,
+                                                          uint32_t max_message_bytes) {
+  auto producer = std::make_unique<RdProducer>(connection);
+  RS_RETURN_IF_ERROR(producer->open(transactional_id, max_message_bytes));
+  return producer;
+}
+}  // namespace rs

@@ -1,0 +1,35 @@
+// Turns the lines that a sink receives into messages.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/external/external.h"
+#include "connectors/kafka/envelope.h"
+
+namespace rs {
+class KafkaMessageMaker {
+ public:
+  // `key` lists columns by name, or by their number from 1. Errors: kNoColumn.
+  static StatusOr<std::unique_ptr<KafkaMessageMaker>> create(const SinkContent& content, bool envelope,
+                                                             const std::vector<std::string>& key);
+  // One message for each line. They are valid until the next call, and borrow from the lines. Errors: kKafkaRejected.
+  StatusOr<std::span<const KafkaMessage>> make(std::string_view lines);
+
+ private:
+  StatusOr<std::optional<std::string_view>> key_of(std::string_view line);
+  std::optional<std::string_view> key_part(std::string_view line, size_t index);
+
+  std::optional<EnvelopeReader> envelopes_;
+  std::optional<JsonScanner> json_;  // It finds the columns of the key in JSON.
+  std::vector<uint32_t> fields_;     // Their numbers in other lines.
+  size_t key_parts_ = 0;
+  bool is_csv_ = false;
+  MessageStore store_;
+  std::vector<KafkaMessage> messages_;
+};
+}  // namespace rs

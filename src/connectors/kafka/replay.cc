@@ -1,0 +1,100 @@
+#include "connectors/kafka/replay.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/check.h"
+
+namespace rs {
+namespace {
+class KafkaReplay final : KafkaConsumer::Events {
+ public:
+  KafkaReplay(KafkaCluster& cluster, const KafkaReading& reading, const std::vector<KafkaRun>& wanted)
+      : cluster_(cluster), reading_(reading), wanted_(wanted), found_(wanted.size()) {
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      Range& range = ranges_.try_emplace(wanted[i].partition, Range{wanted[i].first, 0, i}).first->second;
+      RS_CHECK(range.end <= wanted[i].first, "the splits of a partition follow each other");
+      range.end = wanted[i].end;
+    }
+  }
+
+  StatusOr<std::vector<KafkaRun>> read() {
+    RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({cluster_.topic(), reading_.format.envelope}));
+    for (const auto& [partition, range] : ranges_) RS_RETURN_IF_ERROR(consumer->start(partition, range.next));
+    for (; !ranges_.empty(); ++quiet_polls_) {
+      RS_RETURN_IF_ERROR(consumer->poll(this));
+      for (auto& [partition, range] : ranges_)
+        if (range.out_of_range || quiet_polls_ >= kKafkaPatiencePolls)
+          RS_RETURN_IF_ERROR(skip_deleted(*consumer, partition, &range));
+      std::erase_if(ranges_, [&consumer](const auto& entry) {
+        if (entry.second.next >= entry.second.end) consumer->stop(entry.first);
+        return entry.second.next >= entry.second.end;
+      });
+    }
+    RS_RETURN_IF_ERROR(check_topic());
+    return std::move(found_);
+  }
+
+ private:
+  struct Range {
+    int64_t next = 0, end = 0;
+    size_t run = 0;  // The first of the partition's runs that may still get a message.
+    bool out_of_range = false;
+  };
+
+  Status check_topic() {
+    return cluster_.check_topic(cluster_.topic(), reading_.extent.topic_id, ErrorId::kSourceVanished).status();
+  }
+
+  // Finds out why a partition yields nothing. Returns OK only if the job skips what was deleted.
+  Status skip_deleted(KafkaConsumer& consumer, uint32_t partition, Range* range) {
+    const std::string name = cluster_.name_of(cluster_.topic());
+    RS_RETURN_IF_ERROR(check_topic());
+    RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(cluster_.topic(), partition, KafkaAdmin::kOldest));
+    RS_ASSIGN_OR_RETURN(end, cluster_.offset(cluster_.topic(), partition, KafkaAdmin::kEnd));
+    if (end < range->end) return kafka_range_deleted(kafka_range_text(name, partition, end, range->end));
+    if (oldest <= range->next) return make_error(ErrorId::kServerAway, "no messages arrive from " + name);
+    if (!reading_.skips_missing)
+      return kafka_range_deleted(kafka_range_text(name, partition, range->next, std::min(oldest, range->end)));
+    *range = {oldest, range->end, range->run};
+    quiet_polls_ = 0;
+    consumer.stop(partition);
+    return consumer.start(partition, oldest);
+  }
+
+  void message(const KafkaMessage& message) override {
+    const auto found = ranges_.find(message.partition);
+    if (found == ranges_.end() || message.offset < found->second.next) return;
+    Range& range = found->second;
+    range.next = message.offset + 1;
+    quiet_polls_ = 0;
+    if (message.offset >= range.end || reading_.format.skips(message)) return;
+    while (wanted_[range.run].end <= message.offset) ++range.run;
+    if (message.offset < wanted_[range.run].first) return;
+    const bool is_refused = refusal_of(message, reading_.format) != KafkaRefusal::kNone;
+    found_[range.run].add(message, reading_.format.envelope || is_refused);
+  }
+  void reached_end(uint32_t partition, int64_t offset) override {
+    const auto found = ranges_.find(partition);
+    if (found != ranges_.end()) found->second.next = std::max(found->second.next, offset);
+  }
+  void out_of_range(uint32_t partition) override {
+    const auto found = ranges_.find(partition);
+    if (found != ranges_.end()) found->second.out_of_range = true;
+  }
+
+  KafkaCluster& cluster_;
+  const KafkaReading& reading_;
+  const std::vector<KafkaRun>& wanted_;
+  std::vector<KafkaRun> found_;
+  std::map<uint32_t, Range> ranges_;  // Of the partitions that are still being read.
+  int quiet_polls_ = 0;
+};
+}  // namespace
+
+StatusOr<std::vector<KafkaRun>> replay_kafka_runs(KafkaCluster& cluster, const KafkaReading& reading,
+                                                  const std::vector<KafkaRun>& wanted) {
+  return KafkaReplay(cluster, reading, wanted).read();
+}
+}  // namespace rs

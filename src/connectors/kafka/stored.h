@@ -1,0 +1,95 @@
+// What the Kafka connector stores in a job, in the logs of its sources, and in Kafka (docs/formats/kafka.md).
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/fields.h"
+#include "connectors/kafka/run.h"
+
+namespace rs {
+// The part of a topic that a job reads, fixed when the job first starts.
+struct KafkaExtent {
+  static constexpr std::string_view kMark = "KFX1";
+  std::string topic_id = {};
+  bool logs_lines = false;          // The topic may be compacted, so a replay cannot rely on it.
+  std::vector<int64_t> begin = {};  // For each partition. Partitions that are added later begin at 0.
+  std::vector<int64_t> end = {};    // Empty if the job never ends.
+};
+template <class Fields>
+void fields_of(KafkaExtent& extent, Fields& f) {
+  f(extent.topic_id, extent.logs_lines, extent.begin, extent.end);
+}
+
+// The engine measures splits in bytes, so each partition counts the bytes of the lines that the job has read from it.
+struct KafkaCursor {
+  uint32_t partition = 0;
+  int64_t offset = 0;  // All messages before it have been handed out.
+  uint64_t bytes = 0;
+};
+template <class Fields>
+void fields_of(KafkaCursor& cursor, Fields& f) {
+  f(cursor.partition, cursor.offset, cursor.bytes);
+}
+
+struct KafkaSplit {
+  uint64_t begin = 0;   // Split::begin.
+  uint64_t digest = 0;  // Of its lines.
+  KafkaRun run = {};    // Its lines and jumps are stored only with KafkaExtent::logs_lines.
+};
+template <class Fields>
+void fields_of(KafkaSplit& split, Fields& f) {
+  KafkaRun& run = split.run;
+  f(run.partition, split.begin, run.first, run.end, run.count, split.digest,
+    choice(run.refusal, KafkaRefusal::kLineBreak), run.lines, run.jumps);
+}
+
+// In the record of an epoch: where all of the task's partitions stand, and the splits of that epoch.
+struct KafkaPosition {
+  static constexpr std::string_view kMark = "KFP1";
+  std::vector<KafkaCursor> cursors = {};
+  std::vector<KafkaSplit> splits = {};
+};
+template <class Fields>
+void fields_of(KafkaPosition& position, Fields& f) {
+  f(position.cursors, position.splits);
+}
+
+// What a sink found or created when the job first started.
+struct KafkaOutput {
+  static constexpr std::string_view kMark = "KFO1";
+  std::string topic_id = {};
+  std::string progress_topic = {}, progress_id = {};
+  std::vector<std::string> key = {};  // The columns from which the key of a message is made.
+};
+template <class Fields>
+void fields_of(KafkaOutput& output, Fields& f) {
+  f(output.topic_id, output.progress_topic, output.progress_id, output.key);
+}
+
+// The value of a message in the progress topic, whose key is the writer. It commits with the results that it covers.
+struct KafkaMarker {
+  static constexpr std::string_view kMark = "KFM1";
+  uint64_t incarnation = 0;
+  uint64_t appends = 0;  // How many epochs this incarnation has committed.
+  std::string token = {};
+};
+template <class Fields>
+void fields_of(KafkaMarker& marker, Fields& f) {
+  f(marker.incarnation, marker.appends, marker.token);
+}
+
+template <class Stored>
+std::string encode_kafka(Stored value) {
+  return std::string(Stored::kMark) + write_fields(std::move(value));
+}
+template <class Stored>
+std::optional<Stored> decode_kafka(std::string_view bytes) {
+  Stored value;
+  if (!bytes.starts_with(Stored::kMark) || !read_fields(bytes.substr(Stored::kMark.size()), &value))
+    return std::nullopt;
+  return value;
+}
+}  // namespace rs

@@ -1,0 +1,118 @@
+#include "connectors/kafka/writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/variants.h"
+
+namespace rs {
+namespace {
+// The marker is usually among the last messages, so the search begins there, and looks further back only if it must.
+constexpr int64_t kFirstSearchOffsets = 256, kSearchGrowth = 32;
+
+struct MarkerSearch final : KafkaConsumer::Events {
+  explicit MarkerSearch(std::string_view name) : writer(name) {}
+  void message(const KafkaMessage& message) override {
+    if (message.key == writer) last = std::string(message.value.value_or(""));
+    reached_end(0, message.offset + 1);
+  }
+  void reached_end(uint32_t, int64_t offset) override {
+    if (offset > reached) quiet_polls = 0;
+    reached = std::max(reached, offset);
+  }
+  void out_of_range(uint32_t) override {}  // The search runs out of patience, and begins again.
+
+  const std::string_view writer;
+  std::optional<std::string> last;
+  int64_t reached = 0;
+  int quiet_polls = 0;
+};
+}  // namespace
+
+KafkaWriter::KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string name,
+                         std::unique_ptr<KafkaMessageMaker> maker)
+    : cluster_(std::move(cluster)), output_(std::move(output)), name_(std::move(name)), maker_(std::move(maker)) {}
+
+Status KafkaWriter::check_topics() {
+  RS_RETURN_IF_ERROR(cluster_.check_topic(cluster_.topic(), output_.topic_id, ErrorId::kDataLoss).status());
+  return cluster_.check_topic(output_.progress_topic, output_.progress_id, ErrorId::kDataLoss).status();
+}
+
+// The limit of the topic is only an optimization, and reading it needs a permission of its own.
+Status KafkaWriter::fence() {
+  producer_.reset();
+  const StatusOr<KafkaTopicRules> rules = cluster_.ask(&KafkaAdmin::rules, cluster_.topic());
+  if (is_outage(rules.status())) return rules.status();
+  RS_ASSIGN_OR_RETURN(producer, cluster_.producer(name_, rules.ok() ? rules->max_message_bytes : 0));
+  producer_ = std::move(producer);
+  return producer_->init({cluster_.topic(), output_.progress_topic});
+}
+
+// Another writer's open transaction hides all later messages from a reader of committed ones. The search therefore
+// lasts until that reader has passed the true end, and running out of patience never means that there is no marker.
+StatusOr<KafkaMarker> KafkaWriter::find_marker() {
+  const std::string& topic = output_.progress_topic;
+  const int64_t end_kind = broken(Variant::kKafkaStableEnd) ? KafkaAdmin::kStableEnd : KafkaAdmin::kEnd;
+  RS_ASSIGN_OR_RETURN(end, cluster_.offset(topic, 0, end_kind));
+  if (end == 0) return KafkaMarker{};
+  RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(topic, 0, KafkaAdmin::kOldest));
+  RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({.topic = topic}));
+  MarkerSearch search(name_);
+  for (int64_t span = kFirstSearchOffsets, upto = end; !search.last && upto > oldest; span *= kSearchGrowth) {
+    const int64_t from = std::max(oldest, upto - span);
+    RS_RETURN_IF_ERROR(consumer->start(0, from));
+    for (search.reached = from; search.reached < upto && ++search.quiet_polls < kKafkaPatiencePolls;)
+      RS_RETURN_IF_ERROR(consumer->poll(&search));
+    if (search.reached < upto && !broken(Variant::kKafkaTimeoutEndsSearch))
+      return make_error(ErrorId::kServerAway, "cannot read " + cluster_.name_of(topic) +
+                                                  " to its end; a transaction of another writer may be open");
+    consumer->stop(0);
+    upto = from;
+  }
+  if (!search.last) return KafkaMarker{};
+  if (std::optional<KafkaMarker> marker = decode_kafka<KafkaMarker>(*search.last)) return *std::move(marker);
+  return make_error(ErrorId::kDataLoss, "the job's marker in " + cluster_.name_of(topic) + " is damaged");
+}
+
+Status KafkaWriter::send(const Sink::Bytes& lines) {
+  RS_CHECK(producer_ != nullptr, "the writer has fenced its predecessors");
+  for (const std::shared_ptr<const std::string>& piece : lines) {
+    RS_ASSIGN_OR_RETURN(messages, maker_->make(*piece));
+    Status sent = producer_->produce(cluster_.topic(), messages);
+    if (!sent.ok() && (is_outage(sent) || !broken(Variant::kKafkaProduceUnchecked))) return sent;
+  }
+  return Ok();
+}
+
+Status KafkaWriter::send_marker(const KafkaMarker& marker) {
+  RS_CHECK(producer_ != nullptr && marker.incarnation > 0, "a marker is sent by an incarnation that has fenced");
+  const std::string value = encode_kafka(marker);
+  const KafkaMessage message{.key = name_, .value = value};
+  return producer_->produce(output_.progress_topic, {&message, 1});
+}
+
+StatusOr<KafkaProducer::Committed> KafkaWriter::commit() {
+  RS_CHECK(producer_ != nullptr, "a transaction is open");
+  return producer_->commit();
+}
+
+// A zombie is refused by a marker with a higher incarnation, or because the job's progress topic is gone. If a resumed
+// job is already running, it is fenced too, finds its own marker, and continues.
+Status fence_kafka_writer(const FenceRequest& request) {
+  const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(request.end.config);
+  if (!output) return make_error(ErrorId::kStateDamaged, "could not read the settings of " + request.end.url.text());
+  KafkaCluster cluster(request.end.url, request.access);
+  KafkaWriter writer(KafkaCluster(request.end.url, request.access), *output, request.writer, nullptr);
+  RS_RETURN_IF_ERROR(writer.fence());
+  if (request.ending == FenceRequest::Ending::kJobDone && !request.end.settings.contains("progress"))
+    return cluster.ask(&KafkaAdmin::remove, output->progress_topic);
+  const StatusOr<KafkaTopic> progress = cluster.ask(&KafkaAdmin::describe, output->progress_topic, false);
+  if (error_id(progress.status()) == ErrorId::kServerLacks) return Ok();
+  RS_RETURN_IF_ERROR(progress.status());
+  RS_ASSIGN_OR_RETURN(marker, writer.find_marker());
+  if (marker.incarnation >= request.incarnation) return Ok();
+  RS_RETURN_IF_ERROR(writer.send_marker({.incarnation = request.incarnation, .token = marker.token}));
+  return writer.commit().status();
+}
+}  // namespace rs

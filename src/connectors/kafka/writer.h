@@ -1,0 +1,36 @@
+// The blocking half of a sink. Each method is one step of its protocol, which kafka_sink.h puts in order. After an
+// error, the next step is fence().
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "connectors/kafka/cluster.h"
+#include "connectors/kafka/message_maker.h"
+#include "connectors/kafka/stored.h"
+#include "engine/sink.h"
+
+namespace rs {
+class KafkaWriter {
+ public:
+  // `maker` may be null if no lines are sent.
+  KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string name, std::unique_ptr<KafkaMessageMaker> maker);
+
+  Status check_topics();  // Fails with kDataLoss if the output or the progress topic is not the original one.
+  Status fence();         // Replaces the producer, which ends the transactions of all earlier ones with this name.
+  // The writer's last committed marker. It has incarnation 0 if there is none.
+  StatusOr<KafkaMarker> find_marker();
+  Status send(const Sink::Bytes& lines);
+  Status send_marker(const KafkaMarker& marker);
+  StatusOr<KafkaProducer::Committed> commit();
+
+ private:
+  KafkaCluster cluster_;
+  const KafkaOutput output_;
+  const std::string name_;
+  const std::unique_ptr<KafkaMessageMaker> maker_;
+  std::unique_ptr<KafkaProducer> producer_;
+};
+
+Status fence_kafka_writer(const FenceRequest& request);  // See ExternalSink::fence.
+}  // namespace rs
