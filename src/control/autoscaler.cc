@@ -1,7 +1,9 @@
 #include "control/autoscaler.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/check.h"
 #include "base/time.h"
 
 namespace rs {
@@ -9,12 +11,7 @@ namespace {
 // After a change: its processes start, and take in what came meanwhile.
 constexpr int64_t kHoldNs = 4 * kSecond;
 constexpr int64_t kSoonAgainNs = 60 * kSecond;
-
-struct Measured {  // the tasks of a stage
-  uint32_t tasks = 0, measured = 0;
-  Leader::Rates now, steady;  // sums of all that are measured
-  bool finished = true;
-};
+constexpr double kWorkingOnBatch = 0.8;  // The share of a second without input that shows a batch in progress.
 
 void add(const Leader::Rates& rates, Leader::Rates* to) {
   to->tuples_per_second += rates.tuples_per_second;
@@ -22,8 +19,40 @@ void add(const Leader::Rates& rates, Leader::Rates* to) {
   to->busy += rates.busy;
 }
 
+// Of a dry run; sizes vary a little while a load stays the same.
+bool is_news(uint32_t tasks, uint32_t told) {
+  const uint32_t difference = tasks > told ? tasks - told : told - tasks;
+  return told == 0 || difference > told / 4;
+}
+}  // namespace
+
+struct Autoscaler::Measured {  // The tasks of a stage.
+  uint32_t tasks = 0, measured = 0;
+  Leader::Rates now, steady;                 // The sums over the tasks that are measured.
+  double intake_now = 0, intake_steady = 0;  // Their input rates, with each batch spread over time.
+  bool has_unknown_batch = false;            // A task is working on input that it got before it was measured.
+  bool finished = true;
+};
+
+// A batch is spread over the time since the previous one, and that rate holds until the process has finished it.
+void Autoscaler::Intake::observe(const Leader::Pace& pace) {
+  const bool is_new = std::exchange(incarnation, pace.incarnation) != pace.incarnation || since_ns == 0;
+  if (!is_new && pace.newest.at_ns == seen.at_ns) return;
+  const bool was_in_batch = !is_new && since_ns != seen.at_ns;
+  const uint64_t tuples = pace.newest.tuples - std::min(seen.tuples, pace.newest.tuples);
+  seen = pace.newest;
+  const bool is_in_batch = !is_new && tuples == 0 && pace.now.busy >= kWorkingOnBatch;
+  in_batches = is_in_batch || was_in_batch;
+  if (is_in_batch) return;
+  RS_CHECK(!was_in_batch || seen.at_ns > since_ns, "the reports of a process are in order");
+  rate = was_in_batch ? static_cast<double>(tuples) * kSecond / static_cast<double>(seen.at_ns - since_ns)
+                      : pace.now.tuples_per_second;
+  since_ns = seen.at_ns;
+}
+
 // By stage. Empty: not every process is known.
-std::map<uint32_t, Measured> measure(const JobRecord& record, const Leader& leader) {
+std::map<uint32_t, Autoscaler::Measured> Autoscaler::measure(const JobRecord& record, const Leader& leader, Job* job) {
+  job->intakes.resize(record.processes.size());
   std::map<uint32_t, Measured> stages;
   for (uint32_t i = 0; i < record.processes.size(); ++i) {
     const ProcessReport* report = leader.report(record, ProcessId(i));
@@ -36,18 +65,17 @@ std::map<uint32_t, Measured> measure(const JobRecord& record, const Leader& lead
     ++stage.measured;
     add(pace->now, &stage.now);
     add(pace->steady, &stage.steady);
+    Intake& intake = job->intakes[i];
+    intake.observe(*pace);
+    stage.has_unknown_batch |= intake.rate == 0 && pace->now.busy >= kWorkingOnBatch;
+    stage.intake_now += intake.rate;
+    stage.intake_steady += intake.in_batches ? intake.rate : pace->steady.tuples_per_second;
   }
   return stages;
 }
 
-// Of a dry run; sizes vary a little while a load stays the same.
-bool is_news(uint32_t tasks, uint32_t told) {
-  const uint32_t difference = tasks > told ? tasks - told : told - tasks;
-  return told == 0 || difference > told / 4;
-}
-
 // How many times as much the stage would take in if it kept up with the tasks before it, and these with the input.
-double wanted(const Scaling& scaling, const std::map<uint32_t, Measured>& stages, uint32_t number) {
+double Autoscaler::wanted(const Scaling& scaling, const std::map<uint32_t, Measured>& stages, uint32_t number) {
   constexpr double kMost = 8;
   const Measured &sources = stages.begin()->second, &stage = stages.at(number);
   const auto before = stages.find(number - 1);
@@ -59,7 +87,6 @@ double wanted(const Scaling& scaling, const std::map<uint32_t, Measured>& stages
     times = std::max(times, scaling.rate / std::max(sources.steady.tuples_per_second, 1.0));
   return std::clamp(times, 1.0, kMost);
 }
-}  // namespace
 
 // A load that lies at a mark asks for one task less and one more in turn. After the second time the stage shrinks only
 // if the load asks for that without a break.
@@ -77,30 +104,33 @@ ScaleOrder Autoscaler::look(const JobRecord& record, const Leader& leader, int64
     job.layout = record.layout;
     job.hold_ns = has_changed ? now_ns + kHoldNs : 0;
     job.demands.clear();
+    job.intakes.clear();
   }
-  const std::map<uint32_t, Measured> stages = measure(record, leader);
+  const std::map<uint32_t, Measured> stages = measure(record, leader, &job);
   if (stages.empty()) return order;
   bool due = false;
   for (const Scaling::Range& range : scaling.ranges) {
     const auto found = stages.find(range.stage);
     if (found == stages.end() || found->second.measured == 0) continue;
     const Measured& stage = found->second;
-    const auto choose = [&](const Leader::Rates& rates) {
+    const auto choose = [&](double intake, const Leader::Rates& rates) {
       return choose_size(scaling, range,
                          {.tasks = stage.tasks,
-                          .tuples_per_second = rates.tuples_per_second / stage.measured,
+                          .tuples_per_second = intake / stage.measured,
                           .busy = rates.busy / stage.measured,
                           .wanted = wanted(scaling, stages, range.stage)});
     };
-    std::optional<StageSize> size = choose(stage.now);
-    if (!size) {
+    std::optional<StageSize> size = choose(stage.intake_now, stage.now);
+    const bool is_unsure = scaling.policy == Scaling::Policy::kMarks && stage.has_unknown_batch;
+    if (!size || (is_unsure && size->tasks < stage.tasks)) {
       job.demands.erase(range.stage);
       continue;
     }
     Demand& demand = job.demands[range.stage];
     const bool more = size->tasks > stage.tasks;
     if (demand.since_ns == 0 || demand.more != more) demand = {.more = more, .since_ns = now_ns};
-    if (const auto steady = choose(stage.steady); steady && (steady->tasks > stage.tasks) == more) size = steady;
+    if (const auto steady = choose(stage.intake_steady, stage.steady); steady && (steady->tasks > stage.tasks) == more)
+      size = steady;
     const int64_t patience_ns = Autoscaler::patience_ns(*size, more, job.shrinking[range.stage]);
     const bool patient = now_ns - demand.since_ns >= patience_ns;
     if (!patient && patience_ns > kShortPatienceNs) continue;

@@ -34,12 +34,25 @@ class Autoscaler {
     int64_t last_ns = 0;
     uint32_t undone = 0;  // how often the stage had to grow again soon
   };
+  // The input rate of one process. A program gets a whole batch at once, and then nothing while it works on it.
+  struct Intake {
+    Incarnation incarnation;
+    Leader::Pace::Sums seen;  // The latest report that was considered.
+    int64_t since_ns = 0;     // The last report at which the process had new input or time to spare.
+    double rate = 0;
+    bool in_batches = false;  // `rate` covers more than the last second.
+    void observe(const Leader::Pace& pace);
+  };
+  struct Measured;
   struct Job {
     uint32_t layout = 0;
     int64_t hold_ns = 0;  // it keeps its layout until then
     std::map<uint32_t, Demand> demands;
     std::map<uint32_t, Shrinking> shrinking;
+    std::vector<Intake> intakes;  // By process.
   };
+  static std::map<uint32_t, Measured> measure(const JobRecord& record, const Leader& leader, Job* job);
+  static double wanted(const Scaling& scaling, const std::map<uint32_t, Measured>& stages, uint32_t number);
   static int64_t patience_ns(const StageSize& size, bool more, const Shrinking& shrinking);
   ScaleOrder look(const JobRecord& record, const Leader& leader, int64_t now_ns);
 

@@ -88,6 +88,23 @@ TEST_F(AutoscalerTest, AMomentIsNoLoad) {
   EXPECT_EQ(run(10, 85), "");
 }
 
+TEST_F(AutoscalerTest, AStageGrowsWhileItWorksOnALargeBatch) {
+  run(10, 85, 0.3);
+  EXPECT_EQ(run(1, 450, 1), "");
+  EXPECT_EQ(run(4, 0, 1), "2: 11 ");
+}
+
+TEST_F(AutoscalerTest, AStageThatIsBusyFromTheStartDoesNotShrink) { EXPECT_EQ(run(20, 0, 1), ""); }
+
+TEST_F(AutoscalerTest, RareBatchesCountAsTheirAverage) {
+  run(10, 85, 1);
+  for (int batch = 0; batch < 10; ++batch) {
+    EXPECT_EQ(run(4, 0, 1), "") << batch;
+    EXPECT_EQ(run(1, 5 * 85, 1), "") << batch;
+  }
+  EXPECT_EQ(run(4, 0, 0), "3: 1 ") << "the input has ended";
+}
+
 TEST_F(AutoscalerTest, ALoadThatLiesAtAMarkSoonChangesNothing) {
   io::SimRandom random(1, "load");
   int changes = 0;
