@@ -705,6 +705,25 @@ paths:
         "200": { description: the metrics, content: { application/json: { schema: { $ref: "#/components/schemas/JobMetrics" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
+  /api/v1/connections/check:
+    post:
+      summary: Try the Kafka, PostgreSQL and S3 ends of a job with this node's connections. Nothing is started or created.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, required: [text], properties: { text: { type: string, description: the job as one line } } }
+      responses:
+        "200":
+          description: All servers have accepted the job.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [text]
+                properties:
+                  text: { type: string, description: "the job, with the options of the CSV tables that were recognized in those sources" }
+        default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/resume:
     post:
       summary: Continue a failed or stopped job exactly where it was.
@@ -1223,7 +1242,7 @@ components:
       description: "what holds the job back (docs/using/why.md); absent if the leader runs an older release"
       required: [cause, severity, text, bottleneck]
       properties:
-        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed] }
+        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server] }
         severity: { type: string, enum: [ok, warning, error] }
         text: { type: string, description: "one sentence" }
         next: { type: string, description: "what the user can do about it" }

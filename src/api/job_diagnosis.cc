@@ -26,13 +26,18 @@ constexpr CauseRow kCauseRows[] = {{JobCause::kKeepingUp, "keeping_up", "ok"},
                                    {JobCause::kFullDisk, "full_disk", "error"},
                                    {JobCause::kMissingNode, "missing_node", "error"},
                                    {JobCause::kMetaStore, "meta_store", "error"},
-                                   {JobCause::kFailed, "failed", "error"}};
+                                   {JobCause::kFailed, "failed", "error"},
+                                   {JobCause::kServer, "server", "error"}};
 }  // namespace
 
 Json diagnosis_json(const JobDiagnosis& why) {
   const auto index = static_cast<size_t>(why.cause);
   RS_CHECK(index < std::size(kCauseRows) && kCauseRows[index].cause == why.cause, "each cause has its row, in order");
-  Json json = {{"cause", kCauseRows[index].name}, {"severity", kCauseRows[index].severity}, {"text", why.text}};
+  const bool is_overdue =
+      why.cause == JobCause::kStarting && !why.next.empty();  // Only such a start comes with advice.
+  Json json = {{"cause", kCauseRows[index].name},
+               {"severity", is_overdue ? "warning" : kCauseRows[index].severity},
+               {"text", why.text}};
   if (!why.next.empty()) json["next"] = why.next;
   if (why.stage) json["stage"] = *why.stage;
   json["bottleneck"] = why.bottleneck;

@@ -24,6 +24,7 @@ enum class JobCause : uint8_t {
   kMissingNode,
   kMetaStore,
   kFailed,
+  kServer,
 };
 
 struct JobDiagnosis {
@@ -38,6 +39,6 @@ struct JobDiagnosis {
 
 template <class Fields>
 void fields_of(JobDiagnosis& why, Fields& f) {
-  f(choice(why.cause, JobCause::kFailed), why.text, why.next, why.stage, why.bottleneck, why.subject);
+  f(choice(why.cause, JobCause::kServer), why.text, why.next, why.stage, why.bottleneck, why.subject);
 }
 }  // namespace rs

@@ -99,6 +99,12 @@ const Leader::Pace* Leader::pace(const JobRecord& record, ProcessId process) con
   return known ? &pace->second : nullptr;
 }
 
+int64_t Leader::state_age_ns(const JobRecord& record, ProcessId process) const {
+  RS_CHECK(report(record, process) != nullptr, "the process has reported a state");
+  const std::map<ProcessId, int64_t>& since_ns = jobs_.at(record.id).state_since_ns;
+  return since_ns.contains(process) ? std::max<int64_t>(stepped_ns_ - since_ns.at(process), 0) : 0;
+}
+
 double Leader::tuples_per_second(const JobRecord& record, ProcessId process) const {
   const Pace* known = pace(record, process);
   return known == nullptr ? 0 : known->now.tuples_per_second;

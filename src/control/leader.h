@@ -67,6 +67,8 @@ class Leader {
   std::vector<const ProcessReport*> reports(const JobRecord& record) const;    // of all its processes
   const Pace* pace(const JobRecord& record, ProcessId process) const;          // nullptr: it has just started
   double tuples_per_second(const JobRecord& record, ProcessId process) const;  // that it takes in now
+  // How long the process had been in its reported state at the last step. REQUIRES: report() is not nullptr.
+  int64_t state_age_ns(const JobRecord& record, ProcessId process) const;
   // The decision that the meta store has not taken for a second or more, for people. Empty: there is none.
   std::string unwritten(const JobRecord& record) const;
   bool is_silent(const Uuid& node) const;  // It used to report, and has not for 10 s.

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
+#include "api/operation_text.h"
 #include "base/check.h"
 #include "cli/client/job_render.h"
 #include "cli/format.h"
@@ -51,13 +52,6 @@ std::string id_of(const TopRow& row) {
   return id;
 }
 
-// "2-16x count" was typed; how many tasks there are now is told instead.
-std::string without_tasks(const std::string& operation) {
-  const size_t end = operation.find_first_not_of("0123456789-");
-  return end != 0 && end != std::string::npos && operation.compare(end, 2, "x ") == 0 ? operation.substr(end + 2)
-                                                                                      : operation;
-}
-
 std::string name_of(const TopRow& row) {
   if (row.task != nullptr) {
     const TopTask& task = *row.task;
@@ -67,7 +61,7 @@ std::string name_of(const TopRow& row) {
   if (row.stage != nullptr) {
     const size_t tasks = row.stage->tasks.size();
     return absl::StrCat(row.stage->number, " ", tasks > 1 ? absl::StrCat(tasks, "x ") : "",
-                        without_tasks(row.stage->operation));
+                        std::string(without_task_count(row.stage->operation)));
   }
   const std::string name = row.job->name.empty() ? "" : row.job->name + " ";
   return absl::StrCat(row.job->id, " ", name, row.job->state == "RUNNING" ? "" : row.job->state + " ", row.job->text);

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "api/operation_text.h"
 #include "base/check.h"
 #include "format/text/utf8_bytes.h"
 
@@ -22,6 +23,7 @@ constexpr uint32_t kHotKeyPercent = 40;   // Of the input of the key's task.
 constexpr uint32_t kOnlyKeyPercent = 80;  // The same in a stage with one task, where no skew can show.
 constexpr double kSkewedShare = 0.6;      // The other tasks of a skewed stage are at most this busy, relative to it.
 constexpr uint64_t kFarAheadMs = 60'000;
+constexpr uint64_t kOverdueStartMs = 30'000;
 constexpr size_t kShownOperationBytes = 60, kShownReasonBytes = 300;
 
 // Any bytes as one short line of UTF-8. Control characters, and all high bytes of other encodings, become escapes.
@@ -134,11 +136,12 @@ JobDiagnosis Diagnostician::diagnose() const {
 std::string Diagnostician::name_of(uint32_t stage) const {
   const auto known = stages_.find(stage);
   if (known == stages_.end() || known->second.busiest->operation.empty()) return absl::StrCat("stage ", stage);
-  std::string_view operation = known->second.busiest->operation;
-  // A prefix such as "4x" is out of date after a rescale.
-  if (const size_t end = operation.find_first_not_of("0123456789-"); end > 0 && end != std::string_view::npos)
-    if (operation.substr(end).starts_with("x ")) operation.remove_prefix(end + 2);
-  return absl::StrCat("stage ", stage, " (", shown_text(operation, kShownOperationBytes), ")");
+  const std::string_view operation = without_task_count(known->second.busiest->operation);
+  const size_t last_bar = operation.substr(0, kShownOperationBytes).rfind(" | ");
+  const bool omits_steps = operation.size() > kShownOperationBytes && last_bar != std::string_view::npos;
+  return absl::StrCat("stage ", stage, " (",
+                      shown_text(omits_steps ? operation.substr(0, last_bar) : operation, kShownOperationBytes),
+                      omits_steps ? " | ...)" : ")");
 }
 
 JobDiagnosis Diagnostician::ended() const {
@@ -159,13 +162,17 @@ JobDiagnosis Diagnostician::ended() const {
 JobDiagnosis Diagnostician::waiting(const JobWait& wait) const {
   RS_CHECK(!wait.reason.empty(), "a job waits for something");
   JobDiagnosis why{.cause = wait.cause, .stage = wait.stage, .subject = wait.node};
-  why.text =
-      absl::StrCat(wait.stage ? name_of(*wait.stage) : "the job", " is waiting for ", closing_clause(wait.reason));
+  const bool is_overdue = wait.cause == JobCause::kStarting && wait.waited_ms >= kOverdueStartMs;
+  why.text = absl::StrCat(wait.stage ? name_of(*wait.stage) : "the job",
+                          is_overdue ? " has waited " + rough_duration(wait.waited_ms) : " is waiting", " for ",
+                          closing_clause(wait.reason));
+  if (is_overdue) why.next = "check rainstorm status, and the task's log with " + command("logs");
   why.bottleneck = wait.stage && wait.cause == JobCause::kRetries;
   if (wait.cause == JobCause::kRetries) why.next = "see the error with " + command("logs");
   if (wait.cause == JobCause::kFullDisk) why.next = "free space or add a node; rainstorm fs du shows what is stored";
   if (wait.cause == JobCause::kMissingNode) why.next = "see which nodes are down with rainstorm node ls";
   if (wait.cause == JobCause::kMetaStore) why.next = "check the meta store with rainstorm status";
+  if (wait.cause == JobCause::kServer) why.next = "check that server; the job continues by itself when it responds";
   if (wait.cause == JobCause::kSlowStorage) why.next = "check the disks with rainstorm status";
   return why;
 }
@@ -280,7 +287,10 @@ std::string Diagnostician::more_tasks(const StageCondition& stage) const {
   if (stage.number == 0)
     return "if one of its steps is costly, give that step tasks of its own with a prefix such as 4x";
   if (!condition_.on_cluster) return absl::StrCat("give it more tasks with a prefix such as ", 2 * stage.tasks, "x");
-  return absl::StrCat("give it more tasks: ", command("rescale"), " ", stage.number, " ", 2 * stage.tasks);
+  // The autoscaler would undo a rescale beyond the range.
+  const size_t tasks = std::min<size_t>(2 * stage.tasks, stage.busiest->most_tasks.value_or(UINT32_MAX));
+  if (tasks <= stage.tasks) return "allow it more tasks: widen its range with " + command("update") + " 'JOB TEXT'";
+  return absl::StrCat("give it more tasks: ", command("rescale"), " ", stage.number, " ", tasks);
 }
 
 JobDiagnosis Diagnostician::without_bottleneck() const {

@@ -17,7 +17,8 @@ struct JobWait {
   JobCause cause = JobCause::kStarting;
   std::string reason = {};  // It completes "is waiting for". Lines after the first are details.
   std::optional<uint32_t> stage = {};
-  std::string node = {};  // The node that is missing or full, if there is one.
+  std::string node = {};   // The node that is missing or full, if there is one.
+  uint64_t waited_ms = 0;  // Zero if it is not known.
 };
 
 struct TaskCondition {
@@ -27,7 +28,8 @@ struct TaskCondition {
   double busy = 0, blocked = 0;  // Recent shares of its time.
   TaskSymptoms symptoms = {};
   bool rescalable = true;
-  std::vector<uint32_t> receivers = {};  // The stages that get its results. Empty if it writes them itself.
+  std::vector<uint32_t> receivers = {};     // The stages that get its results. Empty if it writes them itself.
+  std::optional<uint32_t> most_tasks = {};  // The upper end of its stage's range, if that stage is autoscaled.
 };
 
 struct JobCondition {

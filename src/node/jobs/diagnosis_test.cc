@@ -35,6 +35,20 @@ TEST_F(DiagnosisTest, ABusyProgramIsNoBottleneckWhileTheJobKeepsUp) {
                                  "give it more tasks: rainstorm rescale j7 1 6", 1, true}));
 }
 
+TEST_F(DiagnosisTest, TheAdviceStaysWithinTheRangeOfAnAutoscaledStage) {
+  tasks[1].busy = 1;
+  tasks[1].most_tasks = 4;
+  EXPECT_EQ(why().next, "give it more tasks: rainstorm rescale j7 1 4");
+  tasks[1].most_tasks = 3;
+  EXPECT_EQ(why().next, "allow it more tasks: widen its range with rainstorm update j7 'JOB TEXT'");
+}
+
+TEST_F(DiagnosisTest, ALongStageIsNamedByItsFirstSteps) {
+  tasks[4].busy = 1;
+  tasks[4].operation = "1-2x ./geoip | parse logfmt | by path | window 2s on time delay=1s";
+  EXPECT_TRUE(why().text.starts_with("Stage 2 (./geoip | parse logfmt | by path | ...) limits")) << why().text;
+}
+
 TEST_F(DiagnosisTest, NoInputNeedsAnIdleJobWithoutABacklog) {
   pacer() = {.is_pacer = true, .limit = IntakeLimit::kInput, .quiet_ms = 600'000};
   EXPECT_EQ(why().text, "Stage 0 (read) has had no input for 10 min.");

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/job_diagnosis_json.h"
 #include "base/time.h"
 #include "node/jobs/job_host.h"
 
@@ -37,8 +38,27 @@ TEST_F(JobAnswersTest, WhatAJobWaitsForHasItsName) {
   EXPECT_EQ(told(report), "WAITING: HyDFS to respond to a task on n1; see rainstorm status");
   report.state = State::kStarting;
   EXPECT_EQ(told(report), "WAITING: the log or the output of a task on n1 to open");
+  report.failure = std::string(kServerWaitMark) + "db:5432 does not respond";
+  EXPECT_EQ(told(report), "WAITING: a server: db:5432 does not respond");
   report.state = State::kExited;
   EXPECT_EQ(told(report), "WAITING: a task that exited on n1 to be replaced");
+}
+
+TEST_F(JobAnswersTest, AStartThatTakesLongIsAWarning) {
+  const std::vector<ClusterNode> nodes = {{node, "n1", ClusterNode::State::kAlive}};
+  const ProcessReport report{.job = "j1", .incarnation = Incarnation(1), .state = ProcessReport::State::kStarting};
+  Leader leader(io::Revision(1));
+  const auto why_at = [&](int64_t now_ns) {
+    leader.hear(node, {.processes = {report}}, now_ns);
+    leader.step({now_ns, now_ns, jobs, nodes});
+    return diagnosis_json(jobs_answer({jobs, leader, nodes, 0}, "").jobs.at(0).why.value_or(JobDiagnosis()));
+  };
+  EXPECT_EQ(why_at(100 * kSecond)["severity"], "ok");
+  EXPECT_EQ(why_at(129 * kSecond)["severity"], "ok");
+  const Json overdue = why_at(145 * kSecond);
+  EXPECT_EQ(overdue["cause"], "starting");
+  EXPECT_EQ(overdue["severity"], "warning");
+  EXPECT_EQ(overdue["text"], "The job has waited 45 s for the log or the output of a task on n1 to open.");
 }
 
 TEST_F(JobAnswersTest, ALaggingLeaderDoesNotShowAResumedJobAsFailed) {

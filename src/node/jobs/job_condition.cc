@@ -53,6 +53,7 @@ std::optional<JobWait> process_wait(const ProcessReport* report, const std::stri
     return JobWait{report->own_failure ? JobCause::kRetries : JobCause::kStarting,
                    absl::StrCat("a task that exited on ", node, " to be replaced")};
   const bool starts = report->state == State::kStarting;
+  if (report->failure.starts_with(kServerWaitMark)) return JobWait{JobCause::kServer, report->failure};
   if (starts && !report->failure.empty())
     return JobWait{JobCause::kStarting, absl::StrCat(report->failure, " on ", node)};
   if (!report->failure.empty()) return JobWait{JobCause::kRetries, "a failing task to succeed: " + report->failure};
@@ -107,6 +108,9 @@ std::vector<TaskCondition> task_conditions(const AnswerFacts& facts, const JobRe
     } else if (!report->writes_output) {  // Its node runs an older release.
       task.receivers = {report->stage + 1};
     }
+    if (record.scaling && !record.scaling->dry_run)
+      for (const Scaling::Range& range : record.scaling->ranges)
+        if (range.stage == report->stage) task.most_tasks = range.most;
     tasks.push_back(std::move(task));
   }
   return tasks;
@@ -134,6 +138,8 @@ std::optional<JobWait> wait_of(const AnswerFacts& facts, const JobRecord& record
     std::optional<JobWait> wait = process_wait(report, facts.name_of(record.processes[i].node), storage);
     if (!wait) continue;
     wait->stage = reported_stage(report);
+    if (report != nullptr)
+      wait->waited_ms = static_cast<uint64_t>(facts.leader.state_age_ns(record, ProcessId(i)) / kMillisecond);
     return wait;
   }
   return std::nullopt;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "api/operation_text.h"
 #include "base/check.h"
 #include "base/time.h"
 
@@ -28,13 +29,6 @@ const char* routing_name(Routing routing) {
   constexpr const char* kNames[] = {"one", "hash", "rotate", "spread"};
   RS_CHECK(static_cast<size_t>(routing) < std::size(kNames), "each routing has a name");
   return kNames[static_cast<size_t>(routing)];
-}
-
-// Removes a prefix such as "4x " or "2-16x ", which is out of date after a rescale.
-std::string_view without_task_count(std::string_view operation) {
-  const size_t end = operation.find_first_not_of("0123456789-");
-  const bool has_count = end > 0 && end != std::string_view::npos && operation.substr(end).starts_with("x ");
-  return has_count ? operation.substr(end + 2) : operation;
 }
 
 // A task is blocked by its own sink while that is busy, and such time counts only as busy.
