@@ -88,6 +88,7 @@ void EngineHost::boot() {
   ++boot_number_;
   process_.emplace(world_.boot());
   postgres_.run_in(process_->id);
+  kafka_.run_in(process_->id);
   s3_.run_in(process_->id);
   draining_ = leaving_;
   Status ready = open_logs();
@@ -166,6 +167,8 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (sink && sink->connector == "postgres") world.sinks = &postgres_;
   if (sink && sink->connector == "s3") world.sinks = s3_.connectors();
   if (s3_.connectors() != nullptr) world.connectors = s3_.connectors();
+  if (sink && sink->connector == "kafka") world.sinks = kafka_.connectors();
+  if (kafka_.connectors() != nullptr) world.connectors = kafka_.connectors();
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   if (job_.state_bytes > 0) {
@@ -377,7 +380,8 @@ void EngineHost::job_failed(const Status& why) {
   bool for_good = ((damage || unclaimed) && excuses_.damaged) || (input && excuses_.input_changed) || lie;
   bool program = id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart;
   bool mended = (code == absl::StatusCode::kResourceExhausted && excuses_.disk_full) ||
-                (code == absl::StatusCode::kInternal && excuses_.disk_errors) || (program && excuses_.programs_fail);
+                (code == absl::StatusCode::kInternal && excuses_.disk_errors) || (program && excuses_.programs_fail) ||
+                (id == ErrorId::kKafkaRejected && excuses_.output_rejected);
   if (!for_good && !mended) {
     verdict_.breach(damage ? Invariant::kNoLoss : Invariant::kReason, why.ToString());
   }

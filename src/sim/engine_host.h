@@ -21,6 +21,7 @@
 #include "sim/log_watch.h"
 #include "sim/network.h"
 #include "sim/shape.h"
+#include "sim/sim_kafka.h"
 #include "sim/sim_postgres.h"
 #include "sim/sim_s3.h"
 #include "sim/sim_sinks.h"
@@ -28,6 +29,7 @@
 namespace rs::sim {
 struct Excuses {  // reasons that were given to the job
   bool input_changed = false, damaged = false, disk_errors = false, disk_full = false, programs_fail = false;
+  bool output_rejected = false;
 };
 
 struct HostCounts {
@@ -59,6 +61,7 @@ class EngineHost : public Exchange, Incarnations {
   SimNetwork& network() { return network_; }
   const SimNetwork& network() const { return network_; }
   SimPostgres& postgres() { return postgres_; }
+  SimKafka& kafka() { return kafka_; }
   SimS3& s3() { return s3_; }
   Excuses& excuses() { return excuses_; }
   std::function<void()>& before_boot() { return before_boot_; }  // while nothing runs: damage at rest
@@ -111,6 +114,7 @@ class EngineHost : public Exchange, Incarnations {
   NullLogStore nothing_;
   SimSinks sinks_;
   SimPostgres postgres_{&world_};
+  SimKafka kafka_{&world_, &job_};
   SimS3 s3_{&world_, &job_};
   JobConnectors connectors_{&job_.graph};
   std::unique_ptr<io::SimStream> stream_in_;

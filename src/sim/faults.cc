@@ -167,6 +167,10 @@ void FaultInjector::input() {
     host_.excuses().input_changed = host_.s3().replace_input();
     return;
   }
+  if (job_.graph.source.connector == "kafka") {
+    host_.excuses().input_changed = true;
+    return host_.kafka().lose_input();
+  }
   const InputFile& file = random_.pick(job_.graph.files);
   std::string bytes = world_.disk.contents(file.path);
   uint64_t how = job_.endless() ? 1 : random_.below(4);
@@ -250,11 +254,13 @@ void FaultInjector::server_crash() {
   const auto down_ns = static_cast<int64_t>(random_.below(200'000'000));
   host_.postgres().crash(down_ns);
   host_.s3().crash(down_ns);
+  host_.kafka().crash(down_ns);
 }
 
 void FaultInjector::server_break() {
   host_.postgres().break_connections(1);
   host_.s3().break_connection();
+  host_.excuses().output_rejected |= host_.kafka().break_request();
 }
 
 void FaultInjector::server_rewind() {

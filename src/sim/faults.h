@@ -25,7 +25,7 @@
 //   restore         the job is killed, and a log is replaced by a copy of itself
 //   drain           somebody sends INT: the job leaves when what it took in is done, and is run again
 //   wall_jump       somebody sets the clock
-//   server_crash    the PostgreSQL or S3 server loses its sessions and what was not durable, and is down for a while
+//   server_crash    a connector's server loses its sessions and what was not durable, and is down for a while
 //   server_break    a connection to it breaks, before or after a request has taken effect
 //   server_rewind   a recent backup of it is restored
 #pragma once

@@ -133,6 +133,7 @@ std::string Expected::text() const {
 std::vector<Expected> compute_reference(const Workload& workload, const std::vector<std::string>& files) {
   std::vector<Expected> out(workload.stages.size());
   std::vector<Lines> refused(workload.stages.size());
+  const bool is_unordered = workload.input == "logs" || workload.input == "prefix" || workload.reads_kafka();
   for (size_t s = 0; s < workload.stages.size(); ++s) {
     const StageSpec& stage = workload.stages[s];
     Expected& expected = out[s];
@@ -150,7 +151,7 @@ std::vector<Expected> compute_reference(const Workload& workload, const std::vec
     for (const std::string& file : stage.kind == StageSpec::Kind::kSource ? files : Lines()) {
       for (std::string& line : lines_of(file)) in.push_back(std::move(line));
     }
-    if (!keeps_order(stage) || ((workload.input == "logs" || workload.input == "prefix") && files.size() > 1))
+    if (!keeps_order(stage) || (is_unordered && files.size() > 1))
       expected.compare = std::max(expected.compare, Compare::kMultiset);
     if (stage.what == "changes") expected.compare = Compare::kRising;
     if (stage.what == "nondeterministic") expected.compare = Compare::kMarked;

@@ -34,7 +34,8 @@ SinkMode sink_mode(const std::string& what) {
   static const std::map<std::string, SinkMode> kModes = {
       {"append", SinkMode::kAppend},       {"lean", SinkMode::kAppendLean}, {"final", SinkMode::kFinal},
       {"temporary", SinkMode::kTemporary}, {"stream", SinkMode::kStream},   {"token", SinkMode::kToken},
-      {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken},  {"s3", SinkMode::kToken}};
+      {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken},  {"s3", SinkMode::kToken},
+      {"kafka", SinkMode::kToken}};
   RS_CHECK(kModes.contains(what), "a sink's mode is one of the table");
   return kModes.at(what);
 }
@@ -50,7 +51,9 @@ class Builder {
       make_policy();
       return std::move(job_);
     }
-    std::vector<std::string> files = workload_.input == "logs" ? make_logs() : make_input();
+    std::vector<std::string> files = workload_.input == "logs" ? make_logs()
+                                     : workload_.reads_kafka() ? make_topic()
+                                                               : make_input();
     make_policy();
     bind_source();
     for (const StageSpec& stage : workload_.stages) add_tasks(stage);
@@ -146,6 +149,18 @@ class Builder {
     return texts;
   }
 
+  // Each line is unique, and some partitions are empty.
+  std::vector<std::string> make_topic() {
+    std::vector<std::string> texts(std::max<uint64_t>(1, knob("files")));
+    for (size_t p = 0; p < texts.size(); ++p) {
+      for (const uint64_t size = random_.below(6) == 0 ? 0 : knob("bytes"); texts[p].size() < size;)
+        absl::StrAppend(&texts[p], p, ".", texts[p].size(), " ", make_line(false, 0), "\n");
+    }
+    job_.topics = {texts};
+    put_files({});
+    return texts;
+  }
+
   // The other stream lacks a piece, or has one too much.
   std::vector<std::string> make_stream(const std::vector<std::string>& files) {
     job_.stream = job_.other_stream = files[0];
@@ -197,6 +212,7 @@ class Builder {
     source.packed = workload_.input == "packed";
     if (!job_.logs.empty()) source = {.connector = "tail", .endless = true};
     if (workload_.input == "stream") source.connector = "stdin";
+    if (workload_.reads_kafka()) source = {.connector = "kafka", .endless = workload_.input == "live_topic"};
     if (workload_.input == "objects") source.connector = "s3";
     if (workload_.input == "prefix") source = {.connector = "tail:s3", .endless = true};
   }
@@ -236,7 +252,7 @@ class Builder {
       case Kind::kSink:
         task.kind = TaskKind::kSink;
         task.sink = SinkSpecPhysical{.mode = sink_mode(stage.what), .path = absl::StrCat("out/", stage.name)};
-        if (stage.what == "postgres" || stage.what == "s3") task.sink->connector = stage.what;
+        if (stage.what == "postgres" || stage.what == "s3" || stage.what == "kafka") task.sink->connector = stage.what;
         break;
     }
     return task;

@@ -35,13 +35,14 @@ struct Job {
   std::vector<TaskId> mortal;  // tasks that die alone
   bool lies = false;           // a stage claims to be TRANSPARENT and is not: it may stop with NONDETERMINISM
   std::shared_ptr<uint64_t> errors_due =
-      std::make_shared<uint64_t>(0);  // batches until a moody operator fails; 0: never
-  bool keeps_state = true;            // else each start begins anew
-  uint64_t total = 0;                 // lines of the input
-  std::vector<FutureLog> logs;        // of a tail
-  std::vector<std::string> objects;   // The texts of an input in S3.
-  std::string stream, other_stream;   // the other one is not what a state has begun with
-  uint64_t state_bytes = 0;           // A task spills what exceeds this. Zero: it has no scratch space.
+      std::make_shared<uint64_t>(0);             // batches until a moody operator fails; 0: never
+  bool keeps_state = true;                       // else each start begins anew
+  uint64_t total = 0;                            // lines of the input
+  std::vector<FutureLog> logs;                   // of a tail
+  std::vector<std::string> objects;              // The texts of an input in S3.
+  std::vector<std::vector<std::string>> topics;  // For each input in Kafka: the texts of its partitions.
+  std::string stream, other_stream;              // the other one is not what a state has begun with
+  uint64_t state_bytes = 0;                      // A task spills what exceeds this. Zero: it has no scratch space.
   bool endless() const { return graph.source.endless; }
 };
 

@@ -95,10 +95,11 @@ class Parser {
   }
 
   Status input(const std::vector<std::string>& words) {
-    constexpr std::array<std::string_view, 7> kInputs = {"files",  "packed",  "tail",  "logs",
-                                                         "stream", "objects", "prefix"};
+    constexpr std::array<std::string_view, 9> kInputs = {"files",   "packed", "tail",  "logs",      "stream",
+                                                         "objects", "prefix", "topic", "live_topic"};
     if (words.size() != 1 || std::find(kInputs.begin(), kInputs.end(), words[0]) == kInputs.end())
-      return absl::InvalidArgumentError("input = files, packed, tail, logs, stream, objects or prefix");
+      return absl::InvalidArgumentError(
+          "input = files, packed, tail, logs, stream, objects, prefix, topic or live_topic");
     workload_.input = words[0];
     return Ok();
   }

@@ -7,6 +7,7 @@
 //   comes
 //                                 anew to each start
 //   input = objects|prefix        objects in S3: all are there at the start, or they appear while the job runs
+//   input = topic|live_topic      partitions in Kafka: read to their end, or followed while messages arrive
 //   query = NAME ...              instead of stages: the seed picks one of these (time/timed_query.h)
 //   knob NAME = LOW [HIGH]        a number that each seed draws anew
 //   fault NAME = LOW [HIGH]       how many of it a seed may meet
@@ -43,6 +44,7 @@ struct Workload {
   std::map<std::string, Range> knobs, faults;
   std::vector<std::string> aims, mortal, queries;
 
+  bool reads_kafka() const { return input.ends_with("topic"); }
   Range knob(const std::string& knob) const;    // as written, or the default of the table in workload.cc
   Range fault(const std::string& fault) const;  // 0 if it is not written
 };

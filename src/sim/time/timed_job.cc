@@ -1,6 +1,7 @@
 #include "sim/time/timed_job.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -26,7 +27,10 @@ LogFinder logs_in(const std::string& folder) {
 class TimedJobBuilder {
  public:
   TimedJobBuilder(const Workload& workload, io::SimWorld* world)
-      : workload_(workload), world_(*world), random_(world->seed, "timed job"), live_(workload.input == "logs") {}
+      : workload_(workload),
+        world_(*world),
+        random_(world->seed, "timed job"),
+        live_(workload.input == "logs" || workload.input == "live_topic") {}
 
   Job build() {
     const std::string name = random_.pick(workload_.queries);
@@ -35,6 +39,12 @@ class TimedJobBuilder {
     std::vector<std::string> sources;
     std::vector<ResolvedInput> inputs;
     for (size_t input = 0; input < query.inputs.size(); ++input) {
+      if (workload_.reads_kafka()) {
+        sources.push_back(absl::StrCat("kafka://fake/in", input, live_ ? "" : " until=end"));
+        std::ranges::transform(query.inputs[input], std::back_inserter(job_.topics.emplace_back()), text_of_partition);
+        inputs.push_back({put_partitions(folder_of(input), {})});
+        continue;
+      }
       sources.push_back(absl::StrCat(live_ ? "tail:" : "file:", folder_of(input), "/*.log"));
       inputs.push_back({put_partitions(folder_of(input), query.inputs[input])});
     }

@@ -1,0 +1,256 @@
+#include "connectors/kafka/fake_kafka.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+
+namespace rs {
+namespace {
+bool meets_fault(uint64_t* count) {
+  if (*count == 0) return false;
+  --*count;
+  return true;
+}
+
+Status fake_outage(const char* cause) { return make_error(ErrorId::kServerAway, cause); }
+
+bool is_committed(const FakeKafka::Record& record) {
+  return !record.outcome || *record.outcome == FakeKafka::Outcome::kCommitted;
+}
+}  // namespace
+
+class FakeKafka::Admin final : public KafkaAdmin {
+ public:
+  explicit Admin(FakeKafka* server) : server_(*server) {}
+
+  StatusOr<KafkaTopic> describe(const std::string& name, bool) override {
+    RS_ASSIGN_OR_RETURN(topic, server_.find(name));
+    return KafkaTopic{topic->id, static_cast<uint32_t>(topic->partitions.size())};
+  }
+  StatusOr<KafkaTopicRules> rules(const std::string& name) override {
+    RS_ASSIGN_OR_RETURN(topic, server_.find(name));
+    return KafkaTopicRules{.compacts = topic->compacts, .deletes = !topic->compacts};
+  }
+  Status create(const std::string& name, uint32_t partitions,
+                const std::map<std::string, std::string>& settings) override {
+    RS_RETURN_IF_ERROR(server_.receive());
+    if (!server_.topics.contains(name))
+      server_.create(name, std::max(partitions, 1U)).compacts = settings.contains("cleanup.policy");
+    return Ok();
+  }
+  Status remove(const std::string& name) override {
+    RS_RETURN_IF_ERROR(server_.receive());
+    server_.topics.erase(name);
+    return Ok();
+  }
+  StatusOr<KafkaOffsets> offsets(const std::string& name, const std::vector<uint32_t>& partitions,
+                                 int64_t at) override {
+    RS_ASSIGN_OR_RETURN(topic, server_.find(name));
+    KafkaOffsets offsets;
+    for (const uint32_t number : partitions) {
+      if (number >= topic->partitions.size()) return fake_outage("unknown partition");
+      const Partition& of = topic->partitions[number];
+      const auto later = std::ranges::find_if(of.records, [at](const Record& each) { return each.timestamp_ms >= at; });
+      const int64_t by_time = later == of.records.end() ? -1 : later->offset;
+      offsets[number] = at == kOldest ? of.oldest : at == kEnd ? of.end : at == kStableEnd ? of.stable_end() : by_time;
+    }
+    return offsets;
+  }
+  Status commit_offsets(const std::string& group, const std::string&, const KafkaOffsets& offsets) override {
+    RS_RETURN_IF_ERROR(server_.receive());
+    for (const auto& [partition, offset] : offsets) server_.groups[group][partition] = offset;
+    return Ok();
+  }
+
+ private:
+  FakeKafka& server_;
+};
+
+// Like the real one, it reports no outage, and reads on in a topic that was created again.
+class FakeKafka::Consumer final : public KafkaConsumer {
+ public:
+  Consumer(FakeKafka* server, std::string topic) : server_(*server), topic_(std::move(topic)) {}
+
+  Status start(uint32_t partition, int64_t offset) override {
+    const bool is_new = next_.emplace(partition, offset).second;
+    RS_CHECK(is_new && offset >= 0, "a partition is started once, at a real offset");
+    return Ok();
+  }
+  void stop(uint32_t partition) override { next_.erase(partition); }
+  Status poll(Events* events) override {
+    const auto topic = server_.topics.find(topic_);
+    if (server_.is_down || topic == server_.topics.end()) return Ok();
+    for (auto& [number, next] : next_)
+      if (next && number < topic->second.partitions.size())
+        pass(number, topic->second.partitions[number], &next, events);
+    return Ok();
+  }
+
+ private:
+  void pass(uint32_t number, const Partition& partition, std::optional<int64_t>* next, Events* events) const {
+    if (**next < partition.oldest || **next > partition.end) {
+      next->reset();
+      return events->out_of_range(number);
+    }
+    const int64_t stable = partition.stable_end();
+    size_t passed = 0;
+    for (auto record = std::ranges::lower_bound(partition.records, **next, {}, &Record::offset);
+         record != partition.records.end() && record->offset < stable; ++record) {
+      if (!is_committed(*record)) continue;
+      events->message({record->key, record->value, {}, record->timestamp_ms, number, record->offset});
+      *next = record->offset + 1;
+      if (++passed == server_.poll_messages) return;
+    }
+    if (**next > stable) return;
+    *next = stable;
+    events->reached_end(number, stable);
+  }
+
+  FakeKafka& server_;
+  const std::string topic_;
+  std::map<uint32_t, std::optional<int64_t>> next_;  // None after the partition was out of range.
+};
+
+// It leaves its transaction open when it is destroyed, as after a crash.
+class FakeKafka::Producer final : public KafkaProducer {
+ public:
+  Producer(FakeKafka* server, std::string id) : server_(*server), id_(std::move(id)) {}
+
+  Status init(const std::vector<std::string>&) override {
+    RS_RETURN_IF_ERROR(server_.receive());
+    Writer& writer = server_.writers_[id_];
+    server_.end_transaction(&writer, Outcome::kAborted);
+    epoch_ = ++writer.epoch;
+    return Ok();
+  }
+
+  Status produce(const std::string& name, std::span<const KafkaMessage> messages) override {
+    RS_ASSIGN_OR_RETURN(writer, current_writer());
+    const auto topic = server_.topics.find(name);
+    if (topic == server_.topics.end()) return fake_outage("unknown topic");
+    if (!topic->second.compacts && meets_fault(&server_.rejected_messages))
+      return make_error(ErrorId::kKafkaRejected, "a result is too large");
+    if (!writer->open) writer->open = std::make_shared<Outcome>(Outcome::kOpen);
+    for (const KafkaMessage& message : messages) {
+      const auto number = static_cast<uint32_t>(hash64(message.key.value_or("")) % topic->second.partitions.size());
+      Partition& partition = topic->second.partitions[number];
+      partition.records.push_back({partition.end++, std::optional<std::string>(message.key),
+                                   std::optional<std::string>(message.value), message.timestamp_ms.value_or(0),
+                                   writer->open});
+      if (std::ranges::count(writer->partitions[name], number) == 0) writer->partitions[name].push_back(number);
+    }
+    if (std::exchange(has_delayed_commit_, false)) {
+      server_.end_transaction(writer, Outcome::kCommitted);
+      ++writer->epoch;  // The producer fails soon, and its successor finds the old marker.
+    }
+    return Ok();
+  }
+
+  StatusOr<Committed> commit() override {
+    RS_ASSIGN_OR_RETURN(writer, current_writer());
+    server_.end_transaction(writer, Outcome::kCommitted);
+    if (meets_fault(&server_.lost_commit_responses)) return fake_outage("the response was lost");
+    has_delayed_commit_ = meets_fault(&server_.delayed_commits);
+    return has_delayed_commit_ ? Committed::kAfterRetry : Committed::kOnce;
+  }
+
+ private:
+  StatusOr<Writer*> current_writer() {
+    RS_CHECK(epoch_ > 0, "a producer is initialized first");
+    RS_RETURN_IF_ERROR(server_.receive());
+    Writer& writer = server_.writers_.at(id_);
+    if (writer.epoch != epoch_) return fake_outage("the producer was fenced");
+    return &writer;
+  }
+
+  FakeKafka& server_;
+  const std::string id_;
+  uint64_t epoch_ = 0;
+  bool has_delayed_commit_ = false;
+};
+
+int64_t FakeKafka::Partition::stable_end() const {
+  const auto is_open = [](const Record& record) { return record.outcome && *record.outcome == Outcome::kOpen; };
+  const auto first = std::ranges::find_if(records, is_open);
+  return first == records.end() ? end : first->offset;
+}
+
+StatusOr<std::unique_ptr<KafkaAdmin>> FakeKafka::admin(const Connection&) { return std::make_unique<Admin>(this); }
+
+StatusOr<std::unique_ptr<KafkaConsumer>> FakeKafka::consumer(const Connection&, const KafkaConsumerOptions& options) {
+  return std::make_unique<Consumer>(this, options.topic);
+}
+
+StatusOr<std::unique_ptr<KafkaProducer>> FakeKafka::producer(const Connection&, const std::string& transactional_id,
+                                                             uint32_t) {
+  return std::make_unique<Producer>(this, transactional_id);
+}
+
+ExternalAccess FakeKafka::access(io::CallThreads* threads) {
+  return {threads, std::make_shared<FixedConnections>(), {.kafka = this}};
+}
+
+FakeKafka::Topic& FakeKafka::create(const std::string& topic, uint32_t partitions) {
+  RS_CHECK(partitions > 0, "a topic has a partition");
+  const Topic created{absl::StrCat("id-", ++created_), std::vector<Partition>(partitions)};
+  return topics.insert_or_assign(topic, created).first->second;
+}
+
+void FakeKafka::append(const std::string& topic, uint32_t number, std::optional<std::string> value,
+                       std::optional<Outcome> outcome) {
+  Partition& partition = topics.at(topic).partitions.at(number);
+  partition.records.push_back({.offset = partition.end++, .value = std::move(value)});
+  if (!outcome) return;
+  partition.records.back().outcome = std::make_shared<Outcome>(*outcome);
+  ++partition.end;
+}
+
+void FakeKafka::delete_before(const std::string& topic, uint32_t number, int64_t offset) {
+  Partition& partition = topics.at(topic).partitions.at(number);
+  RS_CHECK(offset <= partition.end, "only what exists is deleted");
+  partition.oldest = std::max(partition.oldest, offset);
+  std::erase_if(partition.records, [offset](const Record& record) { return record.offset < offset; });
+}
+
+std::string FakeKafka::committed_lines(const std::string& topic) const {
+  std::string lines;
+  for (const Partition& partition : topics.at(topic).partitions)
+    for (const Record& record : partition.records)
+      if (is_committed(record)) absl::StrAppend(&lines, record.value.value_or("null"), "\n");
+  return lines;
+}
+
+void FakeKafka::time_out_transactions() {
+  for (auto& [id, writer] : writers_) {
+    if (writer.open) ++writer.epoch;
+    end_transaction(&writer, Outcome::kAborted);
+  }
+}
+
+Status FakeKafka::receive() {
+  return is_down || meets_fault(&lost_requests) ? fake_outage("the fake broker does not answer") : Ok();
+}
+
+StatusOr<FakeKafka::Topic*> FakeKafka::find(const std::string& topic) {
+  RS_RETURN_IF_ERROR(receive());
+  const auto found = topics.find(topic);
+  if (found == topics.end()) return make_error(ErrorId::kServerLacks, "the Kafka topic " + topic + " does not exist");
+  return &found->second;
+}
+
+// Each partition of the transaction gets a control record.
+void FakeKafka::end_transaction(Writer* writer, Outcome outcome) {
+  if (!writer->open) return;
+  *std::exchange(writer->open, nullptr) = outcome;
+  for (const auto& [name, numbers] : std::exchange(writer->partitions, {})) {
+    const auto topic = topics.find(name);
+    for (const uint32_t number : numbers)
+      if (topic != topics.end() && number < topic->second.partitions.size()) ++topic->second.partitions[number].end;
+  }
+  if (outcome == Outcome::kCommitted && on_commit) on_commit();
+}
+}  // namespace rs

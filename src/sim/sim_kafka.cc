@@ -1,0 +1,136 @@
+#include "sim/sim_kafka.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "connectors/registry.h"
+#include "io/sim/call_threads.h"
+
+namespace rs::sim {
+namespace {
+constexpr const char* kFirstTopic = "in0";
+constexpr int64_t kProducingNs = 60 * kMillisecond;  // A topic that is followed gets its messages within this time.
+
+ExternalEnd end_in_kafka(std::string topic, Settings settings) {
+  return {.job = derived_uuid("job"),
+          .url = {.scheme = "kafka", .host = "fake", .path = std::move(topic)},
+          .settings = std::move(settings)};
+}
+}  // namespace
+
+SimKafka::SimKafka(io::SimWorld* world, Job* job) : world_(*world), job_(*job), random_(world->seed, "kafka") {
+  Graph& graph = job_.graph;
+  for (size_t input = 0; input < job_.topics.size(); ++input)
+    bind_source(absl::StrCat("in", input), job_.topics[input],
+                input == 0 ? &graph.source : &graph.joined[input - 1].source);
+  for (TaskSpec& task : graph.tasks)
+    if (task.sink && task.sink->connector == "kafka") bind_sink(&*task.sink);
+  server_.poll_messages = random_.between(1, 8);
+  server_.on_commit = [this] { show_outputs(); };
+}
+
+// A followed topic starts with some of its partitions, and gains the others when their first message comes. A finite
+// one gets further messages that the job must not read.
+void SimKafka::bind_source(const std::string& topic, const std::vector<std::string>& texts, SourceBinding* source) {
+  is_used_ = true;
+  const auto partitions = static_cast<uint32_t>(texts.size());
+  const auto at_first = source->endless ? static_cast<uint32_t>(random_.between(1, partitions)) : partitions;
+  server_.create(topic, at_first).compacts = random_.below(3) == 0;
+  for (uint32_t number = 0; number < partitions; ++number) {
+    const std::vector<std::string> lines = lines_of(texts[number]);
+    const size_t there = !source->endless ? lines.size() : number < at_first ? random_.below(lines.size() + 1) : 0;
+    int64_t at_ns = 0;
+    for (size_t i = 0; i < lines.size(); ++i) {
+      if (i < there) {
+        produce(topic, number, lines[i]);
+        continue;
+      }
+      at_ns += 1 + static_cast<int64_t>(random_.below(2 * kProducingNs / (lines.size() - there)));
+      world_.scheduler.post(at_ns, [this, topic, number, line = lines[i]] { produce(topic, number, line); });
+    }
+  }
+  ExternalEnd end = end_in_kafka(topic, source->endless ? Settings() : Settings{{"until", "end"}});
+  end.config = kKafkaSource.external->resolve({end, server_.access(nullptr)}).value().config;
+  source->config = encode_end(end);
+  if (!source->endless && random_.coin()) produce(topic, 0, "a message after the end");
+}
+
+// Control records and aborted messages leave gaps between the offsets.
+void SimKafka::produce(const std::string& topic, uint32_t partition, const std::string& line) {
+  if (input_replaced_) return;
+  std::vector<FakeKafka::Partition>& partitions = server_.topics.at(topic).partitions;
+  if (partition >= partitions.size()) partitions.resize(partition + 1);
+  server_.append(topic, partition, line,
+                 random_.below(3) == 0 ? std::optional(FakeKafka::Outcome::kCommitted) : std::nullopt);
+  if (random_.below(8) == 0) server_.append(topic, partition, "an aborted message", FakeKafka::Outcome::kAborted);
+}
+
+void SimKafka::bind_sink(SinkSpecPhysical* sink) {
+  is_used_ = true;
+  ExternalEnd end = end_in_kafka(sink->path, {});
+  end.config = kKafkaSink.external->resolve({end, server_.access(nullptr)}).value();
+  sink->config = encode_end(end);
+  world_.disk.put(sink->path, "");
+}
+
+void SimKafka::run_in(io::ProcessId process) {
+  if (!is_used_) return;
+  threads_ = io::sim_call_threads(&world_, process, {.slow_chance = 0.02, .slow_ns = 20 * kMillisecond});
+  connectors_.emplace(&job_.graph, ClusterAccess{.external = server_.access(threads_.get()), .clock = &world_.clock});
+}
+
+void SimKafka::show_outputs() {
+  for (const Output& output : job_.outputs) {
+    if (!server_.topics.contains(output.path)) continue;
+    const std::string lines = server_.committed_lines(output.path);
+    if (lines != world_.disk.contents(output.path)) world_.disk.put(output.path, lines);
+    compact_input(lines);
+  }
+}
+
+// A message that has reached one output was recorded by its source. Another receiver may still need it.
+void SimKafka::compact_input(const std::string& committed) {
+  const auto topic = server_.topics.find(kFirstTopic);
+  if (topic == server_.topics.end() || !topic->second.compacts) return;
+  const std::vector<std::string> lines = lines_of(committed);
+  const std::set<std::string> replaced(lines.begin(), lines.end());
+  for (FakeKafka::Partition& partition : topic->second.partitions)
+    std::erase_if(partition.records, [&](const FakeKafka::Record& record) { return replaced.contains(*record.value); });
+}
+
+void SimKafka::crash(int64_t down_ns) {
+  if (!is_used_) return;
+  server_.is_down = true;
+  world_.scheduler.post(world_.clock.now_ns() + down_ns, [this] { server_.is_down = false; });
+}
+
+bool SimKafka::break_request() {
+  if (!is_used_) return false;
+  const uint64_t fault = random_.below(9);
+  if (fault < 2) ++server_.lost_requests;
+  if (fault == 2 || fault == 3) ++server_.lost_commit_responses;
+  if (fault == 4 || fault == 5) ++server_.delayed_commits;
+  if (fault == 6 || fault == 7) server_.time_out_transactions();
+  if (fault == 8) ++server_.rejected_messages;
+  return fault == 8;
+}
+
+// The new topic is long enough to serve the job's old offsets.
+void SimKafka::lose_input() {
+  RS_CHECK(server_.topics.contains(kFirstTopic), "the job reads a topic");
+  const FakeKafka::Topic old = server_.topics.at(kFirstTopic);
+  const auto partitions = static_cast<uint32_t>(old.partitions.size());
+  if (random_.coin()) {
+    const auto number = static_cast<uint32_t>(random_.below(partitions));
+    return server_.delete_before(kFirstTopic, number, old.partitions[number].end);
+  }
+  input_replaced_ = true;
+  server_.create(kFirstTopic, partitions);
+  for (uint32_t number = 0; number < partitions; ++number)
+    for (int64_t offset = 0; offset <= old.partitions[number].end; ++offset)
+      server_.append(kFirstTopic, number, "a message of another topic");
+}
+}  // namespace rs::sim

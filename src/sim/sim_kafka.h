@@ -1,0 +1,40 @@
+// Runs the Kafka sources and sinks of a simulated job against a fake cluster on other machines. The committed messages
+// of each sink are shown as one file of the simulated disk.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "connectors/job_connectors.h"
+#include "connectors/kafka/fake_kafka.h"
+#include "io/sim/world.h"
+#include "sim/shape.h"
+
+namespace rs::sim {
+class SimKafka {
+ public:
+  SimKafka(io::SimWorld* world, Job* job);  // Fills the job's topics, and resolves its ends in Kafka.
+  void run_in(io::ProcessId process);       // The tasks that start from now on belong to this process.
+  JobConnectors* connectors() { return connectors_ ? &*connectors_ : nullptr; }  // Null unless the job uses Kafka.
+
+  void crash(int64_t down_ns);
+  bool break_request();  // Returns true if the fault may fail the job until somebody runs it again.
+  void lose_input();     // Retention overtakes a partition, or the topic is created again.
+
+ private:
+  void bind_source(const std::string& topic, const std::vector<std::string>& texts, SourceBinding* source);
+  void bind_sink(SinkSpecPhysical* sink);
+  void produce(const std::string& topic, uint32_t partition, const std::string& line);
+  void show_outputs();
+  void compact_input(const std::string& committed);
+
+  io::SimWorld& world_;
+  Job& job_;
+  io::SimRandom random_;
+  bool is_used_ = false, input_replaced_ = false;
+  FakeKafka server_;
+  std::unique_ptr<io::CallThreads> threads_;
+  std::optional<JobConnectors> connectors_;
+};
+}  // namespace rs::sim
