@@ -87,16 +87,16 @@ void StorageSink::append(std::string token, Bytes bytes) {
 }
 
 uint64_t StorageSink::committed() {
-  step();
+  advance();
   return committed_;
 }
 
 Status StorageSink::status() {
-  step();
+  advance();
   return status_;
 }
 
-void StorageSink::step() {
+void StorageSink::advance() {
   if (auto state = take_reply<storage::WriterState>(&opening_)) take_state(*std::move(state));
   if (const auto appended = take_reply<storage::Appended>(&appending_)) take_outcome(*appended);
   begin_append();

@@ -35,7 +35,7 @@ class StorageSink final : public Sink {
     void add_span(std::string_view log, uint64_t length);
   };
   void add(StoredPtr piece);
-  void step();
+  void advance();
   void fail(const Status& why);
   void take_state(StatusOr<storage::WriterState> state);
   void take_outcome(const StatusOr<storage::Appended>& appended);

@@ -104,20 +104,20 @@ class PartitionedSink final : public Sink {
       files_.try_emplace(name, context_, context_.spec.path + name, lines_.header())
           .first->second.add(record->inbox.last, std::move(lines));
     appended_.push_back(record->inbox.last);
-    step();
+    advance();
   }
 
   uint64_t committed() override {
-    step();
+    advance();
     return committed_;
   }
   Status status() override {
-    step();
+    advance();
     return status_;
   }
 
  private:
-  void step() {
+  void advance() {
     if (appended_.empty()) return;
     Epoch oldest = appended_.back().next();
     size_t active = 0;
