@@ -12,6 +12,7 @@ Handler get_protocol, put_protocol, get_drop, put_drop;                         
 Handler post_grep, get_logs;                                                                     // handlers_logs.cc
 Handler get_files, get_file, delete_file, post_merge, get_check, get_usage, get_ring;            // handlers_files.cc
 Handler get_content;                                                                             // handlers_content.cc
+Handler post_connection_check;                                                                   // handlers_jobs.cc
 Handler get_jobs, post_job, get_job, post_stop, post_rescale, get_tasks, post_kill, post_drain;  // handlers_jobs.cc
 Handler post_resume, post_update, delete_job, get_job_metrics;                                   // handlers_jobs.cc
 Handler post_upload, get_upload, delete_upload, put_piece, post_commit, post_settle;             // handlers_uploads.cc

@@ -148,6 +148,15 @@ StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) 
                [meta = node.status.status().meta](const JobAnswer& answer) { return submitted_job(answer, meta); });
 }
 
+StatusOr<ApiReply> post_connection_check(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text"}));
+  RS_ASSIGN_OR_RETURN(text, read_text(body, "text"));
+  return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = {.text = text, .only_connects = true}},
+               [](const JobAnswer& answer) -> StatusOr<ApiReply> {
+                 return json_reply({{"text", answer.changes.empty() ? "" : answer.changes.front()}});
+               });
+}
+
 StatusOr<ApiReply> post_resume(const ApiRequest& request, const NodeService& node) {
   RS_ASSIGN_OR_RETURN(job, read_job_request(request.http, JobOrder::Kind::kResume));
   return begin(node, {.kind = JobOrder::Kind::kResume, .request = std::move(job), .job = request.words.at(0)}, one_job);

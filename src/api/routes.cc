@@ -106,6 +106,7 @@ std::span<const Route> api_routes() {
       {"GET", "/api/v1/ring", Access::kUser, 0, {}, get_ring},
       {"GET", "/api/v1/jobs", Access::kUser, 0, {}, get_jobs},
       {"POST", "/api/v1/jobs", Access::kUser, kJobRequestBytes, {}, post_job},
+      {"POST", "/api/v1/connections/check", Access::kUser, kJobRequestBytes, {}, post_connection_check},
       {"GET", "/api/v1/jobs/{job}", Access::kUser, 0, {}, get_job},
       {"GET", "/api/v1/jobs/{job}/metrics", Access::kUser, 0, {"after"}, get_job_metrics},
       {"DELETE", "/api/v1/jobs/{job}", Access::kUser, 0, {}, delete_job},

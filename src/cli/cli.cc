@@ -20,6 +20,8 @@
 #include "cli/run_ui/run_page.h"
 #include "cli/values.h"
 #include "node/variables.h"
+#include "plan/external_plan.h"
+#include "plan/job_text.h"
 #include "plan/words.h"
 #include "spark/program.h"
 #include "spark/submit.h"
@@ -43,6 +45,7 @@ class Commands {
   int save();
   int export_spark();
   int check();
+  Status try_connections();
   int completion();
   int list_states();
   int show_state();
@@ -176,10 +179,24 @@ int Commands::export_spark() {
   return say(invocation_.json ? JsonObject().text("program", program->text).str() + "\n" : program->text);
 }
 
+Status Commands::try_connections() {
+  const std::string &cluster = invocation_.run_cluster, &node = invocation_.run_node;
+  if (!cluster.empty() || !node.empty())
+    return check_connections_at(cluster, node, one_line(invocation_.run.job), console_, backend_.client);
+  invocation_.run.connect = cluster_connector(cluster, node, console_, backend_.client);
+  return backend_.plan(invocation_.run).status();
+}
+
 int Commands::check() {
   for (const Status& fault : invocation_.faults) fail(fault);
   if (!invocation_.faults.empty()) return static_cast<int>(Exit::kCheckFailed);
-  if (!invocation_.quiet) console_.err(invocation_.argument + ": no errors\n");
+  const bool connects = invocation_.run.only_connects && has_external_end(invocation_.run.job);
+  if (const Status tried = connects ? try_connections() : Ok(); !tried.ok()) {
+    fail(tried);
+    return static_cast<int>(Exit::kCheckFailed);
+  }
+  if (!invocation_.quiet)
+    console_.err(invocation_.argument + (connects ? ": no errors, and its servers accept it\n" : ": no errors\n"));
   return 0;
 }
 

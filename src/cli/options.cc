@@ -32,7 +32,7 @@ struct Raw : FailureOptions {
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
   std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine, ui;
   std::string config_file, folder, meta, run_cluster, run_node;
-  bool detach = false, update = false, skip_missing = false;
+  bool connect = false, detach = false, update = false, skip_missing = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
 };
 
@@ -73,6 +73,12 @@ Status usage(std::string_view message, std::string_view next) {
 
 Status not_yet(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kNotYet, message, {{"next", std::string(next)}});
+}
+
+void add_check_options(CLI::App* check, Raw* raw) {
+  CLI::Option* connect = check->add_flag("--connect", raw->connect);
+  check->add_option("--cluster", raw->run_cluster)->needs(connect);
+  check->add_option("--node", raw->run_node)->needs(connect);
 }
 
 void add_run_options(CLI::App* run, Raw* raw) {
@@ -409,6 +415,10 @@ Status read_check(Raw raw, const Console& console, io::Directory* files, Invocat
   resolve_local_programs(&run.job, console, files);
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
+  run.only_connects = raw.connect;
+  run.working_directory = console.working_directory;
+  to->run_cluster = raw.run_cluster;
+  to->run_node = raw.run_node;
   const Status wrong = check_whole(run);
   if (!wrong.ok()) to->faults.push_back(names_job_file(to->argument) ? placed(wrong, to->argument) : wrong);
   return Ok();
@@ -526,6 +536,7 @@ std::string take_command(std::vector<std::string>* arguments) {
 void add_options(const std::string& command, CLI::App* app, Raw* raw) {
   add_common_options(app, raw);
   if (command == "run") add_run_options(app, raw);
+  if (command == "check") add_check_options(app, raw);
   if (command == "node") add_node_options(app, raw);
   if (command == "dev") add_dev_options(app, raw);
 }

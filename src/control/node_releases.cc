@@ -9,7 +9,7 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3;
+constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -56,6 +56,10 @@ bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
 
 bool NodeReleases::lacks_time(const ClusterNode& node, int64_t now_ns) const {
   return is_below(kTimeLevel, node, now_ns);
+}
+
+bool NodeReleases::lacks_connectors(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kConnectorsLevel, node, now_ns);
 }
 
 bool NodeReleases::has_metrics(const ClusterNode& node) const {

@@ -16,10 +16,11 @@ struct ClusterNode {                                       // as this node sees 
   uint64_t generation = 0;  // rises when it starts or joins again
   int64_t since_ns = 0;     // when its state last changed
   bool drained = false;
-  bool full = false;        // its disk takes no appends, so it starts no process
-  bool older = false;       // It runs an older release, or has not announced its own yet (node_releases.h).
-  bool lacks_rows = false;  // Its release cannot run the plans for which needs_release_2() is true.
-  bool lacks_time = false;  // The same for needs_release_3().
+  bool full = false;              // its disk takes no appends, so it starts no process
+  bool older = false;             // It runs an older release, or has not announced its own yet (node_releases.h).
+  bool lacks_rows = false;        // Its release cannot run the plans for which needs_release_2() is true.
+  bool lacks_time = false;        // The same for needs_release_3().
+  bool lacks_connectors = false;  // The same for needs_release_5().
   // Its current generation has announced kMetricsLevel. Unlike the three above, this is never assumed.
   bool has_metrics = false;
   bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).

@@ -79,7 +79,7 @@ FailureKind failure_kind_of(const Status& error) {
   const bool permanent = absl::IsInvalidArgument(error) || absl::IsDataLoss(error) || absl::IsNotFound(error) ||
                          absl::IsFailedPrecondition(error) || absl::IsOutOfRange(error) ||
                          absl::IsUnimplemented(error) || id == ErrorId::kLineGrows || id == ErrorId::kMemory ||
-                         id == ErrorId::kOperatorProtocol;
+                         id == ErrorId::kOperatorProtocol || id == ErrorId::kObjectConflict;
   return permanent ? FailureKind::kPermanent : FailureKind::kTransient;
 }
 

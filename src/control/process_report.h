@@ -13,6 +13,9 @@
 #include "engine/metrics.h"
 
 namespace rs {
+// ProcessReport::failure begins with this while a process that is healthy waits for the server of a source or sink.
+constexpr std::string_view kServerWaitMark = "a server: ";
+
 struct TaskFacts {  // since its incarnation started
   TaskId task;
   uint64_t tuples_in = 0, tuples_out = 0, bytes_in = 0;

@@ -22,6 +22,7 @@ constexpr char kWithConnectors = 4;  // ends with those, and what its source and
 constexpr char kWithUpdates = 5;     // Adds the programs' environment, operators, and the origins of groups.
 constexpr char kWithRows = 6;        // Adds multiline and sort, and stores the operators of a group of tasks once.
 constexpr char kWithTime = 7;        // Adds watermarks, joined inputs, partitioned output and the memory limit.
+constexpr char kWithExternal = 8;    // Adds the table shape and the Parquet options of sinks.
 
 bool has_hydfs_files_only(const Graph& graph) {
   const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
@@ -30,6 +31,7 @@ bool has_hydfs_files_only(const Graph& graph) {
 
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
+  if (needs_release_5(job)) return kWithExternal;
   if (needs_release_3(job)) return kWithTime;
   if (needs_release_2(job)) return kWithRows;
   if (needs_format_5(job)) return kWithUpdates;
@@ -159,6 +161,8 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
   for (TaskSpec& task : job.graph.tasks)
     if (task.program) f(task.program->whole_input);
   if (format >= kWithTime) time_fields(job, f);
+  for (TaskSpec& task : job.graph.tasks)
+    if (task.sink && format >= kWithExternal) f(task.sink->table_shape, task.sink->parquet);
 }
 
 bool needs_format_5(const SubmittedJob& job) {
@@ -183,6 +187,11 @@ bool needs_release_3(const SubmittedJob& job) {
   const auto is_partitioned = [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); };
   return job.graph.has_watermarks || !job.graph.joined.empty() || job.graph.memory_bytes != 0 ||
          job.graph.quarantines_only_late_rows || std::ranges::any_of(job.graph.tasks, is_partitioned);
+}
+
+bool needs_release_5(const SubmittedJob& job) {
+  const auto writes_parquet = [](const TaskSpec& task) { return task.sink && !task.sink->parquet.empty(); };
+  return has_external_ends(job.graph) || std::ranges::any_of(job.graph.tasks, writes_parquet);
 }
 
 const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
@@ -230,7 +239,7 @@ std::string encode_job(const SubmittedJob& job) {
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithTime) return of_newer_version();
+  if (!bytes.empty() && bytes.front() > kWithExternal) return of_newer_version();
   SubmittedJob job;
   ByteReader in(bytes);
   const char format = in.fixed<char>();
@@ -239,6 +248,8 @@ StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
   std::vector<uint32_t> sharing;
   if (format >= kWithRows) reader(sharing);
   if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
+  if (reader.ok() && in.done() && format == kWithExternal && !has_cluster_connectors(job.graph))
+    return of_newer_version();
   if (!reader.ok() || !in.done() || !restore_shared_operators(sharing, &job.graph.tasks) || format != format_for(job) ||
       !is_whole(job))
     return make_error(ErrorId::kStateDamaged, "could not decode the job specification");

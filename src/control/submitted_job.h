@@ -87,6 +87,8 @@ bool needs_format_5(const SubmittedJob& job);
 bool needs_release_2(const SubmittedJob& job);
 // True if the plan has windows, joins, expiry, partitioned output or a memory limit (ClusterNode::lacks_time).
 bool needs_release_3(const SubmittedJob& job);
+// True if the plan has a source or sink in another system, or writes Parquet (ClusterNode::lacks_connectors).
+bool needs_release_5(const SubmittedJob& job);
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "plan/cluster_check.h"
 
 namespace rs {
 namespace {
@@ -53,10 +54,28 @@ StatusOr<StorageCall> ClusterEnds::connect() {
       });
 }
 
+ExternalEnds& ClusterEnds::external() {
+  const std::string& state = options_.state_name;
+  const std::string name = options_.name.empty() ? state.substr(state.rfind('/') + 1) : options_.name;
+  if (!external_) external_.emplace(name, &clock_, &random_, options_.only_connects);
+  return *external_;
+}
+
+Status ClusterEnds::check_external(const JobSpec& job) {
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (job.source_of(input).is_external()) RS_RETURN_IF_ERROR(external().resolve(job.source_of(input)).status());
+  return job.sink.is_external() ? external().resolve_sink(job).status() : Ok();
+}
+
 Status ClusterEnds::resolve_sources(StateJob* record) {
   for (size_t input = 0; input < options_.job.inputs(); ++input) {
     const SourceSpec& source = options_.job.source_of(input);
-    if (!source.on_cluster()) continue;
+    if (source.is_external()) {
+      RS_ASSIGN_OR_RETURN(found, external().resolve(source));
+      record->input(input).files = std::move(found.files);
+      record->input(input).config = std::move(found.config);
+    }
+    if (!source.on_cluster() || source.is_external()) continue;
     const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
     RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
     record->input(input).files = std::move(resolved.files);
@@ -65,8 +84,14 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
   return Ok();
 }
 
-Status ClusterEnds::resolve_sink(StateJob* record, const std::string& header) {
-  const SinkSpec& sink = options_.job.sink;
+Status ClusterEnds::resolve_sink(const JobSpec& job, StateJob* record) {
+  const SinkSpec& sink = job.sink;
+  if (sink.is_external()) {
+    RS_ASSIGN_OR_RETURN(config, external().resolve_sink(job));
+    record->sink_config = std::move(config);
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(header, sink_header(job));
   if (!sink.on_cluster()) return Ok();
   for (size_t number = 0; number < options_.job.inputs(); ++number)
     for (const InputFile& input : record->input(number).files)
@@ -83,14 +108,19 @@ Status ClusterEnds::resolve_sink(StateJob* record, const std::string& header) {
   return Ok();
 }
 
-ClusterAccess ClusterEnds::access(StorageClient* storage, uint64_t job_id) const {
+ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threads, const StateJob& record) const {
   return {.storage = storage,
-          .writer_of = [job_id](TaskId) { return writer_of_run(job_id); },
+          .writer_of = [job_id = record.job_id](TaskId) { return writer_of_run(job_id); },
           .label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name(),
-          .temporary = !options_.state};
+          .temporary = !options_.state,
+          .external = threads != nullptr ? own_access(threads) : ExternalAccess(),
+          .clock = &clock_,
+          .layout = record.layout,
+          .one_writer = true};
 }
 
 void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {
+  if (find_sink(sink.connector)->external != nullptr) return end_external_sink(sink.config, watch_.warn);
   if (!sink.partitioning.empty()) return;
   const storage::Request close = find_sink(sink.connector)->close(sink, {writer_of_run(job_id), UINT64_MAX});
   const auto resolve = [&close](Resolver* resolver) { return resolver->ask<storage::WriterState>(close); };

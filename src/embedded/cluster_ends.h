@@ -1,7 +1,8 @@
-// The source and the sink of a `rainstorm run` that lie in a cluster: what they resolve to when the job first starts,
-// and the sink's writer.
+// The source and the sink of a `rainstorm run` that lie in a cluster or in another system: what they resolve to when
+// the job first starts, and the sink's writer.
 #pragma once
 #include "connectors/job_connectors.h"
+#include "embedded/external_ends.h"
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "io/clock.h"
@@ -18,13 +19,15 @@ class ClusterEnds {
 
   // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
   Status resolve_sources(StateJob* record);
-  // Creates the output if it is missing, with the header of a csv: sink.
-  Status resolve_sink(StateJob* record, const std::string& header);
+  // Creates the output if it is missing, with the header of a csv: sink. `job` has its tables.
+  Status resolve_sink(const JobSpec& job, StateJob* record);
+  Status check_external(const JobSpec& job);  // For RunOptions::only_connects.
+  ExternalEnds& external();
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
   StatusOr<StorageCall> connect();
 
-  ClusterAccess access(StorageClient* storage, uint64_t job_id) const;
-  // Frees what the cluster keeps for the sink of a job that will never write again. A failure is ignored.
+  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record) const;
+  // Frees what the cluster keeps for the sink of a job that will never write again. A failure is no error.
   void close_writer(const SinkSpecPhysical& sink, uint64_t job_id);
 
  private:
@@ -38,5 +41,6 @@ class ClusterEnds {
   const RunWatch& watch_;
   io::Clock& clock_;
   io::Random& random_;
+  std::optional<ExternalEnds> external_;
 };
 }  // namespace rs

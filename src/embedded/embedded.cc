@@ -27,6 +27,11 @@ constexpr int64_t kProgressNs = 200'000'000;
 constexpr int64_t kSignalNs = 50'000'000;
 constexpr int64_t kQuietStopNs = 500'000'000;     // Programs that end within this time need no note.
 constexpr uint64_t kStateSlackBytes = 16u << 20;  // By which a state that spills may exceed a very small budget.
+
+ClusterAccess with_events(ClusterAccess access, JobEvents* events) {
+  access.events = events;
+  return access;
+}
 }  // namespace
 
 ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, io::Directory* directory) {
@@ -46,7 +51,7 @@ ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, i
 class EmbeddedJob::Segment : public Transport, public JobEvents {
  public:
   Segment(EmbeddedJob* job, size_t index, const Graph* graph)
-      : connectors(graph, job->world_.cluster), job_(job), index_(index), graph_(graph) {}
+      : connectors(graph, with_events(job->world_.cluster, this)), job_(job), index_(index), graph_(graph) {}
 
   void make_tasks(TaskWorld world, const ScratchOptions& scratch, Incarnation self, io::Runner* runner) {
     runner_ = runner;
@@ -86,6 +91,9 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   }
   void task_noted(TaskId task, const std::string& text) override {
     put({JobEvent::Kind::kNoted, index_, task, {}, text});
+  }
+  void task_waits_for_server(TaskId task, const std::string& cause) override {
+    put({JobEvent::Kind::kWaitsForServer, index_, task, {}, cause});
   }
   void task_failed(TaskId task, Status why) override { put({JobEvent::Kind::kFailed, index_, task, std::move(why)}); }
 
@@ -153,6 +161,9 @@ Status EmbeddedJob::start() {
   segments_.back()->output = output_.get();
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
   if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
+  for (const auto& task : segments_.back()->tasks())
+    if (world_.drains && delivers_later(segments_.back()->graph().tasks[task->id().value]))
+      task->post({kPacerLink, 0, task->id(), Incarnation(0), Drain{}});
   world_.runner->start(this, "control");
   for (auto& segment : segments_) segment->start();
   return Ok();
@@ -167,7 +178,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_) check_memory();
   if (!stopping_ && drained_ && has_settled()) {
     end_ = RunEnd::kStopped;
-    settled_ = true;
+    settled_ = signals_seen_ == 0;
     stop_all();
   }
   int64_t now = world_.clock->now_ns();
@@ -199,8 +210,11 @@ void EmbeddedJob::take(const JobEvent& event) {
       if (show) show(event.note);
       return;
     }
+    case JobEvent::Kind::kWaitsForServer:
+      return note_outage(event);
     case JobEvent::Kind::kDrained:  // of a job with a state, which has one segment
       drained_ = true;
+      if (std::ranges::any_of(segment.graph().tasks, delivers_later)) return;  // step() waits until it has settled.
       return world_.drains && signals_seen_ == 0 ? void() : stop_all();
     case JobEvent::Kind::kFailed:
       break;
@@ -213,6 +227,17 @@ void EmbeddedJob::take(const JobEvent& event) {
     return stop_all();
   }
   fail(event.why);
+}
+
+// Several tasks may wait for the same server, and one note covers them all.
+void EmbeddedJob::note_outage(const JobEvent& event) {
+  const bool was_waiting = !outages_.empty();
+  if (event.note.empty())
+    outages_.erase({event.segment, event.task});
+  else
+    outages_[{event.segment, event.task}] = event.note;
+  if (was_waiting == !outages_.empty() || !watch_.note) return;
+  watch_.note(was_waiting ? "the server is responding again" : "waiting for a server: " + event.note);
 }
 
 // A program reads no further: what stands before it has nothing left to do.
@@ -295,6 +320,8 @@ void EmbeddedJob::check_signals() {
   grace_until_ns_ = now_ns + options_.grace_ms * 1'000'000;
   tell_stopping_ns_ = options_.state ? now_ns : now_ns + kQuietStopNs;
   segments_[0]->tell(segments_[0]->graph().sources[0], Drain{.for_good = !options_.state});
+  for (const auto& task : segments_.back()->tasks())
+    if (delivers_later(segments_.back()->graph().tasks[task->id().value])) segments_.back()->tell(task->id(), Drain{});
 }
 
 void EmbeddedJob::check_grace(int64_t now_ns) {
@@ -369,6 +396,7 @@ Progress EmbeddedJob::progress() const {
   progress.seconds = static_cast<double>((ended_ns_ ? ended_ns_ : world_.clock->now_ns()) - started_ns_) * 1e-9;
   const bool all_read = progress.bytes_total > 0 && progress.bytes_done >= progress.bytes_total;
   if (all_read || segments_[0]->finished.contains(plan_.segments[0].sources[0])) progress.waits_for = working_stage();
+  if (!outages_.empty()) progress.waits_for = "a server: " + outages_.begin()->second;
   return progress;
 }
 

@@ -2,6 +2,7 @@
 // one node: the same tasks, the same protocol; here a crash takes all of them together.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -57,6 +58,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
 
   Incarnation current(TaskId) override { return self_; }
   void take(const JobEvent& event);
+  void note_outage(const JobEvent& event);
   void fail(const Status& why);
   void show_result();
   void show_tasks() const;
@@ -84,6 +86,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::shared_ptr<OutputBuffer> output_;  // Null unless the watch inspects the job. The watch may keep it.
   Status failure_;
   std::vector<std::string> warnings_;
+  std::map<std::pair<size_t, TaskId>, std::string> outages_;  // By segment and task: why it waits for a server.
   RunEnd end_ = RunEnd::kFinished;
   bool stopping_ = false, drained_ = false, settled_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;

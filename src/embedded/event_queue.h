@@ -9,7 +9,7 @@
 
 namespace rs {
 struct JobEvent {
-  enum class Kind { kFinished, kDrained, kFailed, kNoted };
+  enum class Kind { kFinished, kDrained, kFailed, kNoted, kWaitsForServer };
   Kind kind = Kind::kFinished;
   size_t segment = 0;
   TaskId task;

@@ -26,13 +26,14 @@
 #include "engine/added_quarantine.h"
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
+#include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
 #include "io/real/find_program.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
-#include "plan/cluster_check.h"
+#include "plan/external_plan.h"
 #include "plan/identity.h"
 #include "plan/job_text.h"
 #include "plan/partitioned_output.h"
@@ -136,11 +137,17 @@ class EmbeddedRun {
       const Graph before = plan_.segments[0];
       StatusOr<RunReport> report = drain();
       if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
+      if (report.ok() && report->end == RunEnd::kFinished && sink_.mode == SinkMode::kToken)
+        cluster_.close_writer(sink_, record_.job_id);
       if (!report.ok() || !settled_) return report;
       RS_RETURN_IF_ERROR(change_layout(before, report->tuples_out));
       RS_RETURN_IF_ERROR(begin_ledgers(false));
     }
-    return execute();
+    StatusOr<RunReport> report = execute();
+    const bool finished = report.ok() && report->end == RunEnd::kFinished;
+    if (sink_.mode == SinkMode::kToken && (finished || (!state_ && site_.job.sink.is_external())))
+      cluster_.close_writer(sink_, record_.job_id);
+    return report;
   }
 
   StatusOr<Plan> describe() {
@@ -148,6 +155,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(site_.look());
     RS_RETURN_IF_ERROR(inputs_.sample_stdin());
     RS_RETURN_IF_ERROR(plan_as_new());
+    if (options_.only_connects) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
     Plan plan{.source = inputs_.description(0),
               .sink = sink_text(),
               .source_tasks = plan_.source_tasks,
@@ -183,8 +191,7 @@ class EmbeddedRun {
       if (source.scheme == "hydfs") source.table.reset();  // A directory may have other files by now.
     }
     RS_RETURN_IF_ERROR(plan());
-    RS_ASSIGN_OR_RETURN(header, sink_header(site_.job));
-    return cluster_.resolve_sink(&record_, header);
+    return cluster_.resolve_sink(site_.job, &record_);
   }
 
   // Plans the job as a first start would, and touches nothing.
@@ -273,7 +280,9 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
     record_.keeps_late_rows = plan_.segments[0].quarantines_only_late_rows;
-    record_.final_values = plan_.segments.back().tasks.back().sink->mode == SinkMode::kFinal;
+    const SinkSpecPhysical& sink = plan_.segments.back().tasks.back().sink.value();
+    const bool is_parquet_file = sink.mode != SinkMode::kToken && !sink.parquet.empty() && sink.partitioning.empty();
+    record_.final_values = sink.mode == SinkMode::kFinal || is_parquet_file;
     RS_RETURN_IF_ERROR(inputs_.complete_record(site_.job));
     RS_RETURN_IF_ERROR(outputs_.remove_foreign());
     RS_RETURN_IF_ERROR(pin_tables(fixed_, state_->path(), directory_.get()));
@@ -580,13 +589,23 @@ class EmbeddedRun {
                       {{"next", "choose a writable output"}});
   }
 
-  // Returns null if the job has no end in a cluster.
-  StatusOr<std::unique_ptr<ClusterQueue>> connect_cluster(EmbeddedWorld* world) {
-    if (!cluster_.exist()) return nullptr;
-    RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, clock_.get()));
-    world->cluster = cluster_.access(queue.get(), record_.job_id);
-    world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
-    return std::move(queue);
+  struct Clients {
+    std::unique_ptr<ClusterQueue> cluster;     // Null if the job has no end in a cluster.
+    std::unique_ptr<io::CallThreads> threads;  // Null if it has none in another system.
+  };
+  StatusOr<Clients> connect_cluster(EmbeddedWorld* world) {
+    Clients clients;
+    if (!cluster_.exist()) return clients;
+    if (reaches_cluster(site_.job)) {
+      RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, clock_.get()));
+      world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
+      clients.cluster = std::move(queue);
+    }
+    if (has_external_end(site_.job)) clients.threads = io::real_call_threads();
+    world->cluster = cluster_.access(clients.cluster.get(), clients.threads.get(), record_);
+    for (const Graph& segment : plan_.segments)
+      RS_RETURN_IF_ERROR(check_external_ends(segment, world->cluster.external.libraries));
+    return clients;
   }
 
   StatusOr<RunReport> execute() {
@@ -626,7 +645,7 @@ class EmbeddedRun {
     }
     RS_ASSIGN_OR_RETURN(device, open_device());
     if (device) world.stream_out = device.get();
-    const StatusOr<std::unique_ptr<ClusterQueue>> cluster = connect_cluster(&world);
+    const StatusOr<Clients> cluster = connect_cluster(&world);
     RS_RETURN_IF_ERROR(cluster.status());
     if (state_) {
       JournalDeps deps{directory_.get(), random_.get(), runner.get(), state_->path()};
@@ -666,8 +685,6 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(
           state_->save_finished({report->tuples_in, report->tuples_out, report->bytes_in, report->quarantined}));
     }
-    if (sink_.mode == SinkMode::kToken && report->end == RunEnd::kFinished)
-      cluster_.close_writer(sink_, record_.job_id);
     return report;
   }
 

@@ -49,6 +49,7 @@ struct RunOptions {
   bool update = false;                        // The job replaces the one that the state was started with.
   bool skip_missing = false;                  // Continue after input that retention has removed.
   std::optional<uint64_t> retry_for_ms = {};  // How long a failing program is retried. UINT64_MAX: without limit.
+  bool only_connects = false;                 // describe_plan() also tries the connections of external ends.
 };
 
 struct Progress {
@@ -56,7 +57,7 @@ struct Progress {
   uint64_t bytes_total = 0;  // 0: unknown
   uint64_t tuples_in = 0, tuples_out = 0;
   double seconds = 0;          // since the start of this process's part
-  std::string waits_for = {};  // Once all input is read: the stage that still works.
+  std::string waits_for = {};  // A server that is away, or once all input is read, the stage that still works.
   TimeReport time = {};
 };
 

@@ -28,8 +28,9 @@ Status with_append_warning(const Status& status, const RunFacts& run) {
   const bool starts_over = id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
                            ((is_tuple_error(id) || id == ErrorId::kMemory) && !run.options.state);
   if (!starts_over || !run.site.job.sink.on_cluster()) return status;
-  report.details.emplace_back(
-      "warning", "lines already written to the cluster remain, even with --fresh; to start over, use a new output");
+  report.details.emplace_back("warning", std::string("lines already written") +
+                                             (run.site.job.sink.is_external() ? "" : " to the cluster") +
+                                             " remain, even with --fresh; to start over, use a new output");
   return make_error(id, report.message, report.details);
 }
 

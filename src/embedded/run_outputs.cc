@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/partitioned/partition_writer.h"
+#include "embedded/external_ends.h"
 #include "embedded/own_output.h"
 #include "io/path.h"
 #include "io/real/signals.h"
@@ -88,8 +89,12 @@ Status RunOutputs::give_up(StateFolder* state) {
     site_.output_exists = false;
   RS_RETURN_IF_ERROR(check_foreign());
   if (job && !job->sink_config.empty() && watch_.warn)
-    watch_.warn("the output of the discarded state remains on the cluster, and this job appends to it");
-  return state->give_up();
+    watch_.warn("the output of the discarded state remains" +
+                std::string(decode_end(job->sink_config).ok() ? "" : " on the cluster") +
+                ", and this job appends to it");
+  RS_RETURN_IF_ERROR(state->give_up());
+  if (job) end_external_sink(job->sink_config, watch_.warn);
+  return Ok();
 }
 
 // `locked` is the path that this run has locked for the same purpose.

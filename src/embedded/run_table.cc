@@ -6,6 +6,7 @@
 #include "connectors/file/inputs.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "plan/external_plan.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -46,6 +47,17 @@ StatusOr<SourceTable> recognize_on_cluster(const TableSearch& search, const Stor
                                                 [&](size_t file) { return sample_cluster_file(files[file], call); }));
   return std::move(table);
 }
+
+StatusOr<SourceTable> recognize_in_source(const TableSearch& search) {
+  const SourceSpec& source = search.job.source;
+  if (!source.on_cluster()) return recognize_live(search, [&] { return sample_logs(source, search.directory); });
+  if (source.is_external()) {
+    RS_ASSIGN_OR_RETURN(input, needs_sample(source) ? search.cluster.external().resolve(source) : ExternalInput());
+    return recognize_external(search.job, std::move(input.sample));
+  }
+  RS_ASSIGN_OR_RETURN(call, search.cluster.connect());
+  return recognize_on_cluster(search, call);
+}
 }  // namespace
 
 bool records_table(const SourceSpec& source) {
@@ -58,10 +70,7 @@ StatusOr<SourceTable> recognize_first_start(const TableSearch& search) {
   RS_CHECK(records_table(source), "the source is in a cluster, or is followed");
   TableSearch bounded = search;
   bounded.waits &= source.unbounded();
-  RS_ASSIGN_OR_RETURN(call, source.on_cluster() ? search.cluster.connect() : StorageCall());
-  RS_ASSIGN_OR_RETURN(found, source.on_cluster() ? recognize_on_cluster(bounded, call) : recognize_live(bounded, [&] {
-                        return sample_logs(source, search.directory);
-                      }));
+  RS_ASSIGN_OR_RETURN(found, recognize_in_source(bounded));
   RS_ASSIGN_OR_RETURN(table, recorded_table(source.format, words_of(found), found.files.size()));
   table.description = std::move(found.description);
   table.notes = std::move(found.notes);

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "embedded/external_ends.h"
 #include "embedded/own_output.h"
 #include "embedded/sink_log.h"
 #include "embedded/state_folder.h"
@@ -67,7 +68,9 @@ Status remove_state(const std::string& folder) {
   if (!state.ok()) return state.status();
   const StatusOr<std::optional<StateJob>> record = (*state)->job();
   if (record.ok() && *record) remove_kept_result(**record, directory.get());
+  const bool has_writer = record.ok() && *record && !(*state)->finished().value_or(std::nullopt);
   RS_RETURN_IF_ERROR((*state)->clear());
+  if (has_writer) end_external_sink((*record)->sink_config, nullptr);
   RS_RETURN_IF_ERROR((*state)->remove_lock());
   directory->remove(folder).IgnoreError();  // it may hold other things
   return Ok();

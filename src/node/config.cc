@@ -212,6 +212,11 @@ Status set_file_copies(const std::string& text, NodeConfig* to) {
   return Ok();
 }
 
+Status set_connections(const std::string& text, NodeConfig* to) {
+  to->connections = text;
+  return text.empty() || text.starts_with('/') ? Ok() : bad("expected an absolute path");
+}
+
 Status set_cluster_name(const std::string& text, NodeConfig* to) {
   to->cluster_name = text;
   if (membership::valid_name(text)) return Ok();
@@ -331,6 +336,7 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"tls.names", set_tls_names},
                                {"task-ports", set_task_ports},
                                {"cluster-name", set_cluster_name},
+                               {"connections", set_connections},
                                {"protocol", set_protocol},
                                {"log.level", set_log_level},
                                {"log.size", set_log_size},
@@ -467,6 +473,7 @@ const std::vector<SettingRow>& setting_rows() {
       {"tls.names", "RAINSTORM_TLS_NAMES", "", true, "further names for the node's own certificate"},
       {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "port range for tasks, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes with a different cluster name are ignored"},
+      {"connections", "RAINSTORM_CONNECTIONS", "", false, "file with connections to Kafka, PostgreSQL and S3"},
       {"meta.host", "RAINSTORM_META_HOST", "", false, "node that hosts the meta store; default: the nodes elect one"},
       {"meta.etcd-ca", "RAINSTORM_META_ETCD_CA", "", false, "file with the authorities of etcd; default: the system's"},
       {"meta.etcd-cert", "RAINSTORM_META_ETCD_CERT", "", false, "file with the client certificate for etcd"},

@@ -49,6 +49,7 @@ struct NodeConfig {
   EtcdSettings etcd;
   uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only
   std::string cluster_name;
+  std::string connections;  // The path of the connections file. Empty: that of the user who runs the node.
   size_t file_copies = 3;
   bool files_moved = false;  // The directory was moved rather than copied, so its replicas are trusted (H19).
   hydfs::RoomLimits file_room;

@@ -5,7 +5,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "connectors/external/configured_connections.h"
 #include "io/durable_file.h"
+#include "io/real/call_threads.h"
+#include "io/real/credential_sources.h"
 #include "io/real/guardian.h"
 #include "io/real/heap_trimmer.h"
 #include "io/real/host.h"
@@ -244,20 +247,24 @@ class Daemon final : public io::Loop, public StatusService {
                  *program,
                  {listens_.kind, listens_.host, config_.first_task_port},
                  config_.last_task_port,
-                 config_.cluster.key()}};
-    const NodeCoreDeps deps{*clock_,
-                            *random_,
-                            *directory_,
-                            *logs_,
-                            *children_,
-                            *runner_,
-                            *relaying_,
-                            meta_->of_files(),
-                            meta_->of_jobs(),
-                            [this](const SubmittedJob& job) { return network_of(job); },
-                            *identity_,
-                            [this] { runner_->wake(this); },
-                            [this](const membership::Event& event) { tell(event); }};
+                 config_.cluster.key(),
+                 JobHostOptions().log_segment_bytes,
+                 config_.connections}};
+    const NodeCoreDeps deps{
+        *clock_,
+        *random_,
+        *directory_,
+        *logs_,
+        *children_,
+        *runner_,
+        *relaying_,
+        meta_->of_files(),
+        meta_->of_jobs(),
+        [this](const SubmittedJob& job) { return network_of(job); },
+        *identity_,
+        [this] { runner_->wake(this); },
+        [this](const membership::Event& event) { tell(event); },
+        linked_access(call_threads_.get(), io::real_credential_sources(), {config_.connections, true})};
     StatusOr<std::unique_ptr<NodeCore>> core = NodeCore::open(options, deps);
     if (!core.ok()) return folder_refused(folder, core.status());
     core_ = *std::move(core);
@@ -421,6 +428,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::unique_ptr<NodeMeta> meta_;
   std::unique_ptr<ApiServer> server_;
   std::unique_ptr<io::Subtree> logs_;
+  const std::unique_ptr<io::CallThreads> call_threads_ = io::real_call_threads();
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<AccessHost> access_;
   std::optional<FileApi> file_api_;

@@ -20,8 +20,9 @@ StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& option
                                        [core = core.get()] { return core->members_.view(); },
                                        [core = core.get()] { core->news_ = true; }});
   core->storage_.emplace(*core->file_deps_, options.streams);
-  core->jobs_.emplace(options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta,
-                                                  deps.children, *core->file_deps_, *core->storage_, deps.job_network});
+  core->jobs_.emplace(
+      options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta, deps.children,
+                                  *core->file_deps_, *core->storage_, deps.job_network, deps.external, deps.wake});
   return core;
 }
 

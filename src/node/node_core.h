@@ -38,6 +38,7 @@ struct NodeCoreDeps {  // borrowed
   NodeIdentity& identity;
   std::function<void()> wake;                          // any thread: the node's loop has something to do
   std::function<void(const membership::Event&)> tell;  // hears each event once
+  ExternalAccess external = {};
 };
 
 class NodeCore {

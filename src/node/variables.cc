@@ -23,7 +23,7 @@ bool is_typo(std::string_view typed, std::string_view meant) {
 std::vector<UnknownVariable> unknown_variables(const std::vector<std::string>& names) {
   const std::string prefix = "RAINSTORM_";
   constexpr std::string_view kNoSettings[] = {"FAILPOINT", "TEXT", "TRIAL"};
-  std::vector<std::string_view> known = {"CGROUP", "TOKEN"};
+  std::vector<std::string_view> known = {"CGROUP", "KAFKA_PROPERTIES", "TOKEN"};
   for (const SettingRow& row : setting_rows()) {
     RS_CHECK(row.variable.starts_with(prefix), "the variables of all settings begin alike");
     known.push_back(row.variable.substr(prefix.size()));

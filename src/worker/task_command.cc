@@ -6,8 +6,11 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "connectors/external/configured_connections.h"
 #include "io/address.h"
+#include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
+#include "io/real/credential_sources.h"
 #include "io/real/guardian.h"
 #include "io/real/heap_trimmer.h"
 #include "io/real/key_sources.h"
@@ -62,9 +65,11 @@ class TaskCommand final : public io::Loop {
       return make_error(ErrorId::kNodeListen, "all ports in task-ports are in use on " + start->name);
     if (!listens.ok()) return listens.status();
     start->listen = *listens;
-    StatusOr<std::unique_ptr<TaskProcess>> process =
-        TaskProcess::make(*std::move(start), {clock_.get(), random_.get(), network_.get(), children_.get(),
-                                              io::own_pid(), directory_.get(), io::memory_size() / 2});
+    TaskProcessDeps deps{clock_.get(),  random_.get(),    network_.get(),       children_.get(),
+                         io::own_pid(), directory_.get(), io::memory_size() / 2};
+    deps.external = linked_access(threads_.get(), io::real_credential_sources(), {start->connections, true});
+    deps.wake = [this] { runner_->wake(this); };
+    StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(*std::move(start), deps);
     if (!process.ok()) return process.status();
     process_ = *std::move(process);
     runner_->start(this, "task");
@@ -84,6 +89,7 @@ class TaskCommand final : public io::Loop {
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Runner> runner_ = io::thread_runner(*clock_);
   std::unique_ptr<io::Network> network_;
+  const std::unique_ptr<io::CallThreads> threads_ = io::real_call_threads();
   std::unique_ptr<TaskProcess> process_;
 };
 }  // namespace

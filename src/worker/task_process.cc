@@ -82,6 +82,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
     bool started = false, finished = false;
     Epoch committed;
     uint64_t duplicates = 0;  // epochs
+    std::string outage = {};  // Why it waits for a server. Empty if it does not.
   };
 
   void send(TaskId to, Incarnation incarnation, Message message) override;
@@ -91,6 +92,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void task_failed(TaskId task, Status why) override;
   void task_noted(TaskId task, const std::string& text) override;
   void task_waits(TaskId task, const std::string& cause) override;
+  void task_waits_for_server(TaskId task, const std::string& cause) override;
 
   Member& member(TaskId task);
   Chain* find_chain(TaskId task, size_t input) const;  // Null unless a task of this process has it.
@@ -156,7 +158,11 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
       connectors_(&job_.graph,
                   {.storage = &storage_,
                    .writer_of = [this](TaskId task) { return sink_writer_id(job_.id, layout_, task.value); },
-                   .label = job_.id}),
+                   .label = job_.id,
+                   .external = deps.external,
+                   .clock = deps.clock,
+                   .events = this,
+                   .layout = layout_}),
       programs_(job_, start_, deps.children) {
   see(record);  // E11: it is no older than this incarnation
   TaskWorld world{.clock = deps.clock,
@@ -170,6 +176,9 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   .on_cluster = true,
                   .retry = {record.retry_for_ms, record.endless},
                   .autoscales = scales_};
+  std::function<void()> woken = [this] { woken_ = true; };
+  if (has_external_ends(job_.graph)) woken = deps.wake;  // Their calls return on other threads.
+  RS_CHECK(woken != nullptr, "a task can be woken");
   for (const TaskId task : job_.processes[start_.process.value]) {
     RS_CHECK(ended_ || incarnations_[task.value] == start_.incarnation, "its tasks know themselves (E11)");
     // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
@@ -177,7 +186,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
     if (deps.directory != nullptr)
       world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, start_, deps))).get();
     world.former = former_stage(job_, task, record.begins_behind);
-    members_.push_back({make_task(job_.graph, task, start_.incarnation, world, [this] { woken_ = true; })});
+    members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
   }
   if (pausing_) drain(false);
   if (draining_) drain(true);
@@ -246,6 +255,14 @@ void TaskProcess::Parts::task_noted(TaskId task, const std::string& text) {
 void TaskProcess::Parts::task_waits(TaskId, const std::string& cause) {
   waits_for_ = programs_.redact(cause);
   told_ns_ = 0;
+}
+
+void TaskProcess::Parts::task_waits_for_server(TaskId task, const std::string& cause) {
+  member(task).outage = cause;
+  told_ns_ = 0;
+  const std::string& name = job_.graph.tasks[task.value].name;
+  if (cause.empty()) return log_event(LogLevel::kInfo, "the server is responding again", {{"task", name}});
+  log_event(LogLevel::kWarn, "waiting for a server", {{"task", name}, {"reason", cause}});
 }
 
 void TaskProcess::Parts::task_failed(TaskId task, Status why) {
@@ -333,7 +350,8 @@ void TaskProcess::Parts::see(const JobRecord& record) {
 void TaskProcess::Parts::drain(bool for_good) {
   const TaskId pacer = job_.graph.sources[0];
   for (const Member& member : members_)
-    if (member.task->id() == pacer) deliver(pacer, {kPacerLink, 0, pacer, Incarnation(0), Drain{for_good}});
+    if (const TaskId id = member.task->id(); id == pacer || delivers_later(job_.graph.tasks[id.value]))
+      deliver(id, {kPacerLink, 0, id, Incarnation(0), Drain{for_good}});
 }
 
 // Once a second, at each change of the state, and while the job changes its layout at each epoch.
@@ -360,6 +378,9 @@ Epoch TaskProcess::Parts::committed() const {
   for (const Member& member : members_) {
     const bool is_source = job_.graph.tasks[member.task->id().value].in.empty();
     least = std::min(least, is_source ? member.task->outbox().acknowledged() : member.committed);
+    // Its log is deleted after a layout change, so an epoch counts only once it has been delivered (L6).
+    if (delivers_later(job_.graph.tasks[member.task->id().value]))
+      least = std::min(least, Epoch(member.task->counters().settled.get()));
   }
   return least;
 }
@@ -375,6 +396,7 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
   report.waits_for_files = now_ns - std::min(answered_ns_, storage_.waiting_since_ns()) >= kSilentFilesNs;
   for (const Member& member : members_) {
     add_counters(member.task->id(), member.task->counters(), now_ns, deps_.clock->wall_ns(), &report);
+    if (!member.outage.empty()) report.failure = std::string(kServerWaitMark) + member.outage;
     TaskFacts& task = report.tasks.back();
     task.duplicates_rejected = member.duplicates;
     task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
@@ -422,6 +444,7 @@ StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const 
       record->processes[process].incarnation < start.incarnation) {
     return make_error(ErrorId::kStateDamaged, "the task to start is not part of its job");
   }
+  RS_RETURN_IF_ERROR(check_external_ends(job->graph, deps.external.libraries));
   start.job.clear();  // it may be large
   return std::unique_ptr<TaskProcess>(
       new TaskProcess(std::make_unique<Parts>(std::move(start), *std::move(job), *std::move(record), deps)));

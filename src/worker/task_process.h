@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/external/external.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "io/child.h"
@@ -36,6 +37,7 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   std::vector<std::string> environment = {};  // "NAME=value" for its programs, to select the virtual environment.
   // The kReleaseLevel of the node. It is zero if an earlier release has started this binary, as during an upgrade.
   uint32_t node_level = 0;
+  std::string connections = {};  // The node's setting: the path of its connections file, or empty for the default.
 };
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);
@@ -48,6 +50,9 @@ struct TaskProcessDeps {  // borrowed
   int64_t pid = 0;                     // of this process
   io::Directory* directory = nullptr;  // For scratch space. Null: everything stays in memory.
   uint64_t default_memory_bytes = 0;   // With a directory: the limit for a job without --memory.
+  // A job with external ends needs these two. Any thread may call `wake` to have this loop stepped.
+  ExternalAccess external = {};
+  std::function<void()> wake = nullptr;
 };
 
 class TaskProcess final : public io::Loop {

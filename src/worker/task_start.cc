@@ -26,7 +26,7 @@ void fields_of(StartBytes& bytes, Fields& f) {
   TaskStart& start = bytes.start;
   f(start.job, start.record, start.process, start.incarnation, bytes.node, bytes.listen, start.log, start.programs,
     start.name, start.last_port, start.key_file, start.log_bytes, start.log_files, start.directory, start.environment,
-    start.node_level);
+    start.node_level, start.connections);
 }
 }  // namespace
 
@@ -37,14 +37,16 @@ std::string encode_start(const TaskStart& start) {
 
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
   StartBytes read;
-  // During an upgrade an older node starts this binary. It sends no level, perhaps no directory and environment,
-  // perhaps no limits of the log, and perhaps neither last_port nor key_file.
+  // During an upgrade an older node starts this binary. It sends no connections file, perhaps no level, perhaps no
+  // directory and environment, perhaps no limits of the log, and perhaps neither last_port nor key_file.
   std::string limits;
   put_varint(&limits, read.start.log_bytes);
   put_varint(&limits, read.start.log_files);
-  const auto reads_with = [&](const std::string& missing) { return read_fields(std::string(bytes) + missing, &read); };
+  const auto reads_with = [&](const std::string& missing) {
+    return read_fields(std::string(bytes) + missing + '\0', &read);
+  };
   const std::string one_empty(1, '\0'), two_empty(2, '\0'), three_empty(3, '\0');
-  const bool whole = reads_with("") || reads_with(one_empty) || reads_with(three_empty) ||
+  const bool whole = read_fields(bytes, &read) || reads_with("") || reads_with(one_empty) || reads_with(three_empty) ||
                      reads_with(limits + three_empty) || reads_with(two_empty + limits + three_empty);
   const StatusOr<io::Endpoint> node = io::parse_endpoint(read.node), listen = io::parse_endpoint(read.listen);
   if (!whole || !node.ok() || !listen.ok())

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "cli/client/api_client.h"
 #include "cli/client/failover.h"
+#include "cli/client/jobs.h"
 
 namespace rs {
 namespace {
@@ -64,6 +65,23 @@ io::HttpCall storage_call(storage::Request request) {
   call.headers.emplace_back("Content-Type", "application/octet-stream");
   call.answer_ms = kStorageAnswerMs;
   return call;
+}
+
+StatusOr<JobSpec> check_connections(const std::string& text, ApiClient* client) {
+  RS_ASSIGN_OR_RETURN(
+      answer,
+      ask_json({.method = "POST", .target = "/api/v1/connections/check", .body = dumped({{"text", text}})}, client));
+  return parse_job(text_in(answer, "text"));
+}
+
+Status check_connections_at(const std::string& cluster, const std::string& node, const std::string& text,
+                            const Console& console, const ClientBackend& backend) {
+  ClientCommand command;
+  command.cluster = cluster;
+  command.node = node;
+  ApiClient client(command, console, backend);
+  RS_RETURN_IF_ERROR(client.choose(ApiClient::Whose::kAny));
+  return check_connections(text, &client).status();
 }
 
 ConnectCluster cluster_connector(const std::string& cluster, const std::string& node, const Console& console,

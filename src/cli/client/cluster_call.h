@@ -7,9 +7,16 @@
 #include "embedded/run.h"
 
 namespace rs {
+class ApiClient;
+
 io::HttpCall storage_call(storage::Request request);  // Its answer is for storage::decode_reply.
 
 // `cluster` and `node` are the values of --cluster and --node, or empty. Console and backend outlive the result.
 ConnectCluster cluster_connector(const std::string& cluster, const std::string& node, const Console& console,
                                  const ClientBackend& backend);
+
+// Has a node try the external ends of a job. The result has the options of the tables that it has recognized there.
+StatusOr<JobSpec> check_connections(const std::string& text, ApiClient* client);
+Status check_connections_at(const std::string& cluster, const std::string& node, const std::string& text,
+                            const Console& console, const ClientBackend& backend);
 }  // namespace rs

@@ -63,7 +63,7 @@ class Shipping {
     if (!options_.inputs || (!has_local_input(job) && !has_table(job))) return Ok();
     for (size_t input = 0; input < job.inputs(); ++input)
       if (job.source_of(input).unbounded() && !job.source_of(input).on_cluster()) return cannot_follow_local_file();
-    if (job.sink.csv && job.sink.on_cluster() && job.sink.partitions.empty())
+    if (job.sink.csv && job.sink.on_cluster() && !job.sink.is_external() && job.sink.partitions.empty())
       RS_RETURN_IF_ERROR(send_header(job.sink, table->header));
     for (size_t input = 0; input < job.inputs(); ++input) {
       if (job.source_of(input).on_cluster()) continue;

@@ -249,9 +249,10 @@ class Submission {
     const Status shown = display_ ? display_->finish(end.ok() && text_in(*end, "state") == "FINISHED") : Ok();
     if (end.ok() && !shown.ok()) end = shown;
     if (!end.ok() || !has_ended(*end)) {
+      const std::string view = job_.sink.is_external() ? "tap " + id : viewer(job) + output;
       if (notes)
-        console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + viewer(job) +
-                     output + " its output; rainstorm stop " + id + " stops it\n");
+        console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + view +
+                     " its output; rainstorm stop " + id + " stops it\n");
       if (!end.ok()) return end.status();
       return static_cast<int>(Exit::kOk);  // its reader left, and what that means is said for all commands alike
     }

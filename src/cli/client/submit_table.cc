@@ -5,10 +5,12 @@
 #include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/cluster_call.h"
 #include "cli/client/download.h"
 #include "cli/stream/session.h"
 #include "connectors/file/inputs.h"
 #include "format/packed_file.h"
+#include "plan/external_plan.h"
 #include "plan/inputs.h"
 #include "plan/job_text.h"
 #include "plan/table/ends.h"
@@ -47,6 +49,11 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, const SourceSpec& earli
     TableWords words = job.source.options;
     words.insert(earlier.options.begin(), earlier.options.end());
     if (StatusOr<SourceTable> table = table_of(TableFormat::kCsv, words); table.ok()) return table;
+  }
+  if (job.source.is_external() && !needs_sample(job.source)) return recognize_external(job, "");
+  if (job.source.is_external()) {  // The node has the connection.
+    RS_ASSIGN_OR_RETURN(found, check_connections(one_line({.source = job.source}), client));
+    return table_of(found.source.format, found.source.options);
   }
   RS_ASSIGN_OR_RETURN(samples, sample_live_source(job, storage_calls(client)));
   return recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; });

@@ -125,6 +125,7 @@ class ClusterDlq final : public DlqStore {
 
   StatusOr<uint64_t> claim_output() override {
     if (const std::optional<SinkAddress> sink = other_sink(job_)) {
+      if (sink->is_external()) return cannot_append("a replay does not write to " + sink->scheme + ":");
       RS_ASSIGN_OR_RETURN(identity, connector_output_identity(*sink, client_));
       if (identity == job_.output_identity) return 0;
       return cannot_append(sink->scheme + ":" + sink->path + " is not known to be the one that the job wrote");
@@ -210,7 +211,7 @@ std::unique_ptr<DlqStore> cluster_dlq(std::string job, const ClientCommand& comm
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend) {
   RS_CHECK(!job.empty() && !record.line.empty(), "the job was submitted");
   if (const std::optional<SinkAddress> sink = other_sink(record)) {
-    RS_ASSIGN_OR_RETURN(identity, connector_output_identity(*sink, client));
+    RS_ASSIGN_OR_RETURN(identity, sink->is_external() ? std::string() : connector_output_identity(*sink, client));
     record.output_identity = identity;
   } else {
     RS_ASSIGN_OR_RETURN(file, stat_output(record.output, client));

@@ -162,13 +162,14 @@ class Draft {
         add(needs_local_files(stage.argv[0] + " is a path on your machine", "name a program in the PATH of the nodes"),
             stage.argv[0]);
     }
-    if (job_->sink.is_local_file())
+    if (job_->sink.is_local_file() || (job_->sink.is_table() && !job_->sink.on_cluster()))
       add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
           job_->sink.path);
   }
 
   void check_source(const SourceSpec& source) {
-    if (!source.on_cluster()) return;
+    if (!source.on_cluster() || source.is_external())
+      return;  // A check runs at each keystroke, so it does not connect.
     add(source.scheme == "stream" ? call_(storage::Stat{{.name = first_name(source)}}).status()
                                   : list_cluster_files(source, call_).status(),
         first_name(source));
@@ -200,6 +201,9 @@ class Draft {
     const JobSpec alone = input_job(*job_, input);
     const SourceSpec& source = alone.source;
     RS_CHECK(source.on_cluster(), "local sources were refused");
+    if (source.is_external())
+      return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",
+                        {{"next", "give the preview a sample"}});
     if (source.scheme == "stream" && source.format != TableFormat::kCsv) {
       RS_ASSIGN_OR_RETURN(last, read_last_lines({.name = first_name(source)}, 0, kSampleBytes, call_));
       return std::move(last.lines);

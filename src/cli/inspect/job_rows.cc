@@ -74,6 +74,9 @@ StatusOr<Json> inspect_results(const InspectorContext& context) {
   const StorageCall call = storage_calls(context.client);
   const std::string sink = text_in(listed, "sink");
   std::string output = text_in(listed, "output");
+  if (job.sink.is_external())
+    return make_error(ErrorId::kNotYet, "the results are in " + sink + ":" + output + ", and are not read back",
+                      {{"next", "use that server's own tools, or tap the job's last stage"}});
   if (!job.sink.partitions.empty() && !output.ends_with('/')) output += '/';
   const storage::Target target{sink == "stream" ? Kind::kStream : Kind::kFile, output};
   RS_ASSIGN_OR_RETURN(last, output.ends_with('/')

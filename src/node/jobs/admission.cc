@@ -64,6 +64,8 @@ Admission::Admission(JobHost* host, JobRequest request, Done done)
     finish(valid);
   else if (request_.request_id.size() > kMostRequestIdBytes)
     finish(make_error(ErrorId::kBadValue, "request_id: the maximum is 128 bytes"));
+  else if (request_.only_connects)
+    check_.emplace(host_.deps(), request_.text);
   else if (request_.name.empty() && !request_.fresh)
     decide();
   else
@@ -87,6 +89,8 @@ void Admission::catch_up() {
 
 void Admission::step() {
   if (std::exchange(decides_, false)) decide();
+  if (const auto text = check_ ? check_->take() : std::nullopt)
+    finish(text->ok() ? StatusOr<JobAnswer>(JobAnswer{.changes = {**text}}) : text->status());
   if (submission_) submission_->step();
   if (resumption_) resumption_->step();
 }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 
+#include "node/jobs/connection_check.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/resumption.h"
 #include "node/jobs/submission.h"
@@ -30,6 +31,7 @@ class Admission {
   const Done done_;
   io::MetaCall catching_up_;
   bool decides_ = false;  // At the next step.
+  std::optional<ConnectionCheck> check_;
   std::optional<Submission> submission_;
   std::optional<Resumption> resumption_;
 };

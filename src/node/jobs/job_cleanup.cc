@@ -16,6 +16,7 @@
 #include "control/submitted_job.h"
 #include "hydfs/name.h"
 #include "hydfs/writer.h"
+#include "node/jobs/external_fences.h"
 #include "node/jobs/job_files.h"
 #include "node/jobs/task_stores.h"
 
@@ -28,13 +29,14 @@ constexpr size_t kMostAtOnce = 8;  // a new leader looks at a week of jobs, besi
 
 class JobCleanup::Removal {
  public:
-  Removal(const files::Deps& files, storage::Service* storage, const JobRecord& record, Work work)
-      : files_(files),
-        storage_(*storage),
+  Removal(const Deps& deps, const JobRecord& record, Work work)
+      : files_(deps.files),
+        storage_(deps.storage),
+        fences_(deps.external, deps.wake),
         record_(record),
         work_(work),
         last_(fence_incarnation(record)),
-        calls_(files, files::kJobPatienceMs) {
+        calls_(deps.files, files::kJobPatienceMs) {
     RS_CHECK(work == Work::kFormerLayout ? record.loads_from != Uuid() : has_ended(record.state),
              "a running job loses only its previous layout");
     look(spec_name(record), [this](const hydfs::FileFact* spec) {
@@ -43,6 +45,7 @@ class JobCleanup::Removal {
     });
   }
   void step() {  // after the loop was woken
+    if (fences_.step(record_.id)) one_less();
     while (listing_) {
       const FileStep step = listing_->next();
       if (step.kind == FileStep::Kind::kNothing) return;
@@ -100,11 +103,12 @@ class JobCleanup::Removal {
     }
     for (size_t input = 0; input < job->graph.inputs() && deletes && has_ended(record_.state); ++input) {
       for (const InputFile& file : job->graph.files_of(input)) {
-        if (!file.path.starts_with(kUploadFolder)) continue;
+        if (!file.path.starts_with(kUploadFolder) || job->graph.source_of(input).connector != "hydfs") continue;
         ++left_;
         remove(file.path, file.id, [this] { one_less(); });
       }
     }
+    left_ += fences_.start(deletes && has_ended(record_.state)) ? 1 : 0;
     one_less();
   }
 
@@ -162,12 +166,19 @@ class JobCleanup::Removal {
   // Fences the writer of another connector. If its output was removed, there is nothing left to fence. On a full
   // disk the writer stays open, because the deletions that would make room must not wait for it.
   void close_writer(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
+    if (find_sink(sink.connector)->external != nullptr) return add_fence(job, sink, task);
     if (!sink.partitioning.empty()) return;  // Its files keep the few bytes of their tokens.
     ++left_;
     const Uuid writer = sink_writer(job, record_.layout, task);
     const storage::Request close = find_sink(sink.connector)->close(sink, {writer, UINT64_MAX});
     if (!keeps_tokens()) return send_close(close, task);
     send_close(storage::OpenWriter{*storage::target_of(close), {writer, last_.value}, job.id}, task);
+  }
+  void add_fence(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
+    const bool former = is_former(job, task);
+    const uint32_t number = task.value - (former ? static_cast<uint32_t>(job.graph.tasks.size()) : 0);
+    fences_.add(sink, record_.layout - (former ? 1 : 0), number, keeps_tokens() ? std::optional(last_) : std::nullopt,
+                files_.clock.wall_ns());
   }
   void send_close(const storage::Request& request, TaskId task) {
     closing_[task] = storage_.call(request, [this, request, task](const StatusOr<storage::Reply>& reply) {
@@ -219,6 +230,7 @@ class JobCleanup::Removal {
 
   const files::Deps& files_;
   storage::Service& storage_;
+  ExternalFences fences_;
   const JobRecord record_;
   const Work work_;
   const Incarnation last_;
@@ -233,9 +245,8 @@ class JobCleanup::Removal {
   Phase phase_ = Phase::kWorks;
 };
 
-JobCleanup::JobCleanup(const files::Deps& files, storage::Service* storage,
-                       std::function<void(io::MetaTransaction)> commit)
-    : files_(files), storage_(*storage), commit_(std::move(commit)) {}
+JobCleanup::JobCleanup(const Deps& deps, std::function<void(io::MetaTransaction)> commit)
+    : files_(deps.files), deps_(deps), commit_(std::move(commit)) {}
 JobCleanup::~JobCleanup() = default;
 
 void JobCleanup::stop() {
@@ -276,7 +287,8 @@ void JobCleanup::remove_former(const KnownJob& job, const Leader& leader) {
   // A node that lags may see the next change without ever seeing the end of this one.
   if (former.layout != record.layout) former = {.layout = record.layout};
   if (!former.removal && has_loaded(record, leader.reports(record)))
-    former.removal = std::make_unique<Removal>(files_, &storage_, record, Work::kFormerLayout);
+    former.removal = std::make_unique<Removal>(deps_, record, Work::kFormerLayout);
+  if (former.removal) former.removal->step();
   if (!former.removal || former.removal->phase() == Removal::Phase::kWorks) return;
   if (former.told == job.revision && files_.clock.now_ns() < former.retry_ns) return;
   former.told = job.revision;
@@ -318,7 +330,7 @@ void JobCleanup::advance(const JobRecord& record, Ended* ended) {
   size_t& under_way = ended->work == Work::kFence ? fencing_ : deleting_;
   if (!ended->removal && under_way >= kMostAtOnce) return;
   if (!ended->removal) {
-    ended->removal = std::make_unique<Removal>(files_, &storage_, record, ended->work);
+    ended->removal = std::make_unique<Removal>(deps_, record, ended->work);
     ++under_way;
   }
   ended->removal->step();

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "connectors/external/external.h"
 #include "control/leader.h"
 #include "node/files/deps.h"
 #include "storage/service.h"
@@ -19,9 +20,14 @@
 namespace rs {
 class JobCleanup {
  public:
+  struct Deps {  // The references are borrowed.
+    const files::Deps& files;
+    storage::Service& storage;
+    ExternalAccess external;
+    std::function<void()> wake;
+  };
   // `commit`: what becomes of a record, if it is still the one that was seen.
-  JobCleanup(const files::Deps& files, storage::Service* storage,
-             std::function<void(io::MetaTransaction)> commit);  // borrowed
+  JobCleanup(const Deps& deps, std::function<void(io::MetaTransaction)> commit);
   ~JobCleanup();
 
   void step(const KnownJobs& jobs, const Leader& leader);  // while this node leads
@@ -54,7 +60,7 @@ class JobCleanup {
   void advance(const JobRecord& record, Ended* ended);
 
   const files::Deps& files_;
-  storage::Service& storage_;
+  const Deps deps_;
   const std::function<void(io::MetaTransaction)> commit_;
   std::map<std::string, Former> former_;  // layouts of running jobs
   std::map<std::string, Ended> ended_;

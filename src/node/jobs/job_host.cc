@@ -60,7 +60,7 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
       files_({deps.files, deps.directory, deps.children, options_.folder, options_.own_path}),
       task_links_({deps.files, deps.storage, deps.job_network, options_.log_segment_bytes}),
       children_(&deps.children, options_.own_path),
-      cleanup_(deps.files, &deps.storage, [this](io::MetaTransaction next) {
+      cleanup_({deps.files, deps.storage, deps.external, deps.wake}, [this](io::MetaTransaction next) {
         commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
       }) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");
@@ -239,6 +239,7 @@ void JobHost::see_releases(int64_t now_ns) {
     node.older = !is_self && releases_.is_older(node, now_ns);
     node.lacks_rows = !is_self && releases_.lacks_rows(node, now_ns);
     node.lacks_time = !is_self && releases_.lacks_time(node, now_ns);
+    node.lacks_connectors = !is_self && releases_.lacks_connectors(node, now_ns);
     node.has_metrics = is_self || releases_.has_metrics(node);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
@@ -478,7 +479,8 @@ Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, c
                         .log_files = static_cast<uint32_t>(own_log.kept_files),
                         .directory = found.directory,
                         .environment = found.environment,
-                        .node_level = kReleaseLevel};
+                        .node_level = kReleaseLevel,
+                        .connections = options_.connections};
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));

@@ -44,6 +44,7 @@ struct JobHostOptions {
   uint16_t last_task_port = 0;
   std::string key_file;
   uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;
+  std::string connections = {};  // See TaskStart.
 };
 
 class JobHost {
@@ -58,6 +59,8 @@ class JobHost {
     const files::Deps& files;
     storage::Service& storage;
     std::function<std::unique_ptr<io::Network>(const SubmittedJob&)> job_network;  // as TaskLinks::Deps
+    ExternalAccess external = {};
+    std::function<void()> wake = nullptr;  // Any thread may call it to have the node's loop stepped.
   };
   JobHost(JobHostOptions options, const Deps& deps);
   ~JobHost();

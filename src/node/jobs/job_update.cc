@@ -119,6 +119,8 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes, shipment_->tables));
   if (needs_release_2(planned.job)) RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_rows));
   if (needs_release_3(planned.job)) RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_time));
+  if (needs_release_5(planned.job))
+    RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_connectors));
   attempt.plan = std::move(planned);
   const bool failing = cannot_drain(attempt.seen);
   if (!failing) attempt.plan.fallback.reset();

@@ -70,7 +70,8 @@ Status check_outputs_remain(const SubmittedJob& job, Resolver* resolver) {
     const JobOutput* const file = output_of(job, TaskId(id));
     if (file != nullptr && file->file != Uuid())
       targets.push_back({storage::Target::Kind::kFile, file->name, file->file});
-    else if (sink && !writes_file(job.graph.tasks[id]) && sink->partitioning.empty())
+    else if (sink && !writes_file(job.graph.tasks[id]) && sink->partitioning.empty() &&
+             find_sink(sink->connector)->close != nullptr)
       targets.push_back(*storage::target_of(find_sink(sink->connector)->close(*sink, {})));
   }
   for (const storage::Target& target : targets) {

@@ -11,9 +11,11 @@
 #include "base/time.h"
 #include "control/layout.h"
 #include "hydfs/name.h"
+#include "node/jobs/connection_check.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
+#include "plan/external_plan.h"
 #include "plan/inputs.h"
 #include "plan/table/columns.h"
 
@@ -56,6 +58,7 @@ void Submission::begin() {
         make_error(ErrorId::kBadScheme, "a cluster job can only read and write the cluster's files and streams",
                    {{"next", "use hydfs:NAME | ... > hydfs:NAME, or rainstorm submit, which uploads local files"}}));
   if (const Status read = read_table_options(&parsed_); !read.ok()) return finish(read);
+  if (has_external_end(parsed_)) external_ = external_job(host_.deps(), request_.name);
   reserve();
 }
 
@@ -76,8 +79,7 @@ void Submission::reserve() {
                                RS_CHECK(job_.id.empty(), "a job gets one number");
                                job_.id = absl::StrCat("j", number);
                                prepare(spec_name(job_.id));
-                               source_resolver_.emplace(new_resolver());
-                               resolve_source();
+                               begin_source();
                              });
 }
 
@@ -93,11 +95,11 @@ void Submission::step() {
                              {{"why", health.ok() ? "it is not responding" : std::string(health.message())},
                               {"next", "check the meta store with rainstorm status"}}));
   }
-  if (source_resolver_ && !finished_) resolve_source();
+  if ((source_resolver_ || source_call_) && !finished_) resolve_source();
   if (choosing_since_ns_ != kNever && !finished_) choose_rules();
   if (planned_ && !finished_) check_releases();
   if (output_resolver_ && !finished_) check_output();
-  if (sink_resolver_ && !finished_) resolve_sink();
+  if ((sink_resolver_ || sink_call_) && !finished_) resolve_sink();
 }
 
 Resolver Submission::new_resolver() {
@@ -106,18 +108,39 @@ Resolver Submission::new_resolver() {
   return {&client_, random_uuid(high, random.next()), nullptr};
 }
 
+void Submission::begin_source() {
+  const SourceSpec& source = parsed_.source_of(sources_.size());
+  if (source.is_external()) {
+    const auto resolve = [address = SourceAddress(source), job = external_.value()] {
+      return resolve_external(address, false, job);
+    };
+    source_call_.emplace(host_.deps().external.threads, resolve, host_.deps().wake);
+  } else {
+    source_resolver_.emplace(new_resolver());
+  }
+  resolve_source();
+}
+
 void Submission::resolve_source() {
+  if (source_call_) {
+    std::optional<StatusOr<ExternalInput>> found = source_call_->take();
+    if (!found) return;
+    source_call_.reset();
+    if (!found->ok()) return finish(found->status());
+    return take_source(ResolvedSource{std::move((*found)->files), std::move((*found)->config), (*found)->bytes});
+  }
   const SourceSpec& source = parsed_.source_of(sources_.size());
   auto resolved = source_resolver_->run([&](Resolver* asked) { return source.connector().resolve(source, asked); });
   if (!resolved) return;
   source_resolver_.reset();
-  if (!resolved->ok()) return finish(resolved->status());
-  input_bytes_ += (*resolved)->bytes;
-  sources_.push_back(**std::move(resolved));
-  if (sources_.size() < parsed_.inputs()) {
-    source_resolver_.emplace(new_resolver());
-    return resolve_source();
-  }
+  take_source(*std::move(resolved));
+}
+
+void Submission::take_source(StatusOr<ResolvedSource> resolved) {
+  if (!resolved.ok()) return finish(resolved.status());
+  input_bytes_ += resolved->bytes;
+  sources_.push_back(*std::move(resolved));
+  if (sources_.size() < parsed_.inputs()) return begin_source();
   for (const InputFile& file : sources_[0].files) job_.inputs.push_back(file.id);
   look_up_shipment();
 }
@@ -125,9 +148,11 @@ void Submission::resolve_source() {
 // The output is created last, when the job has been planned and nothing else can refuse it.
 void Submission::resolve_sink() {
   const SinkSpec& sink = parsed_.sink;
-  const auto config = sink_resolver_->run([&](Resolver* asked) { return sink.connector().resolve(sink, asked); });
+  const auto resolve = [&](Resolver* asked) { return sink.connector().resolve(sink, asked); };
+  const std::optional<StatusOr<std::string>> config = sink_call_ ? sink_call_->take() : sink_resolver_->run(resolve);
   if (!config) return;
   sink_resolver_.reset();
+  sink_call_.reset();
   if (!config->ok()) return finish(config->status());
   for (TaskSpec& task : job_.graph.tasks)
     if (task.sink && !writes_file(task)) task.sink->config = **config;
@@ -184,6 +209,8 @@ void Submission::plan() {
   if (named) record_.sink = parsed_.sink.scheme;
   record_.endless = parsed_.unbounded();
   record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
+  // The slash of a prefix does not ask for one output for each task.
+  while (parsed_.sink.is_external() && record_.output.ends_with('/')) record_.output.pop_back();
   if (request_.classic && record_.output.ends_with('/'))
     return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
   if (record_.output == quarantine_name(job_.id))
@@ -222,11 +249,13 @@ void Submission::check_releases() {
   Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
   if (needs_release_2(job_)) same.Update(check_rows());
   if (needs_release_3(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_time));
+  if (needs_release_5(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_connectors));
   if (!same.ok() && host_.deps().clock.now_ns() - begun_ns_ < kNewNodeNs) return;  // step() comes back
   planned_ = false;
   if (!same.ok()) return finish(same);
   // The submitter has just created a CSV output, with its header.
-  if (!request_.fresh || !parsed_.sink.on_cluster() || (parsed_.sink.csv && parsed_.sink.partitions.empty()))
+  if (!request_.fresh || !parsed_.sink.on_cluster() || parsed_.sink.is_external() ||
+      (parsed_.sink.csv && parsed_.sink.partitions.empty()))
     return open_output();
   output_resolver_.emplace(new_resolver());
   check_output();
@@ -263,7 +292,16 @@ void Submission::delete_outputs(std::vector<storage::FileChange> doomed) {
 
 void Submission::open_output() {
   if (writes_file(job_.graph.tasks.back())) return find_files();
-  sink_resolver_.emplace(new_resolver());
+  if (parsed_.sink.is_external()) {
+    const StatusOr<SinkContent> content = sink_content(parsed_);
+    if (!content.ok()) return finish(content.status());
+    const auto resolve = [address = SinkAddress(parsed_.sink), content = *content, job = external_.value()] {
+      return resolve_external(address, content, job);
+    };
+    sink_call_.emplace(host_.deps().external.threads, resolve, host_.deps().wake);
+  } else {
+    sink_resolver_.emplace(new_resolver());
+  }
   resolve_sink();
 }
 

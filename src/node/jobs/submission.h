@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "connectors/external/resolve.h"
 #include "control/job_claim.h"
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
@@ -34,6 +35,8 @@ class Submission {
   void begin();
   void reserve();
   void resolve_source();
+  void begin_source();
+  void take_source(StatusOr<ResolvedSource> resolved);
   void resolve_sink();
   Resolver new_resolver();
   void look_up_shipment();
@@ -64,7 +67,10 @@ class Submission {
   JobRecord record_;
   ServiceClient client_;
   std::optional<Resolver> source_resolver_, output_resolver_, sink_resolver_;  // Each is set while it waits.
-  std::vector<ResolvedSource> sources_;                                        // For each input that has been resolved.
+  std::optional<ExternalJob> external_;                                        // Set if the job has an external end.
+  std::optional<OneCall<StatusOr<ExternalInput>>> source_call_;
+  std::optional<OneCall<StatusOr<std::string>>> sink_call_;
+  std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
   std::optional<ShipmentLookup> lookup_;
   Shipment shipment_;

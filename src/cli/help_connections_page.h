@@ -1,0 +1,44 @@
+// The page about connections to other systems; help.cc finds and prints it.
+#pragma once
+#include "cli/help_pages.h"
+
+namespace rs {
+inline constexpr HelpPage kConnectionsPage = {
+    "connections", "addresses and credentials of Kafka, PostgreSQL and S3",
+    R"page(rainstorm check --connect JOB    try the job's servers, and change nothing
+  --cluster DIR, --node NODE     try them from a node, with its connections
+
+In kafka://HOST/TOPIC and postgres://HOST/TABLE, a HOST with a dot or a port is
+an address, and so is localhost. Any other HOST names a connection. In
+s3://NAME/KEY, NAME is a connection if there is one, and otherwise a bucket.
+A job never contains a password.
+
+Connections are defined in ~/.config/rainstorm/connections.yaml, or in the file
+that RAINSTORM_CONNECTIONS names. Only its owner may have access (chmod 600).
+On a cluster, each node reads its own file (the setting `connections`).
+
+  prod:
+    type: kafka
+    brokers: [k1.example.com:9093, k2.example.com:9093]
+    properties: client.properties    # optional: a Kafka property file
+    sasl.username: app               # any property of librdkafka
+  reports:
+    type: postgres
+    host: db.example.com             # also port, database, user, password,
+    sslmode: verify-full             # sslrootcert, sslcert, sslkey, passfile
+  logs:
+    type: s3
+    bucket: acme-logs                # default: the name of the connection
+    endpoint: https://s3.example.com # also region, profile, ca_file,
+    access_key_id: KEY               # addressing (path or virtual) and
+    secret_access_key: SECRET        # session_token
+
+What a connection leaves out, and all that an address needs, comes from the
+usual places: the PG* variables and ~/.pgpass; the AWS_* variables and ~/.aws;
+and for a Kafka address, the file that RAINSTORM_KAFKA_PROPERTIES names. A node
+uses its own credentials for an address only if PGHOST and PGPORT, or
+bootstrap.servers, name that address.
+
+A job that has started waits for a server that is away, and then continues.
+)page"};
+}  // namespace rs

@@ -1,0 +1,72 @@
+#include "embedded/external_ends.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/external/configured_connections.h"
+#include "io/real/call_threads.h"
+#include "io/real/credential_sources.h"
+#include "io/real/real.h"
+#include "io/real/signals.h"
+#include "plan/external_plan.h"
+#include "plan/job_text.h"
+
+namespace rs {
+namespace {
+template <class Function>
+auto call_until_signal(Function function) -> decltype(function()) {
+  const int signals = io::caught_signals();
+  const std::unique_ptr<io::CallThreads> threads = io::real_call_threads();
+  OneCall<decltype(function())> call(threads.get(), std::move(function), nullptr);
+  while (io::caught_signals() == signals) {
+    if (auto result = call.take()) return *std::move(result);
+    io::nap_ns(kMillisecond);
+  }
+  return absl::CancelledError("the server has not responded yet");
+}
+}  // namespace
+
+ExternalAccess own_access(io::CallThreads* threads) {
+  return linked_access(threads, io::real_credential_sources(), {});
+}
+
+ExternalEnds::ExternalEnds(std::string name, io::Clock* clock, io::Random* random, bool only_checks)
+    : job_{.name = std::move(name),
+           .access = own_access(nullptr),
+           .wall_ns = clock->wall_ns(),
+           .only_checks = only_checks} {
+  const uint64_t high = random->next();
+  job_.id = random_uuid(high, random->next());
+}
+
+StatusOr<ExternalInput> ExternalEnds::resolve(const SourceSpec& source) {
+  RS_CHECK(source.is_external(), "other sources are resolved elsewhere");
+  const std::string text = one_line({.source = source});
+  if (const auto known = inputs_.find(text); known != inputs_.end()) return known->second;
+  RS_ASSIGN_OR_RETURN(input, call_until_signal([address = SourceAddress(source), sample = needs_sample(source),
+                                                job = job_] { return resolve_external(address, sample, job); }));
+  return inputs_.emplace(text, std::move(input)).first->second;
+}
+
+StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job) {
+  RS_ASSIGN_OR_RETURN(content, sink_content(job));
+  return call_until_signal([address = SinkAddress(job.sink), content = std::move(content), shared = job_] {
+    return resolve_external(address, content, shared);
+  });
+}
+
+void end_external_sink(const std::string& sink_config, const std::function<void(const std::string&)>& warn) {
+  const StatusOr<ExternalEnd> end = decode_end(sink_config);
+  if (!end.ok()) return;
+  const FenceRequest request{.end = *end,
+                             .access = own_access(nullptr),
+                             .writer = writer_name(end->job, 0, 0),
+                             .incarnation = kLastIncarnation,
+                             .ending = FenceRequest::Ending::kJobDone,
+                             .wall_ns = io::real_clock()->wall_ns()};
+  const Status fenced = call_until_signal([request] { return fence_external(request); });
+  if (!fenced.ok() && warn)
+    warn("could not remove the job's progress records at " + end->url.text() + ": " + report_of(fenced).message);
+}
+}  // namespace rs

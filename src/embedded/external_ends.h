@@ -1,0 +1,32 @@
+// The source and the sink of a `rainstorm run` that lie in other systems: what they resolve to when the job first
+// starts, and the end of the sink's writer. The threads of each function have ended when it returns, unless a signal
+// has interrupted it (kCancelled), so a guardian can still be forked.
+#pragma once
+#include <functional>
+#include <map>
+#include <string>
+
+#include "connectors/external/resolve.h"
+#include "io/clock.h"
+#include "plan/job.h"
+
+namespace rs {
+class ExternalEnds {
+ public:
+  // `name` is that of the job or its state. With `only_checks`, nothing is created.
+  ExternalEnds(std::string name, io::Clock* clock, io::Random* random, bool only_checks = false);
+
+  StatusOr<ExternalInput> resolve(const SourceSpec& source);  // Each source is asked only once.
+  StatusOr<std::string> resolve_sink(const JobSpec& job);     // REQUIRES: the job's tables have been recognized.
+
+ private:
+  ExternalJob job_;
+  std::map<std::string, ExternalInput> inputs_;  // By the text of the source.
+};
+
+ExternalAccess own_access(io::CallThreads* threads);  // With the user's own connections.
+
+// Removes what the server keeps for the sink of a job that will never write again. `sink_config` is that of any sink.
+// A failure goes to `warn`, which may be null.
+void end_external_sink(const std::string& sink_config, const std::function<void(const std::string&)>& warn);
+}  // namespace rs

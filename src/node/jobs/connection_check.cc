@@ -1,0 +1,47 @@
+#include "node/jobs/connection_check.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "plan/external_plan.h"
+#include "plan/inputs.h"
+#include "plan/job_text.h"
+
+namespace rs {
+namespace {
+// The table of a source that is not external is known only if the text describes it.
+StatusOr<std::string> try_connections(const std::string& text, ExternalJob shared) {
+  shared.only_checks = true;
+  RS_ASSIGN_OR_RETURN(job, parse_job(text));
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    SourceSpec& source = job.source_of(input);
+    if (!source.is_external()) continue;
+    RS_ASSIGN_OR_RETURN(found, resolve_external(source, needs_sample(source), shared));
+    if (source.format == TableFormat::kNone) continue;
+    RS_ASSIGN_OR_RETURN(table, recognize_external(input_job(job, input), std::move(found.sample)));
+    source.options = words_of(table);
+  }
+  if (!job.sink.is_external()) return one_line(job);
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    SourceSpec& source = job.source_of(input);
+    if (source.format == TableFormat::kNone) continue;
+    if (StatusOr<SourceTable> table = table_of(source.format, source.options); table.ok())
+      source.table = *std::move(table);
+  }
+  RS_ASSIGN_OR_RETURN(content, sink_content(job));
+  RS_RETURN_IF_ERROR(resolve_external(job.sink, content, shared).status());
+  return one_line(job);
+}
+}  // namespace
+
+ExternalJob external_job(const JobHost::Deps& deps, const std::string& name) {
+  RS_CHECK(deps.external.threads != nullptr && deps.wake != nullptr, "a node can reach other systems");
+  const uint64_t high = deps.random.next();
+  return {random_uuid(high, deps.random.next()), name, deps.external, deps.clock.wall_ns()};
+}
+
+ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, std::string text)
+    : call_(
+          deps.external.threads,
+          [text = std::move(text), job = external_job(deps, "")] { return try_connections(text, job); }, deps.wake) {}
+}  // namespace rs

@@ -1,0 +1,51 @@
+#include "node/jobs/external_fences.h"
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "connectors/external/backoff.h"
+
+namespace rs {
+void ExternalFences::add(const SinkSpecPhysical& sink, uint32_t layout, uint32_t task,
+                         std::optional<Incarnation> paused_at, int64_t wall_ns) {
+  RS_CHECK(!call_ && next_ == 0, "writers are added before the first is fenced");
+  const StatusOr<ExternalEnd> end = decode_end(sink.config);
+  if (!end.ok()) return;  // No task could open such a sink.
+  requests_.push_back({.end = *end,
+                       .access = access_,
+                       .writer = writer_name(end->job, layout, task),
+                       .incarnation = paused_at ? paused_at->value : kLastIncarnation,
+                       .ending = paused_at ? FenceRequest::Ending::kPaused : FenceRequest::Ending::kWriterDone,
+                       .wall_ns = wall_ns});
+}
+
+bool ExternalFences::start(bool job_is_done) {
+  if (requests_.empty()) return false;
+  RS_CHECK(access_.threads != nullptr, "a node can reach other systems");
+  if (job_is_done) requests_.back().ending = FenceRequest::Ending::kJobDone;
+  call(0);
+  return true;
+}
+
+void ExternalFences::call(int64_t pause_ns) {
+  call_.emplace(
+      access_.threads, [request = requests_[next_]] { return fence_external(request); }, wake_, pause_ns);
+}
+
+bool ExternalFences::step(const std::string& job) {
+  constexpr uint32_t kMostFenceFailures = 4;
+  const std::optional<Status> fenced = call_ ? call_->take() : std::nullopt;
+  if (!fenced) return false;
+  call_.reset();
+  if (is_outage(*fenced) && ++failures_ < kMostFenceFailures) {
+    call(kSecond);
+    return false;
+  }
+  if (!fenced->ok())
+    log_event(LogLevel::kWarn, "could not fence a sink of a job",
+              {{"job", job}, {"sink", requests_[next_].end.url.text()}, {"reason", report_of(*fenced).message}});
+  if (!fenced->ok() || ++next_ == requests_.size()) return true;
+  call(0);
+  return false;
+}
+}  // namespace rs
