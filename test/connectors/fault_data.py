@@ -181,7 +181,7 @@ class Prefix:
         self.records = {}  # By key and ETag, so that each version of an object is fetched once.
 
     def url(self):
-        return f"json:{self.server.url(OUTPUT, self.prefix)} roll=1s"
+        return f"json:{self.server.url(OUTPUT, self.prefix)} age=1s"
 
     def content(self, key):
         return self.server.client().get_object(Bucket=OUTPUT, Key=key)["Body"].read()

@@ -43,7 +43,8 @@ class Job:
     def __init__(self, pipeline, cluster, servers):
         self.pipeline, self.name, self.cluster = pipeline, pipeline.name, cluster
         self.output = pipeline.output(servers[pipeline.output.server_name], self.name)
-        source = servers["kafka"].url(INPUT) if pipeline.source == "kafka" else "tail:" + servers["s3"].url(INPUT, "in/")
+        server = servers[pipeline.source]
+        source = server.url(INPUT) if pipeline.source == "kafka" else f"tail:{server.url(INPUT, 'in/')} every=300ms"
         self.text = f"json:{source} | {pipeline.stages} > {self.output.url()}"
         self.is_drained = False
 
@@ -82,7 +83,7 @@ class SubmittedJob(Job):
     def status(self):
         """Describes the job, which must not have failed."""
         record = self.record()
-        check(record["state"] != "FAILED", f"{self.name} has failed: {record['reason']}")
+        check(record["state"] != "FAILED", f"{self.name} has failed: {record.get('reason')}")
         return f"the job is {record['state']} {record.get('reason', '')}"
 
     def finish(self):
