@@ -23,5 +23,5 @@ target_link_libraries(rainstorm-parquet PRIVATE converter ${arrow_libraries})
 # the libraries that Arrow's own libraries need.
 set_target_properties(rainstorm-parquet PROPERTIES
   LINK_OPTIONS "-pie;-Wl,-z,relro,-z,now,--as-needed,--disable-new-dtags" INSTALL_RPATH "$ORIGIN/../lib/rainstorm")
-install(TARGETS rainstorm-parquet RUNTIME DESTINATION bin COMPONENT parquet)
-install(FILES ${arrow_libraries} DESTINATION lib/rainstorm COMPONENT parquet)
+install(TARGETS rainstorm-parquet RUNTIME DESTINATION bin COMPONENT parquet EXCLUDE_FROM_ALL)
+install(FILES ${arrow_libraries} DESTINATION lib/rainstorm COMPONENT parquet EXCLUDE_FROM_ALL)

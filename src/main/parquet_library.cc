@@ -119,7 +119,7 @@ std::shared_ptr<const LogicalType> written_type(const SchemaNode& node) {
       return LogicalType::Map();
     default:
       RS_CHECK(node.logical == Logical::kNone, "the other logical types are only read");
-      return LogicalType::None();
+      return node.physical == Physical::kGroup ? nullptr : LogicalType::None();
   }
 }
 

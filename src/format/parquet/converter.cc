@@ -15,10 +15,11 @@
 namespace rs {
 namespace {
 Status no_converter(const std::string& what) {
-  return make_error(ErrorId::kNoConverter, "Parquet needs the program rainstorm-parquet, which " + what,
-                    {{"next",
-                      "install the package rainstorm-parquet of this release, or build it with ./dev parquet; it must "
-                      "be beside rainstorm or in PATH"}});
+  return make_error(
+      ErrorId::kNoConverter, "Parquet needs the program rainstorm-parquet, which " + what,
+      {{"next",
+        "build it with ./dev parquet in the sources of this release, and install it beside rainstorm or in "
+        "PATH; see docs/connectors/parquet.md"}});
 }
 
 // One run of rainstorm-parquet. `name` is what its errors call the input.
@@ -56,6 +57,9 @@ class Conversion {
       case ConverterExit::kWrongType:
         return make_error(ErrorId::kParquetType, why,
                           {{"next", "change or omit types=, or convert the column in a stage before the sink"}});
+      case ConverterExit::kFailed:
+        return make_error(ErrorId::kIo, absl::StrCat("could not convert ", name_, ": ", why),
+                          {{"next", "check the free memory, and the free space in TMPDIR or /tmp"}});
       default:
         return no_converter(absl::StrCat("failed on ", name_, " with exit code ", end.code, ": ", why));
     }
