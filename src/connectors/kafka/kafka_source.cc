@@ -220,6 +220,8 @@ StatusOr<Offer> KafkaSource::poll(const Demand& demand) {
   last_offered_ = number;
   Partition& from = partitions_.at(number);
   KafkaRun& front = from.runs.front();
+  if (front.count == 1 && front.lines.size() - 1 > context_.graph.read_line_bytes)
+    return line_too_long(kafka_range_text(url_.text(), number, front.first, front.end), context_.graph.read_line_bytes);
   const bool is_whole = front.count <= demand.lines;
   KafkaRun run = is_whole ? std::move(front) : front.take_first(static_cast<uint32_t>(demand.lines));
   if (is_whole) from.runs.pop_front();
