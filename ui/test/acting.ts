@@ -1,8 +1,12 @@
 // Steps in which a user signs in, types and changes jobs.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
 
 import type { Job } from "../src/api/jobs";
 import { button, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
+import { eventually } from "./cluster";
 import type { Context, Scene } from "./scene";
 
 async function jobOf({ cluster }: Scene, name: string): Promise<Job> {
@@ -74,6 +78,58 @@ export async function rescalesStopsAndResumesAfterConfirmation(context: Context)
     await see(page.locator(".title .state"), state);
   }
   assert.equal((await jobOf(context, "paths")).state, "CANCELED");
+}
+
+const JOIN_FILE = `apiVersion: rainstorm/v1
+name: pairs
+source: {stream: web}
+stages:
+  - run: [parse, logfmt]
+  - run: [join, "(stream:web | parse logfmt | where status >= 500)", on, path, within, 1s, of, time]
+  - run: [select, path]
+sink: {stream: pairs}
+`;
+
+export async function submitsAJobFileWithAJoinAndDrainsIt(context: Context) {
+  const { page, shoot } = context;
+  const editor = page.getByLabel("Text of the job");
+  await visit(page, "new");
+  await editor.fill(JOIN_FILE.replace("sink:", "snik:"));
+  await see(page.getByRole("alert"), "Line 8, column 1");
+  await editor.fill(JOIN_FILE);
+  await see(page, "The job is valid");
+  await shoot("editor-file");
+  await button(page, "Submit").click();
+  await page.getByLabel("Quarantine bad rows").check();
+  await button(page, "Submit job").click();
+  await page.getByRole("heading", { name: "pairs" }).waitFor();
+  for (const side of ["left input", "right input"]) await see(page.locator(".edge", { hasText: side }), /^[\d.]*[1-9][\d.]*k? rows/);
+  await shoot("join");
+
+  await button(page, "Stop").click();
+  await page.getByRole("radio", { name: /^Drain/ }).check();
+  await button(page, "Drain job").click();
+  await see(page.locator(".title .state"), "finished");
+  await shoot("drained");
+  assert.equal(await button(page, "Resume").count(), 0);
+}
+
+// test/https verifies the certificate. This step shows that a browser can use it, and that the page works behind it.
+export async function signsInOverHttps({ cluster, browser, faults }: Context) {
+  const directory = join(cluster.directory, "secured");
+  const settings = ["--dir", directory, "--name", "solo", "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0"];
+  const node = spawn(cluster.binary, ["node", "run", ...settings], { env: cluster.environment, stdio: "ignore" });
+  const exited = once(node, "exit");
+  try {
+    const link = await eventually(() => cluster.run("ui", "--print", "--cluster", directory));
+    const page = await openPage(browser, link.replace("http:", "https:"), faults);
+    await page.getByRole("link", { name: "Cluster" }).click();
+    await see(rows(page, "Nodes"), "solo");
+    await page.close();
+  } finally {
+    node.kill();
+    await exited;
+  }
 }
 
 export async function honoursAReadOnlyToken({ cluster, browser, link, faults }: Context) {

@@ -27,7 +27,7 @@ export function launchChromium(): Promise<Browser> {
 
 /** Opens `link` in a new profile. Script errors, violations of the CSP and foreign requests are added to `faults`. */
 export async function openPage(browser: Browser, link: string, faults: string[]): Promise<Page> {
-  const page = await browser.newPage({ viewport: WIDE, colorScheme: "light" });
+  const page = await browser.newPage({ viewport: WIDE, colorScheme: "light", ignoreHTTPSErrors: true });
   const { origin } = new URL(link);
   page.setDefaultTimeout(PATIENCE_MS);
   page.on("pageerror", (error) => faults.push(`script error: ${error.stack ?? error.message}`));

@@ -17,6 +17,8 @@ const STEPS = [
   watching.marksTheBottleneckAndExplainsScaling,
   acting.writesPreviewsAndSubmitsAJob,
   acting.rescalesStopsAndResumesAfterConfirmation,
+  acting.submitsAJobFileWithAJoinAndDrainsIt,
+  acting.signsInOverHttps,
   acting.honoursAReadOnlyToken,
   acting.worksWithTheKeyboardInDarkAndNarrow,
   watching.staysResponsiveWithAThousandTasks,

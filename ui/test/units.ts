@@ -4,11 +4,11 @@ import { test } from "node:test";
 
 import type { History } from "../src/api/jobs";
 import type { RowTable } from "../src/api/rows";
-import { steps } from "../src/components/job_text";
+import { steps, tokenize } from "../src/components/job_text";
 import { errorRange, withSource, withStage } from "../src/editor/draft";
 import { bytes, compact, dateTime, duration, rate } from "../src/format";
 import { appendHistory } from "../src/job/history";
-import { averageFlow } from "../src/job/smoothing";
+import { averageFlow, movingAverage } from "../src/job/smoothing";
 import { measureColumns, newestFirst, windowSeries } from "../src/job/windows";
 
 function history(time: number[], stages = [0]): History {
@@ -65,6 +65,10 @@ void test("an edge's rate is the mean of the samples that have the edge", () => 
   assert.deepEqual(averageFlow([sample(2, 600), sample(1, 300), sample(1, 0)]), { ...sample(1, 150), rate_out: 300 });
 });
 
+void test("a moving average spreads a batch over five seconds, and keeps gaps", () => {
+  assert.deepEqual(movingAverage([0, 0, 0, 0, 50, 0, 0, 0, 0, 0, null, 8]), [0, 0, 0, 0, 10, 10, 10, 10, 10, 0, null, 2]);
+});
+
 void test("a chart of windows has the largest keys, and no value for a missing row", () => {
   assert.deepEqual(measureColumns(WINDOWS), [3]);
   const series = [
@@ -89,6 +93,11 @@ void test("the place of an error counts code points", () => {
 
 void test("steps end at pipes and at the sink, but not inside an expression", () => {
   assert.deepEqual(steps(`grep 'a|b' | where a || b > 1 > stream:out`), ["grep 'a|b'", "where a || b > 1", "stream:out"]);
+});
+
+void test("the field names of a job file are marked", () => {
+  const marked = tokenize("apiVersion: rainstorm/v1\nstages:\n  - run: [grep, 'a: b']").filter(({ kind }) => kind === "verb");
+  assert.deepEqual(marked.map(({ text }) => text), ["apiVersion:", "stages:", "run:"]);
 });
 
 void test("the guide's sources and stages go where they belong", () => {

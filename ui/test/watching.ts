@@ -22,6 +22,7 @@ export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Conte
   await page.getByRole("link", { name: "traffic" }).click();
   await see(page.locator(".edge").first(), SOME_RATE);
   await see(page.locator(".edge").nth(1), "by key");
+  await see(page.locator(".side-stage"), "Stage 3 stores quarantined and late rows");
   await see(chart(page, "Watermark"), /behind$/);
   await see(chart(page, "Latency"), /^[\d.]+ m?s$/);
   for (const name of ["Throughput", "Lag", "Watermark", "Latency", "State size"]) await chart(page, name).locator("canvas").waitFor();

@@ -8,12 +8,16 @@ interface Token {
 const TOKEN = /\s+|\|\||\||"(?:\\.|[^"\\])*"|'[^']*'|[^\s|"']+|["']/gs;
 const ADDRESS = /^[a-z]+:/;
 const TASK_COUNT = /^\d+(-\d+)?x$/;
+const JOB_FILE = /^apiVersion:/m;
+const FIELD_NAME = /^\{?[A-Za-z_-]+:$/;
 
-function tokenize(text: string): Token[] {
+export function tokenize(text: string): Token[] {
   const words = text.match(TOKEN) ?? [];
-  let startsStep = true;
+  const isJobFile = JOB_FILE.test(text);
+  let startsStep = !isJobFile;
   return words.map((word, i) => {
     if (word.trim() === "") return { text: word, kind: "space" };
+    if (isJobFile && FIELD_NAME.test(word)) return { text: word, kind: "verb" };
     if (word === "|" || (word === ">" && ADDRESS.test(words[i + 2] ?? ""))) {
       startsStep = true;
       return { text: word, kind: "pipe" };

@@ -6,6 +6,8 @@ import { bytes, percent, plural, rate } from "../format";
 
 const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key", rotate: "in turn", spread: "spread" };
 const SHOWN_STEPS = 5;
+// The busiest task is named if it is this much busier than the average one.
+const NOTABLE_SKEW = 0.2;
 
 /** True if the stage does nothing but write the output. Otherwise the last stage writes it too. */
 const isSink = (stage: Stage) => stage.operator.startsWith("> ");
@@ -15,8 +17,8 @@ export const stageName = (stage: Stage) => `Stage ${stage.stage}`;
 function stepsOf(stage: Stage): string[] {
   if (isSink(stage)) return [`> ${stage.output ?? stage.operator.slice(2)}`];
   if (!stage.source) return steps(stage.operator);
-  // A source without further steps has the operator "read".
-  return [stage.source, ...(stage.operator === "read" ? [] : steps(stage.operator))];
+  // A source without further steps has the operator "read". The tasks of a job with joins read all of its sources.
+  return [...stage.source.split(/, (?=[a-z0-9]+:)/), ...(stage.operator === "read" ? [] : steps(stage.operator))];
 }
 
 interface ArrowProps {
@@ -47,6 +49,9 @@ function Arrow({ from, to, lane, tuplesPerSecond, bytesPerSecond, routing, isLiv
 
 function StageLoad({ stage }: { stage: Stage }) {
   const down = (stage.task_states.waiting ?? 0) + (stage.task_states.starting ?? 0);
+  const isSkewed = stage.max_busy - stage.busy >= NOTABLE_SKEW;
+  // There is no room for three figures, and the busiest task matters more than a little waiting.
+  const detail = isSkewed && stage.blocked < NOTABLE_SKEW ? `busiest ${percent(stage.max_busy)}` : `${percent(stage.blocked)} blocked`;
   return (
     <span class="load">
       <span class="bar">
@@ -55,7 +60,7 @@ function StageLoad({ stage }: { stage: Stage }) {
       </span>
       <span class="load-labels">
         <span>{percent(stage.busy)} busy</span>
-        {down > 0 ? <span class="warning">{down} not running</span> : <span>{percent(stage.blocked)} blocked</span>}
+        {down > 0 ? <span class="warning">{down} not running</span> : <span>{detail}</span>}
       </span>
     </span>
   );
@@ -107,7 +112,10 @@ function arrowsOf({ edges, rate_out }: JobMetrics, stages: Stage[], isLive: bool
     const [from, to] = [position(edge.from), position(edge.to)];
     if (edge.quarantine || from < 0 || to < 0) continue;
     const isDirect = to === from + 1 && !arrows.some((other) => other.from === from && other.lane === 0);
-    const flow = { tuplesPerSecond: edge.rate, bytesPerSecond: edge.byte_rate, routing: ROUTING_NAMES[edge.routing] };
+    // Both inputs of a join may come from the same tasks.
+    const parallel = edges.filter((other) => other.from === edge.from && other.to === edge.to);
+    const side = parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
+    const flow = { tuplesPerSecond: edge.rate, bytesPerSecond: edge.byte_rate, routing: side || ROUTING_NAMES[edge.routing] };
     arrows.push({ from, to, lane: isDirect ? 0 : ++lanes, ...flow, isLive });
   }
   const last = stages.at(-1);
@@ -116,6 +124,17 @@ function arrowsOf({ edges, rate_out }: JobMetrics, stages: Stage[], isLive: bool
     arrows.push({ from: stages.length - 1, to: stages.length, lane: 0, ...flow, isLive });
   }
   return arrows;
+}
+
+/** Any stage may send rows to this one, so it is not drawn among the others. It has a number and a task like them. */
+export function QuarantineStage({ metrics }: { metrics: JobMetrics }) {
+  const stage = metrics.stages.find((each) => each.role === "quarantine");
+  if (!stage) return null;
+  return (
+    <p class="side-stage">
+      <b>{stageName(stage)}</b> stores quarantined and late rows · {plural(stage.tasks, "task")} · {plural(stage.tuples_in, "row")}
+    </p>
+  );
 }
 
 interface GraphProps {

@@ -18,7 +18,7 @@ import { LogsTab } from "./logs";
 import { OverviewTab } from "./overview";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
-import { averageFlow, type Flow } from "./smoothing";
+import { AVERAGED_SAMPLES, averageFlow, type Flow } from "./smoothing";
 import { TasksTab } from "./tasks";
 
 interface Snapshot extends JobMetrics {
@@ -27,8 +27,6 @@ interface Snapshot extends JobMetrics {
   /** The samples that the rates of the graph are averaged over. */
   recent: Flow[];
 }
-
-const AVERAGED_SAMPLES = 5;
 
 async function loadSnapshot(id: string, signal: AbortSignal, previous?: Snapshot): Promise<Snapshot> {
   const after = Math.floor(previous?.history.time.at(-1) ?? 0);

@@ -6,7 +6,8 @@ import { Facts } from "../components/display";
 import { Empty } from "../components/notice";
 import { bytes, clock, count, dateTime, duration, percent, plural, rate, UNKNOWN } from "../format";
 import { useSession } from "../session";
-import { Graph, stageName } from "./graph";
+import { Graph, QuarantineStage, stageName } from "./graph";
+import { movingAverage } from "./smoothing";
 import { StageSample } from "./tap";
 
 function StageDetails({ job, stage, canSample }: { job: string; stage: Stage; canSample: boolean }) {
@@ -58,8 +59,8 @@ function Charts({ metrics }: { metrics: JobMetrics }) {
     [history],
   );
   const throughput = [
-    { label: "in", values: history.rate },
-    { label: "out", values: history.rate_out },
+    { label: "in", values: movingAverage(history.rate) },
+    { label: "out", values: movingAverage(history.rate_out) },
   ];
   const limit = metrics.rate_limit ? `limited to ${rate(metrics.rate_limit)}` : "rows per second";
   const spilled = metrics.spilled_bytes > 0 ? `${bytes(metrics.spilled_bytes)} spilled to disk` : "of all stages";
@@ -122,11 +123,11 @@ export function OverviewTab({ metrics, isCurrent }: { metrics: JobMetrics; isCur
     <>
       <div class="card">
         <Graph metrics={metrics} isLive={isLive} selected={selected} onSelect={setSelected} />
-        {stage ? (
-          <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={canSample} />
-        ) : (
-          <p class="graph-hint">Select a stage for its totals{canSample && " and a live sample of its output"}.</p>
-        )}
+        <div class="graph-foot">
+          <QuarantineStage metrics={metrics} />
+          {!stage && <p>Select a stage for its totals{canSample && " and a live sample of its output"}.</p>}
+        </div>
+        {stage && <StageDetails key={stage.stage} job={job.job} stage={stage} canSample={canSample} />}
       </div>
       <Charts metrics={metrics} />
     </>

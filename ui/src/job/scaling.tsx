@@ -6,6 +6,7 @@ import { Empty, Notice } from "../components/notice";
 import { type Column, Table } from "../components/table";
 import { count, moment, percent, rate, sentence } from "../format";
 import { stageName } from "./graph";
+import { movingAverage } from "./smoothing";
 
 // The thresholds of the default policy (control/scaling.h).
 const BUSY_MARKS = [
@@ -40,7 +41,7 @@ function StageScaling({ metrics, stage }: { metrics: JobMetrics; stage: Stage })
           { label: `LW ${rate(low)}`, value: low },
         ]
       : [];
-  const perTask = history.rate.map((total, i) => {
+  const perTask = movingAverage(history.rate).map((total, i) => {
     const tasks = history.tasks[i];
     return total !== null && tasks ? total / tasks : null;
   });

@@ -1,4 +1,15 @@
-import type { JobMetrics } from "../api/jobs";
+import type { JobMetrics, Samples } from "../api/jobs";
+
+/** The number of samples, one for each second, that the page averages. */
+export const AVERAGED_SAMPLES = 5;
+
+/** Replaces each value by the mean of it and those just before it. A gap stays a gap, and does not count. */
+export function movingAverage(values: Samples): Samples {
+  return values.map((value, i) => {
+    const recent = values.slice(Math.max(i + 1 - AVERAGED_SAMPLES, 0), i + 1).filter((each) => each !== null);
+    return value === null ? null : recent.reduce((sum, each) => sum + each, 0) / recent.length;
+  });
+}
 
 /** The part of a job's metrics that the graph shows. */
 export type Flow = Pick<JobMetrics, "stages" | "edges" | "rate_out">;
@@ -16,9 +27,9 @@ export function averageFlow(samples: Flow[]): Flow {
   return {
     rate_out: mean((sample) => sample.rate_out),
     stages: stages.map((stage) => {
-      const of = (field: "busy" | "blocked" | "byte_rate_out") =>
+      const of = (field: "busy" | "max_busy" | "blocked" | "byte_rate_out") =>
         mean((sample) => sample.stages.find((each) => each.stage === stage.stage)?.[field]);
-      return { ...stage, busy: of("busy"), blocked: of("blocked"), byte_rate_out: of("byte_rate_out") };
+      return { ...stage, busy: of("busy"), max_busy: of("max_busy"), blocked: of("blocked"), byte_rate_out: of("byte_rate_out") };
     }),
     edges: edges.map((edge, i) => {
       const of = (field: "rate" | "byte_rate") =>
