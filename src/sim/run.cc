@@ -9,6 +9,7 @@
 #include "sim/outputs.h"
 #include "sim/random_shape.h"
 #include "sim/shape.h"
+#include "sim/sim_parquet.h"
 
 namespace rs::sim {
 namespace {
@@ -30,6 +31,7 @@ class JobRun {
       const ChannelSpec& channel = job_.graph.channels[c];
       world_.trace.add("channel", c, absl::StrCat(name(channel.from), " > ", name(channel.to)));
     }
+    parquet_.emplace(job_, &world_.disk, &verdict_);
     outputs_.emplace(job_, world_.disk, &verdict_);
     host_.emplace(&world_, &job_, journal_options(), time("detect_us"), &verdict_);
     faults_.emplace(workload_, &world_, job_, &*host_, &*outputs_);
@@ -79,6 +81,7 @@ class JobRun {
     while (!over() && world_.clock.now_ns() < end_ns && world_.scheduler.steps() < kSteps) {
       if (!world_.scheduler.step()) return;
       host_->settle();
+      parquet_->look();
       outputs_->look();
       if (mended_ && job_.endless() && is_whole()) host_->leave();
     }
@@ -102,6 +105,7 @@ class JobRun {
     world_.power_loss();
     outputs_->power_was_lost();
     outputs_->finished();
+    parquet_->finished();
   }
 
   void check_late_count() {
@@ -152,6 +156,7 @@ class JobRun {
   io::SimRandom knobs_;
   Verdict verdict_;
   Job job_;
+  std::optional<SimParquet> parquet_;
   std::optional<OutputWatch> outputs_;
   std::optional<EngineHost> host_;
   std::optional<FaultInjector> faults_;

@@ -13,6 +13,7 @@
 #include "operators/registry.h"
 #include "sim/faulty_operators.h"
 #include "sim/row_folds.h"
+#include "sim/sim_parquet.h"
 #include "sim/time/timed_job.h"
 
 namespace rs::sim {
@@ -35,7 +36,8 @@ SinkMode sink_mode(const std::string& what) {
       {"append", SinkMode::kAppend},       {"lean", SinkMode::kAppendLean}, {"final", SinkMode::kFinal},
       {"temporary", SinkMode::kTemporary}, {"stream", SinkMode::kStream},   {"token", SinkMode::kToken},
       {"refused", SinkMode::kAppend},      {"postgres", SinkMode::kToken},  {"s3", SinkMode::kToken},
-      {"kafka", SinkMode::kToken}};
+      {"kafka", SinkMode::kToken},         {"parquet", SinkMode::kAppend},  {"parquet_lean", SinkMode::kAppendLean},
+      {"parquet_file", SinkMode::kAppend}};
   RS_CHECK(kModes.contains(what), "a sink's mode is one of the table");
   return kModes.at(what);
 }
@@ -64,6 +66,7 @@ class Builder {
     }
     for (const EdgeSpec& edge : workload_.edges) connect(edge);
     add_outputs(files);
+    connect_parquet_sinks(&job_);
     for (const std::string& file : files) job_.total += lines_of(file).size();
     return std::move(job_);
   }
@@ -253,6 +256,7 @@ class Builder {
         task.kind = TaskKind::kSink;
         task.sink = SinkSpecPhysical{.mode = sink_mode(stage.what), .path = absl::StrCat("out/", stage.name)};
         if (stage.what == "postgres" || stage.what == "s3" || stage.what == "kafka") task.sink->connector = stage.what;
+        if (stage.what.starts_with("parquet")) plan_parquet_sink(stage.what != "parquet_file", &random_, &*task.sink);
         break;
     }
     return task;
