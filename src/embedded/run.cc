@@ -38,6 +38,7 @@
 #include "plan/job_text.h"
 #include "plan/partitioned_output.h"
 #include "plan/plan.h"
+#include "plan/rows/sink_table.h"
 
 namespace rs {
 namespace {
@@ -707,6 +708,7 @@ class EmbeddedRun {
   }
 
   std::string sink_text() const {
+    if (site_.job.sink.connector().takes_rows) return describe_table_sink(site_.job);
     if (site_.job.sink.is_table()) return table_place(site_.job.sink);
     return site_.job.sink.scheme + ":" + typed_path(site_.job.sink);
   }

@@ -189,8 +189,16 @@ class RowLowering {
     return !builder().is_plain() || has_keys || is_new_on_lines(stage) || (verb.name == "by" && key_reaches_rows());
   }
 
+  // `count` takes each plain line as its key, and a table needs that key and the count as two columns.
+  bool counts_lines_for_table(const StageSpec& stage) {
+    const bool has_keys = !builder().keys().empty() || !input().batch_keys.empty();
+    return sink_takes_rows() && stage.argv == std::vector<std::string>{"count"} && builder().is_plain() && !has_keys &&
+           !has_pending_time();
+  }
+
   Status follow(const StageSpec& stage) {
     const VerbDescriptor* verb = verb_of_stage(stage);
+    if (verb != nullptr && counts_lines_for_table(stage)) builder().set_keys(builder().columns());
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
     if (!on_rows || verb->name == "sort" || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
     if (verb == nullptr) return program(stage);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
@@ -156,5 +157,13 @@ TableShape table_shape_of(const RowBuilder& rows, std::vector<std::string> key) 
   for (const RowColumn& column : rows.columns())
     if (is_result_column(rows, column.name)) shape.columns.push_back({column.name, column_type_of(column.type)});
   return shape;
+}
+
+std::string describe_table_sink(const JobSpec& job) {
+  RS_CHECK(job.sink.connector().takes_rows, "the sink is a table");
+  const std::string bytes = resolve_columns(job).value_or(TableStages()).table_shape;
+  const std::vector<std::string> key = decode_table_shape(bytes).value().key;
+  const std::string how = key.empty() ? "appends" : "upserts by " + absl::StrJoin(key, ", ");
+  return absl::StrCat(job.sink.scheme, ":", job.sink.path, " (", how, ")");
 }
 }  // namespace rs

@@ -28,4 +28,7 @@ class ResultKey {
 };
 
 TableShape table_shape_of(const RowBuilder& rows, std::vector<std::string> key);
+
+// For --plan: the URL of a sink that takes rows, and whether they are appended or replace others.
+std::string describe_table_sink(const JobSpec& job);
 }  // namespace rs
