@@ -164,7 +164,7 @@ class Draft {
     }
     if (job_->sink.is_local_file() || (job_->sink.is_table() && !job_->sink.on_cluster()))
       add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
-          job_->sink.path);
+          job_->sink.path.empty() ? (job_->sink.json ? "json:-" : "csv:-") : job_->sink.path);
   }
 
   void check_source(const SourceSpec& source) {

@@ -173,6 +173,8 @@ StatusOr<TappableStage> find_stage(const std::vector<TappableStage>& stages, con
     names = absl::StrCat(stage->name, names.empty() ? "" : ", ", names);
   }
   return make_error(ErrorId::kNoStage, "the job has no stage `" + word.substr(0, 100) + "`",
-                    {{"stages", names}, {"next", "use one of these names, or a stage's number from rainstorm tasks"}});
+                    {{"stages", names},
+                     {"next", absl::StrCat("use one of these names, or a number from 0 to ", stages.back().number,
+                                           "; later stages only write")}});
 }
 }  // namespace rs
