@@ -134,7 +134,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
     topic = kRowsPage.topic;
   if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
-  if (topic == "csv" || topic == "json") topic = kTablesPage.topic;
+  if (topic == "csv" || topic == "json" || topic == "parquet") topic = kTablesPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

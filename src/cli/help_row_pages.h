@@ -48,9 +48,10 @@ input, one for each change of a key. For names, end with > csv:- or > json:-.
 inline constexpr HelpPage kExpressionsPage = {"expressions", "the operators and functions of where, set and stats",
                                               "$EXPRESSIONS"};
 
-inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV and JSON",
+inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV, JSON and Parquet",
                                          R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
 json:PATH                    JSON Lines, or an array or a sequence of objects
+parquet:PATH                 Parquet; it needs the program rainstorm-parquet
 
 PATH can be a pattern, - for standard input, or any other source, as in
 json:tail:app.log, json:stream:web and csv:hydfs:NAME. Verbs then refer to the
@@ -74,6 +75,15 @@ Several files must have the same columns, in any order.
 PATH can be - for standard output, or any other sink, as in json:stream:alerts.
 The csv: sink accepts separator=. It puts ' before any text that a spreadsheet
 would evaluate as a formula, unless you add formulas=keep.
+
+  > parquet:FILE   write one Parquet file when the job ends
+  > parquet:DIR/   write several, also to DIR/{day}/ and s3://BUCKET/PREFIX/
+
+The parquet: sink chooses the type of each column from all of its values.
+
+  types=id:bigint,price:decimal(10,2)  set the types of some columns
+  compression=zstd|snappy|gzip|none
+  size=128MiB age=60s                  when a file in a directory ends
 
   rainstorm run 'csv:sales.csv | by city | stats count(), sum(amount)'
   rainstorm run 'csv:sales.csv | where amount > 100 | select city > json:-'

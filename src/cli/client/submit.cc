@@ -22,6 +22,7 @@
 #include "connectors/file/output.h"
 #include "plan/cluster_check.h"
 #include "plan/job_text.h"
+#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -120,6 +121,10 @@ class Submission {
   }
 
   Status read_table() {
+    const bool is_one_file = job_.sink.partitions.empty() && !job_.unbounded() && !command_.detach;
+    if (job_.sink.parquet && job_.sink.is_local_file() && !is_one_file)
+      return make_error(ErrorId::kBadSink, "submit writes local Parquet only as one file, when the job has finished",
+                        {{"next", "use > parquet:s3://BUCKET/PREFIX/, or rainstorm run"}});
     const std::string format = job_.sink.csv ? "csv:" : "json:";
     if (job_.sink.is_local_file() && !job_.sink.partitions.empty())
       return make_error(ErrorId::kBadSink, "a job on a cluster cannot write a partitioned output to this machine",
@@ -154,6 +159,11 @@ class Submission {
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
+    if (job_.sink.parquet) {
+      RS_ASSIGN_OR_RETURN(stages, resolve_columns(job_));
+      RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(stages.parquet));
+      plan_parquet_as_json(&job_);
+    }
     job_.sink.scheme = "stdout";
     return Ok();
   }

@@ -10,6 +10,7 @@
 #include "cli/stream/session.h"
 #include "connectors/file/inputs.h"
 #include "format/packed_file.h"
+#include "operators/registry.h"
 #include "plan/external_plan.h"
 #include "plan/inputs.h"
 #include "plan/job_text.h"
@@ -86,6 +87,7 @@ void write_options(size_t input, JobSpec* job) {
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
   if (table.format == TableFormat::kJson) {
+    if (!job->sink.csv && !job->sink.parquet) table.parquet_columns.clear();
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);
@@ -101,6 +103,18 @@ void write_options(size_t input, JobSpec* job) {
 bool has_table(const JobSpec& job) {
   const auto is_table = [](const SourceSpec& source) { return source.format != TableFormat::kNone; };
   return is_table(job.source) || std::ranges::any_of(job.joined, is_table) || job.sink.is_table();
+}
+
+void plan_parquet_as_json(JobSpec* job) {
+  job->sink = {.json = true};
+  bool follows_words = false;
+  for (auto stage = job->stages.begin(); stage != job->stages.end(); ++stage) {
+    const VerbDescriptor* verb = stage->kind == StageSpec::Kind::kVerb ? find_verb(stage->argv[0]) : nullptr;
+    if (stage->input != 0) continue;
+    if (follows_words && stage->argv == std::vector<std::string>{"count"})
+      stage = job->stages.insert(stage, parse_job("by line").value().stages[0]) + 1;
+    if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) follows_words = stage->argv[0] == "words";
+  }
 }
 
 bool has_local_input(const JobSpec& job) {

@@ -24,6 +24,9 @@ StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_
                                        ApiClient* client, const std::function<bool()>& cancelled);
 bool has_table(const JobSpec& job);  // As one of its sources, or as its sink.
 bool has_local_input(const JobSpec& job);
+// The cluster writes the rows of a local parquet: sink as JSON. Before that sink, `words | count` has two columns, and
+// before json: it has them only with a `by`, which this adds.
+void plan_parquet_as_json(JobSpec* job);
 
 StorageCall storage_calls(ApiClient* client);
 Status cannot_follow_local_file();  // kNotYet

@@ -145,10 +145,17 @@ StatusOr<io::Wake> SinkTask::work() {
   return wake_ns == kNever ? io::Wake{} : io::Wake{io::Wake::Kind::kAt, wake_ns};
 }
 
+// If all epochs are settled already, the job may stop before the next work(), so this publishes at once.
+void SinkTask::control(const Message& message) {
+  if (!std::holds_alternative<Drain>(message.body)) return;
+  drains_ = true;
+  if (const Status published = publish_parquet(); !published.ok()) fail(published);
+}
+
 Status SinkTask::publish_parquet() {
   ParquetDirectory* const files = writer_.parquet_directory();
   if (files == nullptr || !appends()) return Ok();
-  if (inbox_.all_final()) files->end_batch();
+  if (inbox_.all_final() || (drains_ && pending_.empty())) files->end_batch();
   RS_RETURN_IF_ERROR(files->publish_due(synced_, world_.clock->now_ns()));
   for (const std::string& warning : files->take_warnings()) world_.events->task_noted(id_, warning);
   return Ok();

@@ -29,6 +29,7 @@ class SinkTask : public Task {
   bool finished() const override { return finished_; }
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
+  void control(const Message& message) override;
 
   Status publish() override;
   Status recover_append(TaskHistory* history);
@@ -66,5 +67,6 @@ class SinkTask : public Task {
   Epoch synced_;                  // The last epoch that a durable SYNCED record covers.
   std::optional<FinalRecord> final_;
   bool finished_ = false;
+  bool drains_ = false;
 };
 }  // namespace rs
