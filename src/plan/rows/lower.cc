@@ -37,7 +37,7 @@ class RowLowering {
       input_ = stage.input;
       stages_.verbs.emplace_back();
       std::optional<RowBuilder> before;
-      if (sink_takes_rows() && input_ == 0) before = builder();
+      if (sink_has_key() && input_ == 0) before = builder();
       if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
       if (before && !unknown_) key_.follow(stage, *before, builder());
       note_output();
@@ -71,6 +71,10 @@ class RowLowering {
   const RowBuilder& builder() const { return inputs_[input_].rows; }
   const SourceSpec& source() const { return job_.source_of(input_); }
   bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
+  // A sink with the setting key= is told the key of its JSON rows, as the default.
+  bool sink_has_key() const {
+    return job_.sink.json && std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
+  }
 
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
@@ -405,9 +409,12 @@ class RowLowering {
     if (sink_takes_rows() && !unknown_) {
       restore_keys();
       key = key_.for_sink(job_.sink, &builder());
+    } else if (sink_has_key() && !unknown_) {
+      RowBuilder copy = builder();  // The rows stay as they are, and may have no key.
+      key = key_.for_sink({}, &copy).value_or(*key);
     }
     RS_RETURN_IF_ERROR(key.status());
-    if (sink_takes_rows()) stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    if (sink_has_key()) stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
     if (job_.sink.parquet) {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       stages_.parquet = std::move(options);
