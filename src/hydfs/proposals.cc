@@ -11,6 +11,7 @@ namespace rs::hydfs {
 namespace {
 // The second batch is sent while the outcome of the first is being saved to the node's copy of the store (L7).
 constexpr size_t kMaxSentBatches = 2;
+constexpr size_t kMaxBatchOperations = io::kMaxMetaOperations - 2;  // The guard of the store adds two (meta/guard.h).
 
 // Returns false, and leaves the batch unchanged, if `next` depends on one of its writes or does not fit.
 bool add_to_batch(const io::MetaTransaction& next, io::MetaTransaction* batch) {
@@ -25,14 +26,14 @@ bool add_to_batch(const io::MetaTransaction& next, io::MetaTransaction* batch) {
     std::erase_if(sum.writes, [&](const io::MetaWrite& earlier) { return earlier.key == write.key; });
     sum.writes.push_back(write);
   }
-  if (sum.compares.size() + sum.writes.size() > io::kMaxMetaOperations) return false;
+  if (sum.compares.size() + sum.writes.size() > kMaxBatchOperations) return false;
   *batch = std::move(sum);
   return true;
 }
 }  // namespace
 
 void Proposals::add(io::MetaTransaction transaction, Priority priority, Done done) {
-  RS_CHECK(transaction.compares.size() + transaction.writes.size() <= io::kMaxMetaOperations, "it fits into a batch");
+  RS_CHECK(transaction.compares.size() + transaction.writes.size() <= kMaxBatchOperations, "it fits into a batch");
   RS_CHECK(done, "every proposal reports its outcome");
   const bool first = priority == Priority::kAwaited && !broken(Variant::kHydfsNoBatches);
   const auto place = first ? std::ranges::find(waiting_, Priority::kNormal, &Proposal::priority) : waiting_.end();

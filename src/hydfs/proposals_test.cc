@@ -14,6 +14,8 @@ class ProposalsTest : public testing::Test, public io::MetaStore {
  protected:
   io::MetaCall commit(io::MetaTransaction transaction) override {
     EXPECT_TRUE(io::check_bounds(transaction, io::MetaBounds::kOfCaller).ok());
+    EXPECT_LE(transaction.compares.size() + transaction.writes.size() + 2, io::kMaxMetaOperations)
+        << "a node's guard adds two operations, and refuses the transaction if they do not fit";
     sent.emplace_back(io::MetaCall(++transactions), std::move(transaction));
     return sent.back().first;
   }
