@@ -56,7 +56,8 @@ class S3Server(servers.Server):
     def command(self):
         names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
         ports = [f"-{name}={port}" for name, port in zip([*names, "s3.port.https"], self.ports)]
-        return ["env", "AWS_EC2_METADATA_DISABLED=true", self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
+        return ["env", "AWS_EC2_METADATA_DISABLED=true", "WEED_MASTER_VOLUME_GROWTH_COPY_1=1",
+                self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
                 "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.ip.bind=127.0.0.1", *ports, "-s3.port.iceberg=0",
                 f"-s3.cert.file={self.certificate}", f"-s3.key.file={self.folder}/key.pem",
                 f"-s3.localSocket={self.folder}/s3.sock", f"-filer.localSocket={self.folder}/filer.sock",
@@ -103,12 +104,16 @@ class S3Server(servers.Server):
         return f"s3://{bucket}/{key}"
 
     def create_bucket(self, name):
+        """The first write creates the bucket's volume. SeaweedFS stalls for up to a minute if others arrive meanwhile."""
         self.client().create_bucket(Bucket=name)
+        self.client().put_object(Bucket=name, Key="_first", Body=b"x")
+        self.client().delete_object(Bucket=name, Key="_first")
 
     def keys(self, bucket, prefix=""):
         pages = self.client().get_paginator("list_objects_v2").paginate(Bucket=bucket, Prefix=prefix)
         return sorted(item["Key"] for page in pages for item in page.get("Contents", []))
 
     def objects(self, bucket, prefix=""):
-        """Returns the content of each object under the prefix, in the order of the keys."""
-        return {key: self.client().get_object(Bucket=bucket, Key=key)["Body"].read() for key in self.keys(bucket, prefix)}
+        """Returns the content of each object under the prefix, in the order of the keys, except a sink's short-lived probe."""
+        keys = [key for key in self.keys(bucket, prefix) if "_rainstorm-probe-" not in key]
+        return {key: self.client().get_object(Bucket=bucket, Key=key)["Body"].read() for key in keys}

@@ -159,12 +159,14 @@ StatusOr<std::string> Bucket::read(const Object& object, uint64_t offset, uint64
   RS_ASSIGN_OR_RETURN(response, send(request));
   const bool has_bytes = response.status == 206 || response.status == 200;
   const bool differs = pins && has_bytes && etag_of(response) != object.etag;  // The server has ignored If-Match.
-  if (response.status == 404 || response.status == 412 || response.status == 416 || differs)
-    return make_error(
-        ErrorId::kSourceVanished,
-        absl::StrCat(object_url(url_, object.key), response.status == 404 ? " was deleted" : " was replaced",
-                     " before the job had finished reading it"),
-        {{"next", "restore the object, or start over with --fresh; no wrong results were committed"}});
+  if (response.status == 404 || response.status == 412 || response.status == 416 || differs) {
+    // Some servers respond with 412 to a request for a missing object too.
+    const StatusOr<std::optional<Object>> present = find(object.key);
+    const char* const fate = !present.ok() ? " was deleted or replaced" : *present ? " was replaced" : " was deleted";
+    return make_error(ErrorId::kSourceVanished,
+                      absl::StrCat(object_url(url_, object.key), fate, " before the job had finished reading it"),
+                      {{"next", "restore the object, or start over with --fresh; no wrong results were committed"}});
+  }
   if (!has_bytes) return refusal(response, "read", object.key);
   if (response.truncated || response.body.size() != length || (response.status == 200 && length != object.size))
     return make_error(ErrorId::kServerRefused, absl::StrCat(endpoint_.host, " did not send the requested range of ",

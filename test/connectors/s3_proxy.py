@@ -1,0 +1,76 @@
+"""A proxy on loopback in front of the test's S3 server. It checks each signature with botocore, and injects faults."""
+import hashlib
+import http.client
+import http.server
+import threading
+
+import clients
+from s3_server import ACCESS_KEY, SECRET_KEY
+
+
+def has_valid_signature(method, path, headers, body):
+    given = dict(part.split("=") for part in headers["Authorization"].split(" ", 1)[1].split(", "))
+    signed = {name: headers[name] for name in given["SignedHeaders"].split(";")}
+    request = clients.require("botocore.awsrequest").AWSRequest(method, f"http://{headers['Host']}{path}", signed, body)
+    request.context["timestamp"] = headers["X-Amz-Date"]
+    credentials = clients.require("botocore.credentials").Credentials(ACCESS_KEY, SECRET_KEY)
+    signer = clients.require("botocore.auth").S3SigV4Auth(credentials, "s3", "us-east-1")
+    expected = signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request)
+    return given["Signature"] == expected and headers["X-Amz-Content-SHA256"] == hashlib.sha256(body).hexdigest()
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def relay(self):
+        proxy = self.server
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if not has_valid_signature(self.command, self.path, self.headers, body):
+            proxy.missigned.append(self.path)
+        fault = proxy.fault(self.command, self.path)
+        if isinstance(fault, tuple):
+            status, content = fault[0], f"<Error><Code>{fault[1]}</Code></Error>".encode() if fault[1] else b""
+            return self.respond(status, [("Content-Length", len(content))], content)
+        self.close_connection = fault in ("lose request", "lose response")
+        if fault == "lose request":
+            return None
+        upstream = http.client.HTTPConnection(proxy.upstream, timeout=60)
+        upstream.request(self.command, self.path, body, {name: value for name, value in self.headers.items() if name != "Expect"})
+        response = upstream.getresponse()
+        content = response.read()
+        upstream.close()
+        proxy.requests.append((self.command, self.path, response.status))
+        headers = [each for each in response.getheaders() if each[0] not in ("Content-Length", "Transfer-Encoding")]
+        return None if fault else self.respond(response.status, [*headers, ("Content-Length", len(content))], content)
+
+    def respond(self, status, headers, content):
+        self.send_response_only(status)
+        for name, value in headers:
+            self.send_header(name, str(value))
+        self.end_headers()
+        self.wfile.write(b"" if self.command == "HEAD" else content)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = relay
+
+    def log_message(self, *_arguments):
+        pass
+
+
+class Proxy(http.server.ThreadingHTTPServer):
+    """`fault(method, path)` returns None, "lose request", "lose response", or the status and the error code of a response."""
+    request_queue_size = 64
+
+    def __init__(self, server, fault=lambda method, path: None):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.upstream, self.fault = server.address, fault
+        self.endpoint = f"http://127.0.0.1:{self.server_port}"
+        self.requests, self.missigned = [], []
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        """A client that is killed breaks its connections."""
+
+    def __exit__(self, *exception):
+        self.shutdown()
+        super().__exit__(*exception)
