@@ -23,7 +23,9 @@ std::vector<Body> channel_bodies() {
           PacerClose{Epoch(7), 1'767'225'600'000'000'000, 4, false, 0x82},
           PacerDone{12},
           PacerDone{12, ReadProgress{1u << 29, -5, kNoWatermark}},
-          PacerRecorded{Epoch(7)}};
+          PacerRecorded{Epoch(7)},
+          SourceReport{Epoch(UINT64_MAX), true, false, true, false, std::vector<InputTime>(8)},
+          PacerIntake{true, std::vector<int64_t>(8, kNoWatermark)}};
 }
 
 TEST(ChannelMessage, EachComesBackAsItWasWritten) {
@@ -45,6 +47,7 @@ TEST(ChannelMessage, ItsNumberOnTheWireStays) {
   EXPECT_EQ(encode_opening({}).type, 96);
   EXPECT_EQ(encode_body(Hello{Incarnation(1), Epoch(0), Epoch(1)}).type, 97);
   EXPECT_EQ(encode_body(PacerRecorded{}).type, 110);
+  EXPECT_EQ(encode_body(PacerIntake{}).type, 115);
   EXPECT_FALSE(channel_frame_bounds().contains(105)) << "Broken is said by nobody but the transport";
 }
 

@@ -24,7 +24,7 @@ KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end)
   return {.extent = decode_kafka<KafkaExtent>(end.config).value_or(KafkaExtent{}),
           .format = kafka_line_format(end.settings),
           .reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin()),
-          .readers = static_cast<uint32_t>(sources.size()),
+          .readers = static_cast<uint32_t>(std::max<size_t>(sources.size(), 1)),
           .skips_missing = context.graph.source.skip_missing};
 }
 

@@ -1,0 +1,294 @@
+// The parts of the connector that need no broker. test/connectors/kafka tests the rest against a real one, and the
+// simulator's workloads kafka_* test the protocols under faults.
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "connectors/external/test_external.h"
+#include "connectors/kafka/envelope.h"
+#include "connectors/kafka/fake_kafka.h"
+#include "connectors/kafka/kafka_sink.h"
+#include "connectors/kafka/properties.h"
+#include "connectors/kafka/resolve.h"
+#include "connectors/source_rig.h"
+#include "format/json/text.h"
+#include "io/sim/random.h"
+
+namespace rs {
+namespace {
+std::optional<std::string> random_bytes(io::SimRandom* random) {
+  static const std::vector<std::string> kPieces = {"a",
+                                                   "\"",
+                                                   "\\",
+                                                   "\n",
+                                                   std::string(1, '\0'),
+                                                   "\x1f",
+                                                   "\x7f",
+                                                   "\xc3\xa9",
+                                                   "\xf0\x9f\x8c\xa7",
+                                                   "\xff",
+                                                   "\xc3",
+                                                   "\xed\xa0\x80",
+                                                   "\xe0\x80\x80",
+                                                   "\xf4\x90\x80\x80",
+                                                   "null"};
+  if (random->below(6) == 0) return std::nullopt;
+  std::string bytes;
+  for (uint64_t left = random->below(5); left > 0; --left) bytes += random->pick(kPieces);
+  return bytes;
+}
+
+TEST(KafkaEnvelope, AnyMessageSurvivesAsOneLineOfStrictJson) {
+  io::SimRandom random(1, "envelopes");
+  EnvelopeReader reader;
+  for (int round = 0; round < 3000; ++round) {
+    const auto key = random_bytes(&random), value = random_bytes(&random), header = random_bytes(&random);
+    const std::string name = random_bytes(&random).value_or("");
+    const std::vector<KafkaHeader> headers(random.below(3), KafkaHeader{name, header});
+    KafkaMessage message{key, value, headers};
+    if (random.below(4) > 0) message.timestamp_ms = static_cast<int64_t>(random.below(uint64_t{1} << random.below(63)));
+    std::string line, strict;
+    put_envelope(message, &line);
+    put_strict_json(line, &strict);
+    ASSERT_EQ(strict, line);
+    MessageStore store;
+    const StatusOr<KafkaMessage> read = reader.read(line, &store);
+    ASSERT_TRUE(read.ok()) << line << read.status();
+    ASSERT_TRUE(read->key == message.key && read->value == message.value) << line;
+    ASSERT_EQ(read->timestamp_ms, message.timestamp_ms) << line;
+    ASSERT_EQ(read->headers.size(), headers.size()) << line;
+    for (const KafkaHeader& each : read->headers) ASSERT_TRUE(each.name == name && each.value == headers[0].value);
+  }
+}
+
+TEST(KafkaEnvelope, OtherJsonValuesAreWrittenAsTheyStand) {
+  MessageStore store;
+  const KafkaMessage message = EnvelopeReader().read(R"({"key":7,"value":{"a":[1]},"timestamp":5})", &store).value();
+  EXPECT_EQ(message.key, "7");
+  EXPECT_EQ(message.value, R"({"a":[1]})");
+  EXPECT_EQ(message.timestamp_ms, 5);
+}
+
+TEST(KafkaEnvelope, AnInvalidOneIsRejected) {
+  for (const char* line : {"", "[1]", "{}", R"({"value_base64":"?"})", R"({"value":1,"timestamp":-1})",
+                           R"({"value":1,"timestamp":"soon"})", R"({"value":1,"headers":{}})",
+                           R"({"value":1,"headers":[1]})", R"({"value":1,"headers":[{"value":"v"}]})"}) {
+    MessageStore store;
+    EXPECT_EQ(error_id(EnvelopeReader().read(line, &store).status()), ErrorId::kKafkaRejected) << line;
+  }
+}
+
+std::string key_of_line(const SinkContent& content, const std::vector<std::string>& columns, const std::string& line) {
+  const auto maker = KafkaMessageMaker::create(content, false, columns).value();
+  const std::string lines = line + "\n";
+  const std::span<const KafkaMessage> messages = maker->make(lines).value();
+  EXPECT_EQ(messages[0].value, line);
+  return std::string(messages[0].key.value_or("(null)"));
+}
+
+TEST(KafkaKey, ItIsMadeOfColumns) {
+  const SinkContent json{.format = SinkContent::Format::kJson}, csv{SinkContent::Format::kCsv, "a,\"b,\"\n"};
+  EXPECT_EQ(key_of_line(json, {"a.b"}, R"({"a":{"b":"x\ny"}})"), "x\ny");
+  EXPECT_EQ(key_of_line(json, {"a"}, R"({"a":null})"), "(null)");
+  EXPECT_EQ(key_of_line(json, {"b", "c", "a"}, R"({"a":1,"b":"x"})"), "x\t\t1");
+  EXPECT_EQ(key_of_line(csv, {"b,", "1"}, R"(1,"x""y")"), "x\"y\t1");
+  EXPECT_EQ(key_of_line({}, {"2"}, "a b\tc d"), "c d");
+  EXPECT_EQ(key_of_line({}, {}, "a"), "(null)");
+  EXPECT_EQ(error_id(KafkaMessageMaker::create({}, false, {"page"}).status()), ErrorId::kNoColumn);
+}
+
+TEST(KafkaRun, ItKnowsTheOffsetOfEachLineWhereverItIsCut) {
+  io::SimRandom random(1, "runs");
+  for (int round = 0; round < 300; ++round) {
+    KafkaRun run;
+    std::vector<int64_t> offsets;
+    for (int64_t offset = 5; offsets.size() < 10; offset += random.coin() ? 1 : 3) {
+      offsets.push_back(offset);
+      run.add({.value = absl::StrCat(offset, random.coin() ? "\n" : ""), .offset = offset}, false);
+    }
+    const auto taken = static_cast<uint32_t>(random.between(1, 9));
+    const KafkaRun front = run.take_first(taken);
+    EXPECT_EQ(front.lines + run.lines, absl::StrJoin(offsets, "\n") + "\n");
+    EXPECT_EQ(front.end, offsets[taken - 1] + 1);
+    for (uint32_t line = 0; line < 10; ++line)
+      ASSERT_EQ(line < taken ? front.offset_of(line) : run.offset_of(line - taken), offsets[line]);
+  }
+}
+
+TEST(KafkaProperties, ThoseOfJavaAreTranslated) {
+  const KafkaProperties given = {
+      {"sasl.jaas.config", R"(org.apache.kafka.common.security.plain.PlainLoginModule required username = me )"
+                           R"(password="a \"b\";=\\" ;)"},
+      {"ssl.truststore.type", "pem"},
+      {"ssl.truststore.location", "/ca"},
+      {"ssl.keystore.type", "PEM"},
+      {"ssl.keystore.location", "/own"},
+      {"ssl.endpoint.identification.algorithm", ""},
+      {"acks", "0"},
+      {"enable.auto.commit", "true"},
+      {"value.serializer", "x"},
+      {"linger.ms", "3"}};
+  const KafkaProperties expected = {{"sasl.username", "me"},
+                                    {"sasl.password", R"(a "b";=\)"},
+                                    {"ssl.ca.location", "/ca"},
+                                    {"ssl.key.location", "/own"},
+                                    {"ssl.certificate.location", "/own"},
+                                    {"ssl.endpoint.identification.algorithm", "none"},
+                                    {"linger.ms", "3"}};
+  EXPECT_EQ(translate_kafka_properties(given).value(), expected);
+}
+
+TEST(KafkaProperties, WhatCannotBeTranslatedIsRefusedWithoutItsSecret) {
+  for (const KafkaProperties& given :
+       {KafkaProperties{{"sasl.jaas.config", "com.sun.Krb5LoginModule required username=a password=hunter2;"}},
+        KafkaProperties{{"sasl.jaas.config", "a.ScramLoginModule required username=a password=\"hunter2;"}},
+        KafkaProperties{{"ssl.truststore.location", "/trust.jks"}, {"ssl.truststore.password", "hunter2"}},
+        KafkaProperties{{"ssl.keystore.location", "/own.jks"}, {"ssl.keystore.type", "JKS"}}}) {
+    const Status status = translate_kafka_properties(given).status();
+    EXPECT_EQ(error_id(status), ErrorId::kConnectionsFile);
+    EXPECT_EQ(status.ToString().find("hunter2"), std::string::npos);
+  }
+}
+
+TEST(KafkaFormats, TheStoredBytesNeverChange) {
+  using namespace std::string_literals;
+  EXPECT_EQ(encode_kafka(KafkaExtent{"i", true, {1}, {2}}), "KFX1\1i\1\1\2\1\4");
+  EXPECT_EQ(encode_kafka(KafkaOutput{"i", "p", "j", {"k"}}), "KFO1\1i\1p\1j\1\1k");
+  EXPECT_EQ(encode_kafka(KafkaMarker{1, 2, "t"}), "KFM1\1\2\1t");
+  const KafkaRun run{1, 2, 5, 2, KafkaRefusal::kNone, "\n\n", {{1, 4}}};
+  EXPECT_EQ(encode_kafka(KafkaPosition{{{1, 5, 7}}, {{5, 6, run}}}), "KFP1\1\1\12\7\1\1\5\4\12\2\6\0\2\n\n\1\1\10"s);
+}
+
+class KafkaSourceTest : public SourceRig {
+ protected:
+  ~KafkaSourceTest() override { source_.reset(); }
+  void open() {
+    external_ = server_.access(&threads_);
+    ASSERT_EQ(resolve({"kafka", {{"//fake/in"}}}), Ok());
+    ASSERT_EQ(start(), Ok());
+  }
+  PartitionInfo only_partition() {
+    PartitionInfo found;
+    source_->partitions([&found](const PartitionInfo& each) { found = each; });
+    return found;
+  }
+
+  FakeKafka server_;
+  FakeKafka::Topic& topic_ = server_.create("in", 1);
+};
+
+TEST_F(KafkaSourceTest, RetentionMayDeleteControlRecordsThatTheJobHasPassed) {
+  open();
+  server_.append("in", 0, "aborted", FakeKafka::Outcome::kAborted);
+  EXPECT_EQ(rest(), "");
+  ASSERT_TRUE(source_->has_moved());
+  records_.push_back({{.epoch = Epoch(1), .shares = {{}}, .position = source_->position()}});
+  EXPECT_FALSE(source_->has_moved());
+  server_.delete_before("in", 0, 2);
+  server_.append("in", 0, "next");
+  ASSERT_EQ(start(), Ok());
+  EXPECT_EQ(rest(), "next\n");
+  EXPECT_EQ(error_, Ok());
+}
+
+TEST_F(KafkaSourceTest, NoTimePassesInAnOutageOrBehindAnOpenTransaction) {
+  open();
+  rest();
+  ASSERT_EQ(only_partition().state, PartitionState::kCaughtUp);
+  server_.is_down = true;
+  const int64_t outage_ns = world_.clock.now_ns();
+  rest();
+  EXPECT_LE(only_partition().caught_up_ns, outage_ns);
+  server_.is_down = false;
+  server_.append("in", 0, "pending", FakeKafka::Outcome::kOpen);
+  for (int second = 0; second < 4; ++second) EXPECT_EQ(rest(), "");
+  EXPECT_EQ(only_partition().state, PartitionState::kBehind);
+}
+
+TEST_F(KafkaSourceTest, AReplayNamesWhatHasVanishedOrSkipsIt) {
+  for (const char* value : {"a", "b", "c"}) server_.append("in", 0, value);
+  open();
+  EXPECT_EQ(rest(), "a\nb\nc\n");
+  server_.delete_before("in", 0, 2);
+  ASSERT_EQ(start(), Ok());
+  const Status lost = read(split_of(records_[0])).status();
+  EXPECT_EQ(error_id(lost), ErrorId::kSourceVanished);
+  EXPECT_TRUE(report_of(lost).message.ends_with("kafka://fake/in partition 0, offsets 0 to 1")) << lost;
+  graph_.source.skip_missing = true;
+  ASSERT_EQ(start(), Ok());
+  EXPECT_EQ(read(split_of(records_[0])).value(), (Blocks{{0, "c\n"}}));
+  EXPECT_EQ(notes_.size(), 1u);
+}
+
+TEST_F(KafkaSourceTest, ATruncatedPartitionStopsTheJob) {
+  server_.append("in", 0, "a");
+  open();
+  EXPECT_EQ(rest(), "a\n");
+  topic_.partitions[0] = {};
+  rest();
+  EXPECT_EQ(error_id(error_), ErrorId::kSourceVanished);
+}
+
+class KafkaSinkTest : public testing::Test {
+ protected:
+  KafkaSinkTest() { end_.config = resolve_kafka_sink({end_, server_.access(nullptr)}).value(); }
+  std::unique_ptr<Sink> open(uint64_t incarnation) {
+    auto sink = std::make_unique<KafkaSink>(ExternalSinkContext{.end = end_,
+                                                                .access = server_.access(&threads_),
+                                                                .writer = "w",
+                                                                .incarnation = incarnation,
+                                                                .clock = &world_.clock,
+                                                                .last_token = &token_});
+    settle(sink.get());
+    return sink;
+  }
+  void settle(Sink* sink, int calls = 30) {
+    for (sink->step(); calls > 0 && threads_.answer(); --calls) sink->step();
+  }
+  void append(Sink* sink, const std::string& text, int calls = 30) {
+    sink->append(text, {std::make_shared<const std::string>(text + "\n")});
+    settle(sink, calls);
+  }
+  Status fence(uint64_t incarnation, FenceRequest::Ending ending) {
+    return fence_kafka_writer({end_, server_.access(nullptr), "w", incarnation, ending});
+  }
+
+  io::SimWorld world_{1};
+  FakeKafka server_;
+  TestCallThreads threads_;
+  ExternalEnd end_{.url = {.scheme = "kafka", .host = "fake", .path = "out"}};
+  std::string token_;
+};
+
+TEST_F(KafkaSinkTest, FencingAbortsTheOpenTransactionAndKeepsTheToken) {
+  const std::unique_ptr<Sink> zombie = open(1);
+  append(zombie.get(), "one");
+  append(zombie.get(), "two", 1);
+  const FakeKafka::Partition& output = server_.topics.at("out").partitions[0];
+  ASSERT_LT(output.stable_end(), output.end);
+  ASSERT_EQ(fence(2, FenceRequest::Ending::kPaused), Ok());
+  EXPECT_EQ(output.stable_end(), output.end);
+  settle(zombie.get());
+  EXPECT_EQ(error_id(zombie->status()), ErrorId::kWriterFenced);
+  const std::unique_ptr<Sink> resumed = open(3);
+  EXPECT_EQ(token_, "one");
+  ASSERT_EQ(fence(2, FenceRequest::Ending::kPaused), Ok()) << "it may arrive after the resume";
+  append(resumed.get(), "two");
+  EXPECT_EQ(server_.committed_lines("out"), "one\ntwo\n");
+  ASSERT_EQ(fence(4, FenceRequest::Ending::kJobDone), Ok());
+  EXPECT_EQ(server_.topics.size(), 1u);
+  append(resumed.get(), "three");
+  EXPECT_EQ(error_id(resumed->status()), ErrorId::kDataLoss);
+}
+
+TEST_F(KafkaSinkTest, AMarkerThatWentBackwardsIsDataLoss) {
+  const std::unique_ptr<Sink> sink = open(1);
+  append(sink.get(), "one");
+  server_.topics.at(decode_kafka<KafkaOutput>(end_.config)->progress_topic).partitions[0].records.pop_back();
+  server_.lost_requests = 1;
+  append(sink.get(), "two");
+  EXPECT_EQ(error_id(sink->status()), ErrorId::kDataLoss);
+  EXPECT_EQ(server_.committed_lines("out"), "one\n");
+}
+}  // namespace
+}  // namespace rs
