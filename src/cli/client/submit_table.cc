@@ -86,8 +86,8 @@ void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
-  if (table.format == TableFormat::kJson) {
-    if (!job->sink.csv && !job->sink.parquet) table.parquet_columns.clear();
+  if (!job->sink.csv && !job->sink.parquet) table.parquet_columns.clear();  // Only these sinks use them.
+  if (table.format == TableFormat::kJson && table.parquet_columns.empty()) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);
