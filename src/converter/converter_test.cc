@@ -1,0 +1,150 @@
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "converter/test_columns.h"
+#include "io/sim/random.h"
+
+namespace rs::converter {
+namespace {
+ParquetType columns_of(std::string_view text) { return parse_parquet_columns(text).value(); }
+
+// Both functions take the values of the column `a`.
+std::string rows_of(const std::vector<std::string>& values) {
+  std::string lines;
+  for (const std::string& value : values) absl::StrAppend(&lines, "{\"a\":", value, "}\n");
+  return lines;
+}
+std::string type_for(const std::vector<std::string>& values, const std::string& preferred = "any",
+                     bool continues = false) {
+  const TypeHints hints{.preferred = columns_of("a:" + preferred), .continues = continues};
+  return parquet_type_text(inferred_columns(rows_of(values), hints).value().children.at(0));
+}
+std::string cast(const std::string& value, const std::string& type) {
+  const StatusOr<std::string> row = round_trip(rows_of({value}), columns_of("a:" + type));
+  return row.ok() ? row->substr(5, row->size() - 7) : "refused";
+}
+
+TEST(ParquetTypes, TheNotationIsReadAndWritten) {
+  const std::string text = "id:bigint,`a ``b`:list(struct(c:decimal(10,2),``:map(integer,text)))";
+  EXPECT_EQ(parquet_columns_text(columns_of(text)), text);
+  EXPECT_EQ(parquet_columns_text(columns_of(" a : VARCHAR , b:int")), "a:text,b:integer");
+  for (const char* wrong : {"a", "a:", "a:text,", "a:text,a:text", "a:decimal(39,0)", "a:decimal(2,3)", "a:list(text",
+                            "a:struct()", "a:map(list(text),text)", "`a:text", "a:text b"})
+    EXPECT_FALSE(parse_parquet_columns(wrong).ok()) << wrong;
+}
+
+TEST(TypeInference, ATypeHoldsEveryValueOfItsColumn) {
+  EXPECT_EQ(type_for({"1", "null", "-9223372036854775808"}), "bigint");
+  EXPECT_EQ(type_for({"1", "9223372036854775809"}), "decimal(38,0)");
+  EXPECT_EQ(type_for({"1", "0.1", "0.30000000000000004", "1e300"}), "double");
+  EXPECT_EQ(type_for({"0.5", "9007199254740993"}), "decimal(38,1)");
+  EXPECT_EQ(type_for({"0.10000000000000000000000000000000001", "123456789012"}), "double") << "no decimal is so wide";
+  EXPECT_EQ(type_for({R"("2026-03-01")", R"("2026-03-01 10:00")"}), "timestamp");
+  EXPECT_EQ(type_for({R"("2026-03-01T10:00:00.000000001Z")"}), "timestamptz_ns");
+  EXPECT_EQ(type_for({R"("01/Mar/2026:10:30:05 +0000")"}), "timestamptz");
+  EXPECT_EQ(type_for({R"("2026-03-01")", R"("2026-13-01")"}), "text");
+  EXPECT_EQ(type_for({"true", "1"}), "text");
+  EXPECT_EQ(type_for({"[1]", "1"}), "json");
+  EXPECT_EQ(type_for({R"([{"b":1}])", R"([{"c":[]},null])"}), "list(struct(b:bigint,c:list(any)))");
+}
+
+TEST(TypeInference, APreferredTypeStaysOnlyIfNothingIsLost) {
+  EXPECT_EQ(type_for({"127"}, "tinyint"), "tinyint");
+  EXPECT_EQ(type_for({"128"}, "tinyint"), "bigint");
+  EXPECT_EQ(type_for({"1.25"}, "decimal(4,1)"), "double");
+  EXPECT_EQ(type_for({"0.123456789"}, "float"), "double");
+  EXPECT_EQ(type_for({R"("2026-03-01T10:00:00Z")"}, "date"), "timestamptz");
+  EXPECT_EQ(type_for({R"("2026-03-01")"}, "text"), "text");
+  EXPECT_EQ(type_for({R"({"x":1})"}, "map(integer,tinyint)"), "map(text,tinyint)");
+  EXPECT_EQ(type_for({"null"}, "list(uuid)"), "list(uuid)");
+  EXPECT_EQ(type_for({"1"}, "text"), "bigint");
+  EXPECT_EQ(type_for({"1"}, "text", true), "text") << "later files keep the type of earlier ones";
+}
+
+TEST(TypeInference, ObjectsWithUnboundedKeysStayJson) {
+  std::vector<std::string> objects;
+  std::string wide;
+  for (size_t i = 0; i <= kMaxStructMembers; ++i) objects.push_back(absl::StrCat("{\"k", i, "\":1}"));
+  EXPECT_EQ(type_for(objects), "json");
+  for (size_t i = 0; i <= kMaxColumns; ++i) absl::StrAppend(&wide, "{\"k", i, "\":1}\n");
+  EXPECT_TRUE(absl::IsInvalidArgument(inferred_columns(wide).status()));
+}
+
+TEST(RowWriter, ADeclaredTypeCasts) {
+  EXPECT_EQ(cast(R"("12")", "smallint"), "12");
+  EXPECT_EQ(cast("1.2e3", "integer"), "1200");
+  EXPECT_EQ(cast("1.5", "integer"), "refused");
+  EXPECT_EQ(cast("-1", "ubigint"), "refused");
+  EXPECT_EQ(cast("-1.005", "decimal(4,2)"), "-1.01");
+  EXPECT_EQ(cast("99.995", "decimal(4,2)"), "refused");
+  EXPECT_EQ(cast("1e-50", "decimal(38,2)"), "0.00");
+  EXPECT_EQ(cast("1772359200000", "timestamptz"), R"("2026-03-01T10:00:00Z")");
+  EXPECT_EQ(cast(R"("9999-01-01")", "timestamp_ns"), "refused");
+  EXPECT_EQ(cast(R"("yes")", "boolean"), "true");
+  EXPECT_EQ(cast(R"({"b":1})", "text"), R"("{\"b\":1}")");
+  EXPECT_EQ(cast(R"({"c":1})", "struct(b:bigint)"), "refused") << "a member is never dropped";
+}
+
+TEST(ReadRows, ListsOfOlderWritersAreRecognized) {
+  const auto number = [](const char* name, Repetition repetition) {
+    return SchemaNode{name, repetition, Physical::kInt32};
+  };
+  const auto list = [](const char* name, SchemaNode entry) {
+    return SchemaNode{.name = name, .logical = Logical::kList, .children = {std::move(entry)}};
+  };
+  const SchemaNode tuple{
+      .name = "array", .repetition = Repetition::kRepeated, .children = {number("x", Repetition::kRequired)}};
+  MemoryColumns file;
+  file.root.children = {number("bare", Repetition::kRepeated), list("short", number("e", Repetition::kRepeated)),
+                        list("tuples", tuple)};
+  ASSERT_TRUE(file.write({{{1, 1, 0}, {0, 1, 0}, {1, 2}}, {{2, 0}, {0, 0}, {3}}, {{1, 2}, {0, 0}, {4}}}).ok());
+  EXPECT_EQ(file.text().value(),
+            "{\"bare\":[1,2],\"short\":[3],\"tuples\":[]}\n{\"bare\":[],\"short\":null,\"tuples\":[{\"x\":4}]}\n");
+  for (const int64_t rows : {1, 3}) {
+    file.rows = rows;
+    EXPECT_TRUE(absl::IsDataLoss(file.text().status())) << rows;
+  }
+}
+
+ParquetType random_type(io::SimRandom* random, int depth) {
+  constexpr Kind kKinds[] = {Kind::kInt64, Kind::kText, Kind::kBoolean, Kind::kList, Kind::kMap, Kind::kStruct};
+  ParquetType type{depth == 0 ? Kind::kStruct : kKinds[random->below(depth < 5 ? 6 : 3)]};
+  if (type.kind == Kind::kMap) type.children.push_back({Kind::kText});
+  for (uint64_t more = type.kind == Kind::kStruct ? random->between(1, 3) : type.is_nested(); more > 0; --more) {
+    type.children.push_back(random_type(random, depth + 1));
+    if (type.kind == Kind::kStruct) type.children.back().name = absl::StrCat("m", more);
+  }
+  return type;
+}
+
+std::string random_value(const ParquetType& type, io::SimRandom* random, bool may_be_null = true) {
+  if (may_be_null && random->below(4) == 0) return "null";
+  if (type.kind == Kind::kBoolean) return random->coin() ? "true" : "false";
+  if (!type.is_nested())
+    return absl::StrCat(type.kind == Kind::kText ? "\"t\\n" : "", random->below(100),
+                        type.kind == Kind::kText ? "\"" : "");
+  const bool is_struct = type.kind == Kind::kStruct, is_list = type.kind == Kind::kList;
+  const size_t count = is_struct ? type.children.size() : random->below(3);
+  std::string text;
+  for (size_t i = 0; i < count; ++i) {
+    const ParquetType& child = is_struct ? type.children[i] : type.children.back();
+    const std::string key = is_list ? "" : absl::StrCat("\"", is_struct ? child.name : absl::StrCat(i), "\":");
+    absl::StrAppend(&text, i > 0 ? "," : "", key, random_value(child, random));
+  }
+  return is_list ? "[" + text + "]" : "{" + text + "}";
+}
+
+TEST(RowWriter, RandomNestedRowsComeBackUnchanged) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    io::SimRandom random(seed, "rows");
+    const ParquetType columns = random_type(&random, 0);
+    std::string lines;
+    for (uint64_t row = seed == 1 ? 5000 : 20; row > 0; --row) lines += random_value(columns, &random, false) + "\n";
+    ASSERT_EQ(round_trip(lines, columns).value(), lines) << seed;
+    ASSERT_EQ(inferred_columns(lines, {.preferred = columns}).value(), columns) << seed;
+    ASSERT_EQ(type_of(fields_of(schema_of(columns)).value()), columns) << seed;
+    ASSERT_TRUE(round_trip(lines, inferred_columns(lines).value()).ok()) << seed;
+  }
+}
+}  // namespace
+}  // namespace rs::converter
