@@ -67,7 +67,9 @@ std::unique_ptr<Sink> JobConnectors::open(TaskId task, Incarnation writer, const
 const ExternalSink* JobConnectors::external_sink(TaskId task) const {
   return external_sink_of(graph_.tasks[task.value]);
 }
-bool JobConnectors::has_own_task(TaskId task) const { return delivers_later(graph_.tasks[task.value]); }
+bool JobConnectors::has_own_task(TaskId task) const {
+  return external_sink(task) != nullptr && delivers_later(graph_.tasks[task.value]);
+}
 bool JobConnectors::may_rewind(TaskId task) const { return external_sink(task) != nullptr; }
 
 ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation self, std::function<void()> woken) const {
@@ -97,6 +99,8 @@ bool has_external_ends(const Graph& graph) {
 }
 
 bool delivers_later(const TaskSpec& task) {
+  if (task.sink && (task.sink->mode == SinkMode::kAppend || task.sink->mode == SinkMode::kAppendLean))
+    return !task.sink->parquet.empty() && !task.sink->partitioning.empty();
   const ExternalSink* external = external_sink_of(task);
   return external != nullptr && external->make_task != nullptr;
 }
