@@ -1,11 +1,6 @@
 // rainstorm-parquet converts between Parquet and JSON Lines for rainstorm (docs/formats/parquet.md). It only reads
 // files; all results go to standard output. A converter that outlives its job can therefore do no harm.
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-
 #include <cstdio>
-#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +14,7 @@
 #include "format/parquet/options.h"
 #include "format/parquet/protocol.h"
 #include "io/real/descriptor.h"
+#include "io/real/filter_side.h"
 #include "io/real/os_error.h"
 
 namespace rs::converter {
@@ -41,51 +37,8 @@ Status write_frames(std::string_view bytes) {
   return Ok();
 }
 
-// Appends up to `most` bytes, and returns false at the end of the input.
-StatusOr<bool> read_more(int descriptor, size_t most, std::string* to) {
-  pollfd reader{STDOUT_FILENO};
-  if (::poll(&reader, 1, 0) > 0) return absl::CancelledError("the job has ended");
-  const size_t held = to->size();
-  to->resize(held + most);
-  const ssize_t got = io::uninterrupted([&] { return ::read(descriptor, to->data() + held, most); });
-  if (got < 0) return io::os_error(errno, "read", "the input");
-  to->resize(held + static_cast<size_t>(got));
-  return got > 0;
-}
-
-// Returns fewer bytes only at the end of standard input.
-StatusOr<std::string> read_input(size_t size) {
-  std::string bytes;
-  while (bytes.size() < size) {
-    RS_ASSIGN_OR_RETURN(more, read_more(STDIN_FILENO, std::min(size - bytes.size(), kPieceBytes), &bytes));
-    if (!more) break;
-  }
-  return bytes;
-}
-
-// Copies the rest of standard input to a file without a name, which can be read at any offset.
-StatusOr<io::Descriptor> spool_input() {
-  const char* const variable = std::getenv("TMPDIR");
-  std::string path =
-      std::string(variable != nullptr && *variable != '\0' ? variable : "/tmp") + "/rainstorm-parquet-XXXXXX";
-  io::Descriptor file(::mkstemp(path.data()));
-  if (!file.valid()) return io::os_error(errno, "create", path);
-  ::unlink(path.c_str());
-  while (true) {
-    RS_ASSIGN_OR_RETURN(piece, read_input(kPieceBytes));
-    if (piece.empty()) return file;
-    if (const int error = io::write_all(file.get(), piece)) return io::os_error(error, "write", path);
-  }
-}
-
-StatusOr<io::Descriptor> open_input(const std::string& path) {
-  io::Descriptor file(::open(path.c_str(), O_RDONLY));
-  if (!file.valid()) return io::os_error(errno, "open", path);
-  return file;
-}
-
 Status read_file(const std::string& path, bool only_columns) {
-  RS_ASSIGN_OR_RETURN(input, path == "-" ? spool_input() : open_input(path));
+  RS_ASSIGN_OR_RETURN(input, path == "-" ? io::spool_standard_input() : io::open_for_reading(path));
   RS_ASSIGN_OR_RETURN(file, open_reader(input.release()));
   if (only_columns) {
     RS_ASSIGN_OR_RETURN(row, fields_of(file->schema()));
@@ -100,11 +53,11 @@ class RowFiles {
  public:
   Status take_input(bool is_list) {
     if (!is_list) {
-      RS_ASSIGN_OR_RETURN(file, spool_input());
+      RS_ASSIGN_OR_RETURN(file, io::spool_standard_input());
       spool_ = std::move(file);
       return Ok();
     }
-    RS_ASSIGN_OR_RETURN(list, read_input(SIZE_MAX));
+    RS_ASSIGN_OR_RETURN(list, io::read_standard_input(SIZE_MAX));
     for (ByteReader in(list); !in.done();) paths_.emplace_back(in.string());
     return Ok();
   }
@@ -112,11 +65,11 @@ class RowFiles {
 
   template <class Reader>
   Status read(size_t file, Reader* reader) const {
-    RS_ASSIGN_OR_RETURN(opened, spool_.valid() ? io::Descriptor() : open_input(paths_[file]));
+    RS_ASSIGN_OR_RETURN(opened, spool_.valid() ? io::Descriptor() : io::open_for_reading(paths_[file]));
     const int descriptor = spool_.valid() ? spool_.get() : opened.get();
-    ::lseek(descriptor, 0, SEEK_SET);
+    io::rewind_input(descriptor);
     for (std::string text;;) {
-      RS_ASSIGN_OR_RETURN(more, read_more(descriptor, kPieceBytes, &text));
+      RS_ASSIGN_OR_RETURN(more, io::append_input(descriptor, kPieceBytes, &text));
       if (!more) return text.empty() ? Ok() : reader->add_row(text);
       size_t begin = 0;
       for (size_t end = text.find('\n'); end != text.npos; begin = end + 1, end = text.find('\n', begin))
@@ -131,8 +84,8 @@ class RowFiles {
 };
 
 Status write_files(bool is_list) {
-  RS_ASSIGN_OR_RETURN(length, read_input(sizeof(ParquetFrameLength)));
-  RS_ASSIGN_OR_RETURN(settings, read_input(ByteReader(length).fixed<ParquetFrameLength>()));
+  RS_ASSIGN_OR_RETURN(length, io::read_standard_input(sizeof(ParquetFrameLength)));
+  RS_ASSIGN_OR_RETURN(settings, io::read_standard_input(ByteReader(length).fixed<ParquetFrameLength>()));
   ByteReader in(settings);
   RS_ASSIGN_OR_RETURN(options, decode_parquet_options(in.string()));
   const std::string_view earlier = in.string();
@@ -185,7 +138,6 @@ ConverterExit run(const std::vector<std::string>& words) {
 }  // namespace rs::converter
 
 int main(int argc, char** argv) {
-  // A service manager sends SIGTERM to all processes of a job, which may need this one to stop in order.
-  ::signal(SIGTERM, SIG_IGN);
+  rs::io::prepare_filter();
   return static_cast<int>(rs::converter::run({argv + 1, argv + argc}));
 }
