@@ -113,9 +113,11 @@ class JobCleanupTest : public testing::Test {
     KnownJobs jobs;
     FileLife& node = fs.cluster.life(leader);
     const files::Deps deps{node.files(), fs.world.clock, fs.random, fs.deps->view, fs.deps->news};
+    const ExternalAccess no_systems;
+    const JobCleanup::Deps of_cleanup{deps, no_streams, no_systems, [] {}};
     std::unique_ptr<JobCleanup> cleanup;
     node.command(
-        [&](auto&) { cleanup = std::make_unique<JobCleanup>(deps, &no_streams, [this](const auto&) { ++commits; }); });
+        [&](auto&) { cleanup = std::make_unique<JobCleanup>(of_cleanup, [this](const auto&) { ++commits; }); });
     const int64_t end_ns = fs.world.clock.now_ns() + ns;
     while (fs.world.clock.now_ns() < end_ns) {
       between();
