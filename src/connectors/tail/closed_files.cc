@@ -55,6 +55,20 @@ bool starts_like_closed(FollowedFile& file, NameOrder order, const LogMark& log)
     return likeness == Likeness::kSame || (likeness != Likeness::kOther && order != NameOrder::kNewer);
   });
 }
+
+// Whether files that have not changed since the floor have numbers below and above that of `last`.
+struct OldNumbers {
+  bool lower = false, higher = false;
+};
+OldNumbers old_numbers(const RotatedName& last, const std::vector<FoundFile>& rotated, int64_t floor_ns) {
+  OldNumbers numbers;
+  for (const FoundFile& old : rotated) {
+    if (!old.name || is_date(*old.name) || is_not_older(old.stat.mtime_ns, floor_ns)) continue;
+    numbers.lower |= old.name->number < last.number;
+    numbers.higher |= old.name->number > last.number;
+  }
+  return numbers;
+}
 }  // namespace
 
 void remember_closed(TailMark mark, LogMark* log) {
@@ -93,15 +107,18 @@ NameOrder order_by_name(const FileAge& file, const FileAge& last, const std::vec
                         int64_t floor_ns) {
   RS_CHECK(file.name.has_value(), "the file has a rotated name");
   if (!last.name || is_date(*file.name) != is_date(*last.name)) return NameOrder::kUnknown;
-  bool lower = false, higher = false;
-  for (const FoundFile& old : rotated) {
-    if (!old.name || is_date(*old.name) || is_not_older(old.stat.mtime_ns, floor_ns)) continue;
-    lower |= old.name->number < last.name->number;
-    higher |= old.name->number > last.name->number;
-  }
+  const auto [lower, higher] = old_numbers(*last.name, rotated, floor_ns);
   const bool rising = is_date(*last.name) || (lower && !higher);
   const bool newer = rising ? file.name->number > last.name->number : file.name->number < last.name->number;
   return newer ? NameOrder::kNewer : NameOrder::kOlder;
+}
+
+// Numbers may count upwards unless an old file has a higher one.
+bool may_be_named_after(const FileAge& file, const FileAge& last, const std::vector<FoundFile>& rotated,
+                        int64_t floor_ns) {
+  if (is_numbered_after(file, last)) return true;
+  if (!file.name || !last.name || file.name->number <= last.name->number) return false;
+  return !old_numbers(*last.name, rotated, floor_ns).higher;
 }
 
 const TailMark* find_original(FollowedFile& file, const LogMark& log, const std::list<FollowedFile>& files) {

@@ -19,6 +19,9 @@ Status remember_older_files(LogMark* log, TailContext* context);
 enum class NameOrder { kUnknown, kOlder, kNewer };
 NameOrder order_by_name(const FileAge& file, const FileAge& last, const std::vector<FoundFile>& rotated,
                         int64_t floor_ns);
+// Returns false only if the names prove that `file` was not rotated after `last`.
+bool may_be_named_after(const FileAge& file, const FileAge& last, const std::vector<FoundFile>& rotated,
+                        int64_t floor_ns);
 
 // Returns the mark of an earlier file of the log whose content `file` repeats in full, or null. `files` are open ones.
 const TailMark* find_original(FollowedFile& file, const LogMark& log, const std::list<FollowedFile>& files);

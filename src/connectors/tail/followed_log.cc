@@ -285,8 +285,10 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
   }
   std::string unreadable, foreign;
   for (FoundFile& found : rotated) {
-    const bool numbered_after = is_numbered_after(found.age(), last);
-    const bool newer = is_written_after(found.age(), last) || (numbered_after && found.stat.mtime_ns > log_.floor_ns);
+    // The last known file may have been touched after later ones were rotated, so times alone do not decide.
+    const bool newer =
+        is_written_after(found.age(), last) ||
+        (found.stat.mtime_ns > log_.floor_ns && may_be_named_after(found.age(), last, rotated, log_.floor_ns));
     if (!newer || !is_not_older(found.stat.mtime_ns, log_.floor_ns) || context_.is_open(found.stat)) continue;
     if (!fits_rotation(found.age(), last)) {
       if (!last.name || found.name->typical) foreign = found.path;
