@@ -101,8 +101,9 @@ StatusOr<Progress> SqlDatabase::fence() {
 StatusOr<bool> SqlDatabase::begin(uint64_t appends, const Progress& next) {
   RS_CHECK(next.incarnation == session_.incarnation && next.appends >= appends, "progress goes forward");
   if (!writer_) writer_.emplace(&sql_, &target_, appends > 0);
-  sql_.set_patience(kTransactionPatienceNs);
+  sql_.set_patience(kServerPatienceNs);
   RS_RETURN_IF_ERROR(sql_.run("BEGIN"));
+  sql_.set_patience(kTransactionPatienceNs);
   RS_ASSIGN_OR_RETURN(rows, sql_.change(advance_writer(target_.table.schema),
                                         {session_.writer, absl::StrCat(next.incarnation), absl::StrCat(appends),
                                          absl::StrCat(next.appends), absl::BytesToHexString(next.token)}));

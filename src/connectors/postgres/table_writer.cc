@@ -10,7 +10,8 @@
 
 namespace rs::postgres {
 namespace {
-constexpr uint64_t kStatementBytes = 32u << 20;  // Bounds the time for which the server is silent after a statement.
+// These bound the time for which the server is silent at the end of a statement.
+constexpr uint64_t kAppendStatementBytes = 32u << 20, kUpsertStatementBytes = 4u << 20;
 constexpr int kFirstVersionWithNullKeys = 150000;
 }  // namespace
 
@@ -19,7 +20,8 @@ Status TableWriter::write(std::string_view lines) {
   while (!lines.empty()) {
     RS_ASSIGN_OR_RETURN(stop, encoder_->encode(&lines, &buffer_));
     RS_RETURN_IF_ERROR(send_buffer());
-    if (stop != CopyEncoder::Stop::kEnd || copied_bytes_ >= kStatementBytes) RS_RETURN_IF_ERROR(end_statement());
+    const bool is_full = copied_bytes_ >= (upserts() ? kUpsertStatementBytes : kAppendStatementBytes);
+    if (stop != CopyEncoder::Stop::kEnd || is_full) RS_RETURN_IF_ERROR(end_statement());
     if (stop == CopyEncoder::Stop::kOtherColumns) encoder_->begin_run();
     if (stop == CopyEncoder::Stop::kUnknownMember) RS_RETURN_IF_ERROR(adapt_to(lines));
   }
