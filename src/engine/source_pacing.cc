@@ -32,9 +32,12 @@ void SourceTask::wake_by(io::Wake* wake, int64_t at_ns) {
 
 Status SourceTask::pace(io::Wake* wake) {
   const int64_t now = world_.clock->now_ns();
-  if (!drain_ && !pacer_->input_done()) {
+  const bool takes_input = !drain_ && !pacer_->input_done();
+  if (takes_input || source_->is_acknowledging()) {
     RS_ASSIGN_OR_RETURN(next_ns, source_->discover());
     wake_by(wake, next_ns);
+  }
+  if (takes_input) {
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
     if (source_->has_moved() && !pacer_->input_done()) pacer_->open_now(now);
     if (outbox_.may_open(pacer_->open())) wake_by(wake, pacer_->tick(now));

@@ -92,7 +92,8 @@ class RdAdmin final : public KafkaAdmin {
                                  int64_t at) override {
     for (const RdStopwatch asking;;) {
       StatusOr<KafkaOffsets> found = offsets_once(topic, partitions, at);
-      if (error_id(found.status()) != ErrorId::kServerAway || asking.elapsed_ms() > kNewTopicMs) return found;
+      if (error_id(found.status()) != ErrorId::kServerAway || handle_.is_down() || asking.elapsed_ms() > kNewTopicMs)
+        return found;
       RS_RETURN_IF_ERROR(handle_.serve(kRdSliceMs));
     }
   }
@@ -131,7 +132,7 @@ class RdAdmin final : public KafkaAdmin {
     const RdQueue queue(rd_kafka_queue_new(handle_.get()));
     send(options.get(), queue.get());
     RdEvent event;
-    for (const RdStopwatch waiting; !event && waiting.elapsed_ms() < kRdPatienceMs;) {
+    for (const RdStopwatch waiting; !event && !handle_.is_down() && waiting.elapsed_ms() < kRdPatienceMs;) {
       event.reset(rd_kafka_queue_poll(queue.get(), kRdSliceMs));
       RS_RETURN_IF_ERROR(handle_.serve());
     }

@@ -111,7 +111,14 @@ void RdHandle::on_error(rd_kafka_t*, int code, const char* reason, void* handle)
                    {{"next", "set ssl.ca.location in the connection, and use a host name that it lists"}});
   } else if (code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
     self.trouble_ = text;
+  } else if (!self.down_) {
+    self.down_.emplace();
   }
+}
+
+void RdHandle::forget_trouble() {
+  trouble_.clear();
+  down_.reset();
 }
 
 Status RdHandle::serve(int wait_ms) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "connectors/external/external.h"
@@ -57,7 +58,9 @@ class RdHandle {
   Status serve(int wait_ms = 0);
   // The error for a request that failed. `action` completes "could not".
   Status error(rd_kafka_resp_err_t code, const std::string& action, const char* detail = nullptr) const;
-  void forget_trouble() { trouble_.clear(); }  // Call it when a request has succeeded.
+  void forget_trouble();  // Call it when a request has succeeded.
+  // True if every broker has failed, and time has passed to try their other addresses.
+  bool is_down() const { return down_ && down_->elapsed_ms() > kRdPatienceMs / 4; }
 
  private:
   static void on_error(rd_kafka_t* client, int code, const char* reason, void* handle);
@@ -65,6 +68,7 @@ class RdHandle {
   const Connection connection_;
   Status refusal_;       // A final error of a connection.
   std::string trouble_;  // The last other one, which explains a timeout.
+  std::optional<RdStopwatch> down_;
   RdPtr<rd_kafka_t, rd_kafka_destroy> client_;
 };
 
