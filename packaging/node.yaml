@@ -48,6 +48,10 @@ name: n1
   # The members of an etcd to use instead.
   #etcd: [127.0.0.1:2379]
 
+# The absolute path of the file with connections to Kafka, PostgreSQL and S3.
+# Only the node's user may have access to it (rainstorm help connections).
+#connections: /etc/rainstorm/connections.yaml
+
 files:
   # Replicas of each file: 1 for a single node, or 3 (the default). Set this
   # before the first start; it cannot be changed later.
