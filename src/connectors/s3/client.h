@@ -21,7 +21,7 @@ class Client {
  private:
   template <class Value>
   friend class Call;
-  static constexpr int64_t kSilenceNs = 2 * kServerPatienceNs;  // A server may pause while it stores a large object.
+  static constexpr int64_t kSilenceNs = 2 * kServerPatienceNs;
 
   // The connections take turns, and each is opened at its first one.
   ClientQueue<Bucket>& next_queue() {

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/fields.h"
 #include "base/hash.h"
+#include "base/time.h"
 #include "base/variants.h"
 
 namespace rs::s3 {
@@ -14,7 +15,12 @@ constexpr std::string_view kConfigMark = "S3C1";
 constexpr std::string_view kPositionMark = "S3P1";  // Complete or not is the byte after it.
 constexpr size_t kEntriesPerChange = 256;           // A complete position is due after one change for so many entries.
 
-uint32_t etag_hash(const Object& object) { return static_cast<uint32_t>(hash64(object.etag)); }
+// A server that is starting may list too little. Forgetting those keys at once would read their objects again.
+constexpr int64_t kForgetNs = 3600 * kSecond;
+
+uint32_t version_hash(const Object& object) {
+  return static_cast<uint32_t>(hash64(object.etag, static_cast<uint64_t>(object.modified_ns)));
+}
 }  // namespace
 
 template <class Fields>
@@ -55,7 +61,7 @@ ObjectQueue::ObjectQueue(SourceConfig config)
   }
 }
 
-void ObjectQueue::remember(const Object& object) { known_[hash64(object.key)] = etag_hash(object); }
+void ObjectQueue::remember(const Object& object) { known_[hash64(object.key)] = version_hash(object); }
 
 // The log may start with changes whose complete position has been trimmed. Their splits are all acknowledged unless a
 // later complete position has their objects.
@@ -141,8 +147,13 @@ ObjectQueue::Listed ObjectQueue::add_listed(Object object) {
   RS_CHECK(follows_ && current_ == end(), "a listing begins when all known objects have been read");
   const uint64_t key = hash64(object.key);
   if (object.size == 0 || object.modified_ns < from_ns_ || !listed_.insert(key).second) return Listed::kKnown;
-  if (const auto known = known_.find(key); known != known_.end())
-    return std::exchange(known->second, etag_hash(object)) == etag_hash(object) ? Listed::kKnown : Listed::kReplaced;
+  if (const auto known = known_.find(key); known != known_.end()) {
+    const bool was_missing = missing_.erase(key) > 0;
+    if (std::exchange(known->second, version_hash(object)) == version_hash(object)) return Listed::kKnown;
+    if (!was_missing) return Listed::kReplaced;
+    known_.erase(known);
+    forgotten_.push_back(key);
+  }
   if (broken(Variant::kS3FollowByLastKey) && end() > first_ && object.key < objects_.back().key) return Listed::kKnown;
   found_.push_back(std::move(object));
   if (found_.size() == 2 * kMaxObjects) keep_lowest_found();
@@ -155,11 +166,13 @@ void ObjectQueue::keep_lowest_found() {
   found_.resize(std::min(found_.size(), kMaxObjects));
 }
 
-bool ObjectQueue::end_listing() {
-  std::erase_if(known_, [this](const auto& entry) {
-    const bool is_gone = !listed_.contains(entry.first);
-    if (is_gone) forgotten_.push_back(entry.first);
-    return is_gone;
+bool ObjectQueue::end_listing(int64_t now_ns) {
+  std::erase_if(known_, [&](const auto& entry) {
+    const uint64_t key = entry.first;
+    if (listed_.contains(key) || now_ns - missing_.try_emplace(key, now_ns).first->second < kForgetNs) return false;
+    missing_.erase(key);
+    forgotten_.push_back(key);
+    return true;
   });
   listed_.clear();
   keep_lowest_found();

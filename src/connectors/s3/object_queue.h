@@ -55,9 +55,9 @@ class ObjectQueue {
   enum class Listed { kNew, kKnown, kReplaced };
   Listed add_listed(Object object);  // REQUIRES: the key matches the source's pattern.
   size_t listed() const { return listed_.size(); }
-  // Queues the new objects in the order of their keys, and forgets the keys that no longer exist. Returns true if some
-  // new objects were left for the next listing.
-  bool end_listing();
+  // Queues the new objects in the order of their keys, and forgets the keys that have been missing for an hour. Returns
+  // true if some new objects were left for the next listing.
+  bool end_listing(int64_t now_ns);
 
   std::string position();
   static bool is_complete(std::string_view position);
@@ -75,9 +75,10 @@ class ObjectQueue {
   uint64_t first_ = 0, current_ = 0, offset_ = 0;
   uint64_t unread_bytes_ = 0;
 
-  std::map<uint64_t, uint32_t> known_;  // The hash of each key, and that of its ETag.
-  uint64_t recorded_end_ = 0;           // Earlier objects are in a position already.
-  std::vector<uint64_t> forgotten_;     // Since the last position.
+  std::map<uint64_t, uint32_t> known_;   // The hash of each key, and that of its version.
+  std::map<uint64_t, int64_t> missing_;  // Since when the listings have lacked a known key.
+  uint64_t recorded_end_ = 0;            // Earlier objects are in a position already.
+  std::vector<uint64_t> forgotten_;      // Since the last position.
   PositionCycle cycle_;
 
   std::unordered_set<uint64_t> listed_;  // By the listing that is under way.

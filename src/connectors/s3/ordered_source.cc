@@ -78,7 +78,7 @@ Status OrderedSource::take_page(Page page) {
     request_page(std::move(page.next));
     return Ok();
   }
-  const bool has_more = queue_.end_listing();
+  const bool has_more = queue_.end_listing(context_.clock->now_ns());
   listed_ns_ = has_more ? std::nullopt : std::optional(listing_began_ns_);
   next_listing_ns_ = context_.clock->now_ns() + (has_more ? 0 : interval_ns_);
   return Ok();

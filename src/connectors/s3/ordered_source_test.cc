@@ -105,6 +105,7 @@ TEST_F(S3FollowTest, EachObjectIsReadOnceAcrossRestartsTrimsAndDeletions) {
     while (!source_->is_complete(records_[first].record.position) && first > 0) --first, ++changes;
     records_.erase(records_.begin(),
                    records_.begin() + static_cast<ptrdiff_t>(first - std::min(first, random.below(3))));
+    if (round % 20 == 0) world_.clock.spend(3600 * kSecond);
     if (random.below(4) != 0) continue;
     start();
     for (const LoggedSource& logged : std::span(records_).last(3))
@@ -126,6 +127,20 @@ TEST_F(S3FollowTest, AnObjectThatHasBeenReadMayBeDeletedOrReplaced) {
   server_.put("in/a", "again\n");
   EXPECT_EQ(read(), "again\n");
   EXPECT_EQ(notes_, "s3://bucket/in/b was replaced after it had been read, and is not read again");
+}
+
+TEST_F(S3FollowTest, AKeyIsForgottenOnlyAfterItHasBeenMissingForAnHour) {
+  server_.put("in/a", "a\n");
+  start();
+  EXPECT_EQ(read(), "a\n");
+  for (const int64_t minutes : {59, 61}) {
+    const auto objects = std::exchange(server_.objects, {});
+    read();
+    world_.clock.spend(minutes * 60 * kSecond);
+    read();
+    server_.objects = objects;
+    EXPECT_EQ(read(), minutes < 60 ? "" : "a\n");
+  }
 }
 
 TEST_F(S3FollowTest, AnUnreadObjectThatVanishesStopsTheJobUnlessItSkips) {

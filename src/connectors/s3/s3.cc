@@ -8,6 +8,7 @@
 #include "connectors/s3/range_reads.h"
 #include "connectors/s3/settings.h"
 #include "connectors/s3/sink_task.h"
+#include "format/parquet/converter.h"
 
 namespace rs::s3 {
 namespace {
@@ -55,6 +56,7 @@ StatusOr<std::string> prepare_output(const ExternalRequest& request) {
   if (!request.content.parquet.empty() && compression_of(end.settings) != Compression::kNone)
     return make_error(ErrorId::kBadSink, "compress= does not apply to Parquet, which compresses its own columns",
                       {{"next", "omit compress="}});
+  if (!request.content.parquet.empty()) RS_RETURN_IF_ERROR(check_converter());
   RS_RETURN_IF_ERROR(
       Bucket(request.access, end.url, kServerPatienceNs).probe(root + "_rainstorm-probe-" + uuid_text(end.job)));
   return "";

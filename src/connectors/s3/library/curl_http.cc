@@ -18,6 +18,7 @@ namespace rs::s3 {
 namespace {
 constexpr size_t kMaxResponseHeaders = 200;
 constexpr long kBufferBytes = 512 << 10;
+constexpr size_t kStoredBytesPerSecond = size_t{4} << 20;  // A server gets this much longer to confirm an upload.
 
 // The binary is static, so it cannot know at build time where a distribution keeps its certificates.
 const char* system_certificates() {
@@ -79,7 +80,9 @@ int watch_progress(void* argument, curl_off_t, curl_off_t received, curl_off_t, 
   auto& exchange = *static_cast<Exchange*>(argument);
   const auto now = std::chrono::steady_clock::now();
   if (std::exchange(exchange.moved, received + sent) != received + sent) exchange.moved_at = now;
-  return io::is_call_abandoned() || now - exchange.moved_at >= exchange.silence ? 1 : 0;
+  const bool has_sent_all = exchange.sent == exchange.request.body.size();
+  const std::chrono::seconds storing(has_sent_all ? exchange.sent / kStoredBytesPerSecond : 0);
+  return io::is_call_abandoned() || now - exchange.moved_at >= exchange.silence + storing ? 1 : 0;
 }
 
 class CurlHttp final : public Http {
