@@ -161,7 +161,7 @@ def postgres(options: argparse.Namespace) -> Result:
             say(f"  {name:28}{seconds[name][-1]:6.2f} s")
             check(database.execute(VISIT_TOTALS).fetchone() == totals, f"{name} loaded wrong rows")
     seconds = {name: times[1:] for name, times in seconds.items()}  # The first run is a warm-up.
-    ours, theirs = map(median, seconds.values())
+    ours, theirs = (median(times) for times in seconds.values())
     megabytes = os.path.getsize(place.path(path)) / 1e6
     place.clean()
     return Result(f"{options.messages:,} rows of CSV ({megabytes:,.0f} MB) go into an empty, logged table with five columns and "

@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from engines import OPENS
 from job_faults import task_pids
@@ -19,6 +20,7 @@ PARTITIONS = 4
 THREADS = 2
 STAGES = {"filter": "grep checkout", "count": "window 1m on ts delay=0s | by page | count"}
 JVM_OPTIONS = ["-Xms3g", "-Xmx3g", "-XX:+UseParallelGC", "-XX:+UseTransparentHugePages"]
+Settings = dict[str, Any]
 
 
 @dataclass(frozen=True)
@@ -34,11 +36,11 @@ class Job:
         return (f"{prefix}kafka://{self.address}/{self.input} | {STAGES[self.kind]} "
                 f"> {prefix}kafka://{self.address}/{self.output}")
 
-    def consumer_settings(self) -> dict[str, object]:
+    def consumer_settings(self) -> Settings:
         return {"isolation.level": "read_committed", "max.poll.records": 10_000, "max.partition.fetch.bytes": 4 << 20,
                 "receive.buffer.bytes": -1}
 
-    def producer_settings(self) -> dict[str, object]:
+    def producer_settings(self) -> Settings:
         return {"batch.size": 256 << 10, "linger.ms": 0 if self.for_latency else 50, "send.buffer.bytes": -1,
                 "transaction.timeout.ms": 60_000}
 
@@ -134,7 +136,7 @@ class Jvm(Engine):
         self.process.communicate()
         shutil.rmtree(self.directory)
 
-    def properties(self, job: Job) -> dict[str, object]:
+    def properties(self, job: Job) -> Settings:
         raise NotImplementedError
 
     def request(self, line: str) -> None:
@@ -157,14 +159,14 @@ class Jvm(Engine):
         return [self.process.pid]
 
 
-def prefixed(prefix: str, settings: dict[str, object]) -> dict[str, object]:
+def prefixed(prefix: str, settings: Settings) -> Settings:
     return {prefix + name: value for name, value in settings.items()}
 
 
 class KafkaStreams(Jvm):
     title, main_class, library = "Kafka Streams", "StreamsJobs", "kafka-streams"
 
-    def properties(self, job: Job) -> dict[str, object]:
+    def properties(self, job: Job) -> Settings:
         return {
             "job": job.kind, "input": job.input, "output": job.output,
             "application.id": job.output, "bootstrap.servers": job.address, "state.dir": self.directory,
@@ -181,7 +183,7 @@ class Flink(Jvm):
     title, main_class, library = "Flink", "FlinkJobs", "flink-clients"
 
     def script(self, job: Job) -> str:
-        def table(name: str, columns: str, options: dict[str, object]) -> str:
+        def table(name: str, columns: str, options: Settings) -> str:
             options = {"connector": "kafka", "properties.bootstrap.servers": job.address,
                        "format": "raw" if job.kind == "filter" else "json", **options}
             return f"CREATE TABLE {name} ({columns}) WITH (" + ", ".join(f"'{k}' = '{v}'" for k, v in options.items()) + ")"
@@ -199,7 +201,7 @@ class Flink(Jvm):
             "INSERT INTO results SELECT window_start, window_end, page, COUNT(*) "
             "FROM TUMBLE(TABLE clicks, DESCRIPTOR(t), INTERVAL '1' MINUTE) GROUP BY window_start, window_end, page"])
 
-    def properties(self, job: Job) -> dict[str, object]:
+    def properties(self, job: Job) -> Settings:
         return {
             "script": self.script(job),
             "parallelism.default": 1 if job.for_latency else THREADS,

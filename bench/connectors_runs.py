@@ -190,7 +190,8 @@ def throughput_run(place: Place, server: KafkaServer, engine: Engine, kind: str,
             finally:
                 is_read.set()
             sampler.result()
-    check(sorted(topics.values if is_copy else map(window_row, topics.values)) == answer, f"{engine.name} has wrong results")
+    results: list[Any] = topics.values if is_copy else list(map(window_row, topics.values))
+    check(sorted(results) == answer, f"{engine.name} has wrong results")
     end = next(at for ends, at in samples if all(committed >= needed for committed, needed in zip(ends, topics.ends)))
     return Run(end.seconds - start.seconds, end.engine_cpu_s - start.engine_cpu_s, end.broker_cpu_s - start.broker_cpu_s)
 
