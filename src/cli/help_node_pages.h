@@ -58,6 +58,8 @@ Every address may have a host name instead of an IP address.
                    7100-7499. Ports for tasks, unless listen is on loopback
   cluster-name     --cluster-name, RAINSTORM_CLUSTER_NAME
                    rainstorm. Nodes with another cluster name are ignored
+  connections      --connections, RAINSTORM_CONNECTIONS
+                   the user's own. Path of a file; see help connections
   meta.host        --meta-host, RAINSTORM_META_HOST
                    chosen by the nodes. The node that hosts the meta store
   meta.etcd        --meta-etcd, RAINSTORM_META_ETCD

@@ -57,14 +57,14 @@ StatusOr<StorageCall> ClusterEnds::connect() {
 ExternalEnds& ClusterEnds::external() {
   const std::string& state = options_.state_name;
   const std::string name = options_.name.empty() ? state.substr(state.rfind('/') + 1) : options_.name;
-  if (!external_) external_.emplace(name, &clock_, &random_, options_.only_connects);
+  if (!external_) external_.emplace(name, &clock_, &random_);
   return *external_;
 }
 
 Status ClusterEnds::check_external(const JobSpec& job) {
   for (size_t input = 0; input < job.inputs(); ++input)
     if (job.source_of(input).is_external()) RS_RETURN_IF_ERROR(external().resolve(job.source_of(input)).status());
-  return job.sink.is_external() ? external().resolve_sink(job).status() : Ok();
+  return job.sink.is_external() ? external().resolve_sink(job, true).status() : Ok();
 }
 
 Status ClusterEnds::resolve_sources(StateJob* record) {
@@ -87,7 +87,7 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
 Status ClusterEnds::resolve_sink(const JobSpec& job, StateJob* record) {
   const SinkSpec& sink = job.sink;
   if (sink.is_external()) {
-    RS_ASSIGN_OR_RETURN(config, external().resolve_sink(job));
+    RS_ASSIGN_OR_RETURN(config, external().resolve_sink(job, false));
     record->sink_config = std::move(config);
     return Ok();
   }

@@ -21,7 +21,7 @@ class ClusterEnds {
   Status resolve_sources(StateJob* record);
   // Creates the output if it is missing, with the header of a csv: sink. `job` has its tables.
   Status resolve_sink(const JobSpec& job, StateJob* record);
-  Status check_external(const JobSpec& job);  // For RunOptions::only_connects.
+  Status check_external(const JobSpec& job);  // Tries the ends in other systems, and creates nothing.
   ExternalEnds& external();
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
   StatusOr<StorageCall> connect();

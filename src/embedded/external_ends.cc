@@ -31,11 +31,8 @@ ExternalAccess own_access(io::CallThreads* threads) {
   return linked_access(threads, io::real_credential_sources(), {});
 }
 
-ExternalEnds::ExternalEnds(std::string name, io::Clock* clock, io::Random* random, bool only_checks)
-    : job_{.name = std::move(name),
-           .access = own_access(nullptr),
-           .wall_ns = clock->wall_ns(),
-           .only_checks = only_checks} {
+ExternalEnds::ExternalEnds(std::string name, io::Clock* clock, io::Random* random)
+    : job_{.name = std::move(name), .access = own_access(nullptr), .wall_ns = clock->wall_ns()} {
   const uint64_t high = random->next();
   job_.id = random_uuid(high, random->next());
 }
@@ -49,9 +46,11 @@ StatusOr<ExternalInput> ExternalEnds::resolve(const SourceSpec& source) {
   return inputs_.emplace(text, std::move(input)).first->second;
 }
 
-StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job) {
+StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, bool only_checks) {
+  ExternalJob shared = job_;
+  shared.only_checks = only_checks;
   RS_ASSIGN_OR_RETURN(content, sink_content(job));
-  return call_until_signal([address = SinkAddress(job.sink), content = std::move(content), shared = job_] {
+  return call_until_signal([address = SinkAddress(job.sink), content = std::move(content), shared] {
     return resolve_external(address, content, shared);
   });
 }

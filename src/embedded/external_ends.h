@@ -13,11 +13,12 @@
 namespace rs {
 class ExternalEnds {
  public:
-  // `name` is that of the job or its state. With `only_checks`, nothing is created.
-  ExternalEnds(std::string name, io::Clock* clock, io::Random* random, bool only_checks = false);
+  ExternalEnds(std::string name, io::Clock* clock, io::Random* random);  // `name` is that of the job or its state.
 
   StatusOr<ExternalInput> resolve(const SourceSpec& source);  // Each source is asked only once.
-  StatusOr<std::string> resolve_sink(const JobSpec& job);     // REQUIRES: the job's tables have been recognized.
+  // With `only_checks`, nothing is created.
+  StatusOr<std::string> resolve_sink(const JobSpec& job,
+                                     bool only_checks);  // REQUIRES: the job's tables have been recognized.
 
  private:
   ExternalJob job_;

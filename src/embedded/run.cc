@@ -229,6 +229,7 @@ class EmbeddedRun {
   Status open_state() {
     if (options_.fresh) RS_RETURN_IF_ERROR(plan_as_new());
     if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
+    if (options_.fresh) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
     const bool folder_existed = directory_->stat(*options_.state).ok();
     StatusOr<std::unique_ptr<StateFolder>> state =
         StateFolder::lock(*options_.state, random_->next(), directory_.get());
