@@ -1,14 +1,78 @@
 // What the engine expects of every source and every sink in connectors.def. The input is put into every kind of
-// place, so a connector that reads one of them needs no setup of its own here.
+// place, so a connector that reads one of them needs no setup of its own here. An external one adds a FakeSystem.
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "connectors/connector_rig.h"
+#include "connectors/kafka/fake_kafka.h"
+#include "connectors/postgres/fake_postgres.h"
+#include "connectors/s3/fake_server.h"
 #include "connectors/source_rig.h"
+#include "format/pack.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {
+class PostgresSystem final : public FakeSystem {
+ public:
+  ExternalAccess access(io::CallThreads* threads) override {
+    return {threads, std::make_shared<FixedConnections>(), {.postgres = &server_}};
+  }
+  SinkAddress sink() override { return {"postgres", "//db/out"}; }
+  std::string output() override { return server_.table("out"); }
+
+ private:
+  postgres::FakePostgres server_;
+};
+
+class KafkaSystem final : public FakeSystem {
+ public:
+  KafkaSystem() {
+    server_.create("in", 1);
+    server_.poll_messages = 20;
+  }
+  ExternalAccess access(io::CallThreads* threads) override { return server_.access(threads); }
+  SourceAddress source(const std::string& scheme) override { return {scheme, {{"//broker/in"}}}; }
+  void append(const std::string& lines) override {
+    for_each_line(lines, [this](std::string_view line) {
+      server_.append("in", 0, std::string(line), FakeKafka::Outcome::kCommitted);
+    });
+  }
+  SinkAddress sink() override { return {"kafka", "//broker/out"}; }
+  std::string output() override { return server_.committed_lines("out"); }
+
+ private:
+  FakeKafka server_;
+};
+
+class S3System final : public FakeSystem {
+ public:
+  ExternalAccess access(io::CallThreads* threads) override { return server_.access(threads); }
+  SourceAddress source(const std::string& scheme) override { return {scheme, {{"//bucket/in/"}}, {{"every", "10ms"}}}; }
+  void append(const std::string& lines) override {
+    const size_t half = lines.rfind('\n', lines.size() / 2) + 1;
+    server_.put(absl::StrCat("in/", server_.objects.size()), gzipped(lines.substr(0, half)));
+    server_.put(absl::StrCat("in/", server_.objects.size()), lines.substr(half));
+  }
+  SinkAddress sink() override { return {"s3", "//bucket/out/", {{"age", "2s"}}}; }
+  std::string output() override {
+    std::string text;
+    for (const auto& [key, object] : server_.objects) text += object.content;
+    return text;
+  }
+
+ private:
+  s3::FakeServer server_;
+};
+
+std::unique_ptr<FakeSystem> fake_system(std::string_view scheme) {
+  if (scheme.ends_with("s3")) return std::make_unique<S3System>();
+  if (scheme == "kafka") return std::make_unique<KafkaSystem>();
+  if (scheme == "postgres") return std::make_unique<PostgresSystem>();
+  return nullptr;
+}
+
 struct SourceCase {
   const SourceConnector* connector = nullptr;
   bool rated = false;  // A job with a rate reads in order, a few lines at a time.
@@ -23,6 +87,8 @@ std::vector<SourceCase> source_cases() {
 
 class SourceContract : public SourceRig, public testing::WithParamInterface<SourceCase> {
  protected:
+  ~SourceContract() override { source_.reset(); }
+  void SetUp() override { ASSERT_EQ(fake_ != nullptr, connector().external != nullptr) << "see fake_system()"; }
   const SourceConnector& connector() const { return *GetParam().connector; }
 
   void append(const std::string& text) {
@@ -31,6 +97,7 @@ class SourceContract : public SourceRig, public testing::WithParamInterface<Sour
     ASSERT_TRUE(local_->pwrite(piped_.size() - text.size(), text).ok());
     storage_.append(Kind::kFile, "in", text);
     storage_.append(Kind::kStream, "in", text);
+    if (fake_) fake_->append(text);
   }
 
   void open(const std::string& text) {
@@ -40,7 +107,10 @@ class SourceContract : public SourceRig, public testing::WithParamInterface<Sour
     SourceAddress address{.scheme = std::string(connector().scheme)};
     if (connector().names != SourceConnector::Names::kNone)
       address.paths = {{connector().location == Location::kCluster ? "in" : "/in/a"}};
-    if (!resolve(address).ok()) {  // It reads a folder.
+    if (fake_) {
+      external_ = fake_->access(&threads_);
+      ASSERT_EQ(resolve(fake_->source(address.scheme)), Ok());
+    } else if (!resolve(address).ok()) {  // It reads a folder.
       address.paths = {{"/in"}};
       ASSERT_TRUE(resolve(address).ok());
     }
@@ -63,6 +133,7 @@ class SourceContract : public SourceRig, public testing::WithParamInterface<Sour
 
   io::SimRandom random_{1, "contract"};
   std::unique_ptr<io::File> local_;
+  const std::unique_ptr<FakeSystem> fake_ = fake_system(connector().scheme);
 };
 
 TEST_P(SourceContract, TheDescriptorIsComplete) {
@@ -71,6 +142,7 @@ TEST_P(SourceContract, TheDescriptorIsComplete) {
   EXPECT_EQ(connector().argument.empty(), connector().names == SourceConnector::Names::kNone);
   EXPECT_EQ(connector().list != nullptr, connector().location == Location::kLocal);
   EXPECT_EQ(connector().resolve != nullptr, connector().location == Location::kCluster);
+  EXPECT_EQ(connector().external != nullptr, connector().location == Location::kExternal);
   for (const Setting& setting : connector().settings) EXPECT_FALSE(setting.check("no such value").ok()) << setting.name;
 }
 
@@ -188,31 +260,46 @@ class SinkContract : public ConnectorRig, public testing::WithParamInterface<con
                             })
                         .value();
     }
+    if (fake_) {
+      const SinkAddress address = fake_->sink();
+      sink.mode = SinkMode::kToken, sink.path = address.path;
+      sink.config = resolve_external(address, {}, {derived_uuid("job"), "", fake_->access(nullptr)}).value();
+    }
     graph_.tasks = {{.name = "sender"}, {.name = "sink", .kind = TaskKind::kSink, .sink = sink, .in = {ChannelId(0)}}};
     graph_.channels = {{TaskId(0), TaskId(1)}};
   }
   ~SinkContract() override { task_.reset(); }
+  void SetUp() override { ASSERT_EQ(fake_ != nullptr, connector().external != nullptr) << "see fake_system()"; }
   const SinkConnector& connector() const { return *GetParam(); }
 
   void restart() {
     start(TaskId(1));
-    settle();
+    settle(all_rounds());
     welcome(0);
   }
-  void settle(uint64_t rounds = 8) {
+  void settle(uint64_t rounds) {
     for (; rounds > 0; --rounds) {
       world_.clock.spend(600 * kMillisecond);
       storage_.answer();
       sync();
+      if (threads_.answer()) run();
     }
   }
+  uint64_t all_rounds() const { return fake_ ? 40 : 8; }  // Enough to open the sink, or to commit an epoch.
   std::string output() const {
+    if (fake_) return fake_->output();
     if (connector().location == Location::kCluster) return storage_.objects.begin()->second.text;
     return connector().location == Location::kLocal ? file("/d/out") : stream_.written();
   }
 
   TestStorage storage_;
-  JobConnectors all_{&graph_, {.storage = &storage_, .writer_of = [](TaskId) { return derived_uuid("writer"); }}};
+  const std::unique_ptr<FakeSystem> fake_ = fake_system(connector().scheme);
+  TestCallThreads threads_;
+  JobConnectors all_{&graph_,
+                     {.storage = &storage_,
+                      .writer_of = [](TaskId) { return derived_uuid("writer"); },
+                      .external = fake_ ? fake_->access(&threads_) : ExternalAccess(),
+                      .clock = &world_.clock}};
 };
 
 TEST_P(SinkContract, TheDescriptorIsComplete) {
@@ -222,6 +309,9 @@ TEST_P(SinkContract, TheDescriptorIsComplete) {
   EXPECT_EQ(connector().resolve != nullptr, keeps_tokens);
   EXPECT_EQ(connector().open != nullptr, keeps_tokens);
   EXPECT_EQ(connector().close != nullptr, keeps_tokens);
+  const ExternalSink* external = connector().external;
+  ASSERT_EQ(external != nullptr, connector().location == Location::kExternal);
+  EXPECT_TRUE(external == nullptr || (external->open != nullptr) != (external->make_task != nullptr));
 }
 
 // Standard output can't take anything back, so it is not restarted.
@@ -238,12 +328,12 @@ TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
     if (!text_of(next).empty()) chunks.push_back(lines(next, next, text_of(next)));
     epoch(0, next, chunks, next == kEpochs);
     const bool crashes = connector().location != Location::kStandardStream && random.below(3) == 0;
-    settle(crashes ? random.below(4) : 8);
+    settle(crashes ? random.below(fake_ ? 8 : 4) : all_rounds());
     if (crashes) restart();
     ASSERT_TRUE(failure_.ok()) << failure_;
     ASSERT_TRUE(crashes || acknowledged(0) == next) << "epoch " << next << " was not acknowledged";
   }
-  settle();
+  settle(all_rounds());
   std::string expected;
   for (uint64_t e = 1; e <= kEpochs; ++e) expected += text_of(e);
   EXPECT_TRUE(output() == expected) << output().size() << " of " << expected.size() << " bytes";

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "connectors/external/test_external.h"
 #include "connectors/job_connectors.h"
 #include "connectors/test_storage.h"
 #include "io/sim/stream.h"
@@ -28,6 +29,11 @@ class SourceRig : public testing::Test {
       RS_ASSIGN_OR_RETURN(inputs, connector.list(address, *process_.directory));
       for (const InputPath& input : inputs) graph_.files.push_back({input.path, input.stat});
     }
+    if (connector.external != nullptr) {
+      RS_ASSIGN_OR_RETURN(input, resolve_external(address, false, {derived_uuid("job"), "", external_}));
+      graph_.files = input.files;
+      graph_.source.config = input.config;
+    }
     if (connector.resolve == nullptr) return Ok();
     RS_ASSIGN_OR_RETURN(found, storage_.resolve([&](Resolver* r) { return connector.resolve(address, r); }));
     graph_.files = found.files;
@@ -41,7 +47,7 @@ class SourceRig : public testing::Test {
     stdin_.emplace(&world_.processes, process_.id, io::SimRandom(++incarnation_, "stdin"));
     stdin_->feed(piped_);
     stdin_->end();
-    source_ = JobConnectors(&graph_, {.storage = &storage_})
+    source_ = JobConnectors(&graph_, {.storage = &storage_, .external = external_})
                   .open_source({.graph = graph_,
                                 .incarnation = Incarnation(incarnation_),
                                 .clock = &world_.clock,
@@ -68,6 +74,7 @@ class SourceRig : public testing::Test {
       if (offer.kind == Offer::Kind::kSplit) return record(offer);
       world_.clock.spend(kMillisecond);
       storage_.answer(attempt == 500);
+      threads_.answer();
     }
     return std::nullopt;
   }
@@ -83,7 +90,10 @@ class SourceRig : public testing::Test {
   }
 
   StatusOr<Blocks> read(const Split& split) {
-    while (!source_->fetch(split)) storage_.answer();
+    while (!source_->fetch(split)) {
+      storage_.answer();
+      threads_.answer();
+    }
     Blocks blocks;
     const Status status = source_->read(split, Source::Purpose::kProcess, [&](uint64_t offset, std::string_view lines) {
       blocks.emplace_back(offset, lines);
@@ -108,6 +118,8 @@ class SourceRig : public testing::Test {
   io::SimWorld world_{1};
   io::SimProcess process_ = world_.boot();
   TestStorage storage_;
+  TestCallThreads threads_;
+  ExternalAccess external_;  // A test of an external source sets it.
   std::string piped_;
   Graph graph_;
   TaskCounters counters_;

@@ -152,6 +152,18 @@ TEST(SubmittedJob, EachRecentFeatureNeedsTheFifthFormat) {
   }
 }
 
+TEST(SubmittedJob, AnExternalSinkKeepsItsTableShapeAndNeedsANewNode) {
+  auto plan = plan_cluster_job(parse_job("hydfs:a | parse json | by k | count > postgres://db/t").value(),
+                               {{.path = "a"}}, {.output = "//db/t"});
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  const SubmittedJob job{.id = "j1", .graph = plan->graph, .inputs = {Uuid{1, 2}}, .processes = plan->processes};
+  EXPECT_TRUE(needs_release_5(job));
+  EXPECT_FALSE(needs_release_5(job_with_join()));
+  const std::string shape = job.graph.tasks.back().sink.value().table_shape;
+  EXPECT_NE(shape, "");
+  EXPECT_EQ(decode_job(encode_job(job)).value().graph.tasks.back().sink.value().table_shape, shape);
+}
+
 TEST(SubmittedJob, AnotherVersionIsNamed) {
   std::string bytes = encode_job(submitted_job());
   bytes[0] = 9;

@@ -29,6 +29,8 @@ TEST(TaskStart, OfANodeWithoutMetricsHasLevelZero) {
   const std::string bytes = "\3job\6record\1\2\7unix:/n\7unix:/t\3log\1p\2n1\7\3key\5\6\3dir\1\3A=b";
   EXPECT_EQ(decode_start(bytes).value().node_level, 0u);
   EXPECT_EQ(decode_start(bytes + "\4").value().node_level, 4u);
+  EXPECT_EQ(decode_start(bytes + "\4").value().connections, "");
+  EXPECT_EQ(decode_start(bytes + "\5\2/c").value().connections, "/c");
 }
 }  // namespace
 }  // namespace rs
