@@ -167,7 +167,7 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (sink && sink->connector == "postgres") world.sinks = &postgres_;
   if (sink && sink->connector == "s3") world.sinks = s3_.connectors();
   if (s3_.connectors() != nullptr) world.connectors = s3_.connectors();
-  if (sink && sink->connector == "kafka") world.sinks = kafka_.connectors();
+  if (sink && sink->connector == "kafka") world.sinks = &kafka_;
   if (kafka_.connectors() != nullptr) world.connectors = kafka_.connectors();
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();

@@ -21,6 +21,52 @@ ExternalEnd end_in_kafka(std::string topic, Settings settings) {
 }
 }  // namespace
 
+struct SimKafka::OpenSink {
+  std::string last_token;
+  std::function<void()> woken;
+  std::unique_ptr<Sink> sink = nullptr;
+};
+
+class SimKafka::TaskSink final : public Sink {
+ public:
+  TaskSink(SimKafka* kafka, const std::shared_ptr<OpenSink>& open, std::string* last_token)
+      : kafka_(*kafka), open_(open), last_token_(last_token) {}
+  ~TaskSink() override {
+    open_->woken = [&kafka = kafka_, weak = std::weak_ptr(open_)] {
+      const auto delay_ns = static_cast<int64_t>(kafka.random_.below(5 * kMillisecond));
+      kafka.world_.scheduler.post(kafka.world_.clock.now_ns() + delay_ns, [weak] {
+        if (const std::shared_ptr<OpenSink> open = weak.lock()) open->sink->step();
+      });
+    };
+    if (kafka_.random_.coin()) return;
+    kafka_.sinks_.push_back(open_);
+    open_->woken();
+  }
+
+  int64_t step() override {
+    const int64_t next_ns = open_->sink->step();
+    *last_token_ = open_->last_token;
+    return next_ns;
+  }
+  void write(Bytes bytes) override { open_->sink->write(std::move(bytes)); }
+  void drop() override { open_->sink->drop(); }
+  void append(std::string token, Bytes bytes) override { open_->sink->append(std::move(token), std::move(bytes)); }
+  uint64_t committed() override { return open_->sink->committed(); }
+  Status status() override { return open_->sink->status(); }
+
+ private:
+  SimKafka& kafka_;
+  const std::shared_ptr<OpenSink> open_;
+  std::string* const last_token_;
+};
+
+std::unique_ptr<Sink> SimKafka::open(TaskId task, Incarnation writer, const std::string& output,
+                                     std::string* last_token, std::function<void()> woken) {
+  const auto open = std::make_shared<OpenSink>(OpenSink{.woken = std::move(woken)});
+  open->sink = connectors_->open(task, writer, output, &open->last_token, [raw = open.get()] { raw->woken(); });
+  return std::make_unique<TaskSink>(this, open, last_token);
+}
+
 SimKafka::SimKafka(io::SimWorld* world, Job* job) : world_(*world), job_(*job), random_(world->seed, "kafka") {
   Graph& graph = job_.graph;
   for (size_t input = 0; input < job_.topics.size(); ++input)
@@ -78,7 +124,13 @@ void SimKafka::bind_sink(SinkSpecPhysical* sink) {
 
 void SimKafka::run_in(io::ProcessId process) {
   if (!is_used_) return;
-  threads_ = io::sim_call_threads(&world_, process, {.slow_chance = 0.02, .slow_ns = 20 * kMillisecond});
+  sinks_.clear();
+  // A fetch that finds nothing returns at once here, so slower calls keep an idle job from taking too many steps.
+  const int64_t usual_ns = job_.graph.policy.tick_ns > 0 ? 20 * kMillisecond
+                           : job_.endless()              ? 3 * kMillisecond
+                                                         : kMillisecond / 2;
+  threads_ =
+      io::sim_call_threads(&world_, process, {.usual_ns = usual_ns, .slow_chance = 0.02, .slow_ns = 20 * kMillisecond});
   connectors_.emplace(&job_.graph, ClusterAccess{.external = server_.access(threads_.get()), .clock = &world_.clock});
 }
 

@@ -12,17 +12,24 @@
 #include "sim/shape.h"
 
 namespace rs::sim {
-class SimKafka {
+class SimKafka final : public SinkStore {
  public:
   SimKafka(io::SimWorld* world, Job* job);  // Fills the job's topics, and resolves its ends in Kafka.
   void run_in(io::ProcessId process);       // The tasks that start from now on belong to this process.
   JobConnectors* connectors() { return connectors_ ? &*connectors_ : nullptr; }  // Null unless the job uses Kafka.
+
+  // The sink may outlive its task for a while, as that of a zombie does until it learns that its log was fenced.
+  std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
+                             std::function<void()> woken) override;
+  bool may_rewind(TaskId) const override { return true; }
 
   void crash(int64_t down_ns);
   bool break_request();  // Returns true if the fault may fail the job until somebody runs it again.
   void lose_input();     // Retention overtakes a partition, or the topic is created again.
 
  private:
+  struct OpenSink;
+  class TaskSink;
   void bind_source(const std::string& topic, const std::vector<std::string>& texts, SourceBinding* source);
   void bind_sink(SinkSpecPhysical* sink);
   void produce(const std::string& topic, uint32_t partition, const std::string& line);
@@ -36,5 +43,7 @@ class SimKafka {
   FakeKafka server_;
   std::unique_ptr<io::CallThreads> threads_;
   std::optional<JobConnectors> connectors_;
+  std::vector<std::shared_ptr<OpenSink>>
+      sinks_;  // Those that outlived their tasks. Scheduled steps hold weak references.
 };
 }  // namespace rs::sim
