@@ -32,6 +32,8 @@ constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
 // Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
 // more latency than this minimum age, which puts two watches into one epoch.
 constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
+// Messages arrive one by one. With shorter epochs, the window (E7) would be used up during one commit of a sink.
+constexpr int64_t kPartitionedLiveNs = 8'000'000;
 constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
 
 class SegmentFinisher {
@@ -139,8 +141,10 @@ class SegmentFinisher {
   void pace_followed_cluster() {
     const auto is_paced = [](const SourceSpec& source) { return source.on_cluster() || !source.unbounded(); };
     if (job_.unbounded() && is_paced(job_.source) && std::ranges::all_of(job_.joined, is_paced) && options_.rate == 0 &&
-        !traits_.batch_programs)
-      graph_.policy.live_min_ns = cluster_ && traits_.operators ? kClusterOperatorLiveNs : 0;
+        !traits_.batch_programs) {
+      const int64_t unspaced_ns = job_.source.connector().partitioned ? kPartitionedLiveNs : 0;
+      graph_.policy.live_min_ns = cluster_ && traits_.operators ? kClusterOperatorLiveNs : unspaced_ns;
+    }
   }
 
   void pace_on_cluster() {
