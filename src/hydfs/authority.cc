@@ -215,11 +215,12 @@ io::MetaTransaction Authority::register_store(const Uuid& node, const Uuid& stor
   return transaction;
 }
 
+io::MetaCompare Authority::same_home(const Uuid& node) const { return unchanged(home_key(node)); }
+
 io::MetaTransaction Authority::register_home(const Uuid& node, const std::string& home) const {
   RS_CHECK(!home.empty() && home != this->home(node), "a home is registered when it changes");
   const bool moves = !this->home(node).empty();
-  io::MetaTransaction transaction{{unchanged(home_key(node))},
-                                  {{home_key(node), (moves ? kLaterHome : kFirstHome) + home, {}}}};
+  io::MetaTransaction transaction{{same_home(node)}, {{home_key(node), (moves ? kLaterHome : kFirstHome) + home, {}}}};
   if (moves) transaction.compares.push_back(unchanged(kFounded));
   return transaction;
 }

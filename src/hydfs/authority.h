@@ -48,6 +48,7 @@ class Authority {
   std::set<Uuid> moved_members(GroupId group) const;
   // Fails if the node's home has changed or a group was founded in the meantime.
   io::MetaTransaction register_home(const Uuid& node, const std::string& home) const;
+  io::MetaCompare same_home(const Uuid& node) const;  // Holds until the node registers another home.
 
   // nullopt: what is known already says that it would fail.
   // `copies` counts if no node has come before.

@@ -249,6 +249,8 @@ void Host::found_group(GroupId group) {
 void Host::propose(GroupId group, std::optional<io::MetaTransaction> record, Proposals::Priority priority) {
   if (!record) return;
   RS_CHECK(proposing_.insert(group).second, "a group has one proposal under way");
+  // H19: an original may reach the store before it hears that a copy has taken over.
+  record->compares.push_back(authority_.same_home(options_.node));
   proposals_.add(*std::move(record), priority, [this, group](const Status&) { proposing_.erase(group); });
 }
 
@@ -312,6 +314,7 @@ Around Host::around(GroupId group) const {
   const std::set<Uuid> moved = authority_.moved_members(group);
   around.member_moved = !moved.empty() && !broken(Variant::kHydfsCopyClearedEarly);
   around.self_moved = around.member_moved && moved.contains(options_.node);
+  around.primary_moved = around.member_moved && moved.contains(authority_.record(group).primary);
   return around;
 }
 

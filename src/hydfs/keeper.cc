@@ -347,6 +347,8 @@ void Keeper::follow(Replica* replica, const Around& around) {
 bool Keeper::primary_gone(Replica* replica, const Around& around) {
   const Uuid primary = replica->record().primary;
   if (replica->record().member(primary)->replica == replica->row().replica) return true;  // this one: it restarted
+  // H19: the original may have spoken last, and the link to its node now leads to the copy and stays up.
+  if (around.primary_moved) return true;
   if (replica->hears_leader() || replica->leader_quit()) {
     doubts_primary_ = replica->leader_quit();
     replica->forget_heard();

@@ -43,8 +43,8 @@ struct Around {
   bool disk_stands_still = false;                            // this node's: it has work, and finishes none of it
   std::function<int64_t(const Uuid&)> unreachable_since_ns;  // INT64_MAX: it can be reached, or nobody tried
   bool disk_is_full = false;                                 // this node's
-  // H19: whether any member, and whether this one, has started from another directory during the present view.
-  bool member_moved = false, self_moved = false;
+  // H19: whether any member, this one, and the primary have started from another directory during the present view.
+  bool member_moved = false, self_moved = false, primary_moved = false;
 };
 
 // What keeps a group from having n replicas, as its primary sees it.

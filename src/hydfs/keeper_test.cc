@@ -52,6 +52,7 @@ class KeptGroup {
   std::optional<Uuid> full_one;
   std::optional<Uuid> first;   // in the order of placement
   std::optional<Uuid> slow;    // the node with a disk that is far slower than the others
+  std::optional<Uuid> moved;   // the node that has started from a copy of its directory
   std::function<void()> busy;  // before each look of the keepers
 
  private:
@@ -66,6 +67,7 @@ class KeptGroup {
     around.alive = [this](const Uuid& node) { return dead.count(node) == 0; };
     around.full = [this](const Uuid& node) { return full || full_one == node; };
     around.drags = [this](const Uuid& node) { return slow == node; };
+    around.primary_moved = moved == group.record().primary;
     around.unreachable_since_ns = [](const Uuid&) { return INT64_MAX; };
     return around;
   }
@@ -79,6 +81,14 @@ TEST(Keeper, ADeadMemberIsReplaced) {
   kept.pass(kSecond);
   EXPECT_TRUE(kept.whole(3));
   EXPECT_NE(kept.group.record().member(node(4)), nullptr);
+  EXPECT_EQ(kept.append(1).kind, Answer::Kind::kDone);
+}
+
+TEST(Keeper, APrimaryThatACopyHasReplacedIsFollowedThoughNoLinkBreaks) {
+  KeptGroup kept(3, 3);
+  kept.moved = node(1);
+  kept.pass(kSecond);
+  EXPECT_NE(kept.group.record().primary, node(1));
   EXPECT_EQ(kept.append(1).kind, Answer::Kind::kDone);
 }
 

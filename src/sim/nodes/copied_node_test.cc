@@ -2,6 +2,7 @@
 // fail with it. The workload copied_nodes mixes this fault with others.
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_cat.h"
 #include "base/broken.h"
 #include "hydfs/name.h"
 #include "sim/nodes/test_nodes.h"
@@ -82,6 +83,25 @@ TEST_F(CopiedNodeTest, ARestartKeepsTheDoubt) {
   cluster.boot(0);
   pass(5 * kSecond);
   EXPECT_FALSE(replica(0)->sound());
+}
+
+// A watch and a transaction travel separately, so the original may reach the store before it hears of the copy.
+TEST_F(CopiedNodeTest, AnOriginalThatHasNotHeardOfTheCopyWritesNoView) {
+  const Uuid node = cluster[0].uuid();
+  cluster.meta().cut_off(node);
+  cluster.meta().mend(node);
+  cluster.boot_copy(0, cluster.copy_directory(0), 3 * kSecond);
+  pass(2 * kSecond);
+  cluster.meta().admits = [node](const Uuid& client) { return client != node; };
+  pass(2 * kSecond);
+  const hydfs::GroupId group = hydfs::group_of("file");
+  const uint64_t fenced = cluster.meta().counts().fenced;
+  for (int attempt = 0; attempt < 5; ++attempt, pass(200 * kMillisecond)) {
+    ASSERT_NE(cluster.original(0), nullptr);
+    cluster.original(0)->order([group](NodeCore& core) { core.file_deps().fs.host().found_group(group); });
+  }
+  ASSERT_GT(cluster.meta().counts().fenced, fenced) << "the original has tried";
+  EXPECT_FALSE(cluster.meta().table().find(absl::StrCat(hydfs::kGroupPrefix, group.value)));
 }
 
 class CopiedNodeRuleTest : public CopiedNodeTest, public testing::WithParamInterface<bool> {
