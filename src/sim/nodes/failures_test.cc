@@ -181,17 +181,26 @@ TEST_P(FailureRuleTest, AJobEndsThoughTheLeaderIsCutOffFromALivingNode) {
   if (holds()) expect_exact_end();
 }
 
-TEST_P(FailureRuleTest, OneEndOfACutLinkRunsNoTasksUntilItIsRepaired) {
+// Without the rule, tasks on both ends wait for each other until one of them is replaced.
+TEST_P(FailureRuleTest, ANewJobAvoidsACutLink) {
   const ScopedVariant variant(unless_it_holds(Variant::kTasksAcrossCut));
+  start_job(1);
+  cluster.cut(other, leader);
+  pass(20 * kSecond);
+  const JobRequest request{.text = "hydfs:in | 4x grep line | 4x count > hydfs:counts"};
+  ASSERT_TRUE(ask({.kind = JobOrder::Kind::kSubmit, .request = request}).ok());
+  pass(5 * kSecond);
+  const JobInfo job = ask({.job = "j2"}).value().jobs.at(0);
+  EXPECT_EQ(job.state == "FINISHED" && job.restarts == 0, holds()) << job.state << " " << job.reason;
+}
+
+TEST_F(FailuresTest, OneEndOfACutLinkRunsNoTasksUntilItIsRepaired) {
   start_job(60);
   cluster.cut(other, leader);
   pass(20 * kSecond);
-  // The tasks of this job leave one end even without the rule, so only the warning shows that the node is set aside.
   EXPECT_TRUE(tasks_on(other) == 0 || tasks_on(leader) == 0);
   EXPECT_TRUE(flows_within(kSecond));
-  const auto warnings = cluster[asked].core().jobs().warnings();
-  ASSERT_EQ(!warnings.empty() && warnings[0].ends_with("runs no tasks"), holds());
-  if (!holds()) return;
+  EXPECT_TRUE(cluster[asked].core().jobs().warnings().at(0).ends_with("runs no tasks"));
   cluster.wire().heal();
   pass(16 * kSecond);
   EXPECT_TRUE(cluster[asked].core().jobs().warnings().empty());
