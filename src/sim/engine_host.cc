@@ -345,7 +345,7 @@ void EngineHost::check_bounds(const Endpoint& end, Life* life) {
 void EngineHost::check_held() {
   for (const auto& [task, held] : most_held_) {
     const uint64_t bound = network_.watch().largest_epoch(task) * (job_.graph.window_epochs + 1);
-    if (held > bound) {
+    if (held > bound && !excuses_.output_restored) {
       verdict_.breach(Invariant::kHeld,
                       absl::StrCat(job_.graph.tasks[task.value].name, " held ", held, " bytes of at most ", bound));
     }

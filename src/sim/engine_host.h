@@ -29,6 +29,7 @@
 namespace rs::sim {
 struct Excuses {  // reasons that were given to the job
   bool input_changed = false, damaged = false, disk_errors = false, disk_full = false, programs_fail = false;
+  bool output_restored = false;  // Senders may repeat more epochs than fit into their window.
   bool output_rejected = false;
 };
 

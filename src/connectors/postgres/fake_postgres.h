@@ -50,7 +50,7 @@ class FakePostgres final : public PostgresLibrary {
 
   bool is_down = false;
   uint64_t breaks = 0;       // So many connections will break, each before or after a call has taken effect.
-  double linger_chance = 0;  // That the server does not notice when a client disappears.
+  double linger_chance = 0;  // That a session outlives its client, or an attempt to end it.
   std::function<void(const std::string& table, const std::string& lines)> on_change = nullptr;
 
  private:
@@ -83,12 +83,14 @@ class FakePostgres final : public PostgresLibrary {
       lingers_ = server_.random_.chance(server_.linger_chance);
       return request([] {});
     }
+    // Some sessions are missed, as if they had connected a moment later. Safety must not depend on ending them.
     Status end_older_sessions() override {
       return request([&] {
         const Session& own = backend_->session;
-        for (const auto& other : server_.backends_)
-          if (other != backend_ && other->session.writer == own.writer && other->session.incarnation <= own.incarnation)
-            other->is_alive = false;
+        for (const auto& other : server_.backends_) {
+          const bool is_older = other->session.writer == own.writer && other->session.incarnation <= own.incarnation;
+          if (other != backend_ && is_older && !server_.random_.chance(server_.linger_chance)) other->is_alive = false;
+        }
       });
     }
     StatusOr<Progress> fence() override {
