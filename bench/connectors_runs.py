@@ -190,7 +190,7 @@ def throughput_run(place: Place, server: KafkaServer, engine: Engine, kind: str,
             finally:
                 is_read.set()
             sampler.result()
-    results: list[Any] = topics.values if is_copy else list(map(window_row, topics.values))
+    results: list[Any] = [value if is_copy else window_row(value) for value in topics.values]
     check(sorted(results) == answer, f"{engine.name} has wrong results")
     end = next(at for ends, at in samples if all(committed >= needed for committed, needed in zip(ends, topics.ends)))
     return Run(end.seconds - start.seconds, end.engine_cpu_s - start.engine_cpu_s, end.broker_cpu_s - start.broker_cpu_s)

@@ -4,6 +4,7 @@ An output reads all its records. To show that the comparison can fail, it can al
 """
 import collections
 import json
+import math
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -16,6 +17,7 @@ PARTITIONS = 4
 FIRST_MS, STEP_MS, WINDOW_MS = 1_700_000_000_000, 10, 1000
 INPUT, OUTPUT = "events", "results"  # Names of topics and buckets.
 OBJECT_EVERY_S = 1
+MESSAGE_EVERY_S = 0.025  # The more often a job commits, the more faults interrupt a commit.
 
 
 def event(number):
@@ -77,10 +79,11 @@ class Feeder:
                 time.sleep(0.2)
 
     def feed(self):
+        """The first events span two windows, so that every job has a result before the first fault."""
         uploaded, is_last = self.count, False
         while not is_last:
-            is_last = self.stopping.wait(0.1)
-            first, self.count = self.count, self.count + max(2 * PARTITIONS, self.rate // 10)
+            is_last = self.stopping.wait(MESSAGE_EVERY_S)
+            first, self.count = self.count, max(2 * WINDOW_MS // STEP_MS, self.count + math.ceil(self.rate * MESSAGE_EVERY_S))
             for number in range(first, self.count) if self.producer is not None else ():
                 self.producer.produce(INPUT, line(number), partition=number % PARTITIONS)
             if is_last or self.count - uploaded >= self.rate * OBJECT_EVERY_S:
@@ -105,7 +108,7 @@ class Feeder:
 
 
 class Topic:
-    server_name = "kafka"
+    server_name, commits_within_s = "kafka", 0.2
 
     def __init__(self, server, name):
         self.server, self.name, self.kafka = server, name, require("confluent_kafka")
@@ -147,7 +150,7 @@ class Topic:
 
 class Table:
     """The job creates it."""
-    server_name = "postgres"
+    server_name, commits_within_s = "postgres", 0.2
 
     def __init__(self, server, name):
         self.server, self.name = server, name
@@ -174,14 +177,14 @@ class Table:
 
 
 class Prefix:
-    server_name = "s3"
+    server_name, commits_within_s = "s3", 0.7
 
     def __init__(self, server, name):
         self.server, self.prefix = server, name + "/"
         self.records = {}  # By key and ETag, so that each version of an object is fetched once.
 
     def url(self):
-        return f"json:{self.server.url(OUTPUT, self.prefix)} age=1s"
+        return f"json:{self.server.url(OUTPUT, self.prefix)} age=500ms"
 
     def content(self, key):
         return self.server.client().get_object(Bucket=OUTPUT, Key=key)["Body"].read()
