@@ -11,7 +11,8 @@ CHECKS = 15  # for each 1,000 lines of code
 SMALL_TREE = 1_000  # lines of code; a ratio of fewer says nothing
 
 REAL = "src/io/real/"  # the only place that touches the system
-REAL_FILES = re.compile("^" + REAL + r"|^src/base/log\.cc$")  # the log stands below io and writes its own file
+LIBRARY = r"^src/connectors/\w+/library/"  # The real half of a connector, which calls a client library.
+REAL_FILES = re.compile(rf"^{REAL}|{LIBRARY}|^src/base/log\.cc$")  # the log stands below io and writes its own file
 SYSTEM_HEADERS = re.compile(
     r"<(?:sys/.*|linux/.*|netinet/.*|arpa/.*|unistd\.h|fcntl\.h|pthread\.h|signal\.h|poll\.h|dirent\.h|spawn\.h|"
     r"sched\.h|time\.h|ctime|thread|random|filesystem|fstream|future|semaphore|barrier|latch)$")
@@ -21,7 +22,7 @@ SYSTEM_WORDS = re.compile(
     r"clock_gettime|fork|execve|mmap|sigaction|raise)\s*\(|(?<![\w.>:])(?:std::|::)?time\s*\(\s*(?:nullptr|NULL|0|&)")
 SHARED_HEADERS = re.compile(r"<(?:mutex|shared_mutex|atomic|condition_variable|stdatomic\.h)$")
 SHARED_WORDS = re.compile(r"\bstd::(?:atomic\w*|mutex|shared_mutex|condition_variable\w*)\b|\babsl::Mutex\b")
-SHARED_FILES = re.compile(r"^src/io/real/|^src/base/log|(?:^|[/_])(?:queue|metrics|buffer|progress)")
+SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:queue|metrics|buffer|progress)")
 ENDINGS = re.compile(r"(?<![\w.>:])(?:std::|::)?(?:_?exit|_Exit|quick_exit|abort|terminate)\s*\((?!\s*\)\s*(?:=|const|override|\{))")
 ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
@@ -85,7 +86,7 @@ def halves(tree):
             continue
         for line, name in source.includes:
             if name.startswith('"io/real/') and source.module not in ("embedded", "spark", "node", "worker", "main", "sim") \
-                    and not source.path.startswith(REAL):
+                    and not source.path.startswith(REAL) and not re.match(LIBRARY, source.path):
                 yield source.path, line, "only who puts a process together knows the real half of io"
 
 
