@@ -74,6 +74,8 @@ TEST(RowWriter, ADeclaredTypeCasts) {
   EXPECT_EQ(cast(R"("12")", "smallint"), "12");
   EXPECT_EQ(cast("1.2e3", "integer"), "1200");
   EXPECT_EQ(cast("1.5", "integer"), "refused");
+  EXPECT_EQ(cast("-1e999", "double"), "-Infinity");
+  EXPECT_EQ(cast("1e-999", "double"), "0.0");
   EXPECT_EQ(cast("-1", "ubigint"), "refused");
   EXPECT_EQ(cast("-1.005", "decimal(4,2)"), "-1.01");
   EXPECT_EQ(cast("99.995", "decimal(4,2)"), "refused");

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <limits>
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/charconv.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "base/check.h"
@@ -70,10 +72,13 @@ bool add_integer(Kind kind, std::string_view text, ColumnBatch* batch) {
   return true;
 }
 
+// A number beyond the range of the type becomes infinite or zero.
 template <class Real>
 bool add_real(std::string_view text, ColumnBatch* batch) {
   Real real = 0;
-  if (!read_all(text, &real)) return false;
+  const auto [end, error] = absl::from_chars(text.data(), text.data() + text.size(), real);
+  if (error == std::errc::invalid_argument || end != text.data() + text.size()) return false;
+  if (error == std::errc::result_out_of_range && std::abs(real) > 1) real *= std::numeric_limits<Real>::infinity();
   batch->reals.push_back(real);
   return true;
 }
