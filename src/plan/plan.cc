@@ -162,7 +162,7 @@ class Planner {
 
   // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
   // of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
-  // partitioned, and no rate has to be shared.
+  // partitioned. They share a rate only with a state, whose rate may differ between starts.
   uint32_t source_count() const {
     if (options_.sources > 0) return options_.sources;
     size_t most = 1, partitioned = 0;
@@ -177,7 +177,7 @@ class Planner {
           source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
       most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
     }
-    if (partitioned > 0 && (partitioned < job_.inputs() || options_.rate > 0)) return 1;
+    if (partitioned > 0 && (partitioned < job_.inputs() || (options_.rate > 0 && !options_.state))) return 1;
     if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
     const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
                          job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.

@@ -220,6 +220,24 @@ TEST_F(KafkaSourceTest, AReplayNamesWhatHasVanishedOrSkipsIt) {
   EXPECT_EQ(notes_.size(), 1u);
 }
 
+TEST_F(KafkaSourceTest, AdjacentSplitsAreFetchedAndCountedAsOne) {
+  server_.poll_messages = 1;
+  for (const char* value : {"a", "b"}) server_.append("in", 0, value);
+  open();
+  EXPECT_EQ(rest(), "a\nb\n");
+  ASSERT_EQ(start(), Ok());
+  const Split both{.end = split_of(records_.at(1)).end};
+  while (!source_->fetch(both)) threads_.answer();
+  EXPECT_TRUE(source_->fetch(split_of(records_[1])));
+  std::string counted;
+  const auto count = [&counted](uint64_t, std::string_view lines) {
+    counted += lines;
+    return Ok();
+  };
+  EXPECT_EQ(source_->read(both, Source::Purpose::kCount, count), Ok());
+  EXPECT_EQ(counted, "\n\n");
+}
+
 TEST_F(KafkaSourceTest, ATruncatedPartitionStopsTheJob) {
   server_.append("in", 0, "a");
   open();

@@ -86,9 +86,10 @@ StatusOr<KafkaTopic> find_or_create(KafkaCluster& cluster, const std::string& to
   return cluster.ask(&KafkaAdmin::describe, topic, true);
 }
 
-// Small segments let the broker compact the markers soon.
+// Small segments let the broker compact the markers soon, and it keeps their control records only for an hour.
 StatusOr<KafkaTopic> progress_topic(KafkaCluster& cluster, const std::string& name, const ExternalRequest& request) {
-  const std::map<std::string, std::string> settings = {{"cleanup.policy", "compact"}, {"segment.bytes", "16777216"}};
+  const std::map<std::string, std::string> settings = {
+      {"cleanup.policy", "compact"}, {"segment.bytes", "16777216"}, {"delete.retention.ms", "3600000"}};
   RS_ASSIGN_OR_RETURN(topic, find_or_create(cluster, name, 1, settings, request.only_checks));
   if (!request.end.settings.contains("progress") || topic.partitions == 0) return topic;
   RS_ASSIGN_OR_RETURN(rules, cluster.ask(&KafkaAdmin::rules, name));

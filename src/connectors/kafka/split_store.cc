@@ -7,6 +7,18 @@
 #include "connectors/kafka/replay.h"
 
 namespace rs {
+namespace {
+// If another input of the job is remote, the engine fetches, counts and releases adjacent splits as one.
+template <class Entries>
+auto entries_within(const Entries& entries, const Split& range) {
+  std::vector<std::pair<typename Entries::key_type, const typename Entries::mapped_type*>> found;
+  const auto end = entries.lower_bound({range.file, range.end});
+  for (auto at = entries.lower_bound({range.file, range.begin}); at != end; ++at)
+    found.emplace_back(at->first, &at->second);
+  return found;
+}
+}  // namespace
+
 KafkaSplitStore::KafkaSplitStore(const SourceContext& context, const Url& url, const ExternalAccess& access,
                                  KafkaReading reading, Backoff::Waits waits)
     : url_(url),
@@ -78,10 +90,12 @@ const KafkaRun* KafkaSplitStore::run_of(const Split& split) const {
 
 bool KafkaSplitStore::fetch(const Split& split) {
   if (const auto runs = replaying_.take()) take_replay(*runs);
-  const auto found = entries_.find({split.file, split.begin});
-  if (found == entries_.end() || found->second.acknowledged || found->second.fetched) return true;
-  if (!replaying_) request(found->second.epoch);
-  return false;
+  for (const auto& [key, entry] : entries_within(entries_, split)) {
+    if (entry->acknowledged || entry->fetched) continue;
+    if (!replaying_) request(entry->epoch);
+    return false;
+  }
+  return true;
 }
 
 // The engine asks for all splits of an epoch, so one pass over their partitions reads them.
@@ -136,7 +150,9 @@ Status KafkaSplitStore::compare(const KafkaSplit& recorded, const KafkaRun& foun
        {"next", "if the topic was made a compacted one after the job first started, continue with --skip-missing"}});
 }
 
-void KafkaSplitStore::release(const Split& split) { drop_lines({split.file, split.begin}); }
+void KafkaSplitStore::release(const Split& split) {
+  for (const auto& [key, entry] : entries_within(entries_, split)) drop_lines(key);
+}
 
 void KafkaSplitStore::drop_lines(const Key& key) {
   const auto found = entries_.find(key);
@@ -149,11 +165,15 @@ void KafkaSplitStore::drop_lines(const Key& key) {
 
 Status KafkaSplitStore::read(const Split& split, SplitReading::Purpose purpose,
                              const SplitReading::Lines& lines) const {
+  if (purpose == SplitReading::Purpose::kCount) {
+    for (const auto& [key, entry] : entries_within(entries_, split))
+      RS_RETURN_IF_ERROR(lines(key.second, std::string(entry->split.run.count, '\n')));
+    return Ok();
+  }
   const auto found = entries_.find({split.file, split.begin});
   if (found == entries_.end())
     return make_error(ErrorId::kStateDamaged, "a split of " + url_.text() + " is missing from the job's position");
   const Entry& entry = found->second;
-  if (purpose == SplitReading::Purpose::kCount) return lines(split.begin, std::string(entry.split.run.count, '\n'));
   RS_CHECK(entry.fetched.has_value(), "a split is fetched before it is read");
   RS_RETURN_IF_ERROR(*entry.fetched);
   return entry.split.run.lines.empty() ? Ok() : lines(split.begin, entry.split.run.lines);

@@ -3,7 +3,10 @@
 #include <set>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "connectors/kafka/library/handle.h"
 
 namespace rs {
@@ -53,8 +56,12 @@ class RdConsumer final : public KafkaConsumer {
   Status poll(Events* events) override {
     events_ = events;
     const auto pass = [](rd_kafka_message_t* message, void* self) { static_cast<RdConsumer*>(self)->take(*message); };
-    rd_kafka_consume_callback_queue(queue_.get(), kKafkaPollNs / kMillisecond, pass, this);
-    RS_RETURN_IF_ERROR(handle_.serve());
+    has_event_ = false;
+    // Control records are counted but never passed. A long run of them is progress, and must not look like silence.
+    for (int served = 1; served > 0 && !has_event_;) {
+      served = rd_kafka_consume_callback_queue(queue_.get(), kKafkaPollNs / kMillisecond, pass, this);
+      RS_RETURN_IF_ERROR(handle_.serve());
+    }
     return failure_;
   }
 
@@ -65,6 +72,7 @@ class RdConsumer final : public KafkaConsumer {
 
   // After an error the library may go on with later messages, so none of those is passed.
   void take(const rd_kafka_message_t& raw) {
+    has_event_ = true;
     if (!failure_.ok()) return;
     const auto partition = static_cast<uint32_t>(raw.partition);
     if (raw.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -75,6 +83,11 @@ class RdConsumer final : public KafkaConsumer {
       if (failure_.ok()) events_->message(message);
     } else if (raw.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       events_->reached_end(partition, raw.offset);
+    } else if (absl::StrContains(rd_kafka_message_errstr(&raw), "log truncation detected")) {
+      failure_ =
+          make_error(ErrorId::kSourceVanished,
+                     absl::StrCat("the brokers have lost messages of topic ", options_.topic, " partition ", partition),
+                     {{"why", rd_kafka_message_errstr(&raw)}});
     } else if (raw.err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || raw.err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE) {
       events_->out_of_range(partition);
     } else {
@@ -105,6 +118,7 @@ class RdConsumer final : public KafkaConsumer {
   RdQueue queue_;
   std::set<uint32_t> started_;
   Events* events_ = nullptr;
+  bool has_event_ = false;
   Status failure_;
   std::vector<KafkaHeader> headers_;
 };
