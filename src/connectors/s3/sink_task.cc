@@ -87,7 +87,7 @@ bool ObjectSinkTask::finished() const {
 
 StatusOr<io::Wake> ObjectSinkTask::work() {
   if (recording_) RS_RETURN_IF_ERROR(record_epoch());
-  while (inbox_.complete() && !recording_ && !is_full()) {
+  while (may_close_epoch()) {
     close_epoch();
     RS_RETURN_IF_ERROR(record_epoch());
   }
@@ -97,10 +97,10 @@ StatusOr<io::Wake> ObjectSinkTask::work() {
   if (is_seal_due()) seal();
   RS_ASSIGN_OR_RETURN(again, upload());
   record_progress();
-  if (again || (inbox_.complete() && !recording_ && !is_full())) return io::Wake{io::Wake::Kind::kAgain};
-  const bool awaits_age = !seal_ && seal_at_ns_ != kNever && seal_at_ns_ > world_.clock->now_ns();
-  return awaits_age ? io::Wake{io::Wake::Kind::kAt, seal_at_ns_}
-                    : io::Wake{is_seal_due() ? io::Wake::Kind::kAgain : io::Wake::Kind::kIdle};
+  const int64_t now_ns = world_.clock->now_ns();
+  if (again || may_close_epoch() || is_seal_due()) return io::Wake{io::Wake::Kind::kAgain};
+  const bool awaits_age = !seal_ && seal_at_ns_ != kNever && seal_at_ns_ > now_ns;
+  return awaits_age ? io::Wake{io::Wake::Kind::kAt, seal_at_ns_} : io::Wake{};
 }
 
 // While a seal is being uploaded, the next one may fill up. Then the senders have to wait.
@@ -188,12 +188,11 @@ void ObjectSinkTask::seal() {
   SectionWriter writer(log_.get());
   if (!broken(Variant::kS3SealNotLogged)) writer.seal(seal_->record);
   seal_->position = std::max(writer.end(), held_.back().position);
-  if (broken(Variant::kS3UploadBeforeSeal)) seal_->position = held_.back().position;
 }
 
 // Returns true if the task should take another step at once.
 StatusOr<bool> ObjectSinkTask::upload() {
-  if (!seal_ || log_->durable_end() < seal_->position) return false;
+  if (!seal_ || (log_->durable_end() < seal_->position && !broken(Variant::kS3UploadBeforeSeal))) return false;
   const Epoch last = seal_->record.last;
   if (!uploader_) {
     failpoint("s3.seal-durable");
@@ -203,9 +202,9 @@ StatusOr<bool> ObjectSinkTask::upload() {
     uploader_.emplace(&client_, &format_, seal_->record, std::move(chunks));
   }
   RS_ASSIGN_OR_RETURN(progress, uploader_->step());
-  if (progress != Uploader::Progress::kDone) return progress == Uploader::Progress::kAgain;
-  failpoint("s3.uploaded");
   acknowledge_durable();
+  if (progress != Uploader::Progress::kDone || acknowledged_ < last) return progress == Uploader::Progress::kAgain;
+  failpoint("s3.uploaded");
   complete_.offset = uploader_->next_sequence();
   while (complete_.inbox.last < last) pass_front();
   passed_epochs_ = kEpochsPerTrim;  // Completion is logged at once, and before the next seal.

@@ -41,6 +41,7 @@ class ObjectSinkTask final : public Task {
   Status record_epoch();
   void acknowledge_durable();
   bool is_full() const;
+  bool may_close_epoch() const { return inbox_.complete() && !recording_ && !is_full(); }
   bool is_seal_due() const;
   void seal();
   uint64_t digest_through(Epoch last) const;
