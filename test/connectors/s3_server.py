@@ -93,7 +93,7 @@ class S3Server(servers.Server):
             session = clients.require("botocore.session").get_session()
             session.register_component("credential_provider", clients.require("botocore.credentials").CredentialResolver([]))
             config = clients.require("botocore.config").Config(
-                s3={"addressing_style": "path"}, proxies={}, defaults_mode="legacy", read_timeout=60 if patient else 2,
+                s3={"addressing_style": "path"}, proxies={}, defaults_mode="legacy", read_timeout=15 if patient else 2,
                 retries={"total_max_attempts": 5 if patient else 1}, request_checksum_calculation="when_required")
             self.clients[patient] = clients.require("boto3").Session(botocore_session=session).client(
                 "s3", endpoint_url=self.endpoint, region_name="us-east-1", aws_access_key_id=ACCESS_KEY,

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "connectors/external/backoff.h"
 
 namespace rs::s3 {
 namespace {
@@ -162,6 +163,9 @@ StatusOr<std::string> Bucket::read(const Object& object, uint64_t offset, uint64
   if (response.status == 404 || response.status == 412 || response.status == 416 || differs) {
     // Some servers respond with 412 to a request for a missing object too.
     const StatusOr<std::optional<Object>> present = find(object.key);
+    if (is_outage(present.status())) return present.status();
+    if (!has_bytes && present.ok() && *present && (*present)->etag == object.etag)
+      return make_error(ErrorId::kServerAway, object_url(url_, object.key) + " exists, but the server did not find it");
     const char* const fate = !present.ok() ? " was deleted or replaced" : *present ? " was replaced" : " was deleted";
     return make_error(ErrorId::kSourceVanished,
                       absl::StrCat(object_url(url_, object.key), fate, " before the job had finished reading it"),

@@ -106,6 +106,8 @@ TEST_F(S3BucketTest, AReadNamesItsVersionAndChecksTheResponse) {
   EXPECT_EQ(bucket_.read(object, 4, 3).value(), "two");
   server_.scripted.push_back({200, {{"etag", object.etag}}, "one\ntwo\n"});
   EXPECT_EQ(error_id(bucket_.read(object, 4, 3).status()), ErrorId::kServerRefused) << "the range was ignored";
+  answer(404, "NoSuchKey");
+  EXPECT_EQ(error_id(bucket_.read(object, 4, 3).status()), ErrorId::kServerAway) << "the object is still there";
   server_.put("a", "ONE\nTWO\n");
   for (const bool ignores : {false, true}) {
     server_.ignores_conditions = ignores;

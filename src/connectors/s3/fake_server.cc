@@ -106,12 +106,13 @@ HttpResponse FakeServer::list(const std::string& query) const {
   std::map<std::string, std::string> parameters = absl::StrSplit(query, absl::ByAnyChar("&="));
   const std::string prefix = decode_key(parameters["prefix"]).value();
   const std::string after = listing_rank(decode_key(parameters["continuation-token"]).value());
-  std::vector<std::string> keys;
+  std::map<std::string, std::string> ranked;
   for (const auto& [key, object] : objects) {
     const bool is_rolled_up = parameters.contains("delimiter") && key.find('/', prefix.size()) != std::string::npos;
-    if (key.starts_with(prefix) && !is_rolled_up && listing_rank(key) > after) keys.push_back(key);
+    if (key.starts_with(prefix) && !is_rolled_up) ranked[listing_rank(key)] = key;
   }
-  std::ranges::sort(keys, {}, listing_rank);
+  std::vector<std::string> keys;
+  for (auto each = ranked.upper_bound(after); each != ranked.end(); ++each) keys.push_back(each->second);
   const bool truncated = keys.size() > page_size;
   keys.resize(std::min(keys.size(), page_size));
   std::string xml = absl::StrCat("<ListBucketResult><IsTruncated>", truncated ? "true" : "false",

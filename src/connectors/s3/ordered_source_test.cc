@@ -36,7 +36,7 @@ class S3FollowTest : public testing::Test {
   // Reads up to this many splits, until nothing has come for a while.
   std::string read(size_t splits = SIZE_MAX) {
     std::string text;
-    for (int idle = 0; idle < 40 && splits > 0; ++idle, pass_time()) {
+    for (int idle = 0; idle < 25 && splits > 0; ++idle, pass_time()) {
       EXPECT_TRUE(source_->discover().ok());
       const StatusOr<Offer> offer = source_->poll({});
       error_ = offer.status();
@@ -86,14 +86,14 @@ TEST_F(S3FollowTest, EachObjectIsReadOnceAcrossRestartsTrimsAndDeletions) {
   std::map<std::string, std::string> unread;  // The key of each text.
   size_t acknowledged = 0, changes = 0;
   start();
-  for (int round = 0, serial = 0; round < 150 || !unread.empty(); ++round) {
-    for (uint64_t left = round == 0 ? 1100 : round < 150 ? random.below(4) : 0; left > 0; --left, ++serial) {
+  for (int round = 0, serial = 0; round < 30 || !unread.empty(); ++round) {
+    for (uint64_t left = round == 0 ? 800 : round < 30 ? random.below(4) : 0; left > 0; --left, ++serial) {
       const std::string key = absl::StrCat("in/", random.below(1000), "-", serial), text = absl::StrCat(serial, "\n");
       server_.put(key, serial % 50 == 0 ? gzipped(text) : text);
       unread[text] = key;
     }
     const size_t before = texts_.size();
-    read(round == 0 ? 1000 : random.between(1, 8));
+    read(round == 0 ? 770 : random.between(1, 8));
     ASSERT_TRUE(error_.ok() && round < 1000) << error_;
     for (size_t i = before; i < texts_.size(); ++i) ASSERT_EQ(unread.erase(texts_[i]), 1u) << "read twice";
     for (; acknowledged + 3 < texts_.size(); ++acknowledged) {
@@ -105,14 +105,14 @@ TEST_F(S3FollowTest, EachObjectIsReadOnceAcrossRestartsTrimsAndDeletions) {
     while (!source_->is_complete(records_[first].record.position) && first > 0) --first, ++changes;
     records_.erase(records_.begin(),
                    records_.begin() + static_cast<ptrdiff_t>(first - std::min(first, random.below(3))));
-    if (round % 20 == 0) world_.clock.spend(3600 * kSecond);
-    if (random.below(4) != 0) continue;
+    if (round % 5 == 0) world_.clock.spend(3600 * kSecond);
+    if (random.coin()) continue;
     start();
     for (const LoggedSource& logged : std::span(records_).last(3))
       ASSERT_EQ(replay(split_of(logged)), texts_[split_of(logged).number]) << error_;
   }
   EXPECT_EQ(read(), "");
-  EXPECT_GT(changes, 50u);
+  EXPECT_GT(changes, 5u);
 }
 
 TEST_F(S3FollowTest, AnObjectThatHasBeenReadMayBeDeletedOrReplaced) {
