@@ -18,8 +18,7 @@ KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), ba
   RS_CHECK(context.incarnation > 0 && context.last_token != nullptr, "the sink has an incarnation and a task");
   const ExternalEnd& end = context.end;
   const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(end.config);
-  const bool envelope = end.settings.contains("format") && end.settings.at("format") == "envelope";
-  auto maker = output ? KafkaMessageMaker::create(context.content, envelope, output->key)
+  auto maker = output ? KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted)
                       : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
   if (!maker.ok()) {
     status_ = maker.status();

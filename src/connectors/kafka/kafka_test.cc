@@ -11,6 +11,7 @@
 #include "connectors/kafka/properties.h"
 #include "connectors/kafka/resolve.h"
 #include "connectors/source_rig.h"
+#include "connectors/table_shape.h"
 #include "format/json/text.h"
 #include "io/sim/random.h"
 
@@ -97,6 +98,14 @@ TEST(KafkaKey, ItIsMadeOfColumns) {
   EXPECT_EQ(error_id(KafkaMessageMaker::create({}, false, {"page"}).status()), ErrorId::kNoColumn);
 }
 
+TEST(KafkaKey, ByDefaultTheWindowBelongsToItOnlyInACompactedTopic) {
+  const SinkContent content{.format = SinkContent::Format::kJson,
+                            .table_shape = encode_table_shape({.key = {"window_start", "page"}})};
+  const std::string line = R"({"window_start":1,"page":"a"})" + std::string("\n");
+  EXPECT_EQ(KafkaMessageMaker::for_sink({}, content, false).value()->make(line).value()[0].key, "a");
+  EXPECT_EQ(KafkaMessageMaker::for_sink({}, content, true).value()->make(line).value()[0].key, "1\ta");
+}
+
 TEST(KafkaRun, ItKnowsTheOffsetOfEachLineWhereverItIsCut) {
   io::SimRandom random(1, "runs");
   for (int round = 0; round < 300; ++round) {
@@ -153,7 +162,7 @@ TEST(KafkaProperties, WhatCannotBeTranslatedIsRefusedWithoutItsSecret) {
 TEST(KafkaFormats, TheStoredBytesNeverChange) {
   using namespace std::string_literals;
   EXPECT_EQ(encode_kafka(KafkaExtent{"i", true, {1}, {2}}), "KFX1\1i\1\1\2\1\4");
-  EXPECT_EQ(encode_kafka(KafkaOutput{"i", "p", "j", {"k"}}), "KFO1\1i\1p\1j\1\1k");
+  EXPECT_EQ(encode_kafka(KafkaOutput{"i", "p", "j", true}), "KFO1\1i\1p\1j\1");
   EXPECT_EQ(encode_kafka(KafkaMarker{1, 2, "t"}), "KFM1\1\2\1t");
   const KafkaRun run{1, 2, 5, 2, KafkaRefusal::kNone, "\n\n", {{1, 4}}};
   EXPECT_EQ(encode_kafka(KafkaPosition{{{1, 5, 7}}, {{5, 6, run}}}), "KFP1\1\1\12\7\1\1\5\4\12\2\6\0\2\n\n\1\1\10"s);

@@ -4,6 +4,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/table_shape.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 
@@ -26,6 +27,24 @@ JsonPath key_path(const std::string& column) {
   return path;
 }
 }  // namespace
+
+// Without key=, the key of `by` keeps the results for one key in one partition, in order. A compacted topic keeps only
+// the last message of a key, so there the window belongs to it.
+StatusOr<std::unique_ptr<KafkaMessageMaker>> KafkaMessageMaker::for_sink(const Settings& settings,
+                                                                         const SinkContent& content,
+                                                                         bool is_compacted) {
+  const std::string given = settings.contains("key") ? settings.at("key") : "";
+  const bool envelope = settings.contains("format") && settings.at("format") == "envelope";
+  if (envelope && !given.empty())
+    return make_error(ErrorId::kBadValue, "key= cannot be used with format=envelope",
+                      {{"next", "put the key into the envelope's member of that name"}});
+  if (envelope || given == "none") return create(content, envelope, {});
+  if (!given.empty()) return create(content, false, absl::StrSplit(given, ','));
+  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
+  if (!is_compacted)
+    std::erase_if(shape.key, [](const std::string& name) { return name == "window_start" || name == "window_end"; });
+  return create(content, false, shape.key);
+}
 
 StatusOr<std::unique_ptr<KafkaMessageMaker>> KafkaMessageMaker::create(const SinkContent& content, bool envelope,
                                                                        const std::vector<std::string>& key) {

@@ -14,6 +14,9 @@
 namespace rs {
 class KafkaMessageMaker {
  public:
+  // Errors: kBadValue, and those of create().
+  static StatusOr<std::unique_ptr<KafkaMessageMaker>> for_sink(const Settings& settings, const SinkContent& content,
+                                                               bool is_compacted);
   // `key` lists columns by name, or by their number from 1. Errors: kNoColumn.
   static StatusOr<std::unique_ptr<KafkaMessageMaker>> create(const SinkContent& content, bool envelope,
                                                              const std::vector<std::string>& key);

@@ -4,11 +4,9 @@
 #include <numeric>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "connectors/kafka/kafka_source.h"
 #include "connectors/kafka/message_maker.h"
-#include "connectors/table_shape.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -61,22 +59,6 @@ StatusOr<std::string> read_sample(const ExternalRequest& request, const KafkaExt
   return std::string();
 }
 
-// Without key=, the key of `by` keeps the results for one key in one partition, in order. A compacted topic keeps only
-// the last message of a key, so there the window belongs to it.
-StatusOr<std::vector<std::string>> key_columns(const ExternalRequest& request, bool is_compacted) {
-  const std::string given = setting_or(request.end, "key", "");
-  const bool envelope = setting_or(request.end, "format", "") == "envelope";
-  if (envelope && !given.empty())
-    return make_error(ErrorId::kBadValue, "key= cannot be used with format=envelope",
-                      {{"next", "put the key into the envelope's member of that name"}});
-  if (envelope || given == "none") return std::vector<std::string>();
-  if (!given.empty()) return std::vector<std::string>(absl::StrSplit(given, ','));
-  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(request.content.table_shape));
-  if (!is_compacted)
-    std::erase_if(shape.key, [](const std::string& name) { return name == "window_start" || name == "window_end"; });
-  return std::move(shape.key);
-}
-
 StatusOr<KafkaTopic> find_or_create(KafkaCluster& cluster, const std::string& topic, uint32_t partitions,
                                     const std::map<std::string, std::string>& settings, bool only_checks) {
   StatusOr<KafkaTopic> found = cluster.ask(&KafkaAdmin::describe, topic, false);
@@ -114,8 +96,7 @@ StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
 
 StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   KafkaCluster cluster(request.end.url, request.access);
-  RS_ASSIGN_OR_RETURN(given_key, key_columns(request, false));
-  RS_RETURN_IF_ERROR(KafkaMessageMaker::create(request.content, false, given_key).status());
+  RS_RETURN_IF_ERROR(KafkaMessageMaker::for_sink(request.end.settings, request.content, false).status());
   uint32_t partitions = 0;
   const bool is_number = absl::SimpleAtoi(setting_or(request.end, "partitions", "0"), &partitions);
   RS_CHECK(is_number, "the parser has checked the settings");
@@ -128,13 +109,12 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
                         "you intend that"}});
   const StatusOr<KafkaTopicRules> rules = cluster.ask(&KafkaAdmin::rules, cluster.topic());
   if (is_outage(rules.status())) return rules.status();
-  RS_ASSIGN_OR_RETURN(key, key_columns(request, rules.ok() && rules->compacts));
   const std::string name = setting_or(request.end, "progress", "rainstorm-progress-" + uuid_text(request.end.job));
   RS_ASSIGN_OR_RETURN(progress, progress_topic(cluster, name, request));
   if (request.only_checks) {
     RS_ASSIGN_OR_RETURN(producer, cluster.producer("check", 0));
     RS_RETURN_IF_ERROR(producer->init({}));
   }
-  return encode_kafka(KafkaOutput{topic.id, name, progress.id, key});
+  return encode_kafka(KafkaOutput{topic.id, name, progress.id, rules.ok() && rules->compacts});
 }
 }  // namespace rs

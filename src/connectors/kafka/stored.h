@@ -62,11 +62,11 @@ struct KafkaOutput {
   static constexpr std::string_view kMark = "KFO1";
   std::string topic_id = {};
   std::string progress_topic = {}, progress_id = {};
-  std::vector<std::string> key = {};  // The columns from which the key of a message is made.
+  bool is_compacted = false;
 };
 template <class Fields>
 void fields_of(KafkaOutput& output, Fields& f) {
-  f(output.topic_id, output.progress_topic, output.progress_id, output.key);
+  f(output.topic_id, output.progress_topic, output.progress_id, output.is_compacted);
 }
 
 // The value of a message in the progress topic, whose key is the writer. It commits with the results that it covers.
