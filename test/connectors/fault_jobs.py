@@ -10,7 +10,9 @@ from fault_data import INPUT, Prefix, Table, Topic, kept_events, window_counts
 from real_cluster import PATIENCE_S, check
 
 RECOVERY_S = 5 * PATIENCE_S  # Pauses between attempts grow during the faults, and an abandoned transaction has to time out.
-FILTER, COUNT = '2x where tag == "keep"', "window 1s on ts delay=0s idle=off | by page | 2x count"
+FILTER = 'where tag == "keep"'
+SCALABLE_FILTER = f"1-3x {FILTER}"  # The range keeps it out of the source tasks, which cannot be rescaled.
+COUNT = "window 1s on ts delay=0s idle=off | by page | 2x count"
 
 
 @dataclass(frozen=True)
@@ -29,10 +31,10 @@ class Pipeline:
 
 
 PIPELINES = (
-    Pipeline("submit_kafka_to_kafka", "kafka", FILTER, Topic, kept_events),
+    Pipeline("submit_kafka_to_kafka", "kafka", SCALABLE_FILTER, Topic, kept_events),
     Pipeline("submit_kafka_counts_to_postgres", "kafka", COUNT, Table, window_counts),
-    Pipeline("submit_s3_to_postgres", "s3", FILTER, Table, kept_events),
-    Pipeline("submit_kafka_to_s3", "kafka", FILTER, Prefix, kept_events),
+    Pipeline("submit_s3_to_postgres", "s3", SCALABLE_FILTER, Table, kept_events),
+    Pipeline("submit_kafka_to_s3", "kafka", SCALABLE_FILTER, Prefix, kept_events),
     Pipeline("run_kafka_counts_to_kafka", "kafka", COUNT, Topic, window_counts),
     Pipeline("run_kafka_to_postgres", "kafka", FILTER, Table, kept_events),
     Pipeline("run_s3_to_s3", "s3", FILTER, Prefix, kept_events),
