@@ -11,7 +11,6 @@
 #include "converter/parse_value.h"
 
 namespace rs::converter {
-namespace {
 constexpr size_t kInferredDepthLimit = 24;  // What lies deeper is kept as JSON.
 
 struct NumberRange {
@@ -86,6 +85,7 @@ struct Seen {
   }
 };
 
+namespace {
 ParquetType chosen_type(const Seen& seen);
 
 ParquetType chosen_struct(const Seen& seen) {
