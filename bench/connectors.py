@@ -33,7 +33,7 @@ from postgres_server import PostgresServer  # noqa: E402
 from real_cluster import check  # noqa: E402
 from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
 
-MESSAGES, SHORT_MESSAGES = 4_000_000, 100_000
+MESSAGES, SHORT_MESSAGES = 3_000_000, 100_000
 ENGINES = ["process", "cluster", "flink", "streams", "loop"]
 PEERS = ("flink", "streams")
 # Deleted topics leave the disk at once. The timeouts are Kafka's defaults, which the tests shorten.
