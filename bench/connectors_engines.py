@@ -92,7 +92,7 @@ class BareLoop(Command):
 
     def argv(self, job: Job) -> list[str]:
         word = "checkout" if job.kind == "filter" else "marker"
-        return ["bin/kafka", "copy", job.address, job.input, str(PARTITIONS), job.output, word]
+        return ["bin/kafka", "copy", job.address, job.input, str(PARTITIONS), job.output, word, "1" if job.for_latency else "10"]
 
 
 class OnCluster(Engine):

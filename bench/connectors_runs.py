@@ -98,7 +98,7 @@ class Topics:
         self.job = Job(kind, server.address, f"input{number}", f"output{number}", for_latency)
         for topic in (self.job.input, self.job.output):
             server.create_topic(topic, PARTITIONS)
-        self.settings, self.admin = server.client_settings(), server.admin()
+        self.settings, self.admin = server.client_settings(socket_nagle_disable=True), server.admin()
         self.producer = self.kafka.Producer(self.settings | {"enable.idempotence": True, "linger.ms": 0})
         self.consumer = self.kafka.Consumer(self.settings | {"group.id": "bench", "isolation.level": "read_committed",
                                                              "enable.auto.commit": False, "fetch.queue.backoff.ms": 10})

@@ -1,6 +1,7 @@
 // Bare librdkafka loops, without transactions or state.
-//   kafka load ADDRESS TOPIC FILE                        produces a message for each line KEY<tab>VALUE of the file
-//   kafka copy ADDRESS FROM PARTITIONS TO WORD           copies the values that contain the word, until it is killed
+//   kafka load ADDRESS TOPIC FILE                         produces a message for each line KEY<tab>VALUE of the file
+//   kafka copy ADDRESS FROM PARTITIONS TO WORD WAIT_MS    copies the values that contain the word, until it is killed
+// WAIT_MS is how long the consumer and the producer each wait to fill a batch.
 #include <librdkafka/rdkafka.h>
 
 #include <cstdio>
@@ -32,6 +33,8 @@ rd_kafka_t* make_client(rd_kafka_type_t type, Settings settings) {
   rd_kafka_conf_t* configuration = rd_kafka_conf_new();
   for (const auto& [name, value] : settings)
     require(rd_kafka_conf_set(configuration, name, value, error, sizeof error) == RD_KAFKA_CONF_OK, error);
+  require(rd_kafka_conf_set(configuration, "socket.nagle.disable", "true", error, sizeof error) == RD_KAFKA_CONF_OK,
+          error);
   if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_dr_msg_cb(configuration, check_delivery);
   rd_kafka_t* client = rd_kafka_new(type, configuration, error, sizeof error);
   require(client != nullptr, error);
@@ -40,12 +43,12 @@ rd_kafka_t* make_client(rd_kafka_type_t type, Settings settings) {
 
 class Producer {
  public:
-  Producer(const char* address, const char* topic)
+  Producer(const char* address, const char* topic, const char* linger_ms)
       : client_(make_client(RD_KAFKA_PRODUCER, {{"bootstrap.servers", address},
                                                 {"enable.idempotence", "true"},
                                                 {"delivery.report.only.error", "true"},
                                                 {"partitioner", "murmur2_random"},
-                                                {"linger.ms", "10"}})),
+                                                {"linger.ms", linger_ms}})),
         topic_(rd_kafka_topic_new(client_, topic, nullptr)) {}
 
   // A key without data is sent as null.
@@ -66,7 +69,7 @@ class Producer {
 };
 
 void load(const char* address, const char* topic, const char* path) {
-  Producer producer(address, topic);
+  Producer producer(address, topic, "10");
   std::ifstream file(path);
   require(file.is_open(), "cannot open the file");
   for (std::string line; std::getline(file, line);) {
@@ -77,8 +80,9 @@ void load(const char* address, const char* topic, const char* path) {
   producer.flush();
 }
 
-[[noreturn]] void copy(const char* address, const char* from, int partitions, const char* to, std::string_view word) {
-  Producer producer(address, to);
+[[noreturn]] void copy(const char* address, const char* from, int partitions, const char* to, std::string_view word,
+                       const char* wait_ms) {
+  Producer producer(address, to, wait_ms);
   // By default, fetching would pause for a second whenever the queue is full.
   rd_kafka_t* consumer = make_client(RD_KAFKA_CONSUMER, {{"bootstrap.servers", address},
                                                          {"isolation.level", "read_committed"},
@@ -92,7 +96,7 @@ void load(const char* address, const char* topic, const char* path) {
     require(rd_kafka_consume_start_queue(topic, partition, 0, queue) == 0, "cannot start to consume");
   std::vector<rd_kafka_message_t*> messages(4096);
   while (true) {
-    const ssize_t count = rd_kafka_consume_batch_queue(queue, 5, messages.data(), messages.size());
+    const ssize_t count = rd_kafka_consume_batch_queue(queue, atoi(wait_ms), messages.data(), messages.size());
     for (ssize_t i = 0; i < count; ++i) {
       rd_kafka_message_t* message = messages[i];
       require(message->err == RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_err2str(message->err));
@@ -106,8 +110,7 @@ void load(const char* address, const char* topic, const char* path) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc == 7 && strcmp(argv[1], "copy") == 0) copy(argv[2], argv[3], atoi(argv[4]), argv[5], argv[6]);
-  require(argc == 5 && strcmp(argv[1], "load") == 0,
-          "expected load ADDRESS TOPIC FILE, or copy ADDRESS FROM PARTITIONS TO WORD");
+  if (argc == 8 && strcmp(argv[1], "copy") == 0) copy(argv[2], argv[3], atoi(argv[4]), argv[5], argv[6], argv[7]);
+  require(argc == 5 && strcmp(argv[1], "load") == 0, "wrong arguments; see the top of bench/bounds/kafka.cc");
   load(argv[2], argv[3], argv[4]);
 }
