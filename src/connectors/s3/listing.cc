@@ -13,7 +13,6 @@
 namespace rs::s3 {
 namespace {
 constexpr size_t kMaxKeyBytes = 1024, kMaxEtagBytes = 128;
-constexpr uint64_t kMaxListedBytes = uint64_t{1} << 50;
 
 // Returns the content of the next such element, and removes everything up to its end from `xml`.
 std::optional<std::string_view> take_element(std::string_view* xml, std::string_view name) {
@@ -62,7 +61,7 @@ std::optional<Object> parse_object(std::string_view xml, bool url_encoded) {
   const auto is_visible = [](char c) { return absl::ascii_isgraph(static_cast<unsigned char>(c)); };
   if (object.key.empty() || object.key.size() > kMaxKeyBytes || object.etag.size() > kMaxEtagBytes ||
       !std::ranges::all_of(object.etag, is_visible) ||
-      !absl::SimpleAtoi(element_text(xml, "Size").value_or(""), &object.size) || object.size > kMaxListedBytes)
+      !absl::SimpleAtoi(element_text(xml, "Size").value_or(""), &object.size) || object.size > kMaxObjectBytes)
     return std::nullopt;
   if (object.size > 0 && object.etag.empty()) return std::nullopt;
   object.modified_ns = storage::parse_time_ns(element_text(xml, "LastModified").value_or("")).value_or(0);

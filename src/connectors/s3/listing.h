@@ -8,6 +8,8 @@
 #include <vector>
 
 namespace rs::s3 {
+constexpr uint64_t kMaxObjectBytes = uint64_t{1} << 46;  // More than S3 allows. Sums of sizes do not overflow.
+
 struct Object {
   std::string key;
   uint64_t size = 0;

@@ -90,6 +90,7 @@ StatusOr<bool> ObjectLines::fill(size_t wanted) {
 // last line is passed on, and a restart after that line does not need the object.
 StatusOr<std::optional<std::string_view>> ObjectLines::peek() {
   if (taken_ < whole_) return std::string_view(buffer_).substr(taken_, whole_ - taken_);
+  RS_CHECK(whole_ <= held_ && held_ <= buffer_.size(), "the whole lines lie in the buffer");
   std::memmove(buffer_.data(), buffer_.data() + taken_, held_ - taken_);
   held_ -= taken_;
   taken_ = whole_ = 0;
@@ -102,6 +103,7 @@ StatusOr<std::optional<std::string_view>> ObjectLines::peek() {
   }
   if (rules_.records != nullptr) rules_.records->join({buffer_.data(), whole_}, true);
   const std::string_view lines(buffer_.data(), whole_);
+  RS_CHECK(lines.empty() ? at_end() : lines.ends_with('\n'), "only the end of the text has no whole line");
   for (size_t at = 0; whole_ - at > rules_.max_line_bytes + 1;) {
     const size_t next = line_begin(lines, at + rules_.max_line_bytes + 1);
     if (next == at) return too_long(at);

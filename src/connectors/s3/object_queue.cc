@@ -66,6 +66,7 @@ void ObjectQueue::remember(const Object& object) { known_[hash64(object.key)] = 
 // The log may start with changes whose complete position has been trimmed. Their splits are all acknowledged unless a
 // later complete position has their objects.
 bool ObjectQueue::restore(std::span<const LoggedSource> records) {
+  RS_CHECK(current_ == 0 && offset_ == 0 && unread_bytes_ == 0, "nothing has been read or restored yet");
   bool has_complete = false;
   for (const LoggedSource& logged : records) {
     const std::string_view bytes = logged.record.position;
@@ -88,6 +89,7 @@ bool ObjectQueue::apply(Position position, bool is_first) {
   if (position.first > end()) return false;
   if (position.complete) known_ = {position.known.begin(), position.known.end()};
   for (uint64_t number = position.first; Object & object : position.objects) {
+    if (object.size > kMaxObjectBytes) return false;
     if (!position.complete) remember(object);
     if (number++ == end()) objects_.push_back(std::move(object));
   }
@@ -167,6 +169,7 @@ void ObjectQueue::keep_lowest_found() {
 }
 
 bool ObjectQueue::end_listing(int64_t now_ns) {
+  RS_CHECK(follows_ && current_ == end(), "nothing is read during a listing");
   std::erase_if(known_, [&](const auto& entry) {
     const uint64_t key = entry.first;
     if (listed_.contains(key) || now_ns - missing_.try_emplace(key, now_ns).first->second < kForgetNs) return false;

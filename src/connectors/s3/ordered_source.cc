@@ -85,6 +85,7 @@ Status OrderedSource::take_page(Page page) {
 }
 
 void OrderedSource::open_readers() {
+  RS_CHECK(queue_.current() + readers_.size() <= queue_.end(), "each reader has an unread object");
   while (readers_.size() < Client::kConnections && queue_.current() + readers_.size() < queue_.end()) {
     const Object& object = queue_.at(queue_.current() + readers_.size());
     readers_.push_back(std::make_unique<ObjectLines>(&client_, object, readers_.empty() ? queue_.offset() : 0, rules_));

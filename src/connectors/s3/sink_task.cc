@@ -107,6 +107,8 @@ StatusOr<io::Wake> ObjectSinkTask::work() {
 bool ObjectSinkTask::is_full() const { return unsealed_bytes_ >= rolling_.bytes || held_.size() >= kMaxHeldEpochs; }
 
 void ObjectSinkTask::close_epoch() {
+  RS_CHECK(inbox_.state().last.value == complete_.inbox.last.value + held_.size(),
+           "each closed epoch is held or passed");
   std::vector<Chunk> chunks = std::exchange(overlay_, {});  // close() may hand over chunks of the next epoch.
   sort_by_split(&chunks);
   const ClosedEpoch closed = inbox_.close();
@@ -176,6 +178,8 @@ uint64_t ObjectSinkTask::digest_through(Epoch last) const {
 
 // The bytes are divided evenly, so that a seal does not end with a tiny object.
 void ObjectSinkTask::seal() {
+  RS_CHECK(!seal_ && !uploader_ && unsealed_bytes_ > 0, "one seal with lines is open at a time");
+  RS_CHECK(held_.back().position != UINT64_MAX, "a seal follows its epochs in the log");
   const uint64_t objects = std::max<uint64_t>(1, (unsealed_bytes_ + rolling_.bytes / 2) / rolling_.bytes);
   const Epoch last = held_.back().record.epoch;
   seal_ = Seal{{.first = held_.front().record.epoch,
@@ -205,6 +209,7 @@ StatusOr<bool> ObjectSinkTask::upload() {
   acknowledge_durable();
   if (progress != Uploader::Progress::kDone || acknowledged_ < last) return progress == Uploader::Progress::kAgain;
   failpoint("s3.uploaded");
+  RS_CHECK(uploader_->next_sequence() > complete_.offset, "no later object gets the name of an uploaded one");
   complete_.offset = uploader_->next_sequence();
   while (complete_.inbox.last < last) pass_front();
   passed_epochs_ = kEpochsPerTrim;  // Completion is logged at once, and before the next seal.
@@ -233,6 +238,7 @@ void ObjectSinkTask::record_progress() {
     passed_epochs_ = 0;
   }
   if (complete_position_ && *complete_position_ <= log_->durable_end()) {
+    RS_CHECK(held_.empty() || trim_position_ <= held_.front().first_position, "epochs stay until they are uploaded");
     log_->trim(trim_position_);
     complete_position_.reset();
   }

@@ -141,6 +141,7 @@ Status Uploader::collect() {
 }
 
 void Uploader::end_objects() {
+  RS_CHECK(collected_bytes_ > 0 && ready_.empty(), "an object has lines, and follows those before it");
   const auto add = [this](std::string_view directory, std::string lines) {
     held_bytes_ += lines.size();
     ready_.push_back(std::make_shared<Upload>(
