@@ -33,7 +33,7 @@ if(TARGET ssl)
   target_link_libraries(ssl INTERFACE crypto)
 endif()
 if(TARGET edit)
-  target_link_libraries(edit INTERFACE tinfo bsd)
+  target_link_libraries(edit INTERFACE tinfo c bsd)  # libc comes first, since both define getentropy.
 endif()
 add_library(spdlog INTERFACE IMPORTED)  # Only its headers are used.
 add_library(fmt INTERFACE IMPORTED)  # as headers: its shared library would bring the shared standard library back
