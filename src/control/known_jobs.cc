@@ -13,6 +13,7 @@ void KnownJobs::take(const io::MetaSnapshot& snapshot) {
   if (snapshot.prefix != kJobKeys) return;
   std::set<std::string> there;
   aliases_.clear();
+  task_homes_.clear();
   for (const io::MetaEntry& entry : snapshot.entries) {
     there.insert(entry.key.substr(kJobKeys.size()));
     take(entry);
@@ -30,6 +31,7 @@ void KnownJobs::take(const io::MetaChange& change) {
   for (const std::string& key : change.gone) {
     jobs_.erase(key.substr(kJobKeys.size()));
     aliases_.erase(key);
+    task_homes_.erase(key);
   }
   watched_ = change.at;
 }
@@ -38,6 +40,10 @@ void KnownJobs::take(const io::MetaChange& change) {
 void KnownJobs::take(const io::MetaEntry& entry) {
   if (entry.key.starts_with(kNameKeys) || entry.key.starts_with(kRequestKeys)) {
     aliases_[entry.key] = {entry.value, entry.modified};
+    return;
+  }
+  if (entry.key.starts_with(kTaskHomeKeys)) {
+    task_homes_[entry.key] = entry.value;
     return;
   }
   StatusOr<JobRecord> record = decode_record(entry.value);
@@ -79,6 +85,11 @@ const Assignment* KnownJobs::find(const std::string& id, ProcessId process, Inca
   if (job == nullptr || has_ended(job->record.state) || process.value >= job->record.processes.size()) return nullptr;
   const Assignment& assignment = job->record.processes[process.value];
   return assignment.incarnation == incarnation ? &assignment : nullptr;
+}
+
+std::string KnownJobs::task_home(const Uuid& node) const {
+  const auto found = task_homes_.find(task_home_key(node));
+  return found == task_homes_.end() ? "" : found->second;
 }
 
 JobAlias KnownJobs::alias(const std::string& key) const {

@@ -27,6 +27,10 @@ inline std::string name_key(const std::string& name) { return std::string(kNameK
 inline std::string request_key(const std::string& id) { return std::string(kRequestKeys) + id; }
 // A node writes this key and waits for its own watch to show it. It has then seen every earlier change of a job.
 constexpr std::string_view kSyncKey = "jobs/sync";
+// The home (H19) from which a node that has moved starts its tasks. Watches of different prefixes are not ordered, so
+// this key is kept among the records.
+constexpr std::string_view kTaskHomeKeys = "jobs/home/";
+inline std::string task_home_key(const Uuid& node) { return std::string(kTaskHomeKeys) + uuid_text(node); }
 
 class KnownJobs {
  public:
@@ -43,6 +47,7 @@ class KnownJobs {
   // The process that has this incarnation in a job that has not ended; nullptr: none.
   const Assignment* find(const std::string& id, ProcessId process, Incarnation incarnation) const;
   io::Revision watched() const { return watched_; }
+  std::string task_home(const Uuid& node) const;  // As of watched(). Empty if the node has no such key.
 
   const std::map<std::string, JobAlias>& aliases() const { return aliases_; }  // By key.
   JobAlias alias(const std::string& key) const;
@@ -55,7 +60,8 @@ class KnownJobs {
 
   std::map<std::string, KnownJob> jobs_;
   std::map<std::string, JobAlias> aliases_;
-  io::Revision watched_;  // the watch has shown everything up to here
+  std::map<std::string, std::string> task_homes_;  // By key.
+  io::Revision watched_;                           // the watch has shown everything up to here
   bool complete_ = false;
 };
 

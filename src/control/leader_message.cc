@@ -23,7 +23,12 @@ std::string encode(const NodeReport& report) {
   return bytes;
 }
 
-std::string encode(const JobUpdate& update) { return kLeaderMessageFormat + write_fields(update); }
+// An empty home is left out, so that older releases can read the message.
+std::string encode(const JobUpdate& update) {
+  std::string bytes = kLeaderMessageFormat + write_fields(update);
+  if (!update.home.empty()) put_string(&bytes, update.home);
+  return bytes;
+}
 
 bool decode(std::string_view bytes, NodeReport* report) {
   ByteReader in(bytes);
@@ -36,6 +41,13 @@ bool decode(std::string_view bytes, NodeReport* report) {
 }
 
 bool decode(std::string_view bytes, JobUpdate* update) {
-  return !bytes.empty() && bytes.front() == kLeaderMessageFormat && read_fields(bytes.substr(1), update);
+  ByteReader in(bytes);
+  if (in.fixed<char>() != kLeaderMessageFormat) return false;
+  StructReader reader(&in);
+  reader(*update);
+  update->home.clear();
+  if (!reader.ok() || in.done()) return reader.ok();
+  reader(update->home);
+  return reader.ok() && in.done() && !update->home.empty();
 }
 }  // namespace rs

@@ -29,6 +29,7 @@ struct JobUpdate {
   std::string record;  // encode_record(); empty: it only says who leads
   io::Revision revision;
   std::vector<std::string> endpoints;  // where its processes listen, by ProcessId; empty: not known
+  std::string home = {};  // If not empty, only the process that runs from this home may take the record (H19).
   bool operator==(const JobUpdate&) const = default;
 };
 

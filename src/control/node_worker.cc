@@ -87,11 +87,12 @@ void NodeWorker::kill(Process* process, const std::string& why, WorkerOrders* or
   orders->kill.push_back({process->report.job, process->report.process, process->report.incarnation});
 }
 
-WorkerOrders NodeWorker::step(int64_t now_ns, const KnownJobs& jobs) {
+WorkerOrders NodeWorker::step(int64_t now_ns, const KnownJobs& jobs, bool owns_tasks) {
   WorkerOrders orders;
+  seen_all_ &= owns_tasks;
   for (const auto& [id, job] : jobs.all())
     if (!has_ended(job.record.state)) begin(job.record, &orders);
-  seen_all_ |= jobs.complete();
+  seen_all_ = owns_tasks && jobs.complete();
 
   // Whoever was paused itself has heard nobody meanwhile.
   const int64_t paused_ns = std::max<int64_t>(0, now_ns - next_ns_);

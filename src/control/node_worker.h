@@ -3,6 +3,7 @@
 //
 // An incarnation is started at most once, in all lives of the node: what a record gives it before it has seen all
 // records once, and in that first sight of them, has exited, whether an earlier life started it or nobody.
+// The first sight lasts, or begins again, while another process may be starting the node's tasks (H19).
 #pragma once
 #include <cstdint>
 #include <map>
@@ -51,7 +52,8 @@ class NodeWorker {
   void preparing(const ProcessOrder& process, const std::string& what);
   // Each order to start ends with this, however far it got.
   void exited(const ProcessOrder& process, const ProcessEnd& end);
-  WorkerOrders step(int64_t now_ns, const KnownJobs& jobs);
+  // `owns_tasks` is false if a process in another directory may start what `jobs` assigns to this node.
+  WorkerOrders step(int64_t now_ns, const KnownJobs& jobs, bool owns_tasks = true);
   NodeReport report(const KnownJobs& jobs) const;
 
  private:
@@ -67,7 +69,7 @@ class NodeWorker {
 
   const Uuid node_;
   std::map<std::pair<std::string, Incarnation>, Process> processes_;
-  bool seen_all_ = false;  // step() has seen all records once
+  bool seen_all_ = false;  // The last step() saw all records, and owned the node's tasks.
   bool changed_ = true;    // since the last report
   int64_t report_ns_ = 0, next_ns_ = kNever;
 };

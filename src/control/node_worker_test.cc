@@ -52,6 +52,17 @@ TEST_F(NodeWorkerTest, StartsWhatARecordGivesToItOnce) {
   EXPECT_EQ(step().start, std::vector<ProcessOrder>{order(1)});
 }
 
+TEST_F(NodeWorkerTest, StartsNothingThatAProcessInAnotherDirectoryMayHaveStarted) {
+  begin();
+  EXPECT_EQ(worker_.step(0, jobs_, false).start, std::vector<ProcessOrder>{});
+  replace(0, kHere);
+  show_change();
+  EXPECT_EQ(step().start, std::vector<ProcessOrder>{}) << "the first sight as the owner";
+  replace(1, kHere);
+  show_change();
+  EXPECT_EQ(step().start, std::vector<ProcessOrder>{order(1)});
+}
+
 TEST_F(NodeWorkerTest, ABootedNodeStartsNothingItMayHaveStartedBefore) {
   show_all();
   EXPECT_EQ(step().start, std::vector<ProcessOrder>{});

@@ -43,7 +43,8 @@ class Authority {
   Uuid replica(GroupId group, const Uuid& node) const;
   std::map<Uuid, Uuid> registered(GroupId group) const;  // by node
 
-  std::string home(const Uuid& node) const;  // Empty if the node has registered none.
+  std::string home(const Uuid& node) const;                                 // Empty if the node has registered none.
+  bool has_moved(const Uuid& node) const { return moves_.contains(node); }  // Its home is not its first.
   // The members of the group whose nodes have changed their home since its view was written.
   std::set<Uuid> moved_members(GroupId group) const;
   // Fails if the node's home has changed or a group was founded in the meantime.

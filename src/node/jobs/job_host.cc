@@ -92,6 +92,7 @@ int64_t JobHost::step() {
   see_drains_and_disks(now_ns);
   see_releases(now_ns);
   for (const auto& [from, frame] : std::exchange(received_, {})) receive(from, frame);
+  claim_tasks(now_ns);
   run_processes(now_ns);
   keep_lease(now_ns);
   lead(nodes_, now_ns);
@@ -379,7 +380,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
     if (node == options_.node) {
       known_.take(update);
     } else {
-      send(node, {kUpdateFrame, encode(update)});
+      send_update(node, update);
     }
   }
   scaling_->step(*leader_, &orders.log);
@@ -390,7 +391,37 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   next_ns_ = std::min(next_ns_, lead_ns_);
 }
 
+// H19: the update may reach an original that has not heard of its copy, so it names the home for which it is meant.
+void JobHost::send_update(const Uuid& node, JobUpdate update) {
+  if (update.revision > known_.watched()) return;  // The home is not known yet. The node's next report asks again.
+  const auto listed = std::ranges::find(nodes_, node, &ClusterNode::node);
+  const bool reads_home = listed == nodes_.end() || !listed->lacks_connectors;  // Both came with release level 5.
+  if (reads_home) update.home = known_.task_home(node);
+  send(node, {kUpdateFrame, encode(update)});
+}
+
 // ------------------------------------------------------------------------------------------------ running processes
+
+const std::string& JobHost::home() const { return deps_.files.fs.host().options().home; }
+
+// H19: whether the incarnations that known_ assigns to this node are for this process, rather than for one that runs
+// from a copy of its directory or from the original. A node without a task home starts its tasks from its first home.
+bool JobHost::owns_tasks() const {
+  if (home().empty() || broken(Variant::kHydfsOriginalContinues)) return true;
+  const hydfs::Authority& authority = deps_.files.fs.host().authority();
+  const std::string registered = authority.home(options_.node), claimed = known_.task_home(options_.node);
+  if (!authority.ready() || (!registered.empty() && registered != home())) return false;
+  return claimed.empty() ? !authority.has_moved(options_.node) : claimed == home();
+}
+
+void JobHost::claim_tasks(int64_t now_ns) {
+  const hydfs::Authority& authority = deps_.files.fs.host().authority();
+  if (now_ns < claim_ns_ || !known_.complete() || owns_tasks() || authority.home(options_.node) != home()) return;
+  RS_CHECK(!home().empty(), "an empty task home stands for none");
+  claim_ns_ = kNever;
+  commit({{authority.same_home(options_.node)}, {{task_home_key(options_.node), home(), {}}}},
+         [this](const Status&) { claim_ns_ = this->now_ns() + kSecond; });
+}
 
 io::Endpoint JobHost::socket(const std::string& name) const {
   return {io::Endpoint::Kind::kUnix, absl::StrCat(options_.folder, "/", name, ".sock"), 0};
@@ -407,7 +438,7 @@ void JobHost::run_processes(int64_t now_ns) {
         .IgnoreError();
     worker_.exited(ended.order, ended.end);
   }
-  WorkerOrders orders = worker_.step(now_ns, known_);
+  WorkerOrders orders = worker_.step(now_ns, known_, owns_tasks());
   starting_.insert(starting_.end(), orders.start.begin(), orders.start.end());
   for (const ProcessOrder& order : orders.kill) {
     const bool waits = std::erase(starting_, order) > 0;
@@ -422,13 +453,15 @@ void JobHost::run_processes(int64_t now_ns) {
   next_ns_ = std::min({next_ns_, orders.next_ns, polls ? now_ns + kChildPollNs : kNever});
 }
 
-// False: what it needs is being fetched, or the disk has no room for its log, socket and programs.
+// Returns false if the start must wait: what it needs is being fetched, the disk has no room for its log, socket and
+// programs, or the node's first home is not registered yet (a copy may register first).
 bool JobHost::start(const ProcessOrder& order) {
   const KnownJob* known = known_.find(order.job);
-  if (known == nullptr || known_.find(order.job, order.process, order.incarnation) == nullptr) {
+  if (known == nullptr || known_.find(order.job, order.process, order.incarnation) == nullptr || !owns_tasks()) {
     worker_.exited(order, {"it is no longer assigned to this node", false});
     return true;
   }
+  if (!home().empty() && deps_.files.fs.host().authority().home(options_.node).empty()) return false;
   if ((is_full(options_.node) || now_ns() < start_ns_) && !broken(Variant::kFullDiskCounts)) return false;
   const JobFiles::Found found = files_.find(known->record, order.process);
   if (found.trouble.ok() && !found.job) {
@@ -579,7 +612,7 @@ void JobHost::receive(const Uuid& from, const io::Frame& frame) {
     lead_ns_ = 0;
   } else if (frame.type == kUpdateFrame && decode(frame.body, &update)) {
     leadership_.take({from, update.term, update.term}, now_ns());
-    known_.take(update);
+    if (update.home.empty() || update.home == home() || broken(Variant::kHydfsOriginalContinues)) known_.take(update);
   } else if (frame.type == kQuestionFrame && decode(frame.body, &question)) {
     answer = this->answer(question);
     if (is_older(from)) drop_recent_fields(&answer);

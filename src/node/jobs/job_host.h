@@ -128,6 +128,10 @@ class JobHost {
   bool is_older(const Uuid& node) const;
   void lead(const std::vector<ClusterNode>& nodes, int64_t now_ns);
   void keep_lease(int64_t now_ns);
+  void send_update(const Uuid& node, JobUpdate update);
+  const std::string& home() const;
+  bool owns_tasks() const;
+  void claim_tasks(int64_t now_ns);
   void run_processes(int64_t now_ns);
   bool start(const ProcessOrder& order);
   Status spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known);
@@ -154,6 +158,7 @@ class JobHost {
 
   KnownJobs known_;
   NodeWorker worker_;
+  int64_t claim_ns_ = 0;  // When this node may next write its task home.
   DrainedNodes drained_;
   int64_t undrain_ns_ = 0;  // when it may try again to end the drain of its former life
   CutLinks cuts_;

@@ -2,6 +2,8 @@
 // fail with it. The workload copied_nodes mixes this fault with others.
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "base/broken.h"
 #include "hydfs/name.h"
@@ -134,6 +136,83 @@ TEST_P(CopiedNodeRuleTest, TheOriginalStopsWhenItWakes) {
   if (!holds()) return;
   EXPECT_TRUE(write(copied, "later", "more\n"));
   EXPECT_EQ(read(copied, "file"), "acknowledged\n");
+}
+
+// A job runs, a copy has taken over one of its nodes, and the original has woken up without its watch of HyDFS.
+class UninformedOriginalTest : public CopiedNodeRuleTest, public TaskObserver {
+ protected:
+  void boots(const TaskLife& life, const SubmittedJob&) override {
+    started_twice |= !started.insert(life.incarnation()).second;
+    started_on_copied += life.host() == cluster.home(copied).host ? 1 : 0;
+  }
+  void TearDown() override { cluster.tasks().observers.clear(); }
+  void start_job() {
+    std::string input;
+    for (int i = 0; i < 500; ++i) absl::StrAppend(&input, "line ", i, "\n");
+    ASSERT_TRUE(begin_jobs(input));
+    const JobRequest request{.text = "hydfs:in | grep line > hydfs:out", .rate = 5};
+    std::unique_ptr<JobOperation> submission;
+    ASSERT_TRUE(eventually(0, [&](NodeCore& core) {
+      if (!submission) submission = api(core).begin({.kind = JobOrder::Kind::kSubmit, .request = request});
+      return submission->poll().has_value();
+    }));
+    pass(2 * kSecond);
+  }
+  void replace_node(bool watches_jobs) {
+    cluster.tasks().observers.push_back(this);
+    ASSERT_NO_FATAL_FAILURE(start_job());
+    copied = (cluster.leader().value() + 1) % kNodes;
+    std::set<Uuid> blind = {cluster[copied].uuid()};
+    if (!watches_jobs) blind.insert(cluster[copied].jobs_client());
+    for (const Uuid& client : blind) {
+      cluster.meta().cut_off(client);
+      cluster.meta().mend(client);
+    }
+    cluster.boot_copy(copied, cluster.copy_directory(copied), 3 * kSecond);
+    pass(2 * kSecond);
+    cluster.meta().admits = [blind](const Uuid& client) { return !blind.contains(client); };
+    pass(2 * kSecond);
+    ASSERT_NE(cluster.original(copied), nullptr);
+    started_on_copied = 0;
+  }
+
+  size_t copied = 0;
+  std::set<Incarnation> started;
+  bool started_twice = false;
+  int started_on_copied = 0;
+};
+INSTANTIATE_TEST_SUITE_P(, UninformedOriginalTest, testing::Bool(),
+                         [](const auto& rule) { return rule.param ? "Kept" : "Broken"; });
+
+TEST_P(UninformedOriginalTest, OnlyTheCopyStartsANewIncarnation) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsOriginalContinues));
+  ASSERT_NO_FATAL_FAILURE(replace_node(true));
+  for (int kills = 0; kills < 10 && started_on_copied == 0; ++kills, pass(kSecond)) {
+    ASSERT_FALSE(cluster.tasks().living().empty());
+    cluster.tasks().end(*cluster.tasks().living().front(), 9);
+  }
+  ASSERT_GT(started_on_copied, 0);
+  EXPECT_EQ(started_twice, !holds());
+}
+
+// The leader's connection to the node may still end at the original.
+TEST_P(UninformedOriginalTest, ItTakesNoRecordThatIsMeantForTheCopy) {
+  const ScopedVariant variant(unless_it_holds(Variant::kHydfsOriginalContinues));
+  ASSERT_NO_FATAL_FAILURE(replace_node(false));
+  const io::MetaEntry entry = cluster.meta().table().find(job_key("j1")).value();
+  const JobUpdate update{.record = entry.value,
+                         .revision = entry.modified.next(),
+                         .endpoints = std::vector<std::string>(decode_record(entry.value)->processes.size()),
+                         .home = cluster.home(copied).folder};
+  cluster.original(copied)->order([&](NodeCore& core) {
+    constexpr uint16_t kUpdateFrameType = io::kFirstFrameType + 81;
+    io::Accepted accepted{};
+    accepted.connection = io::ConnectionId(1'000'000);
+    core.jobs().handle(accepted);
+    core.jobs().handle(io::Received{accepted.connection, {kUpdateFrameType, encode(update)}});
+  });
+  pass(2 * kSecond);
+  EXPECT_EQ(cluster.original(copied)->core().jobs().jobs().find("j1")->revision == update.revision, !holds());
 }
 
 TEST_P(CopiedNodeRuleTest, ACopyBecomesClearOnlyInALaterView) {
