@@ -92,6 +92,8 @@ class S3Server(servers.Server):
         if patient not in self.clients:
             session = clients.require("botocore.session").get_session()
             session.register_component("credential_provider", clients.require("botocore.credentials").CredentialResolver([]))
+            # With "Expect: 100-continue", the request after an empty upload hangs until it times out.
+            session.unregister("before-call.s3", clients.require("botocore.handlers").add_expect_header)
             config = clients.require("botocore.config").Config(
                 s3={"addressing_style": "path"}, proxies={}, defaults_mode="legacy", read_timeout=15 if patient else 2,
                 retries={"total_max_attempts": 5 if patient else 1}, request_checksum_calculation="when_required")
