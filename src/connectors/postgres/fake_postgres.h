@@ -43,9 +43,12 @@ class FakePostgres final : public PostgresLibrary {
     notify();
   }
   void take_backup() { backup_ = state_; }
+  // The tables may be restored in a running server, so idle sessions may remain.
   void restore_backup() {
-    durable_ = backup_;
-    crash();
+    for (const auto& backend : backends_) backend->is_alive &= !backend->holds_lock() && random_.coin();
+    durable_.reset();
+    state_ = backup_;
+    notify();
   }
 
   bool is_down = false;

@@ -4,12 +4,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/broken.h"
 #include "base/error.h"
 #include "connectors/postgres/address.h"
 #include "connectors/postgres/column_types.h"
 #include "connectors/postgres/copy_encoder.h"
+#include "connectors/postgres/fake_postgres.h"
+#include "connectors/postgres/sink.h"
 #include "connectors/postgres/sql_database.h"
 #include "connectors/postgres/statements.h"
+#include "io/sim/call_threads.h"
 #include "io/sim/random.h"
 #include "rows/value/convert.h"
 
@@ -49,6 +53,45 @@ std::string read_copy_field(std::string_view field) {
 std::string inferred(const TableShape& shape, std::string_view sample, const TableColumns& existing = {}) {
   return absl::StrJoin(missing_columns(existing, shape, sample).value(), ", ",
                        [](std::string* out, const TableColumn& column) { *out += column.name + " " + column.type; });
+}
+
+// Both incarnations of a writer append the same epoch. The successor could not end the older one's session.
+std::string table_after_zombie(Status* zombie_status) {
+  io::SimWorld world(1);
+  FakePostgres server;
+  server.linger_chance = 1;
+  const std::unique_ptr<io::CallThreads> threads = io::sim_call_threads(&world, world.boot().id);
+  std::string token;
+  const auto settle = [&](Sink* sink) {
+    do {
+      sink->step();
+    } while (world.scheduler.step());
+  };
+  const auto open = [&](uint64_t incarnation) {
+    const ExternalSinkContext context{.access = {.threads = threads.get()},
+                                      .writer = "writer",
+                                      .incarnation = incarnation,
+                                      .clock = &world.clock,
+                                      .last_token = &token};
+    auto sink = std::make_unique<PostgresSink>(context, server.open({.table = {.name = "t"}}));
+    settle(sink.get());
+    return sink;
+  };
+  const std::unique_ptr<Sink> zombie = open(1), successor = open(2);
+  for (Sink* sink : {zombie.get(), successor.get()}) {
+    sink->append("token", {std::make_shared<const std::string>("row\n")});
+    settle(sink);
+  }
+  *zombie_status = zombie->status();
+  return server.table("t");
+}
+
+TEST(PostgresSink, AZombieWithAnOpenSessionWritesNothing) {
+  Status zombie_status;
+  EXPECT_EQ(table_after_zombie(&zombie_status), "row\n");
+  EXPECT_EQ(error_id(zombie_status), ErrorId::kWriterFenced);
+  const ScopedVariant variant(Variant::kPostgresIgnoresFence);
+  EXPECT_EQ(table_after_zombie(&zombie_status), "row\nrow\n");
 }
 
 TEST(PostgresCopy, MembersGoToTheirColumnsInAnyOrder) {
