@@ -134,6 +134,7 @@ class SegmentFinisher {
     sink.table_shape = table_.table_shape;
     sink.parquet = table_.parquet;
     if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
+    if (job_.sink.is_external() && !cluster_) sink.header = table_.header;  // An update must keep it.
     return sink;
   }
 

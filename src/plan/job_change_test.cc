@@ -15,8 +15,8 @@ struct Planned {
   ComparedJob version() const { return {identity, graph}; }
 };
 
-Planned planned(const std::string& stages, PlanOptions options = {}) {
-  StatusOr<JobSpec> job = parse_job("file:in | " + stages + " > file:out");
+Planned planned(const std::string& stages, PlanOptions options = {}, const std::string& sink = "file:out") {
+  StatusOr<JobSpec> job = parse_job("file:in | " + stages + " > " + sink);
   RS_CHECK(job.ok(), "the test's job parses");
   fix_parallelism(nullptr, 2, &*job);
   options.state = true;
@@ -91,6 +91,14 @@ TEST(JobChange, RowStateKeepsItsMeaning) {
            {"parse json | sort a", "parse json | sort a desc"},
            {"grep a", "grep a | sort"}})
     EXPECT_TRUE(outcome(before, after).starts_with("refused: ")) << after;
+}
+
+TEST(JobChange, TheColumnsOfCsvInAnotherSystemCannotChange) {
+  const auto job = [](const std::string& stages) {
+    return planned("parse json | " + stages, {}, "csv:s3://bucket/x/");
+  };
+  EXPECT_TRUE(outcome(job("select a, b"), job("select b, c")).starts_with("refused: "));
+  EXPECT_EQ(outcome(job("select a, b"), job("where a > 1 | select a, b")).find("refused"), std::string::npos);
 }
 
 TEST(JobChange, ListsWhatChanges) {
