@@ -27,8 +27,14 @@ TEST(ConnectorHelp, EveryConnectorIsInHelpSchemaAndJobFiles) {
     EXPECT_TRUE(file.faults.empty()) << scheme;
     EXPECT_EQ(end == "source" ? file.job.source.scheme : file.job.sink.scheme, scheme);
   };
-  for (const SourceConnector* source : source_connectors()) expect_known("source", std::string(source->scheme), "a");
-  for (const SinkConnector* sink : sink_connectors()) expect_known("sink", std::string(sink->scheme), "a");
+  const auto name_for = [](std::string_view scheme, Location location) -> std::string {
+    if (location != Location::kExternal) return "a";
+    return scheme.ends_with("s3") ? "s3://bucket/a/" : std::string(scheme) + "://server/a";
+  };
+  for (const SourceConnector* source : source_connectors())
+    expect_known("source", std::string(source->scheme), name_for(source->scheme, source->location));
+  for (const SinkConnector* sink : sink_connectors())
+    expect_known("sink", std::string(sink->scheme), name_for(sink->scheme, sink->location));
 }
 }  // namespace
 }  // namespace rs

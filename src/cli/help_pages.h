@@ -140,6 +140,7 @@ table, as in json:tail:app.log (rainstorm help tables).
 inline constexpr HelpPage kJobFilePage = {"job-file", "save a job as a YAML file, check it and run it",
                                           R"(rainstorm run --save job.yaml 'JOB'  write a job file
 rainstorm check job.yaml             report all errors, with line and column
+  --connect                          also try its servers (help connections)
 rainstorm run job.yaml               run it; the command line overrides options
 rainstorm submit job.yaml            run it on a cluster, under its name
 

@@ -76,9 +76,9 @@ Status not_yet(std::string_view message, std::string_view next) {
 }
 
 void add_check_options(CLI::App* check, Raw* raw) {
-  CLI::Option* connect = check->add_flag("--connect", raw->connect);
-  check->add_option("--cluster", raw->run_cluster)->needs(connect);
-  check->add_option("--node", raw->run_node)->needs(connect);
+  check->add_flag("--connect", raw->connect);
+  check->add_option("--cluster", raw->run_cluster);
+  check->add_option("--node", raw->run_node);
 }
 
 void add_run_options(CLI::App* run, Raw* raw) {
