@@ -26,9 +26,13 @@ class RdProducer final : public KafkaProducer {
     if (began_ && !is_silent_) RdError(rd_kafka_abort_transaction(handle_.get(), kAbortMs)).reset();
   }
 
-  // The partitioner is that of the Java clients, so that both send a key to the same partition.
+  // The partitioner is that of the Java clients, so that both send a key to the same partition. A commit does not
+  // wait for linger.ms. The library has one batch of a partition in flight, and spins while another has lingered long
+  // enough, so the batches linger long, and messages without a key change their partition often.
   Status open(const std::string& transactional_id, uint32_t max_message_bytes) {
     RdHandle::Options options{.defaults = {{"partitioner", "murmur2_random"},
+                                           {"linger.ms", "50"},
+                                           {"sticky.partitioning.linger.ms", "1"},
                                            {"retry.backoff.ms", "10"},
                                            {"queue.buffering.max.messages", "200000"},
                                            {"queue.buffering.max.kbytes", absl::StrCat(kQueuedKiB)}},
