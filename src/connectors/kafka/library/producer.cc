@@ -3,6 +3,7 @@
 #include <atomic>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -14,9 +15,11 @@
 namespace rs {
 namespace {
 using RdError = RdPtr<rd_kafka_error_t, rd_kafka_error_destroy>;
-constexpr int16_t kEndTxnApiKey = 26;
+constexpr int16_t kAddPartitionsApiKey = 24, kEndTxnApiKey = 26;
 constexpr int kAbortMs = 1000;
 constexpr uint32_t kLargestBatchBytes = 1'000'000, kSmallestLimitBytes = 1000, kLargestLimitBytes = 32u << 20;
+constexpr uint64_t kSmallTransactionMessages = 5000;
+constexpr double kLongestRestMs = 12;
 constexpr uint32_t kQueuedKiB = 16u << 10;
 
 class RdProducer final : public KafkaProducer {
@@ -93,13 +96,16 @@ class RdProducer final : public KafkaProducer {
     if (delivery_error_ != RD_KAFKA_RESP_ERR_NO_ERROR)
       return make_error(ErrorId::kDataLoss, "a transaction was committed without a message for " + failed_topic_);
     began_.reset();
-    return end_requests_.load() - requests > 1 ? Committed::kAfterRetry : Committed::kOnce;
+    const bool was_retried = end_requests_.load() - requests > 1;
+    rest();
+    return was_retried ? Committed::kAfterRetry : Committed::kOnce;
   }
 
  private:
   static rd_kafka_resp_err_t on_new(rd_kafka_t* client, const rd_kafka_conf_t*, void* self, char*, size_t) {
     const auto on_sent = [](rd_kafka_t*, int, const char*, int32_t, int16_t api_key, int16_t, int32_t, size_t,
                             void* producer) {
+      if (api_key == kAddPartitionsApiKey) ++static_cast<RdProducer*>(producer)->add_requests_;
       if (api_key == kEndTxnApiKey) ++static_cast<RdProducer*>(producer)->end_requests_;
       return RD_KAFKA_RESP_ERR_NO_ERROR;
     };
@@ -112,6 +118,16 @@ class RdProducer final : public KafkaProducer {
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || self.delivery_error_ != RD_KAFKA_RESP_ERR_NO_ERROR) return;
     self.delivery_error_ = message->err;
     self.failed_topic_ = rd_kafka_topic_name(message->rkt);
+  }
+
+  // The coordinator refuses the next transaction until it has written the control records of this one, and the library
+  // then waits for 20 ms. A shorter rest avoids that. It adapts so that about one transaction in five has to ask again.
+  // Large transactions do not rest, because they queue messages during that wait.
+  void rest() {
+    const bool asked_again = add_requests_.exchange(0) > 1;
+    if (deliveries_ - std::exchange(committed_deliveries_, deliveries_) > kSmallTransactionMessages) return;
+    rest_ms_ = std::clamp(rest_ms_ + (asked_again ? 1 : -0.25), 1.0, kLongestRestMs);
+    rd_kafka_poll(handle_.get(), static_cast<int>(rest_ms_));
   }
 
   // The library takes a null pointer for a null value, and writes to none of these bytes.
@@ -209,7 +225,7 @@ class RdProducer final : public KafkaProducer {
   }
 
   // The callbacks use these until the handle is destroyed.
-  std::atomic<uint64_t> end_requests_ = 0;  // The library's threads count them.
+  std::atomic<uint64_t> add_requests_ = 0, end_requests_ = 0;  // The library's threads count them.
   uint64_t deliveries_ = 0;
   rd_kafka_resp_err_t delivery_error_ = RD_KAFKA_RESP_ERR_NO_ERROR;
   std::string failed_topic_;
@@ -218,6 +234,8 @@ class RdProducer final : public KafkaProducer {
   std::map<std::string, RdTopic> topics_;
   std::optional<RdStopwatch> began_;  // Set while a transaction is open.
   bool is_silent_ = false;            // The brokers have stopped answering.
+  uint64_t committed_deliveries_ = 0;
+  double rest_ms_ = 3;
   std::vector<rd_kafka_message_t> batch_;
 };
 }  // namespace
