@@ -150,7 +150,7 @@ class UninformedOriginalTest : public CopiedNodeRuleTest, public TaskObserver {
     std::string input;
     for (int i = 0; i < 500; ++i) absl::StrAppend(&input, "line ", i, "\n");
     ASSERT_TRUE(begin_jobs(input));
-    const JobRequest request{.text = "hydfs:in | grep line > hydfs:out", .rate = 5};
+    const JobRequest request{.text = "hydfs:in | 4x grep line > hydfs:out", .rate = 5};
     std::unique_ptr<JobOperation> submission;
     ASSERT_TRUE(eventually(0, [&](NodeCore& core) {
       if (!submission) submission = api(core).begin({.kind = JobOrder::Kind::kSubmit, .request = request});
@@ -187,11 +187,12 @@ INSTANTIATE_TEST_SUITE_P(, UninformedOriginalTest, testing::Bool(),
 TEST_P(UninformedOriginalTest, OnlyTheCopyStartsANewIncarnation) {
   const ScopedVariant variant(unless_it_holds(Variant::kHydfsOriginalContinues));
   ASSERT_NO_FATAL_FAILURE(replace_node(true));
-  for (int kills = 0; kills < 10 && started_on_copied == 0; ++kills, pass(kSecond)) {
-    ASSERT_FALSE(cluster.tasks().living().empty());
+  for (int kills = 0; kills < 10 && started_on_copied == 0; ++kills, pass(3 * kSecond)) {
+    ASSERT_TRUE(run([this] { return !cluster.tasks().living().empty(); }));
     cluster.tasks().end(*cluster.tasks().living().front(), 9);
   }
   ASSERT_GT(started_on_copied, 0);
+  pass(3 * kSecond);
   EXPECT_EQ(started_twice, !holds());
 }
 
