@@ -33,7 +33,8 @@ if(TARGET ssl)
   target_link_libraries(ssl INTERFACE crypto)
 endif()
 if(TARGET edit)
-  target_link_libraries(edit INTERFACE tinfo c bsd)  # libc comes first, since both define getentropy.
+  # libc precedes libbsd, since both define getentropy.
+  target_link_libraries(edit INTERFACE tinfo -Wl,--push-state,--no-as-needed,-lc,--pop-state bsd)
 endif()
 add_library(spdlog INTERFACE IMPORTED)  # Only its headers are used.
 add_library(fmt INTERFACE IMPORTED)  # as headers: its shared library would bring the shared standard library back
