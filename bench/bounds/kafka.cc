@@ -1,8 +1,9 @@
 // Bare librdkafka loops, without transactions or state.
 //   kafka load ADDRESS TOPIC FILE                         produces a message for each line KEY<tab>VALUE of the file
 //   kafka copy ADDRESS FROM PARTITIONS TO WORD WAIT_MS    copies the values that contain the word, until it is killed
-// WAIT_MS is how long the consumer and the producer each wait to fill a batch.
+// WAIT_MS is how long the producer waits to fill a batch.
 #include <librdkafka/rdkafka.h>
+#include <malloc.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -51,12 +52,21 @@ class Producer {
                                                 {"linger.ms", linger_ms}})),
         topic_(rd_kafka_topic_new(client_, topic, nullptr)) {}
 
-  // A key without data is sent as null.
   void send(std::string_view key, std::string_view value) {
     while (rd_kafka_produce(topic_, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, const_cast<char*>(value.data()),
                             value.size(), key.data(), key.size(), nullptr) != 0) {
       require(rd_kafka_last_error() == RD_KAFKA_RESP_ERR__QUEUE_FULL, rd_kafka_err2str(rd_kafka_last_error()));
       rd_kafka_poll(client_, 1);
+    }
+  }
+  // Leaves the batch empty. Messages that find the queue full are sent again.
+  void send_all(std::vector<rd_kafka_message_t>* batch) {
+    while (!batch->empty()) {
+      rd_kafka_produce_batch(topic_, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, batch->data(),
+                             static_cast<int>(batch->size()));
+      std::erase_if(*batch,
+                    [](const rd_kafka_message_t& message) { return message.err == RD_KAFKA_RESP_ERR_NO_ERROR; });
+      rd_kafka_poll(client_, batch->empty() ? 0 : 1);
     }
   }
   void flush() {
@@ -80,36 +90,60 @@ void load(const char* address, const char* topic, const char* path) {
   producer.flush();
 }
 
+struct Matches {
+  std::string_view word;
+  std::string values = {};
+  std::vector<size_t> sizes = {};
+};
+
+void keep_if_matching(rd_kafka_message_t* message, void* context) {
+  Matches& matches = *static_cast<Matches*>(context);
+  require(message->err == RD_KAFKA_RESP_ERR_NO_ERROR, "a message could not be consumed");
+  if (memmem(message->payload, message->len, matches.word.data(), matches.word.size()) == nullptr) return;
+  matches.values.append(static_cast<const char*>(message->payload), message->len);
+  matches.sizes.push_back(message->len);
+}
+
 [[noreturn]] void copy(const char* address, const char* from, int partitions, const char* to, std::string_view word,
                        const char* wait_ms) {
   Producer producer(address, to, wait_ms);
-  // By default, fetching would pause for a second whenever the queue is full.
+  // Fetches and the queue are as large as RainStorm's. By default, fetching would pause for a second when the queue is
+  // full.
   rd_kafka_t* consumer = make_client(RD_KAFKA_CONSUMER, {{"bootstrap.servers", address},
                                                          {"isolation.level", "read_committed"},
                                                          {"check.crcs", "true"},
                                                          {"enable.auto.commit", "false"},
                                                          {"enable.auto.offset.store", "false"},
+                                                         {"fetch.wait.max.ms", "20"},
+                                                         {"fetch.max.bytes", "4194304"},
+                                                         {"queued.min.messages", "50000"},
+                                                         {"queued.max.messages.kbytes", "8192"},
                                                          {"fetch.queue.backoff.ms", "1"}});
   rd_kafka_topic_t* topic = rd_kafka_topic_new(consumer, from, nullptr);
   rd_kafka_queue_t* queue = rd_kafka_queue_new(consumer);
   for (int partition = 0; partition < partitions; ++partition)
     require(rd_kafka_consume_start_queue(topic, partition, 0, queue) == 0, "cannot start to consume");
-  std::vector<rd_kafka_message_t*> messages(4096);
+  Matches matches{.word = word};
+  std::vector<rd_kafka_message_t> batch;
   while (true) {
-    const ssize_t count = rd_kafka_consume_batch_queue(queue, atoi(wait_ms), messages.data(), messages.size());
-    for (ssize_t i = 0; i < count; ++i) {
-      rd_kafka_message_t* message = messages[i];
-      require(message->err == RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_err2str(message->err));
-      if (memmem(message->payload, message->len, word.data(), word.size()) != nullptr)
-        producer.send({}, {static_cast<const char*>(message->payload), message->len});
-      rd_kafka_message_destroy(message);
+    rd_kafka_consume_callback_queue(queue, 100, keep_if_matching, &matches);
+    char* next = matches.values.data();
+    for (const size_t size : matches.sizes) {
+      batch.push_back({.payload = next, .len = size});
+      next += size;
     }
+    producer.send_all(&batch);
+    matches.values.clear();
+    matches.sizes.clear();
   }
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
+  // The buffers of fetches are reused, instead of being returned to the kernel and faulted in again.
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 1 << 30);
   if (argc == 8 && strcmp(argv[1], "copy") == 0) copy(argv[2], argv[3], atoi(argv[4]), argv[5], argv[6], argv[7]);
   require(argc == 5 && strcmp(argv[1], "load") == 0, "wrong arguments; see the top of bench/bounds/kafka.cc");
   load(argv[2], argv[3], argv[4]);
