@@ -2,6 +2,7 @@
 import hashlib
 import http.client
 import http.server
+import socket
 import threading
 
 import clients
@@ -32,17 +33,21 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if isinstance(fault, tuple):
             status, content = fault[0], f"<Error><Code>{fault[1]}</Code></Error>".encode() if fault[1] else b""
             return self.respond(status, [("Content-Length", len(content))], content)
-        self.close_connection = fault in ("lose request", "lose response")
+        self.close_connection = fault is not None
         if fault == "lose request":
             return None
         upstream = http.client.HTTPConnection(proxy.upstream, timeout=60)
-        upstream.request(self.command, self.path, body, {name: value for name, value in self.headers.items() if name != "Expect"})
+        sent = {name: value for name, value in self.headers.items() if name != "Expect"}
+        upstream.request(self.command, self.path, None if fault == "lose body" else body, sent)
+        if fault == "lose body":
+            upstream.sock.shutdown(socket.SHUT_WR)
         response = upstream.getresponse()
         content = response.read()
         upstream.close()
         proxy.requests.append((self.command, self.path, response.status))
         headers = [each for each in response.getheaders() if each[0] not in ("Content-Length", "Transfer-Encoding")]
-        return None if fault else self.respond(response.status, [*headers, ("Content-Length", len(content))], content)
+        length = response.getheader("Content-Length", 0) if self.command == "HEAD" else len(content)
+        return None if fault else self.respond(response.status, [*headers, ("Content-Length", length)], content)
 
     def respond(self, status, headers, content):
         self.send_response_only(status)
@@ -58,7 +63,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Proxy(http.server.ThreadingHTTPServer):
-    """`fault(method, path)` returns None, "lose request", "lose response", or the status and the error code of a response."""
+    """`fault(method, path)` returns None, "lose request", "lose body", "lose response", or a status and an error code."""
     request_queue_size = 64
 
     def __init__(self, server, fault=lambda method, path: None):

@@ -3,12 +3,14 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/external/backoff.h"
+#include "io/digests.h"
 
 namespace rs::s3 {
 namespace {
@@ -178,11 +180,13 @@ StatusOr<std::string> Bucket::read(const Object& object, uint64_t offset, uint64
   return std::move(response.body);
 }
 
+// Without Content-MD5, SeaweedFS stores an empty object if the connection ends between the headers and the body.
 StatusOr<HttpResponse> Bucket::put_if_absent(const std::string& key, std::string_view content,
                                              const std::string& digest) {
   RS_CHECK(!key.empty() && !digest.empty(), "an object has a key and a digest");
-  return send(
-      {.method = "PUT", .key = key, .headers = {{"if-none-match", "*"}, {kDigestHeader, digest}}, .body = content});
+  const Headers headers = {
+      {"content-md5", absl::Base64Escape(io::md5(content))}, {"if-none-match", "*"}, {kDigestHeader, digest}};
+  return send({.method = "PUT", .key = key, .headers = headers, .body = content});
 }
 
 Status Bucket::create(const std::string& key, std::string_view content, const std::string& digest) {
@@ -194,7 +198,8 @@ Status Bucket::create(const std::string& key, std::string_view content, const st
   if (existing.status == 404)
     return make_error(ErrorId::kServerAway, object_url(url_, key) + " was deleted while it was being written");
   if (existing.status != 200) return refusal(existing, "read", key);
-  if (header_of(existing, kDigestHeader) == digest) return Ok();
+  const bool lost_body = !content.empty() && header_of(existing, "content-length") == "0";
+  if (header_of(existing, kDigestHeader) == digest && !lost_body) return Ok();
   return make_error(ErrorId::kObjectConflict, object_url(url_, key) + " already exists with other content",
                     {{"next", "move that object away and resume the job, or start over with --fresh"}});
 }

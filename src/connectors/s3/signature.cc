@@ -8,8 +8,8 @@
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/time_text.h"
+#include "io/digests.h"
 #include "io/seal.h"
-#include "io/sha256.h"
 
 namespace rs::s3 {
 namespace {
