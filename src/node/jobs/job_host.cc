@@ -559,6 +559,8 @@ void JobHost::tell_processes() {
 
 void JobHost::report(int64_t now_ns) {
   if (!leadership_.key() || !leadership_.key()->holder) return;
+  // H19: an original would report the tasks that its copy starts as exited.
+  if (!known_.task_home(options_.node).empty() && !owns_tasks()) return;
   NodeReport report = worker_.report(known_);
   for (const ProcessReport& process : report.processes) dial_unreachable(process);
   const Uuid leader = *leadership_.key()->holder;
