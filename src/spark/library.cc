@@ -26,6 +26,7 @@ struct Definition {
 struct Library {
   std::vector<Definition> definitions;
   std::map<std::string, std::string> imports;  // For each name its module; empty if it is a module itself.
+  std::map<std::string, std::string> aliases;  // For a name that is imported with `as`, its original name.
 };
 
 std::string leading_name(std::string_view text) {
@@ -35,7 +36,12 @@ std::string leading_name(std::string_view text) {
 void add_import(const std::string& line, Library* library) {
   const std::vector<std::string> words =
       absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" ,"), absl::SkipEmpty());
-  RS_CHECK(words.size() == 2 || (words.size() > 3 && words[2] == "import"), "an import is one line, without `as`");
+  RS_CHECK(words.size() == 2 || (words.size() > 3 && words[2] == "import"), "an import is one line");
+  if (words.size() == 6 && words[4] == "as") {
+    library->imports[words[5]] = words[1];
+    library->aliases[words[5]] = words[3];
+    return;
+  }
   if (words.size() == 2) library->imports[words[1]] = "";
   for (size_t i = 3; i < words.size(); ++i) library->imports[words[i]] = words[1];
 }
@@ -101,7 +107,7 @@ std::string import_lines(const Library& library, const std::set<std::string>& na
     if (from.empty())
       standard += "import " + name + "\n";
     else
-      by_module[from].push_back(name);
+      by_module[from].push_back(library.aliases.contains(name) ? library.aliases.at(name) + " as " + name : name);
   }
   for (const auto& [from, list] : by_module)
     absl::StrAppend(from.starts_with("pyspark") ? &of_spark : &standard, "from ", from, " import ",

@@ -1,0 +1,10 @@
+// Translates a stage that runs a program, or a verb for which one stands in.
+#pragma once
+#include "operators/spark_writer.h"
+#include "plan/job.h"
+
+namespace rs::spark {
+// The DataFrame has only the column `line`, before and afterwards. With `batches`, the program runs batch by batch.
+// Returns true if it is one process for the whole input, and therefore depends on the order of the lines.
+bool put_program(const StageSpec& stage, const StandIn& program, bool batches, SparkWriter* spark);
+}  // namespace rs::spark

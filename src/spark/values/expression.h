@@ -1,0 +1,31 @@
+// Translates expressions and aggregates into PySpark Column expressions. No Python runs for a row.
+#pragma once
+#include <functional>
+#include <span>
+#include <string_view>
+
+#include "base/status.h"
+#include "operators/stats/specs.h"
+#include "rows/expr/expression.h"
+#include "spark/values/value.h"
+
+namespace rs::spark {
+using ValueOfSlot = std::function<StatusOr<Value>(rows::Slot)>;
+
+// Errors: kNotInSpark, which names the function.
+StatusOr<Value> translate_expression(const rows::Expression& expression, const ValueOfSlot& value_of);
+
+// Returns a storable Column for agg(). `argument` and `order` are what translate_expression() made of those slots.
+// On a `live` DataFrame, Spark allows no DISTINCT in an aggregate.
+StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order, bool live);
+
+// True for the functions by which the planner checks the argument of an aggregate, such as "summand" and "sortable".
+// Their translation leaves the conversion to translate_aggregate() and order_key().
+bool checks_argument(std::string_view function);
+
+// The translation of one entry of rows::all_functions().
+struct Function {
+  std::string_view name;
+  StatusOr<Value> (*translate)(std::span<const Value> arguments) = nullptr;
+};
+}  // namespace rs::spark
