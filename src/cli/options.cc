@@ -32,6 +32,7 @@ struct Raw : FailureOptions {
   bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
   std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine, ui;
   std::string config_file, folder, meta, run_cluster, run_node;
+  std::vector<std::string> shipped_files;
   bool connect = false, detach = false, update = false, skip_missing = false;
   std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
 };
@@ -81,6 +82,14 @@ void add_check_options(CLI::App* check, Raw* raw) {
   check->add_option("--node", raw->run_node);
 }
 
+// These are also the options of `export`.
+void add_spark_options(CLI::App* app, Raw* raw) {
+  app->add_flag("--at-least-once", raw->at_least_once)->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+  app->add_option("--file", raw->shipped_files)->allow_extra_args(false)->check([](const std::string& path) {
+    return path.empty() ? std::string("expected a file or a directory") : std::string();
+  });
+}
+
 void add_run_options(CLI::App* run, Raw* raw) {
   // An unset variable, --state "$X", must not cost the promise.
   run->add_option("--state", raw->state)->check([](const std::string& name) {
@@ -110,8 +119,8 @@ void add_run_options(CLI::App* run, Raw* raw) {
   run->add_flag("--skip-missing", raw->skip_missing);
   run->add_flag("--overwrite", raw->overwrite);
   run->add_flag("--no-chain", raw->no_chain);
-  run->add_flag("--at-least-once", raw->at_least_once);
   for (CLI::Option* option : run->get_options()) option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+  add_spark_options(run, raw);
 }
 
 void add_node_options(CLI::App* node, Raw* raw) {
@@ -149,10 +158,10 @@ Status unknown_option(const std::string& given, const CLI::App& app) {
   const std::string near(nearest(name, views));
   const std::string message = "unknown option " + name;
   if (app.get_name() == "run" && name == "--name") return usage(message, "use --state NAME");
-  if (app.get_name() == "run" && (name == "--env" || name == "--file" || name == "--requirements"))
+  if (app.get_name() == "run" && (name == "--env" || name == "--requirements"))
     return usage(message, "omit it: under run, programs use this machine's files, variables and packages");
   if (!near.empty()) return usage(message, "did you mean " + near + "?");
-  if (app.get_name() == "run" || app.get_name() == "dev" || app.get_name() == "node")
+  if (app.get_name() == "run" || app.get_name() == "export" || app.get_name() == "dev" || app.get_name() == "node")
     return usage(message, see_help(app));
   const bool named = app.get_name() == "state" || app.get_name() == "explain" || app.get_name() == "help";
   return usage(message, std::string("use only -h, -q or --json") +
@@ -318,7 +327,12 @@ Status read_engine(const Raw& raw, Invocation* to) {
   constexpr std::string_view kWithMaster = "spark=";
   if (raw.engine == "spark") to->spark_master = "local[*]";
   if (raw.engine.starts_with(kWithMaster)) to->spark_master = raw.engine.substr(kWithMaster.size());
-  if (to->spark_master.empty()) return raw.engine == "embedded" ? Ok() : only("--engine", raw.engine, "spark");
+  if (to->spark_master.empty()) {
+    if (raw.engine != "embedded") RS_RETURN_IF_ERROR(only("--engine", raw.engine, "spark"));
+    if (raw.shipped_files.empty() || to->command == Command::kExport) return Ok();
+    return usage("--file requires --engine spark",
+                 "omit it: under run, programs use this machine's files, variables and packages");
+  }
   const std::string other = raw.plan                 ? "--plan"
                             : !raw.profile.empty()   ? "--profile"
                             : !raw.ui.empty()        ? "--ui"
@@ -374,6 +388,7 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   run.overwrite = raw.overwrite;
   run.no_chain = raw.no_chain;
   run.at_least_once = raw.at_least_once;
+  run.shipped_files = raw.shipped_files;
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
   to->plan = raw.plan;
@@ -536,6 +551,7 @@ std::string take_command(std::vector<std::string>* arguments) {
 void add_options(const std::string& command, CLI::App* app, Raw* raw) {
   add_common_options(app, raw);
   if (command == "run") add_run_options(app, raw);
+  if (command == "export") add_spark_options(app, raw);
   if (command == "check") add_check_options(app, raw);
   if (command == "node") add_node_options(app, raw);
   if (command == "dev") add_dev_options(app, raw);

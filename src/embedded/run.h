@@ -45,11 +45,12 @@ struct RunOptions {
   std::string temp_folder;         // Where states and sorting spill. Empty: /tmp.
   std::string picture;             // a file that the caller writes when all is done: it must be nobody's else
   ProgramLimits program_limits = {};
-  ConnectCluster connect = nullptr;           // Needed if the source or the sink lies in a cluster.
-  bool update = false;                        // The job replaces the one that the state was started with.
-  bool skip_missing = false;                  // Continue after input that retention has removed.
-  std::optional<uint64_t> retry_for_ms = {};  // How long a failing program is retried. UINT64_MAX: without limit.
-  bool only_connects = false;                 // describe_plan() also tries the connections of external ends.
+  ConnectCluster connect = nullptr;             // Needed if the source or the sink lies in a cluster.
+  bool update = false;                          // The job replaces the one that the state was started with.
+  bool skip_missing = false;                    // Continue after input that retention has removed.
+  std::optional<uint64_t> retry_for_ms = {};    // How long a failing program is retried. UINT64_MAX: without limit.
+  bool only_connects = false;                   // describe_plan() also tries the connections of external ends.
+  std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
 };
 
 struct Progress {
