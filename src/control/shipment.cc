@@ -5,8 +5,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "io/cipher.h"
@@ -15,7 +13,6 @@
 namespace rs {
 namespace {
 constexpr std::string_view kOwnDirectorySuffix = "+d";
-constexpr size_t kMostShippedPathBytes = 1024;
 constexpr size_t kSealedPaddingBytes = 64;  // Values are padded to a multiple of this, which hides their length.
 
 std::string key_of_variables(const Uuid& secret) {
@@ -93,26 +90,6 @@ Status check_shipment_counts(size_t files, size_t variables) {
   return Ok();
 }
 }  // namespace
-
-std::string normal_path(std::string_view path) {
-  const bool absolute = path.starts_with('/');
-  const std::string whole(path);
-  const std::vector<std::string> parts = absl::StrSplit(whole, '/', absl::SkipEmpty());
-  std::vector<std::string> kept;
-  for (const std::string& part : parts) {
-    if (part == ".." && !kept.empty() && kept.back() != "..")
-      kept.pop_back();
-    else if (part != "." && (part != ".." || !absolute))
-      kept.push_back(part);
-  }
-  return (absolute ? "/" : "") + absl::StrJoin(kept, "/");
-}
-
-bool is_shipped_path(std::string_view path) {
-  const std::string_view name = path.substr(path.rfind('/') + 1);
-  return !name.empty() && name != ".." && path.size() <= kMostShippedPathBytes &&
-         path.find('\0') == std::string_view::npos && normal_path(path) == path;
-}
 
 bool is_variable_name(std::string_view name) {
   const auto allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_'; };

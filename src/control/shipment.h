@@ -9,12 +9,10 @@
 #include "control/submitted_job.h"
 #include "io/clock.h"
 #include "plan/lookup_tables.h"
+#include "plan/scripts/shipped_path.h"
 
 namespace rs {
 // The limits of one job, after all resumes and updates.
-constexpr size_t kMostShippedFiles = 2000;  // A local file can have two paths, so this is twice the client's limit.
-constexpr size_t kMostShippedFileBytes = size_t{256} << 20;
-constexpr size_t kMostRequirementsBytes = size_t{256} << 10;
 constexpr size_t kMostVariables = 64, kMostVariableBytes = size_t{32} << 10;
 
 using Variables = std::vector<std::pair<std::string, std::string>>;  // Names and values.
@@ -26,13 +24,6 @@ struct Shipment {
   Variables variables;
   PinnedTables tables = {};  // Of lookups. They become part of the plan, so they are not among `files`.
 };
-
-// Removes ".", doubled slashes and each ".." that follows a name, without looking at a disk. The result is absolute,
-// or relative with ".." only at its start; it is empty for the working directory.
-std::string normal_path(std::string_view path);
-
-// Whether `path` is normalized and can name a file.
-bool is_shipped_path(std::string_view path);
 
 // A POSIX name: letters, digits and underscores, and no digit first.
 bool is_variable_name(std::string_view name);

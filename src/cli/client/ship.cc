@@ -9,15 +9,16 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "cli/client/bundle.h"
 #include "cli/client/local_file.h"
 #include "cli/client/meter.h"
 #include "cli/client/upload.h"
+#include "cli/format.h"
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
 #include "operators/lookup/lookup.h"
 #include "plan/job_text.h"
 #include "plan/lookup_tables.h"
+#include "plan/scripts/bundle.h"
 
 namespace rs {
 namespace {
@@ -174,6 +175,10 @@ class Shipping {
       return std::ranges::find(bundle_.programs(), program.argv0);
     });
     shipped_.notes = bundle_.notes();
+    if (bundle_.count() > 0)
+      shipped_.notes.insert(shipped_.notes.begin(), "sending " + count_of(bundle_.count(), "file", "files") + " (" +
+                                                        bytes_text(static_cast<double>(bundle_.bytes())) +
+                                                        "): " + absl::StrJoin(bundle_.labels(), ", ") + "\n");
     if (!options_.requirements.empty())
       shipped_.notes.push_back("sending requirements: " + options_.requirements + "\n");
     if (!options_.env.empty())

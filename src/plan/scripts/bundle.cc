@@ -1,4 +1,4 @@
-#include "cli/client/bundle.h"
+#include "plan/scripts/bundle.h"
 
 #include <algorithm>
 
@@ -7,11 +7,10 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/format.h"
-#include "control/shipment.h"
 #include "io/path.h"
 #include "plan/beyond_line.h"
 #include "plan/scripts/script_imports.h"
+#include "plan/scripts/shipped_path.h"
 
 namespace rs {
 namespace {
@@ -339,17 +338,27 @@ Status Bundle::add_requirement(const std::string& option, const std::string& wor
   return content.ok() ? add_requirement_lines(*content, directory_of(place)) : cannot_send(path, content.status());
 }
 
-std::vector<std::string> Bundle::notes() const {
+std::vector<std::string> Bundle::absolute_arguments() const {
+  std::vector<std::string> paths;
+  for (const auto& [path, why] : left_)
+    if (path.starts_with('/') && absolute_.contains(path)) paths.push_back(path);
+  return paths;
+}
+
+std::vector<std::string> Bundle::labels() const {
   std::map<std::string, std::set<std::string>> groups;
   for (const auto& [path, file] : files_) groups[file.label].insert(file.local);
-  std::vector<std::string> labels, notes;
+  std::vector<std::string> labels;
   labels.reserve(groups.size());
-  for (const auto& [label, locals] : groups)
-    labels.push_back(label.ends_with('/') ? label + " (" + count_of(locals.size(), "file", "files") + ")" : label);
-  if (!labels.empty())
-    notes.push_back(absl::StrCat("sending ", count_of(counted_.size(), "file", "files"), " (",
-                                 bytes_text(static_cast<double>(bytes_)), "): ", absl::StrJoin(labels, ", "), "\n"));
-  notes.insert(notes.end(), warnings_.begin(), warnings_.end());
+  for (const auto& [label, locals] : groups) {
+    const char* const noun = locals.size() == 1 ? " file)" : " files)";
+    labels.push_back(label.ends_with('/') ? absl::StrCat(label, " (", locals.size(), noun) : label);
+  }
+  return labels;
+}
+
+std::vector<std::string> Bundle::notes() const {
+  std::vector<std::string> notes = warnings_;
   size_t left = 0;
   for (const auto& [path, why] : left_) {
     const auto below = files_.lower_bound(path + "/");

@@ -1,4 +1,4 @@
-#include "cli/client/bundle.h"
+#include "plan/scripts/bundle.h"
 
 #include <gtest/gtest.h>
 
@@ -7,9 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "control/shipment.h"
 #include "io/real/real.h"
 #include "io/real/scratch_folder.h"
+#include "plan/scripts/shipped_path.h"
 
 namespace rs {
 namespace {
@@ -38,6 +38,7 @@ class BundleTest : public testing::Test {
     EXPECT_EQ(bundle_.add_stage(&parsed), Ok());
     return paths();
   }
+  std::string labels() const { return absl::StrJoin(bundle_.labels(), ", "); }
   std::string notes() const { return absl::StrJoin(bundle_.notes(), ""); }
 
   io::ScratchFolder scratch_;
@@ -109,7 +110,8 @@ TEST_F(BundleTest, ADirectoryGoesWithoutHiddenFilesAndLinksThatLeaveIt) {
   std::filesystem::create_directory_symlink("..", here_ + "/d/e/loop");
   ASSERT_EQ(bundle_.add_option(here_ + "/d/"), Ok());
   EXPECT_EQ(paths(), "d/a d/e/b d/inside");
-  EXPECT_TRUE(notes().starts_with("sending 2 files (0 B): d/ (2 files)\n")) << notes();
+  EXPECT_EQ(bundle_.count(), 2U);
+  EXPECT_EQ(labels(), "d/ (2 files)");
   EXPECT_NE(notes().find("d/outside is not sent"), std::string::npos) << notes();
 }
 
@@ -129,7 +131,7 @@ TEST_F(BundleTest, InAResumeAFileReplacesTheScriptOfItsName) {
   bundle_.allow_replacing(stage("./bin/op"));
   ASSERT_EQ(bundle_.add_option("fixed/op"), Ok());
   EXPECT_EQ(paths(), "bin/helper.py bin/op");
-  EXPECT_NE(notes().find("fixed/op as bin/op"), std::string::npos) << notes();
+  EXPECT_NE(labels().find("fixed/op as bin/op"), std::string::npos) << labels();
   write("op2", "");
   std::filesystem::permissions(here_ + "/op2", std::filesystem::perms::owner_all);
   ASSERT_EQ(bundle_.add_option("op2"), Ok());

@@ -39,7 +39,11 @@ class Bundle {
   const std::vector<std::string>& programs() const { return programs_; }     // As argv[0]. Each is among files().
   const std::map<std::string, BundleFile>& files() const { return files_; }  // By their normalized path in the job.
   uint64_t bytes() const { return bytes_; }
-  std::vector<std::string> notes() const;  // What is sent, and what the user may expect to be sent but is not.
+  size_t count() const { return counted_.size(); }  // A file with two paths counts once.
+  std::vector<std::string> labels() const;          // What is sent. A directory is one entry.
+  std::vector<std::string> notes() const;           // What the user may expect to be sent but is not.
+  // The absolute paths of existing files that stages name. Unless they are among files(), they are not sent.
+  std::vector<std::string> absolute_arguments() const;
 
  private:
   struct Place {  // A file or directory, which has different paths in the job and on this machine.
