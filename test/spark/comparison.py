@@ -3,23 +3,19 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
+import shlex
 import subprocess
-import sys
+import tempfile
 import time
 from collections import Counter
-from contextlib import chdir, suppress
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from typing import Any, Iterable
-from unittest.mock import patch
 
-# In the place of spark-submit: it hands the program to this process, which has a JVM already, and waits.
-HAND_OVER = '#!/bin/bash\nln -s "${@: -1}" "$SPARK_HOME/program"; read -r < "$SPARK_HOME/ended"\n'
-EXPECTED_REFUSAL = re.compile(rb"RS1500\]: (hydfs:|--on-error|--emit|--max-line|--batch-timeout)")
+from differences import REFUSALS, VALUE_ERRORS, keeps_order, nearly_equal
 
-BEYOND_SPARK = re.compile(rb"more than 38 digits|cannot compare|\"(NaN|nan|-?inf|\s.*|\d+[ ,'].*)\" is not a number")
+PATIENCE_S = 600
 
 
 @dataclass
@@ -29,80 +25,114 @@ class Case:
     folder: Path
     stdin: str = os.devnull
 
-    def keeps_order(self) -> bool:
-        stages = re.findall(r"(?:^|\| *)(?:\d+x )?(count|distinct|sum|avg|min|max|top|sort)\b", "|".join(self.arguments))
-        return not stages or stages[-1] in ("top", "sort")
+    def job(self) -> str:
+        saved = [self.folder / word for word in self.arguments if re.fullmatch(r"[\w.-]+\.(yaml|json)", word)]
+        stages = [re.sub(r"(?m)^\s*- (run: )?['\"]?", "|", path.read_text(errors="replace")) for path in saved if path.is_file()]
+        return "|".join(self.arguments + stages)
+
+
+def is_refused(said: bytes, names: list[str]) -> bool:
+    message = re.search(rb"error\[RS1500\]: (.*)", said)
+    return bool(message and any(name.encode() in message[1] for name in names))
+
+
+def sorted_lines(text: bytes) -> bytes:
+    return b"\n".join(sorted(text.split(b"\n")))
+
+
+def first_difference(got: Any, wanted: Any) -> str:
+    if isinstance(got, bytes) and isinstance(wanted, bytes):
+        start = os.path.commonprefix([got, wanted]).rfind(b"\n") + 1
+        sizes = [text.count(b"\n") for text in (got, wanted, got[:start])]
+        return (f"{sizes[0]} lines on Spark, {sizes[1]} embedded, from line {sizes[2] + 1}:\n"
+                f"    Spark    {got[start:]!r:.400}\n    embedded {wanted[start:]!r:.400}")
+    return f"Spark {got!r:.200}, embedded {wanted!r:.200}"
+
+
+def differences(job: str, got: dict[str, Any], wanted: dict[str, Any]) -> list[str]:
+    """Compares the parts of two outcomes, with the tolerances that the job's stages allow."""
+    found = []
+    for name in got | wanted:
+        ours, theirs = got.get(name), wanted.get(name)
+        if isinstance(ours, bytes) and isinstance(theirs, bytes):
+            if not keeps_order(job):
+                ours, theirs = sorted_lines(ours), sorted_lines(theirs)
+            if ours != theirs and nearly_equal(job, ours, theirs):
+                continue
+        if ours != theirs:
+            found.append(f"  {name!a}: {first_difference(ours, theirs)}")
+    return found
+
+
+def summarize(part: str, verdicts: Iterable[str]) -> bool:
+    start, counts = time.monotonic(), Counter(verdicts)
+    print(f"{part}:", ", ".join(f"{count} {verdict}" for verdict, count in counts.most_common()),
+          f"({time.monotonic() - start:.0f} s)", flush=True)
+    return bool(counts) and not counts["failed"]
+
+
+def small_splits(case: Case) -> str:
+    """Returns the options under which the largest input has about three splits, and a shuffle has several partitions."""
+    sizes = [os.path.getsize(path) for path in [Path(case.stdin), *case.folder.rglob("*")] if os.path.isfile(path)]
+    return (f"--conf spark.sql.files.maxPartitionBytes={max(sizes + [sum(sizes) // 2, 24]) // 3} "
+            "--conf spark.sql.adaptive.coalescePartitions.enabled=false")
 
 
 class Comparison:
-    def __init__(self, binary: str, folder: Path) -> None:
-        self.binary, self.home, self.work = binary, folder, folder / "work"
-        (folder / "bin").mkdir()
-        (folder / "bin/spark-submit").write_text(HAND_OVER)
-        (folder / "bin/spark-submit").chmod(0o755)
-        os.mkfifo(folder / "ended")
-        from pyspark.sql import SparkSession  # type: ignore
-        self.session = SparkSession.builder.config(map={
-            "spark.master": "local[2]", "spark.ui.enabled": "false", "spark.ui.showConsoleProgress": "false",
-            "spark.driver.bindAddress": "127.0.0.1", "spark.driver.host": "127.0.0.1", "spark.log.level": "OFF"}).getOrCreate()
+    """`environment` selects a warm Spark (warm.py)."""
 
-    def execute(self, program: Path, case: Case) -> None:
-        """Runs the program with splits so small that the largest input has about three."""
-        names: dict[str, Any] = {"__name__": "generated"}
-        exec(compile(program.read_bytes(), program, "exec"), names)
-        sizes = [os.path.getsize(path) for path in [Path(case.stdin), *self.work.rglob("*")] if os.path.isfile(path)]
-        names["SPLIT_BYTES"] = max(sizes + [sum(sizes) // 2, 24]) // 3
-        names["fetch"] = partial(names["fetch"], most_blocks=8)
-        with chdir(self.work), patch.object(sys, "argv", [str(program)]), patch.object(type(self.session), "stop"):
-            with suppress(Exception):  # The program has reported it to rainstorm.
-                names["submit_monitored"](names["job"])
+    def __init__(self, binary: str, environment: dict[str, str], verbose: bool = False) -> None:
+        self.binary, self.environment, self.verbose = binary, os.environ | environment, verbose
 
     def outcome(self, case: Case, engine: str) -> tuple[dict[str, Any], bytes]:
-        shutil.rmtree(self.work, ignore_errors=True)
-        subprocess.run(["cp", "-a", case.folder, self.work], check=True)
-        program, out, err = self.home / "program", self.home / "out", self.home / "err"
-        with open(case.stdin, "rb") as stdin, out.open("wb") as stdout, err.open("wb") as stderr:
-            child = subprocess.Popen([self.binary, "run", "--engine", engine, *case.arguments], cwd=self.work, stdin=stdin,
-                                     stdout=stdout, stderr=stderr, env=os.environ | {"SPARK_HOME": str(self.home)})
-        try:
-            while child.poll() is None:
-                time.sleep(0.005)
-                if program.exists():
-                    self.execute(program.resolve(), case)
-                    program.unlink()
-                    (self.home / "ended").write_text("\n")
-        finally:
-            child.kill()
-        texts = {str(path.relative_to(self.work)): path.read_bytes() for path in self.work.rglob("*") if path.is_file()}
-        texts["stdout"] = out.read_bytes() if child.returncode == 0 else b""
-        if not case.keeps_order():
-            texts = {name: b"\n".join(sorted(text.split(b"\n"))) for name, text in texts.items()}
-        said = err.read_bytes()
-        return {**texts, "exit code": child.returncode, "error": re.findall(rb"error\[(\w+)", said),
-                "missing numbers": re.findall(rb"(\S+) lines? had no number", said)}, said
+        with tempfile.TemporaryDirectory(prefix="spark-case-") as folder, open(case.stdin, "rb") as stdin:
+            work = Path(folder, "work")
+            subprocess.run(["cp", "-a", case.folder, work], check=True)
+            done = subprocess.run([self.binary, "run", "--engine", engine, *case.arguments], cwd=work, stdin=stdin,
+                                  capture_output=True, timeout=PATIENCE_S,
+                                  env=self.environment | {"WARM_SPARK_OPTIONS": small_splits(case), "XDG_STATE_HOME": folder})
+            return {**files_in(work), "stdout": done.stdout if done.returncode == 0 else b"", "exit code": done.returncode,
+                    "error": re.findall(rb"error\[(\w+)", done.stderr),
+                    "missing numbers": re.findall(rb"(\S+) lines? had no number", done.stderr)}, done.stderr
 
     def check(self, case: Case) -> str:
         got, said = self.outcome(case, "spark")
-        if EXPECTED_REFUSAL.search(said):
+        if is_refused(said, REFUSALS):
             return "refused by name"
-        wanted, _ = self.outcome(case, "embedded")
-        different = [name for name in got | wanted if got.get(name) != wanted.get(name)]
-        # Random input may have several bad lines, and either engine may come to any of them first.
-        if case.name.startswith("seed") and different == ["error"] and got["error"][0].startswith(b"RS103"):
-            return "other bad line"
-        if different and wanted["error"] == [b"RS1024"] and b"warning" in said:
-            return "only warned of a lost key"
-        # Spark has no floats, and refuses some spellings of numbers and times that the engine reads.
-        if different and got["error"] in ([b"RS1031"], [b"RS1032"]) and BEYOND_SPARK.search(said):
-            return "value refused"
+        wanted, complaint = self.outcome(case, "embedded")
+        different = differences(case.job(), got, wanted)
+        if self.verbose:
+            print(f"{case.name}: {shlex.join(case.arguments)!a:.200}\n  {got['stdout']!r:.600} {got['error'] or ''}", flush=True)
         if not different:
-            return "same error" if got["exit code"] else "same bytes" if case.keeps_order() else "same lines"
-        print(f"FAILED {case.name}: {case.arguments!a:.300}\n  stderr {said[-500:]!r}")
-        for name in different:
-            print(f"  {name!a}\n    Spark    {got.get(name)!r:.400}\n    embedded {wanted.get(name)!r:.400}", flush=True)
+            return "same error" if got["exit code"] else "same in order" if keeps_order(case.job()) else "same lines"
+        # Random input may have several bad lines, and either engine may come to any of them first.
+        if case.name.startswith("seed") and all(b"RS103" in b"".join(each["error"]) for each in (got, wanted)):
+            return "other bad line"
+        if wanted["error"] == [b"RS1024"] and b"warning" in said:
+            return "only warned of a lost key"
+        if got["error"] and any(re.search(message.encode(), said) for message in VALUE_ERRORS):
+            return "value refused"
+        errors = [f"  {engine} said {text[text.find(b'error['):]!r:.600}"
+                  for engine, text in (("Spark", said), ("embedded", complaint)) if b"error[" in text or b"CHECK" in text]
+        heading = f"FAILED {case.name}: {' '.join(case.arguments)!a:.700}"
+        print("\n".join([heading, *errors, *different[:1 if errors else 3]]), flush=True)
         return "failed"
 
-    def check_all(self, part: str, cases: Iterable[Case]) -> bool:
-        verdicts = Counter(self.check(case) for case in cases)
-        print(f"{part}:", ", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common()), flush=True)
-        return bool(verdicts) and not verdicts["failed"]
+    def check_all(self, part: str, cases: Iterable[Case], at_once: int = 2) -> bool:
+        """Two jobs at once keep two cores busy, since a job's driver and the JVM mostly wait for each other."""
+        with ThreadPoolExecutor(at_once) as pool:
+            return summarize(part, pool.map(self.check, cases))
+
+
+def files_in(folder: Path) -> dict[str, bytes]:
+    return by_directory({str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()})
+
+
+def by_directory(files: dict[str, bytes]) -> dict[str, bytes]:
+    """Joins the parts in each directory of results, whose number and names differ, and leaves out the engines' markers."""
+    joined: dict[str, bytes] = {}
+    for name, data in sorted(files.items()):
+        if not re.search(r"(^|/)(_SUCCESS|_rainstorm[^/]*|\.[^/]*\.crc)$", name):
+            name = re.sub(r"(^|/)part-[^/]*$", r"\1part-*", name)
+            joined[name] = sorted_lines(joined.get(name, b"") + data).lstrip(b"\n") + b"\n" if name.endswith("part-*") else data
+    return joined

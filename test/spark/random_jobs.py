@@ -2,10 +2,14 @@
 from __future__ import annotations
 
 import json
+import re
+import tempfile
 from pathlib import Path
 from random import Random
 from shlex import quote
 
+import random_events
+import random_rows
 from comparison import Case
 
 LETTERS = [*"aaabbbAB  \t,,01._-\"'\\\r\v\0\x1c\x85\xa0äÄßkK\u212aſı٣😀\u2028\ufeff", "\udcff", "\udce4"]
@@ -97,9 +101,36 @@ class Dice(Random):
         return text, "json:in | " + self.one("identity", "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
 
 
-def random_case(seed: int, folder: Path) -> Case:
+def write_rows_case(seed: int, folder: Path) -> str:
+    """Expressions, `stats`, `lookup`, `top`, `dedup` and `sort`, as test/rows checks them against DuckDB."""
+    is_json = Random(seed).random() < 0.5
+    (random_rows.write_json if is_json else random_rows.write_csv)(random_rows.random_table(seed, 60), folder / "in", seed // 6)
+    random_rows.write_rates(folder / "rates.csv")
+    stages = random_rows.random_case(seed, is_json, Path("rates.csv")).stages
+    return f"{'json' if is_json else 'csv'}:in | {' | '.join(stages)} > json:out"
+
+
+def write_events_case(seed: int, folder: Path) -> str:
+    """Windows and joins, as test/windows checks them. No row of a finite job is late on Spark, so none may be late here."""
+    case = random_events.random_case(seed, 80)
+    for name, partitions in zip("lr", case.inputs):
+        (folder / name).mkdir()
+        for number, rows in enumerate(partitions):
+            random_rows.write_json(rows, folder / name / f"{number}.jsonl", seed)
+    stages = " | ".join(case.stages).replace("{right}", "json:r/*.jsonl")
+    if any(case.late):
+        stages = re.sub(r" delay=\w+", "", stages)
+    return f"json:l/*.jsonl | {stages} > json:out"
+
+
+def write_text_case(seed: int, folder: Path) -> str:
     dice = Dice(seed)
     text, job = dice.choice([dice.lines_job, dice.lines_job, dice.numbers_job, dice.marks_job, dice.csv_job, dice.json_job])()
-    (folder / "case").mkdir(exist_ok=True)
-    (folder / "case/in").write_bytes(text.encode(errors="surrogateescape"))
-    return Case(f"seed {seed}", [job], folder / "case")
+    (folder / "in").write_bytes(text.encode(errors="surrogateescape"))
+    return job
+
+
+def random_case(seed: int, home: Path) -> Case:
+    folder = Path(tempfile.mkdtemp(dir=home))
+    write = [write_text_case, write_rows_case, write_text_case, write_events_case][seed % 4]
+    return Case(f"seed {seed}", [write(seed, folder)], folder)

@@ -6,10 +6,12 @@ import re
 import runpy
 import shlex
 import shutil
+import tempfile
 from pathlib import Path
-from typing import Iterator
+from typing import Any, Iterator
 
 from comparison import Case
+from differences import TESTS
 
 RECORDER = r"""#!/bin/bash
 [[ $1 == run ]] || exec {binary} "$@"
@@ -21,10 +23,9 @@ exec {binary} "$@" < "$case/stdin"
 """
 # These commands are about signals, crashes, terminals, limits or endless input, and have no answer to compare.
 WITHOUT_ANSWER = re.compile(r"[^&]& |&$|&-|\b(yes \||tail:|timeout |ulimit |script |mount |unshare |mkfifo |sleep )|FAILPOINT")
-# Tests whose name holds one of these show a difference that docs/using/spark.md names.
-DIFFERENT = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # No limit of lines.
-             "remembers earlier lines", "can tell trials", "if a retry succeeds",  # No trials, and Spark's own retries.
-             "a clock, random numbers", "2-16x is refused"]
+# A test that calls for Spark itself is played as it is written, and its own expectations are checked.
+NAMES_SPARK = re.compile(r"--engine[ =]['\"]?spark|export spark|spark-submit")
+PLAYER = runpy.run_path(str(Path(__file__).parents[1] / "jobs/run"))
 
 
 def plain_arguments(arguments: list[str]) -> list[str]:
@@ -38,31 +39,44 @@ def plain_arguments(arguments: list[str]) -> list[str]:
     return kept
 
 
-def recorded_cases(paths: list[Path], only: str, binary: str, folder: Path) -> Iterator[Case]:
-    player = runpy.run_path(str(Path(__file__).parents[1] / "jobs/run"))
-    cases, recorder = folder / "cases", folder / "recorder"
+def tests_in(paths: list[Path], only: str) -> list[Any]:
+    return [test for path in paths for test in PLAYER["parse"](path) if re.search(only, f"{test.where} {test.name}")]
+
+
+def script_of(test: Any) -> str:
+    return "\n".join(step.rest + "".join(step.lines) for step in test.steps if step.word in ("$", "program", "file"))
+
+
+def names_spark(test: Any) -> bool:
+    return bool(NAMES_SPARK.search(script_of(test)))
+
+
+def play(test: Any, binary: str) -> str:
+    verdict, why = PLAYER["play"](test, binary)
+    if why:
+        print(verdict.upper(), why, flush=True)
+    return verdict
+
+
+def has_answer(test: Any) -> bool:
+    scripts = [step.rest + "".join(step.lines) for step in test.steps if step.word in ("$", "program")]
+    return not any(name in test.name for name in TESTS) and not any(map(WITHOUT_ANSWER.search, scripts))
+
+
+def recorded_cases(test: Any, binary: str, folder: Path) -> Iterator[Case]:
+    cases = Path(tempfile.mkdtemp(dir=folder))
+    recorder = cases.with_suffix(".sh")
     recorder.write_text(RECORDER.format(binary=shlex.quote(binary), cases=shlex.quote(str(cases))))
     recorder.chmod(0o755)
-    tests, played = [test for path in paths for test in player["parse"](path) if re.search(only, test.name)], 0
-    for test in tests:
-        commands = [step for step in test.steps if step.word == "$"]
-        scripts = [step.rest + "".join(step.lines) for step in test.steps if step.word in ("$", "program")]
-        if any(name in test.name for name in DIFFERENT) or any(map(WITHOUT_ANSWER.search, scripts)):
-            continue
-        played += 1
-        cases.mkdir()
-        for step in commands:
-            step.rest += "\ntrue"  # The embedded engine is the judge here, and not what the test expects.
-        test.steps = [step for step in test.steps if step.word in ("$", "file", "program", "needs")]
-        verdict, why = player["play"](test, recorder)
-        assert verdict != "failed", why
-        seen = set()
-        for case in sorted(cases.iterdir(), key=os.path.getmtime):
-            arguments = plain_arguments(os.fsdecode((case / "arguments").read_bytes()).split("\0")[:-1])
-            shutil.rmtree(case / "folder/.bin", ignore_errors=True)
-            key = (*arguments, (case / "stdin").read_bytes())
-            if key not in seen and not {"-n", "--plan", "--save"} & set(arguments):
-                seen.add(key)
-                yield Case(f"{test.where} {test.name}", arguments, case / "folder", str(case / "stdin"))
-        shutil.rmtree(cases)
-    print(f"jobs: taken from {played} of {len(tests)} tests")
+    test.steps = [step for step in test.steps if step.word in ("$", "file", "program", "needs")]
+    for step in test.steps:
+        step.rest += "\ntrue" * (step.word == "$")  # The embedded engine is the judge here, and not what the test expects.
+    assert play(test, str(recorder)) != "failed"
+    seen = set()
+    for case in sorted(cases.iterdir(), key=os.path.getmtime):
+        arguments = plain_arguments(os.fsdecode((case / "arguments").read_bytes()).split("\0")[:-1])
+        shutil.rmtree(case / "folder/.bin", ignore_errors=True)
+        key = (*arguments, (case / "stdin").read_bytes())
+        if key not in seen and not {"-n", "--plan", "--save", "--engine"} & set(arguments):
+            seen.add(key)
+            yield Case(f"{test.where} {test.name}", arguments, case / "folder", str(case / "stdin"))

@@ -1,0 +1,60 @@
+"""The ways in which Spark may differ from the embedded engine. docs/using/spark.md states each of them."""
+from __future__ import annotations
+
+import math
+import re
+
+# The beginnings of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
+REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout"]
+# Messages of a job that stops at a value which the embedded engine can process.
+VALUE_ERRORS = ["more than 38 digits", "cannot compare"]
+# A test whose name holds one of these shows a difference, and is left out.
+TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
+         "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.
+         "a clock, random numbers", "2-16x is refused"]
+# The relative errors of estimates, and of sums of floats, which depend on the order of their terms.
+ESTIMATES = {"approx_distinct": 0.05, "quantile": 0.0101, "median": 0.0101}
+FLOAT_ERROR = 1e-9
+NUMBER = re.compile(rb"(?<![\w.])(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
+
+
+def keeps_order(job: str) -> bool:
+    """Results by key come in another order, unless a `sort` or a `top` of all rows follows."""
+    ordered, keyed = True, False
+    verbs = "by|window|join|dedup|stats|count|distinct|sum|avg|min|max|top|sort"
+    for verb in re.findall(rf"(?:^|\|)\s*(?:\d+x )?({verbs})\b", job):
+        if verb in ("by", "window"):
+            keyed = True
+        elif verb in ("join", "dedup"):
+            ordered = False
+        else:
+            ordered = verb == "sort" or (verb == "top" and not keyed)
+            keyed = False
+    return ordered and not (re.search(r"\bwindow\b", job) and not re.search(r"\bsort\b", job))
+
+
+def nearly_equal(job: str, got: bytes, wanted: bytes) -> bool:
+    """Allows for estimates and for aggregates of floats. In JSON, only the column of an estimate has its tolerance."""
+    estimates = {name: ESTIMATES[call] for name, call in re.findall(rf"(?:(\w+) ?= ?)?\b({'|'.join(ESTIMATES)})\(", job)}
+    adds = bool(re.search(r"\b(sum|avg|stddev)[( ]", job))
+
+    def close(before: bytes, one: bytes, other: bytes) -> bool:
+        column = re.search(rb'"(\w+)":$', before)
+        error = estimates.get(column[1].decode(), 0) if column and "" not in estimates else max(estimates.values(), default=0)
+        if adds and max(len(one), len(other)) > 15 and b"." in one + other and not error:
+            error = FLOAT_ERROR
+        return one == other or (error > 0 and math.isclose(float(one), float(other), rel_tol=error))
+
+    def same_line(one: bytes, other: bytes) -> bool:
+        ours, theirs = NUMBER.split(one), NUMBER.split(other)
+        return ours[::2] == theirs[::2] and all(map(close, ours[::2], ours[1::2], theirs[1::2]))
+
+    lines, left, in_order = got.split(b"\n"), wanted.split(b"\n"), keeps_order(job)
+    if not (estimates or adds) or len(lines) != len(left):
+        return False
+    for line in lines:
+        match = next((index for index, other in enumerate(left[:1] if in_order else left) if same_line(line, other)), None)
+        if match is None:
+            return False
+        del left[match]
+    return True
