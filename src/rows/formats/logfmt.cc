@@ -6,18 +6,6 @@
 
 namespace rs::rows {
 namespace {
-// The key that a path stands for. Keys are flat, but often contain dots.
-std::string logfmt_key(const JsonPath& path) {
-  std::string key;
-  for (const JsonStep& step : path) {
-    if (step.index >= 0)
-      absl::StrAppend(&key, "[", step.index, "]");
-    else
-      absl::StrAppend(&key, &step == path.data() ? "" : ".", step.name);
-  }
-  return key;
-}
-
 class LogfmtFormat {
  public:
   explicit LogfmtFormat(const Parse& parse) : parse_(parse) {
@@ -112,6 +100,17 @@ class LogfmtFormat {
   std::string object_;
 };
 }  // namespace
+
+std::string logfmt_key(const JsonPath& path) {
+  std::string key;
+  for (const JsonStep& step : path) {
+    if (step.index >= 0)
+      absl::StrAppend(&key, "[", step.index, "]");
+    else
+      absl::StrAppend(&key, &step == path.data() ? "" : ".", step.name);
+  }
+  return key;
+}
 
 std::unique_ptr<FormatStep> make_logfmt_parser(const Parse& parse) {
   return std::make_unique<ParseStep<LogfmtFormat>>(parse);

@@ -71,6 +71,11 @@ inline Value cell_or_null(std::string_view text, DecimalMark mark = DecimalMark:
   return text.empty() ? Value() : Value::of_cell(text, mark);
 }
 
+// Rewrites (?<name>...), as Perl and JavaScript spell a named group, to RE2's (?P<name>...).
+std::string with_python_groups(std::string_view pattern);
+// The key of logfmt that a path stands for. Keys are flat, but often contain dots.
+std::string logfmt_key(const JsonPath& path);
+
 std::unique_ptr<FormatStep> make_json_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_logfmt_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_csv_parser(const Parse& parse);

@@ -8,31 +8,6 @@
 
 namespace rs::rows {
 namespace {
-// Rewrites (?<name>...), as Perl and JavaScript spell a named group, to RE2's (?P<name>...).
-std::string with_python_groups(std::string_view pattern) {
-  std::string result;
-  for (bool in_class = false; !pattern.empty();) {
-    size_t size = pattern[0] == '\\' ? 2 : 1;
-    if (pattern.starts_with("\\Q")) {
-      size = std::min(pattern.find("\\E"), pattern.size());
-    } else if (in_class && pattern.starts_with("[:") && pattern.substr(0, 12).find(":]") != pattern.npos) {
-      size = pattern.find(":]") + 2;
-    } else if (!in_class && pattern[0] == '[') {
-      size = pattern.starts_with("[^]") ? 3 : pattern.starts_with("[]") ? 2 : 1;
-      in_class = true;
-    } else if (pattern[0] == ']') {
-      in_class = false;
-    } else if (!in_class && pattern.starts_with("(?<") && !pattern.starts_with("(?<=") &&
-               !pattern.starts_with("(?<!")) {
-      result += "(?P";
-      pattern.remove_prefix(2);
-    }
-    result += pattern.substr(0, size);
-    pattern.remove_prefix(std::min(size, pattern.size()));
-  }
-  return result;
-}
-
 re2::RE2::Options group_options(re2::RE2::Options::Encoding encoding) {
   re2::RE2::Options options;
   options.set_encoding(encoding);
@@ -85,6 +60,30 @@ class RegexFormat {
   std::vector<re2::StringPiece> matches_;
 };
 }  // namespace
+
+std::string with_python_groups(std::string_view pattern) {
+  std::string result;
+  for (bool in_class = false; !pattern.empty();) {
+    size_t size = pattern[0] == '\\' ? 2 : 1;
+    if (pattern.starts_with("\\Q")) {
+      size = std::min(pattern.find("\\E"), pattern.size());
+    } else if (in_class && pattern.starts_with("[:") && pattern.substr(0, 12).find(":]") != pattern.npos) {
+      size = pattern.find(":]") + 2;
+    } else if (!in_class && pattern[0] == '[') {
+      size = pattern.starts_with("[^]") ? 3 : pattern.starts_with("[]") ? 2 : 1;
+      in_class = true;
+    } else if (pattern[0] == ']') {
+      in_class = false;
+    } else if (!in_class && pattern.starts_with("(?<") && !pattern.starts_with("(?<=") &&
+               !pattern.starts_with("(?<!")) {
+      result += "(?P";
+      pattern.remove_prefix(2);
+    }
+    result += pattern.substr(0, size);
+    pattern.remove_prefix(std::min(size, pattern.size()));
+  }
+  return result;
+}
 
 StatusOr<std::vector<std::string>> regex_columns(std::string_view pattern) {
   const auto refuse = [](const std::string& problem, const char* next) {

@@ -5,30 +5,13 @@
 #include "absl/time/time.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/settings.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "rows/value/times.h"
 
 namespace rs::rows {
 namespace {
-// Up to kMicrosecond, these are also units.
-enum class DatePart {
-  kYear,
-  kQuarter,
-  kMonth,
-  kWeek,
-  kDay,
-  kHour,
-  kMinute,
-  kSecond,
-  kMillisecond,
-  kMicrosecond,
-  kDayOfWeek,
-  kIsoDayOfWeek,
-  kDayOfYear,
-  kIsoYear,
-  kEpoch,
-};
 constexpr std::string_view kPartNames[] = {"year", "quarter", "month",  "week",        "day",
                                            "hour", "minute",  "second", "millisecond", "microsecond",
                                            "dow",  "isodow",  "doy",    "isoyear",     "epoch"};
@@ -102,9 +85,7 @@ std::optional<Value> time_or_duration(Operands& in, size_t argument) {
 Value part_of_argument(DatePart part, Operands& in, size_t argument) {
   const std::optional<Value> value = time_or_duration(in, argument);
   if (!value || value->is_null()) return {};
-  const bool needs_year =
-      part == DatePart::kYear || part == DatePart::kWeek || (part > DatePart::kMicrosecond && part != DatePart::kEpoch);
-  if (needs_year && has_no_year(*value)) return refuse_no_year(in, argument);
+  if (needs_year(part) && has_no_year(*value)) return refuse_no_year(in, argument);
   if (value->type == Type::kTime || part == DatePart::kEpoch) return part_of_time(part, value->integer);
   if (part < DatePart::kHour || part > DatePart::kMicrosecond)
     return in.refuse(argument, {"is a duration, not a time", "divide it to get days: COLUMN / 1d"});
@@ -121,12 +102,7 @@ Value fixed_part(Operands& in) {
 template <DatePart kLast>
 struct NamedPart {
   bool compile(Operands& in) {
-    const std::string name = absl::AsciiStrToLower({in.text(0).data(), in.text(0).size()});
-    std::optional<DatePart> found;
-    for (size_t i = 0; i < std::size(kPartNames); ++i)
-      if (name == kPartNames[i] || name == std::string(kPartNames[i]) + "s") found = static_cast<DatePart>(i);
-    for (const auto& [alias, aliased] : kPartAliases)
-      if (name == alias) found = aliased;
+    const std::optional<DatePart> found = date_part_named(in.text(0));
     part = found.value_or(DatePart::kYear);
     if (found && part <= kLast) return true;
     in.refuse(0,
@@ -300,6 +276,22 @@ constexpr Function kCalendarFunctions[] = {
      with_state<ShiftZone<false>, Need::kSetting, Need::kTime>},
 };
 }  // namespace
+
+std::optional<DatePart> date_part_named(std::string_view text) {
+  const std::string name = absl::AsciiStrToLower({text.data(), text.size()});
+  for (size_t i = 0; i < std::size(kPartNames); ++i)
+    if (name == kPartNames[i] || name == std::string(kPartNames[i]) + "s") return static_cast<DatePart>(i);
+  for (const auto& [alias, aliased] : kPartAliases)
+    if (name == alias) return aliased;
+  return std::nullopt;
+}
+
+std::string_view name_of(DatePart part) { return kPartNames[static_cast<size_t>(part)]; }
+
+bool needs_year(DatePart part) {
+  return part == DatePart::kYear || part == DatePart::kWeek ||
+         (part > DatePart::kMicrosecond && part != DatePart::kEpoch);
+}
 
 bool has_no_year(const Value& time) {
   return time.type == Type::kTime && time.data != nullptr && read_value(time).form == Ticks::Form::kNoYear;

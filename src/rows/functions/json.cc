@@ -7,25 +7,16 @@
 #include "rows/formats/format.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/settings.h"
 #include "rows/value/characters.h"
 
 namespace rs::rows {
 namespace {
-// Accepts $.a[0], .a[0], and a bare key or index.
-std::optional<JsonPath> path_from(std::string_view text) {
-  if (text == "$") return JsonPath();
-  if (text.starts_with("$.") || text.starts_with("$["))
-    return parse_json_path("." + std::string(text.substr(text[1] == '.' ? 2 : 1)));
-  if (text.starts_with('.')) return parse_json_path(text);
-  const bool is_index = !text.empty() && text.size() < 10 && text.find_first_not_of("0123456789") == text.npos;
-  return is_index ? parse_json_path(".[" + std::string(text) + "]") : JsonPath{{std::string(text)}};
-}
-
 template <bool kAsText>
 class ExtractMember {
  public:
   bool compile(Operands& in) {
-    const std::optional<JsonPath> path = in.text(1).starts_with('/') ? std::nullopt : path_from(in.text(1));
+    const std::optional<JsonPath> path = member_path(in.text(1));
     if (path)
       reader_.emplace(*path);
     else
@@ -230,6 +221,16 @@ constexpr Function kJsonFunctions[] = {
     {"try_cast_json", 1, 1, {}, {}, {}, with_state<CastToJson<false>, Need::kAny>},
 };
 }  // namespace
+
+std::optional<JsonPath> member_path(std::string_view text) {
+  if (text.starts_with('/')) return std::nullopt;
+  if (text == "$") return JsonPath();
+  if (text.starts_with("$.") || text.starts_with("$["))
+    return parse_json_path("." + std::string(text.substr(text[1] == '.' ? 2 : 1)));
+  if (text.starts_with('.')) return parse_json_path(text);
+  const bool is_index = !text.empty() && text.size() < 10 && text.find_first_not_of("0123456789") == text.npos;
+  return is_index ? parse_json_path(".[" + std::string(text) + "]") : JsonPath{{std::string(text)}};
+}
 
 std::span<const Function> json_functions() { return kJsonFunctions; }
 }  // namespace rs::rows

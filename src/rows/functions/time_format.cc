@@ -5,40 +5,20 @@
 #include "absl/strings/str_replace.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/settings.h"
 #include "rows/value/times.h"
 
 namespace rs::rows {
 namespace {
-struct FormatItem {
-  bool is_specifier = false;
-  char letter = 0;  // Of the specifier, or the literal byte.
-  bool padded = true;
-};
-
 // The format is the second argument.
 bool compile_format(Operands& in, std::string_view specifiers, std::vector<FormatItem>* items) {
-  const std::string format = absl::StrReplaceAll(std::string(in.text(1)), {{"%%", "%%"},
-                                                                           {"%c", "%Y-%m-%d %H:%M:%S"},
-                                                                           {"%x", "%Y-%m-%d"},
-                                                                           {"%F", "%Y-%m-%d"},
-                                                                           {"%X", "%H:%M:%S"},
-                                                                           {"%T", "%H:%M:%S"},
-                                                                           {"%h", "%b"},
-                                                                           {"%e", "%-d"}});
-  items->clear();
-  for (Cursor rest(format); !rest.done();) {
-    FormatItem item;
-    item.is_specifier = rest.take('%') && rest.peek() != '%';
-    item.padded = !item.is_specifier || !rest.take('-');
-    if (item.is_specifier && (rest.done() || specifiers.find(rest.peek()) == specifiers.npos)) {
-      in.refuse(
-          1, {"has an unknown % specifier", "the usual ones are %Y-%m-%d %H:%M:%S.%f%z, %b for Jan, and %I with %p"});
-      return false;
-    }
-    item.letter = rest.take_bytes(1)[0];
-    items->push_back(item);
-  }
-  return true;
+  std::optional<std::vector<FormatItem>> found = format_items(in.text(1), specifiers);
+  if (found)
+    *items = std::move(*found);
+  else
+    in.refuse(1,
+              {"has an unknown % specifier", "the usual ones are %Y-%m-%d %H:%M:%S.%f%z, %b for Jan, and %I with %p"});
+  return found.has_value();
 }
 
 struct PaddedNumber {
@@ -92,13 +72,9 @@ PaddedNumber number_for(char letter, absl::CivilDay day, int64_t since_midnight)
 class FormatTime {
  public:
   bool compile(Operands& in) {
-    if (!compile_format(in, "YymdHIMSgfnjuwUWVGaAbBpzZ", &items_)) return false;
-    const auto has_any = [this](std::string_view letters) {
-      return std::ranges::any_of(items_, [letters](const FormatItem& item) {
-        return item.is_specifier && letters.find(item.letter) != std::string_view::npos;
-      });
-    };
-    needs_year_ = has_any("YyjuwUWVGaA");
+    if (!compile_format(in, kPrintedSpecifiers, &items_)) return false;
+    const auto has_any = [this](std::string_view letters) { return has_specifier(items_, letters); };
+    needs_year_ = has_any(kDatedSpecifiers);
     unit_micros_ = has_any("gfn") ? 1 : has_any("S") ? kSecondMicros : has_any("HIMp") ? kMinuteMicros : kDayMicros;
     text_end_ = text_begin_;
     return true;
@@ -201,7 +177,7 @@ bool take_specifier(char letter, Cursor* in, ParsedTime* time) {
 template <bool kRefuses>
 class ParseTime {
  public:
-  bool compile(Operands& in) { return compile_format(in, "YymdHIMSgfnjaAbBpzZ", &items_); }
+  bool compile(Operands& in) { return compile_format(in, kParsedSpecifiers, &items_); }
 
   Value operator()(Operands& in) const {
     if (const std::optional<int64_t> micros = parse(in.text(0))) return Value::of_time(*micros);
@@ -246,6 +222,33 @@ constexpr Function kTimeFormatFunctions[] = {
      with_state<ParseTime<false>, Need::kText, Need::kSetting>},
 };
 }  // namespace
+
+std::optional<std::vector<FormatItem>> format_items(std::string_view text, std::string_view specifiers) {
+  const std::string format = absl::StrReplaceAll(std::string(text), {{"%%", "%%"},
+                                                                     {"%c", "%Y-%m-%d %H:%M:%S"},
+                                                                     {"%x", "%Y-%m-%d"},
+                                                                     {"%F", "%Y-%m-%d"},
+                                                                     {"%X", "%H:%M:%S"},
+                                                                     {"%T", "%H:%M:%S"},
+                                                                     {"%h", "%b"},
+                                                                     {"%e", "%-d"}});
+  std::vector<FormatItem> items;
+  for (Cursor rest(format); !rest.done();) {
+    FormatItem item;
+    item.is_specifier = rest.take('%') && rest.peek() != '%';
+    item.padded = !item.is_specifier || !rest.take('-');
+    if (item.is_specifier && (rest.done() || specifiers.find(rest.peek()) == specifiers.npos)) return std::nullopt;
+    item.letter = rest.take_bytes(1)[0];
+    items.push_back(item);
+  }
+  return items;
+}
+
+bool has_specifier(std::span<const FormatItem> items, std::string_view specifiers) {
+  return std::ranges::any_of(items, [specifiers](const FormatItem& item) {
+    return item.is_specifier && specifiers.find(item.letter) != std::string_view::npos;
+  });
+}
 
 std::span<const Function> time_format_functions() { return kTimeFormatFunctions; }
 }  // namespace rs::rows
