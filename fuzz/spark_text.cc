@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "format/text/python_regex.h"
+#include "format/text/java_regex.h"
 #include "format/text/python_text.h"
 #include "format/text/regex.h"
 
@@ -14,8 +14,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   RS_CHECK(kLiteral.matches(rs::python_bytes(text)) && kLiteral.matches(rs::python_str(text)), "it is one literal");
   rs::python_comment(text);
   rs::python_glob(text);
-  if (size > 40 || !Regex(text, Regex::Prefer::kFirst, Regex::Unit::kCharacters).ok()) return 0;
-  const rs::StatusOr<std::string> regex = rs::python_regex(text);
-  RS_CHECK(!regex.ok() || kLiteral.matches(*regex), "a pattern is one literal");
+  if (size > 40) return 0;
+  for (const Regex::Unit unit : {Regex::Unit::kBytes, Regex::Unit::kCharacters}) {
+    if (!Regex(text, Regex::Prefer::kFirst, unit).ok()) continue;
+    const rs::StatusOr<rs::JavaRegex> regex = rs::java_regex(text, {.unit = unit, .keeps_groups = size % 2 == 0});
+    RS_CHECK(!regex.ok() || kLiteral.matches(regex->code()), "a pattern is one literal");
+  }
   return 0;
 }

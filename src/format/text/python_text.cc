@@ -63,6 +63,15 @@ std::string python_bytes(char byte) { return python_bytes(std::string_view(&byte
 std::string python_str(std::string_view bytes) { return absl::StrCat("\"", escaped_text(bytes, true), "\""); }
 std::string python_comment(std::string_view bytes) { return absl::StrCat("# ", escaped_text(bytes, false)); }
 
+bool is_python_text(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const auto size = static_cast<size_t>(std::countl_one(static_cast<uint8_t>(bytes[0])));
+    if (size > bytes.size() || (size > 0 && code_point(bytes.substr(0, size)) == 0)) return false;
+    bytes.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return true;
+}
+
 std::string python_strs(const std::vector<std::string>& words) {
   std::string out = "[";
   for (const std::string& word : words) absl::StrAppend(&out, out.size() > 1 ? ", " : "", python_str(word));

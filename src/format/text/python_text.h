@@ -10,6 +10,7 @@ std::string python_bytes(std::string_view bytes);
 std::string python_bytes(char byte);
 // A str literal that gives these bytes when it is encoded as UTF-8 with "surrogateescape".
 std::string python_str(std::string_view bytes);
+bool is_python_text(std::string_view bytes);  // That literal has no surrogates, so it can be passed to Java.
 std::string python_strs(const std::vector<std::string>& words);  // A list of them.
 std::string python_comment(std::string_view bytes);              // One line, without its end.
 
