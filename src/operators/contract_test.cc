@@ -170,9 +170,9 @@ TEST(OperatorContract, KeysAndLinesChangeOnlyAsTheTraitsSay) {
 
 TEST(OperatorContract, SparkTranslatesAVerbOrRefusesItByName) {
   for (const auto& [argv, verb] : all_examples()) {
-    SparkWriter spark;
-    spark.stage = {.text = shown(argv), .argv = argv};
+    SparkWriter spark({.text = shown(argv), .argv = argv, .frame = "right"});
     verb->to_spark(spark);
+    for (const std::string& statement : spark.statements) EXPECT_TRUE(statement.starts_with("right = ")) << statement;
     if (spark.refusal().ok()) continue;
     EXPECT_EQ(error_id(spark.refusal()), ErrorId::kNotInSpark);
     EXPECT_NE(report_of(spark.refusal()).message.find(argv[0]), std::string::npos);
@@ -200,8 +200,7 @@ TEST(StoredForm, ANewVerbIsStoredAndRefusedByName) {
   EXPECT_EQ(report_of(status).message, "the job needs the verb `novel` from a newer version");
 
   const Argv argv = {"novel", "7"};
-  SparkWriter spark;
-  spark.stage = {.text = "novel 7", .argv = argv};
+  SparkWriter spark({.text = "novel 7", .argv = argv});
   novel->to_spark(spark);
   EXPECT_EQ(report_of(spark.refusal()).message, "`novel 7` cannot run on Spark: the verb novel has no translation");
 }

@@ -3,6 +3,8 @@
 // format/text/python_text.h.
 #pragma once
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -16,6 +18,7 @@ struct SparkStage {
   std::string frame = "rows";  // The variable that holds the DataFrame.
   bool live = false;           // It is a streaming DataFrame.
   bool keyed = false;          // It has further columns, which must stay with their lines.
+  bool endless = false;        // The job never ends, even if the DataFrame is only one of its batches.
 };
 
 class SparkWriter {
@@ -31,10 +34,19 @@ class SparkWriter {
   // These add statements. Their arguments are Column expressions.
   void filter(const std::string& condition);
   void change(const std::string& line);
+  // Pipes the lines through grep or sed, where Java would be too slow or would not find the longest match.
+  void pipe_pattern(const std::vector<std::string>& argv);
 
  private:
   Status refusal_;
 };
 
+constexpr const char* kSparkLine = "F.col(\"line\")";
+// Returns a STRING Column with these bytes, which need not be UTF-8.
+std::string spark_literal(std::string_view bytes);
+// Returns a Column that is true if a Regex of characters finds a match in the Column `text`. Errors: java_regex().
+StatusOr<std::string> spark_search(const std::string& text, std::string_view expression, bool one_line);
+
 Status not_in_spark(const std::string& what, const std::string& why, const std::string& next);
+Status not_in_java(std::string_view expression, const Status& cause);  // `cause` is an error of java_regex().
 }  // namespace rs

@@ -83,7 +83,7 @@ struct StandIn {
   bool by_line = false;      // It treats each line by itself, whatever its options are.
   // If it spills to disk: the options that limit its memory and name its directory, which may be empty.
   std::vector<std::string> (*spill_options)(uint64_t memory_bytes, const std::string& directory) = nullptr;
-  std::string spark = {};  // A statement that does the same on Spark without the program, if there is one.
+  std::string spark = {};  // A call of a DataFrame method that does the same without the program, if there is one.
 };
 using ParsedVerb = std::variant<VerbPtr, StandIn>;
 }  // namespace rs

@@ -5,7 +5,6 @@
 
 #include "engine/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
-#include "operators/aggregate/spark.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
 #include "operators/stats/plan.h"
@@ -37,7 +36,6 @@ class AggregateVerb final : public VerbOf<AggregateSpec> {
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
     return make_aggregate_operator(options(), context);
   }
-  void to_spark(SparkWriter& spark) const override { aggregate_to_spark(options(), spark); }
 
  private:
   bool is_top() const { return options().fold == AggregateSpec::Fold::kTop; }

@@ -8,7 +8,6 @@
 #include "operators/descriptor.h"
 #include "operators/option_fields.h"
 #include "operators/parse_words.h"
-#include "operators/spark_writer.h"
 #include "operators/table/parse_verb.h"
 #include "operators/table_columns.h"
 
@@ -69,7 +68,6 @@ class ByVerb final : public VerbOf<By> {
   using VerbOf::VerbOf;
   std::unique_ptr<Operator> make() const override { return std::make_unique<ByOperator>(options()); }
   std::optional<FieldSpec> key() const override { return options().key; }
-  void to_spark(SparkWriter& spark) const override { spark.key_by(options().key); }
 };
 
 StatusOr<ParsedVerb> parse_by(const VerbCall& call) {

@@ -23,16 +23,18 @@ class CutVerb final : public VerbOf<Cut> {
 
   void to_spark(SparkWriter& spark) const override {
     const Cut& cut = options();
-    std::vector<std::string> slices;
+    constexpr uint32_t kLongest = std::numeric_limits<int32_t>::max() / 2;  // Spark adds positions as 32-bit integers.
+    std::vector<std::string> ranges;
     for (const auto& [first, last] : cut.ranges) {
       RS_CHECK(first > 0 && first <= last, "ranges count from 1");
-      slices.push_back(absl::Substitute(cut.fields ? "slice($0, $1)" : "line[$0:$1]", first - 1,
-                                        last == UINT32_MAX ? "None" : absl::StrCat(last)));
+      ranges.push_back(
+          absl::Substitute("($0, $1)", std::min(first, kLongest), last >= kLongest ? "None" : absl::StrCat(last)));
     }
-    if (!cut.fields) return spark.change(absl::StrJoin(slices, " + "));
-    if (cut.only_delimited) spark.filter(python_bytes(cut.delimiter) + " in line");
-    spark.change(
-        absl::Substitute("cut_fields(line, $0, [$1])", python_bytes(cut.delimiter), absl::StrJoin(slices, ", ")));
+    const std::string list = absl::StrJoin(ranges, ", ");
+    if (!cut.fields) return spark.change(absl::Substitute("cut_bytes($0, [$1])", kSparkLine, list));
+    const std::string delimiter = spark_literal(std::string_view(&cut.delimiter, 1));
+    if (cut.only_delimited) spark.filter(absl::Substitute("$0.contains($1)", kSparkLine, delimiter));
+    spark.change(absl::Substitute("cut_fields($0, $1, [$2])", kSparkLine, python_bytes(cut.delimiter), list));
   }
 };
 

@@ -2,10 +2,11 @@
 #include <algorithm>
 #include <optional>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "base/check.h"
+#include "format/text/java_regex.h"
 #include "format/text/python_text.h"
 #include "format/text/regex.h"
 #include "operators/descriptor.h"
@@ -17,6 +18,8 @@
 
 namespace rs {
 namespace {
+constexpr size_t kMaxSparkTests = 32;  // Spark tries one pattern after another, whereas grep tries all at once.
+
 // The words for the program, which must treat any bytes as text.
 std::vector<std::string> as_text_words(VerbWords argv) {
   std::vector<std::string> words(argv.begin(), argv.end());
@@ -24,18 +27,23 @@ std::vector<std::string> as_text_words(VerbWords argv) {
   return words;
 }
 
-std::string line_test(const Pattern& pattern, const Grep& grep, SparkWriter& spark) {
-  if (pattern.is_literal && !grep.word)
-    return absl::Substitute(
-        "$0 $1 $2", python_bytes(pattern.ignore_case ? absl::AsciiStrToLower(pattern.literal) : pattern.literal),
-        grep.line ? "==" : "in", pattern.ignore_case ? "line.lower()" : "line");
+// Returns a Column that is true for the lines that match. Errors: java_regex(), or Java would be much slower than grep.
+StatusOr<std::string> line_test(const Pattern& pattern, const Grep& grep, bool can_pipe) {
+  if (pattern.is_literal && !grep.word && !pattern.ignore_case) {
+    const std::string text =
+        is_python_text(pattern.literal) ? python_str(pattern.literal) : spark_literal(pattern.literal);
+    return absl::Substitute(grep.line ? "($0 == $1)" : "$0.contains($1)", kSparkLine, text);
+  }
   const bool characters = matches_characters(pattern);
   std::string expression = pattern.expression;
   if (grep.line)
     expression = absl::Substitute("^(?:$0)$$", expression);
   else if (grep.word)
     expression = absl::Substitute("(?:^|$0)(?:$1)(?:$$|$0)", characters ? kNoWordCharacter : "\\W", expression);
-  return spark.search(expression, characters ? "as_text(line)" : "line.decode(\"latin-1\")");
+  if (characters) return spark_search(kSparkLine, expression, true);
+  RS_ASSIGN_OR_RETURN(regex, java_regex(expression, {.unit = Regex::Unit::kBytes, .one_line = true}));
+  if (can_pipe && !regex.is_fast) return absl::UnimplementedError("this pattern");
+  return absl::Substitute(regex.needs_view ? "byte_view($0).rlike($1)" : "$0.rlike($1)", kSparkLine, regex.code());
 }
 
 class GrepVerb final : public VerbOf<Grep> {
@@ -46,12 +54,20 @@ class GrepVerb final : public VerbOf<Grep> {
   void to_spark(SparkWriter& spark) const override {
     const Grep& grep = options();
     RS_CHECK(!grep.patterns.empty(), "grep has a pattern");
-    const bool literal = !grep.word && std::ranges::all_of(grep.patterns, &Pattern::is_literal);
-    if (!literal && std::ranges::none_of(grep.patterns, matches_characters))
-      return spark.pipe_pattern(as_text_words(spark.stage.argv));
+    // With -i, the program has other rules for letters outside ASCII.
+    const bool can_pipe = std::ranges::none_of(grep.patterns, matches_characters);
+    if (can_pipe && grep.patterns.size() > kMaxSparkTests) return spark.pipe_pattern(as_text_words(spark.stage.argv));
     std::vector<std::string> tests;
-    for (const Pattern& pattern : grep.patterns) tests.push_back(line_test(pattern, grep, spark));
-    spark.filter(absl::Substitute(grep.invert ? "not ($0)" : "$0", absl::StrJoin(tests, " or ")));
+    for (const Pattern& pattern : grep.patterns) {
+      const StatusOr<std::string> test = line_test(pattern, grep, can_pipe);
+      if (!test.ok() && can_pipe) return spark.pipe_pattern(as_text_words(spark.stage.argv));
+      if (!test.ok())
+        return spark.refuse(absl::StrCat("Java's regular expressions have no equivalent of ", test.status().message()),
+                            "write the pattern without it");
+      tests.push_back(*test);
+    }
+    const std::string any = tests.size() == 1 ? tests[0] : absl::Substitute("any_true($0)", absl::StrJoin(tests, ", "));
+    spark.filter(grep.invert ? "~" + any : any);
   }
 };
 

@@ -3,6 +3,7 @@
 
 #include "absl/strings/substitute.h"
 #include "base/check.h"
+#include "format/text/java_regex.h"
 #include "format/text/python_text.h"
 #include "format/text/regex.h"
 #include "operators/descriptor.h"
@@ -18,10 +19,19 @@ class ReplaceVerb final : public VerbOf<Replace> {
   std::unique_ptr<Operator> make() const override { return make_replace(options()); }
 
   void to_spark(SparkWriter& spark) const override {
-    const Replace& replace = options();
-    spark.change(absl::Substitute("line.replace($0, $1)", python_bytes(replace.from), python_bytes(replace.to)));
+    spark.change(
+        absl::Substitute("F.replace(\"line\", $0, $1)", spark_literal(options().from), spark_literal(options().to)));
   }
 };
+
+std::string java_replacement(const std::vector<std::string>& parts) {
+  std::string text;
+  for (const std::string& part : parts) {
+    if (&part != parts.data()) text += "$0";
+    text += java_replacement_text(part, !text.empty());
+  }
+  return text;
+}
 
 class ReplacePatternVerb final : public VerbOf<ReplacePattern> {
  public:
@@ -29,6 +39,13 @@ class ReplacePatternVerb final : public VerbOf<ReplacePattern> {
   std::unique_ptr<Operator> make() const override { return make_replace_pattern(options()); }
 
   void to_spark(SparkWriter& spark) const override {
+    const ReplacePattern& replace = options();
+    const StatusOr<JavaRegex> regex =
+        java_regex(replace.pattern.expression, {.unit = Regex::Unit::kBytes, .keeps_groups = true, .one_line = true});
+    // Unlike sed, Java finds an empty match directly after another match.
+    if (regex.ok() && regex->is_longest && regex->is_fast && (!regex->nullable || regex->is_anchored))
+      return spark.change(absl::Substitute("replace_bytes($0, $1, $2)", kSparkLine, regex->code(),
+                                           python_bytes(java_replacement(replace.parts))));
     const VerbWords argv = spark.stage.argv;
     RS_CHECK(argv.size() == 4, "replace -E has a pattern and a replacement");
     constexpr std::string_view kDelimiters = "/,#%~@\x01\x02";

@@ -7,7 +7,6 @@
 #include "operators/option_fields.h"
 #include "operators/parse_words.h"
 #include "operators/row_rewriter.h"
-#include "operators/spark_writer.h"
 #include "operators/table/parse_verb.h"
 #include "operators/table_columns.h"
 
@@ -41,11 +40,6 @@ class SelectVerb final : public VerbOf<Select> {
  public:
   using VerbOf::VerbOf;
   std::unique_ptr<Operator> make() const override { return std::make_unique<SelectOperator>(options()); }
-
-  void to_spark(SparkWriter& spark) const override {
-    const Select& select = options();
-    spark.change(spark.row_of(select.columns, select.dialect, select.dialect), true);
-  }
 };
 
 StatusOr<ParsedVerb> parse_select(const VerbCall&) {

@@ -41,8 +41,8 @@ StatusOr<ParsedVerb> parse_sort(const VerbCall& call) {
     return wrong_use("sort", "its output goes to the next stage, not to a file", "sort > file:PATH");
   if (options.unknown.empty() && !options.operands.empty()) return sort_reads_no_file(options.operands.front());
   StandIn sort = system_sort({argv.begin(), argv.end()});
-  if (argv.size() == 1) sort.spark = "lines = sort_lines(lines)";
-  if (argv.size() == 2 && argv[1] == "-r") sort.spark = "lines = sort_lines(lines, ascending=False)";
+  if (argv.size() == 1) sort.spark = "transform(sort_lines)";
+  if (argv.size() == 2 && argv[1] == "-r") sort.spark = "transform(sort_lines, ascending=False)";
   return sort;
 }
 

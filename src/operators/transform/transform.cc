@@ -5,6 +5,7 @@
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "format/text/field.h"
+#include "format/text/python_text.h"
 #include "operators/descriptor.h"
 #include "operators/line_output.h"
 #include "operators/parse_words.h"
@@ -81,8 +82,8 @@ class TransformVerb final : public VerbOf<Transform> {
   }
 
   void to_spark(SparkWriter& spark) const override {
-    const Transform& transform = options();
-    spark.change(absl::Substitute("csv_columns(line, [$0])", absl::StrJoin(transform.columns, ", ")), true);
+    spark.filter(absl::Substitute("is_closed_csv($0, $1)", kSparkLine, python_str(spark.stage.text)));
+    spark.change(absl::Substitute("csv_columns($0, [$1])", kSparkLine, absl::StrJoin(options().columns, ", ")));
   }
 };
 

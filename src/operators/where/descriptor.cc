@@ -4,13 +4,9 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
-#include "base/check.h"
-#include "format/decimal.h"
 #include "format/table/cells.h"
-#include "format/text/python_text.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
-#include "operators/spark_writer.h"
 #include "operators/table/row_builder.h"
 #include "operators/table_columns.h"
 #include "operators/where/where.h"
@@ -18,36 +14,11 @@
 
 namespace rs {
 namespace {
-std::string spark_condition(const Where& where, SparkWriter& spark) {
-  using enum Where::Comparison;
-  const std::string cell = spark.field(where.field);
-  if (where.comparison == kMatches) return spark.search(where.value, absl::Substitute("as_text($0)", cell));
-  constexpr const char* kOperators[] = {"eq", "ne", "lt", "le", "gt", "ge"};
-  RS_CHECK(static_cast<size_t>(where.comparison) < std::size(kOperators), "each comparison has an operator");
-  const char* const holds = kOperators[static_cast<size_t>(where.comparison)];
-  if (where.numeric) {
-    aggregate::Decimal number;
-    const aggregate::NumberFault fault = aggregate::parse_decimal(where.value, &number);
-    RS_CHECK(fault == aggregate::NumberFault::kNone, "the number was checked with the job");
-    return absl::Substitute("compare_number($0, $1, operator.$2, Decimal(\"$3\"))", cell, number_parser(where.field),
-                            holds, aggregate::to_text(number));
-  }
-  if (where.comparison == kEqual || where.comparison == kUnequal)
-    return absl::Substitute("$0 $1 $2", cell, where.comparison == kEqual ? "==" : "!=", python_bytes(where.value));
-  return absl::Substitute("compare_text($0, operator.$1, $2)", cell, holds, python_bytes(where.value));
-}
-
 class WhereVerb final : public VerbOf<Where> {
  public:
   using VerbOf::VerbOf;
   StoredForm form() const override { return options().form(); }
   std::unique_ptr<Operator> make() const override { return make_where(options()); }
-
-  void to_spark(SparkWriter& spark) const override {
-    const Where& where = options();
-    spark.skip_blank_json(where.field);
-    spark.filter(spark_condition(where, spark), true);
-  }
 };
 
 StatusOr<ParsedVerb> parse_where(const VerbCall& call) {

@@ -56,11 +56,7 @@ class WordsVerb final : public VerbOf<Words> {
   std::unique_ptr<Operator> make() const override { return std::make_unique<WordsOperator>(); }
   std::optional<FieldSpec> key() const override { return FieldSpec{.kind = FieldSpec::Kind::kWords}; }
 
-  void to_spark(SparkWriter& spark) const override {
-    spark.drop_keys();
-    spark.put("lines = lines.flatMap(bytes.split)");
-    if (spark.stage.edited_then_grouped) spark.key_by({});
-  }
+  void to_spark(SparkWriter& spark) const override { spark.change(std::string("each_word(") + kSparkLine + ")"); }
 };
 
 StatusOr<ParsedVerb> parse_words(const VerbCall& call) {

@@ -1,6 +1,7 @@
-"""Programs as stages, and sorting."""
+"""Programs as stages. PySpark would pass a STRING to Python only if it is UTF-8, so lines travel as bytes."""
 from __future__ import annotations
 
+import importlib
 import os
 import subprocess
 import sys
@@ -10,49 +11,99 @@ from contextlib import suppress
 from itertools import chain, islice
 from typing import Any, Iterable, Iterator
 
-from driver import JobError, as_bytes, join_lines, split_lines
-from pyspark import RDD, StorageLevel  # type: ignore
+from driver import JobError, as_bytes, join_lines
+from lines import each_of
+from pyspark.sql import DataFrame  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
 
 
-def pipe(lines: RDD, name: str, argv: list[str], whole: bool = False, locale: str = "", exits: tuple = (0,)) -> RDD:
+def pipe(rows: DataFrame, stage: str, argv: list[str], workdir: Any = None, whole: bool = False, locale: str = "",
+         exits: tuple = (0,)) -> DataFrame:
     """Like RDD.pipe, but for any bytes. With `whole` one process gets all lines in order, else each partition has one."""
     def is_locale(variable: str) -> bool:
         return variable.startswith(("LANG", "LC_", "TZ"))
 
     settings = {"LC_ALL": locale} if locale else {key: value for key, value in os.environ.items() if is_locale(key)}
-    folder = os.getcwd()
 
-    def through(part: Iterable[bytes]) -> Iterator[bytes]:
-        env = {key: value for key, value in os.environ.items() if not is_locale(key)} | settings
-        part = iter(part)
-        first = list(islice(part, 1))
+    def through(blocks: Iterable[bytes]) -> Iterator[bytes]:
+        env = {key: value for key, value in os.environ.items()
+               if not is_locale(key) and not key.startswith("RAINSTORM_SECRET_")} | settings
+        blocks = iter(blocks)
+        first = list(islice(blocks, 1))
         if first or whole:
-            cwd = folder if os.path.isdir(folder) else None
-            yield from split_lines(run_program(name, argv, chain(first, part), exits, env=env, cwd=cwd))
+            cwd, words = workdir.locate(stage, argv) if workdir else (None, argv)
+            yield from output_blocks(run_program(stage, words, chain(first, blocks), exits, env=env, cwd=cwd))
 
-    blocks = lines.mapPartitions(join_lines)
-    if whole and blocks.getNumPartitions() > 1:
+    def through_arrow(batches: Iterable) -> Iterator:
+        arrow = importlib.import_module("pyarrow")
+        for block in through(join_lines(chain.from_iterable(batch.column(0).to_pylist() for batch in batches))):
+            yield arrow.record_batch([arrow.array([block], arrow.binary())], ["block"])
+
+    lines = rows.select(F.col("line").cast("binary"))
+    if rows.isStreaming:
+        return lines_of_blocks(lines.mapInArrow(through_arrow, "block binary"))
+    blocks = lines.rdd.mapPartitions(lambda part: join_lines(row[0] for row in part))
+    if whole and blocks.getNumPartitions() != 1:
         blocks = blocks.mapPartitionsWithIndex(lambda index, part: (((index, i), block) for i, block in enumerate(part)))
-        blocks = blocks.repartitionAndSortWithinPartitions(1).values()
-    return blocks.mapPartitions(through)
+        blocks = blocks.repartitionAndSortWithinPartitions(1, lambda _: 0).values()
+    output = blocks.mapPartitions(through).map(lambda block: (block,))
+    return lines_of_blocks(rows.sparkSession.createDataFrame(output, "block binary", verifySchema=False))
 
 
-def pipe_values(pairs: RDD, name: str, argv: list[str]) -> RDD:
-    """Passes lines through grep or sed, and keeps their keys."""
+def output_blocks(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    """Makes blocks of lines, with an LF between two lines but not after the last."""
+    held: list[bytes] = []
+    for piece in pieces:
+        lines, found, rest = piece.rpartition(b"\n")
+        if found:
+            yield b"".join([*held, lines])
+            held = []
+        held.append(rest)
+    if any(held):
+        yield b"".join(held)
+
+
+def lines_of_blocks(blocks: DataFrame) -> DataFrame:
+    return blocks.select(each_of(lambda text: F.split(text, "\n"), F.col("block").cast("string")).alias("line"))
+
+
+def pipe_beside(rows: DataFrame, stage: str, argv: list[str]) -> DataFrame:
+    """Passes the column `line` through grep or sed. The other columns stay with their lines."""
+    at = rows.columns.index("line")
+
+    def edit(lines: list[bytes]) -> tuple[list[int], list[bytes]]:
+        """Returns the indexes of the lines that remain, and their new text."""
+        words, exits = (argv, (0,)) if argv[0] == "sed" else (["grep", "-n", *argv[1:]], (0, 1))
+        output = b"".join(run_program(stage, words, join_lines(lines), exits, env=os.environ | {"LC_ALL": "C"}))
+        if argv[0] == "sed":
+            return list(range(len(lines))), output.split(b"\n")[:-1]
+        kept = [int(line.partition(b":")[0]) - 1 for line in output.split(b"\n")[:-1]]
+        return kept, [lines[index] for index in kept]
+
     def through(part: Iterable[tuple]) -> Iterator[tuple]:
-        part, env = iter(part), os.environ | {"LC_ALL": "C"}
+        part = iter(part)
         for batch in iter(lambda: list(islice(part, 50_000)), []):
-            blocks = join_lines(line for _, line in batch)
-            if argv[0] == "sed":
-                lines = list(split_lines(run_program(name, argv, blocks, env=env)))
-                yield from zip((key for key, _ in batch), lines)
-            else:
-                lines = list(split_lines(run_program(name, ["grep", "-n", *argv[1:]], blocks, (0, 1), env=env)))
-                yield from (batch[int(line.partition(b":")[0]) - 1] for line in lines)
-    return pairs.mapPartitions(through)
+            for index, line in zip(*edit([row[at] for row in batch])):
+                yield (*batch[index][:at], line, *batch[index][at + 1:])
+
+    def through_arrow(batches: Iterable) -> Iterator:
+        arrow = importlib.import_module("pyarrow")
+        for batch in batches:
+            kept, lines = edit(batch.column(at).to_pylist())
+            columns = batch.take(arrow.array(kept, arrow.int64())).columns
+            columns[at] = arrow.array(lines, columns[at].type)
+            yield arrow.record_batch(columns, schema=batch.schema)
+
+    texts = {name: F.col("`" + name.replace("`", "``") + "`") for name, kind in rows.dtypes if kind == "string"}
+    rows = rows.withColumns({name: column.cast("binary") for name, column in texts.items()})
+    if rows.isStreaming:
+        rows = rows.mapInArrow(through_arrow, rows.schema)
+    else:
+        rows = rows.sparkSession.createDataFrame(rows.rdd.mapPartitions(through), rows.schema, verifySchema=False)
+    return rows.withColumns({name: column.cast("string") for name, column in texts.items()})
 
 
-def run_program(name: str, argv: list[str], blocks: Iterable[bytes], exits: tuple = (0,), **options: Any) -> Iterator[bytes]:
+def run_program(stage: str, argv: list[str], blocks: Iterable[bytes], exits: tuple = (0,), **options: Any) -> Iterator[bytes]:
     """Yields the program's output. No shell sees its arguments, and it may leave input unread."""
     def feed() -> None:
         with suppress(BrokenPipeError), child.stdin:
@@ -63,7 +114,7 @@ def run_program(name: str, argv: list[str], blocks: Iterable[bytes], exits: tupl
             child: Any = subprocess.Popen([as_bytes(word) for word in argv], stdin=subprocess.PIPE,
                                           stdout=subprocess.PIPE, stderr=log, **options)
         except OSError as error:
-            raise JobError("start", f"{argv[0]} could not be started: {error.strerror}", {"stage": name}) from None
+            raise JobError("start", f"{argv[0]} could not be started: {error.strerror}", {"stage": stage}) from None
         feeding = thread.submit(feed)
         with child.stdout:
             yield from iter(lambda: child.stdout.read1(1 << 16), b"")
@@ -73,10 +124,5 @@ def run_program(name: str, argv: list[str], blocks: Iterable[bytes], exits: tupl
         said = log.read().decode(errors="replace")
     if code not in exits:
         how = f"exit {code}" if code > 0 else f"signal {-code}"
-        raise JobError("program", f"{argv[0]} failed with {how}", {"stage": name, "stderr": said.strip()})
+        raise JobError("program", f"{argv[0]} failed with {how}", {"stage": stage, "stderr": said.strip()})
     sys.stderr.write(said)
-
-
-def sort_lines(lines: RDD, ascending: bool = True) -> RDD:
-    """Sorting reads its input several times, so that is stored first."""
-    return lines.persist(StorageLevel.DISK_ONLY).sortBy(lambda line: line, ascending)
