@@ -17,15 +17,17 @@ StatusOr<Value> translate_expression(const rows::Expression& expression, const V
 
 // Returns a storable Column for agg(). `argument` and `order` are what translate_expression() made of those slots.
 // On a `live` DataFrame, Spark allows no DISTINCT in an aggregate.
-StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order, bool live);
+StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
+                                    bool live);
 
 // True for the functions by which the planner checks the argument of an aggregate, such as "summand" and "sortable".
 // Their translation leaves the conversion to translate_aggregate() and order_key().
 bool checks_argument(std::string_view function);
 
-// The translation of one entry of rows::all_functions().
+// The translation of one entry of rows::all_functions(). Without `translate`, the function is refused by name.
 struct Function {
   std::string_view name;
   StatusOr<Value> (*translate)(std::span<const Value> arguments) = nullptr;
 };
+const Function* find_translation(std::string_view name);  // Null if no group lists the function.
 }  // namespace rs::spark

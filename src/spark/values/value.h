@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -32,19 +33,28 @@ struct Value {
   bool is_operation = false;         // `code` needs parentheses where it is an operand.
   // Of kDecimal: a Column with the number of decimal places to print. It is empty if the scale of the type is right.
   std::string places = {};
-  DecimalMark mark = DecimalMark::kPlain;  // Of kCell.
-  std::string name = {};                   // What the job calls it, for error messages.
-  std::optional<std::string> column = {};  // Set if it is nothing but this column of the DataFrame.
+  DecimalMark mark = DecimalMark::kPlain;    // Of kCell.
+  std::string name = {};                     // What the job calls it, for error messages.
+  std::optional<std::string> column = {};    // Set if it is nothing but this column of the DataFrame.
   std::optional<std::string> constant = {};  // Set if it is a constant, in the form of rows::put_typed().
+  // It may be a time of syslog, which has no year. A kTime then lies in the year 2000, and is printed without it.
+  bool may_lack_year = false;
+  bool may_be_duration = false;  // Of kCell: it is a difference, which is a duration if the operands were times.
+  // What the planner's check of an aggregate's argument lets through. See checks_argument().
+  enum class Accepts : uint8_t { kAnything, kQuantities, kNumbers } accepts = Accepts::kAnything;
 
   std::string operand() const { return is_operation ? "(" + code + ")" : code; }
   std::string argument() const;  // For a function that also accepts the name of a column: "city", or else `code`.
 };
 
-Value column_value(const std::string& column, Type type);     // `column` is any text; it is quoted as needed.
-Value computed(Type type, std::string code);                  // `code` is a call, which needs no parentheses.
+Value column_value(const std::string& column, Type type);  // `column` is any text; it is quoted as needed.
+Value computed(Type type, std::string code);               // `code` is a call, which needs no parentheses.
 Value call(Type type, std::string_view function, const std::vector<std::string>& arguments);
 Value text_constant(std::string_view text);
+Value integer_constant(int64_t integer);
+// The content of a constant. The first gives the text of any constant but null, and the second needs a whole number.
+std::optional<std::string> constant_text(const Value& value);
+std::optional<int64_t> constant_integer(const Value& value);
 // The value in a form that fits into one column: a kDecimal with `places` becomes a kNumber.
 Value storable(const Value& value);
 // Refers to `column`, which holds `value`. The value must be storable.
@@ -58,13 +68,16 @@ Value as_json_text(const Value& value);  // kText, as it writes the value in JSO
 std::optional<Value> as_json_member(const Value& value);
 StatusOr<Value> as_boolean(const Value& value);
 StatusOr<Value> as_integer(const Value& value);
-StatusOr<Value> as_exact(const Value& value);  // kInteger or kDecimal. A kFloat stays what it is.
+// kInteger or kDecimal. A kFloat stays what it is. A text must have at most 20 digits before the point and 18 after it.
+StatusOr<Value> as_exact(const Value& value);
 StatusOr<Value> as_float(const Value& value);
-StatusOr<Value> as_time(const Value& value);  // kTime.
+StatusOr<Value> as_time(const Value& value);        // kTime. A time without a year is accepted only if `may_lack_year`.
+StatusOr<Value> as_dated_time(const Value& value);  // The same, but a time without a year always stops the job.
 StatusOr<Value> as_duration(const Value& value);
 StatusOr<Value> as_json(const Value& value);  // kJson. A text is parsed.
 
 // A Column that Spark can sort, and whose order is that of `sort` and `top`. It is null if the value is missing.
+// It may be a struct, so only `code` has a meaning.
 Value order_key(const Value& value);
 // Columns that are equal if `join` and `lookup` match the two values, and null if a value matches nothing.
 std::pair<Value, Value> join_keys(const Value& left, const Value& right);

@@ -1,0 +1,109 @@
+"""Aggregates of numbers and other values that are kept as text."""
+from __future__ import annotations
+
+from typing import Callable
+
+from pyspark.sql import Column  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+
+from instants import duration_text, to_duration
+from numerals import canonical, fixed_text, float_text, is_numeral, is_plain_number, no_number, places_of, scaled
+from numerals import ungrouped, unscaled
+from values import MISSING_TEXT, Operand, once, text_of
+
+
+def exact_sum(value: Operand, decimal: str = "plain") -> Column:
+    """Adds numerals, and prints as many places as the longest has.
+
+    One DECIMAL holds the first nine places, and another what rounding to these has left over. A number that they cannot
+    hold is added as a DOUBLE, and makes the sum a float."""
+    def each(plain: Callable, exact: Callable, inexact: Callable, other: Callable = lambda text: None) -> Column:
+        def convert(text: Column) -> Column:
+            n = ungrouped(text, decimal)
+            fits = F.abs(n.cast("double")) < F.when(places_of(n) <= 9, 1e28).when(places_of(n) <= 27, 1e10)
+            return (F.when(is_plain_number(text, decimal), plain(text))
+                    .when(is_numeral(text, decimal), F.when(fits, exact(n)).otherwise(inexact(n))).otherwise(other(text)))
+        return once(convert, text_of(value))
+
+    def head_of(n: Column) -> Column:
+        return n.cast("decimal(38,9)")
+
+    def nothing(n: Column) -> None:
+        return None
+
+    def total(head: Column, tail: Column, real: Column, places: Column) -> Column:
+        sums = [F.when(places <= scale, head.try_cast(f"decimal(37,{scale})") + tail.cast(f"decimal(37,{scale})")).cast("string")
+                for scale in (18, 27)]
+        inexact = F.coalesce(head.cast("double"), F.lit(0)) + F.coalesce(real, tail.cast("double"))
+        return F.coalesce(F.when(real.isNull(), fixed_text(F.coalesce(F.when(places <= 9, head.cast("string")), *sums), places)),
+                          float_text(inexact))
+    return once(total, F.sum(each(head_of, head_of, nothing)),
+                F.sum(each(nothing, lambda n: n.try_cast("decimal(37,27)") - head_of(n).try_cast("decimal(37,27)"), nothing)),
+                F.sum(each(nothing, nothing, lambda n: n.cast("double"))),
+                F.max(each(lambda text: F.length(F.split_part(text, F.lit("."), F.lit(2))), places_of, nothing,
+                           lambda text: no_number(value, text, decimal))))
+
+
+def count_present(value: Operand) -> Column:
+    return F.count_if(~text_of(value).rlike(MISSING_TEXT))
+
+
+def float_mean(value: Operand, decimal: str = "plain") -> Column:
+    """Divides two whole numbers, so that the mean is rounded only once."""
+    def mean(total: Column, count: Column) -> Column:
+        whole, unit = scaled(total, places_of(total)).cast("double"), F.pow(10, places_of(total))
+        return F.when(whole.between(-2.0 ** 53, 2.0 ** 53), whole / (count * unit)).otherwise(total.cast("double") / count)
+    return once(mean, exact_sum(value, decimal), F.nullif(count_present(value), F.lit(0)))
+
+
+def exact_mean(value: Operand, decimal: str = "plain") -> Column:
+    """Rounds half away from zero, to at most six more places than the sum has."""
+    def mean(total: Column, count: Column) -> Column:
+        def nearest(i: Column) -> Column:
+            carry = F.when(2 * F.abs(i % count) >= count, F.signum(i).cast("int")).otherwise(0)
+            return F.try_divide(i - i % count, count).cast("decimal(38,0)") + carry
+        places = places_of(total) + 6
+        exact = F.regexp_replace(unscaled(once(nearest, scaled(total, places)), places), r"\.?0{1,6}$", "")
+        return F.coalesce(exact, float_text(total.cast("double") / count))
+    return once(mean, exact_sum(value, decimal), F.nullif(count_present(value), F.lit(0)))
+
+
+def approximate_quantile(x: Column, fraction: float) -> Column:
+    """The result is printed as a whole number if all values are whole."""
+    return once(lambda found, whole: F.when(whole & (F.abs(found) <= 2.0 ** 53), found.cast("long").cast("string"))
+                .otherwise(float_text(found)), F.percentile_approx(x, fraction), F.bool_and(x % 1 == 0))
+
+
+def approximate_median(x: Column) -> Column:
+    """The mean of the two middle values. F.median() would keep all different values in memory."""
+    return (F.percentile_approx(x, 0.5) - F.percentile_approx(-x, 0.5)) / 2
+
+
+def approximate_distinct(value: Operand) -> Column:
+    """A sketch skips the empty text, so each text gets a prefix."""
+    return F.hll_sketch_estimate(F.hll_sketch_agg(F.concat(F.lit("."), text_of(value)), 14))
+
+
+def extreme_by(choose: Callable, value: Column, order: Column) -> Column:
+    """Applies F.min_by or F.max_by. Among equal rows the least value wins, and of equal numbers the longer spelling."""
+    def rank(order: Column, text: Column) -> Column:
+        size = F.when(is_numeral(text), ungrouped(text).cast("double")).otherwise(float("inf"))
+        length = F.when(is_numeral(text), F.length(text))
+        reversed_text = F.concat(F.translate(F.hex(text), "0123456789ABCDEF", "FEDCBA9876543210"), F.lit("G"))
+        ties = (size, -length, text) if choose is F.min_by else (-size, length, reversed_text)
+        return F.when(order.isNotNull() & text.isNotNull(), F.struct(order, *ties))
+    return choose(value, once(rank, order, text_of(value)))
+
+
+def canonical_cell(cell: Column, decimal: str = "plain", keeps_codes: bool = False) -> Column:
+    """Prints an exact number as a computed one. With `keeps_codes`, 007 stays as it is."""
+    def convert(text: Column) -> Column:
+        is_changed = is_numeral(text, decimal) & ~text.rlike(r"^0\d") if keeps_codes else is_numeral(text, decimal)
+        return F.coalesce(F.when(is_changed, once(lambda n: F.when(~n.rlike("[en]"), n), canonical(ungrouped(text, decimal)))), text)
+    return once(convert, cell)
+
+
+def of_numbers_or_durations(value: Column, of_numbers: Callable, of_durations: Callable) -> Column:
+    """Aggregates a difference, which is a duration if its operands were times."""
+    is_duration = value.rlike("[hms]$")
+    return F.coalesce(duration_text(of_durations(to_duration(F.when(is_duration, value)))), of_numbers(F.when(~is_duration, value)))

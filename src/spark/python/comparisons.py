@@ -1,0 +1,181 @@
+"""Compares and orders text by what it means (docs/using/values.md). A sign is one of = != < <= > >=."""
+from __future__ import annotations
+
+import operator
+from decimal import Decimal
+from typing import Callable
+
+from pyspark.sql import Column  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+
+from instants import ISO_TIME, OTHER_TIME, likely_time, microseconds_in, no_duration, time_text
+from instants import try_microseconds, try_timestamp, unread_time
+from numerals import AMOUNT_TEXT, is_numeral, no_number, numeral, ungrouped
+from values import MISSING_TEXT, Operand, fail, once, subject_of, text_of, to_boolean
+
+SIGNS = {"=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+AMBIGUOUS_DATE = r"^\d\d?(?:([-/])\d\d?\1\d\d(?:\d\d)?|\.\d\d?\.\d{4})(?:$|[ ,T])"
+VERSION_TEXT = r"^(?:v|\d{1,9}\.)\d{1,9}(?:\.\d{1,9}){1,4}(?:$|[-+:/])"
+
+
+def is_short_number(text: Column, decimal: str = "plain") -> Column:
+    """True for a plain number of up to 15 digits. No two of them are the same DOUBLE."""
+    return (F.octet_length(text) <= 15) & text.rlike(r"^-?\d+\.?\d*\z" if decimal in ("plain", "point") else r"^-?\d+\z")
+
+
+def compare_number(value: Operand, sign: str, other: int | float | Decimal, decimal: str = "plain", error: str = "number") -> Column:
+    """Compares exactly. A missing value gives null. A word is unequal to every number, and has no order with it."""
+    holds, exact = SIGNS[sign], Decimal(str(other))
+
+    def test(text: Column) -> Column:
+        n = ungrouped(text, decimal)
+        slow = holds(n.cast("double"), float(other))
+        if exact.is_finite() and abs(exact.adjusted()) < 37:
+            wide = f"decimal(38,{min(36 - exact.adjusted(), 38) if exact else 38})"
+            slow = F.when(n.cast("double") == float(other), holds(n.cast(wide), F.lit(str(exact)).cast(wide))).otherwise(slow)
+        is_short = is_short_number(text, decimal) if len(exact.as_tuple().digits) <= 15 else F.lit(False)
+        result = F.when(is_short, holds(text.cast("double"), float(other))).when(is_numeral(text, decimal), slow)
+        if sign in ("=", "!="):
+            result = result.when(~text.rlike(MISSING_TEXT + r"|^\s*[-+]?\d*[.,][\d.,]+\s*$") | text.rlike(VERSION_TEXT), sign == "!=")
+        return result.otherwise(no_number(value, text, decimal, error))
+    return once(test, text_of(value))
+
+
+def equal_to_any(value: Operand, others: list[int | Decimal], decimal: str = "plain") -> Column:
+    """The numbers must fit DECIMAL(38,18)."""
+    def test(text: Column) -> Column:
+        n = ungrouped(text, decimal)
+        found = n.cast("double").isin([float(other) for other in others]) & n.cast("decimal(38,18)").isin(
+            [F.lit(str(other)).cast("decimal(38,18)") for other in others])
+        return F.when(is_numeral(text, decimal), found).when(~text.rlike(MISSING_TEXT), False)
+    return once(test, text_of(value))
+
+
+def compare_time(value: Operand, sign: str, other: Column, spelling: str = "", yearless: bool = False) -> Column:
+    """Compares with a TIMESTAMP. A text that differs from its `spelling` only in digits is compared by bytes."""
+    def test(text: Column, other: Column) -> Column:
+        by_time = SIGNS[sign](likely_time(value if isinstance(value, str) else text, yearless), other)
+        if sign in ("=", "!="):
+            may_be_time = text.rlike(f"{ISO_TIME}|{OTHER_TIME}|{AMBIGUOUS_DATE}" + r"|^\d{9,}(?:\.\d*)?$")
+            by_time = F.when(may_be_time, by_time).when(~text.rlike(MISSING_TEXT), sign == "!=")
+        if not spelling:
+            return by_time
+        layout = "".join(r"\d" if character.isdigit() else f"[{character}]" for character in spelling)
+        return F.when(text.rlike(rf"^{layout}\z"), SIGNS[sign](text, spelling)).otherwise(by_time)
+    return once(test, text_of(value), other)
+
+
+def compare_duration(value: Operand, sign: str, other: Column) -> Column:
+    """The number 0 needs no unit."""
+    def test(text: Column) -> Column:
+        length = try_microseconds(F.regexp_replace(text, r"^0(?:\.0*)?$", "0s"))
+        unlike = F.when(~text.rlike(MISSING_TEXT), sign == "!=") if sign in ("=", "!=") else no_duration(value, text)
+        return F.coalesce(SIGNS[sign](length, microseconds_in(other)), F.when(other.isNotNull(), unlike))
+    return once(test, text_of(value))
+
+
+def compare_with_zero(value: Column, sign: str) -> Column:
+    """Tests a difference, which may be a number or a duration."""
+    return once(lambda text: SIGNS[sign](F.when(text.rlike("^[0.]+s?$"), 0).when(text.startswith("-"), -1)
+                                         .when(text.isNotNull(), 1), 0), value)
+
+
+def compare_boolean(value: Operand, sign: str, other: Column) -> Column:
+    if sign not in ("=", "!="):
+        return SIGNS[sign](to_boolean(value), other)
+    return once(lambda text, other: F.when(~text.rlike(MISSING_TEXT) & other.isNotNull(), F.coalesce(
+        SIGNS[sign](to_boolean(text, strict=False), other), F.lit(sign == "!="))), text_of(value), other)
+
+
+def compare_word(value: Operand, sign: str, word: Column, error: str) -> Column:
+    """Orders a cell and a word by bytes. A number or a date has no order with a word."""
+    return once(lambda text: F.when(is_numeral(text) | text.rlike(f"{ISO_TIME}|{AMBIGUOUS_DATE}"), fail(
+        error, subject_of(value), text, " cannot be compared with the text ", word)).otherwise(SIGNS[sign](text, word)), text_of(value))
+
+
+def number_key(n: Column) -> Column:
+    """Orders numerals. The decimals decide between numbers that are the same DOUBLE."""
+    return once(lambda n: F.when(n.isNotNull(), F.struct(
+        n.cast("double").alias("size"), n.try_cast("decimal(38,0)").alias("whole"), n.try_cast("decimal(38,18)").alias("exact"))), n)
+
+
+def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words: bool = True) -> Column:
+    """Orders numbers, then durations, times, versions and words. It is null if the value is missing."""
+    def ranked(rank: int, size: Column, word: Column = F.lit("")) -> Column:
+        return once(lambda n: F.when(n.isNotNull(), F.struct(F.lit(rank).alias("rank"), number_key(n).alias("size"), word.alias("word"))), size)
+
+    def convert(text: Column) -> Column:
+        word = ranked(5, F.lit("0"), text) if words else fail("number", subject_of(value), text, " is not a number")
+        nanoseconds = F.regexp_extract(text, r":\d\d[.,]\d{6}(\d{1,3})", 1)
+        time = F.concat(F.unix_micros(try_timestamp(text, yearless=True)).cast("string"), F.lit("."), nanoseconds)
+        # Equal widths make the order of bytes that of the numbers. A prerelease precedes its version.
+        padded = F.regexp_replace(F.regexp_replace(F.regexp_extract(text, r"[\d.]+", 0), r"\d+", "00000000$0"), r"\d*(\d{9})", "$1")
+        suffix = F.regexp_replace(text, r"^v?[\d.]+", "")
+        version = F.concat(F.regexp_replace(padded, r"(?:\.0{9})+$", ""), F.when(suffix.startswith("-"), " ").otherwise("!"), suffix)
+        other = (F.when(text.rlike(AMBIGUOUS_DATE), fail("value", subject_of(value), text, " is an ambiguous date; use strptime"))
+                 .when(is_numeral(text, "point"), no_number(value, text, decimal, "value"))
+                 .when(text.rlike(VERSION_TEXT), ranked(4, F.lit("0"), version) if words else word)
+                 .when(text.rlike(OTHER_TIME) & ~text.rlike(ISO_TIME), unread_time(value, text))
+                 .when(text.rlike(AMOUNT_TEXT + r"|^\d\d?:\d\d(?:[:.][\d.,]+)? *(?i:[ap]m)?$"),
+                       fail("value", subject_of(value), text, " has a unit that Spark does not order; use amount(COLUMN)")))
+        return (F.when(is_numeral(text, decimal), ranked(1, ungrouped(text, decimal)))
+                .when(text.isNull() | (text.rlike(MISSING_TEXT) if is_cell or not words else F.lit(False)), None)
+                .when(~text.rlike(r"\d"), word)
+                .otherwise(F.coalesce(ranked(3, time), ranked(2, try_microseconds(text).cast("string")), other, word)))
+    return once(convert, text_of(value))
+
+
+def compare_values(a: Operand, sign: str, b: Operand) -> Column:
+    """Orders two texts of the same kind, such as two numbers or two times."""
+    def test(a: Column, b: Column) -> Column:
+        def by_keys(left: Column, right: Column) -> Column:
+            return (F.when(left["rank"] == right["rank"], SIGNS[sign](left, right))
+                    .when(left.isNull() | right.isNull(), F.when(F.coalesce(left, right)["rank"] == 5, SIGNS[sign](a, b)))
+                    .otherwise(fail("value", a, " cannot be compared with ", b)))
+        return F.when(is_short_number(a) & is_short_number(b), SIGNS[sign](a.cast("double"), b.cast("double"))).otherwise(
+            once(by_keys, sort_key(a), sort_key(b)))
+    return once(test, text_of(a), text_of(b))
+
+
+def compare_numbers(a: Operand, sign: str, b: Operand) -> Column:
+    return SIGNS[sign](number_key(numeral(a, error="value")), number_key(numeral(b, error="value")))
+
+
+def equal_numbers(a: Operand, b: Operand) -> Column:
+    """One of the two is a number, to which a word is unequal."""
+    return once(lambda a, b: F.when(is_numeral(a) & is_numeral(b), number_key(ungrouped(a)) == number_key(ungrouped(b)))
+                .when(~a.rlike(MISSING_TEXT) & ~b.rlike(MISSING_TEXT), False), text_of(a), text_of(b))
+
+
+def equal_values(a: Operand, b: Operand, cells: bool = True) -> Column:
+    """True for the same bytes, time or duration. Cells may also be the same number, unless one is a code such as 007."""
+    def meaning(text: Column) -> Column:
+        is_quantity = is_numeral(text) & ~text.rlike(r"^0\d") if cells else F.lit(False)
+        return F.coalesce(F.when(is_quantity, F.to_json(number_key(ungrouped(text)))),
+                          F.unix_micros(try_timestamp(F.when(F.length(text) > 7, text))).cast("string"), try_microseconds(text).cast("string"))
+
+    def test(a: Column, b: Column) -> Column:
+        def by_meaning(left: Column, right: Column) -> Column:
+            has_missing = a.rlike(MISSING_TEXT) | b.rlike(MISSING_TEXT) if cells else F.lit(False)
+            return F.when(~has_missing | F.coalesce(left, right).isNull(), F.coalesce(left == right, F.lit(False)))
+        return F.when(a == b, True).when(a != b, F.when(F.concat(a, b).rlike(r"\d"), once(by_meaning, meaning(a), meaning(b))).otherwise(False))
+    return once(test, text_of(a), text_of(b))
+
+
+def extreme_of(choose: Callable, *values: Operand, is_cell: bool = True) -> Column:
+    """Applies F.greatest or F.least to texts. Of equal values, the first wins."""
+    def candidate(i: int, text: Column) -> Column:
+        return once(lambda order: F.when(order.isNotNull(), F.struct(
+            order.alias("order"), F.lit(i if choose is F.least else -i).alias("turn"), text.alias("text"))), sort_key(text, is_cell=is_cell))
+    return once(lambda *texts: choose(*(candidate(i, text) for i, text in enumerate(texts)))["text"], *map(text_of, values))
+
+
+def join_key(value: Operand, decimal: str = "plain") -> Column:
+    """Spells equal numbers and equal ISO times alike, so that 7 matches 7.0. A code such as 007 stays as it is."""
+    def convert(text: Column) -> Column:
+        mark = "," if decimal == "comma" else "[.]"
+        shortest = F.regexp_replace(F.regexp_replace(F.translate(text, ",", "."), r"\.0*$|(\.\d*[1-9])0+$", "$1"), "^-0$", "0")
+        time = time_text(F.translate(text, ",", ".").try_cast("timestamp"))
+        return (F.when(text.rlike(rf"^(?:-?(?:0|[1-9]\d*){mark}\d*|-0)\z"), shortest)
+                .when(text.rlike(r"^\d{4}-\d\d-\d\d") & text.rlike(ISO_TIME), F.coalesce(time, text)).otherwise(text))
+    return once(convert, text_of(value))

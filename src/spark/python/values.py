@@ -1,0 +1,94 @@
+"""Errors, missing values, booleans and JSON as Columns (spark/values/value.h).
+
+An argument of the type Operand is the name of a column, a Column, or a number.
+"""
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import Callable, Union
+
+from pyspark.sql import Column  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+
+Operand = Union[str, Column, int, float, Decimal]
+MISSING_TEXT = r"^\s*(?:|-|NA|N/A|n/a|NULL|null|None|\\N|#N/A|<NA>)\s*$"
+JSON_NUMBER_TEXT = r"^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?\z"
+
+
+def fail(kind: str, *parts: str | Column) -> Column:
+    """Stops the job if a row evaluates it. The parts make up the message, and a Column among them is quoted."""
+    texts = [F.lit(part) if isinstance(part, str) else F.format_string('"%.200s"', part.cast("string")) for part in parts]
+    return F.raise_error(F.concat(F.lit("JobError: "), F.to_json(F.array(F.lit(kind), F.concat(*texts)))))
+
+
+def subject_of(value: Operand) -> str:
+    return f"column {value}: " if isinstance(value, str) else ""
+
+
+def text_of(value: Operand) -> Column:
+    if isinstance(value, (str, Column)):
+        return (F.col(value) if isinstance(value, str) else value).cast("string")
+    return F.lit(str(value))
+
+
+def once(body: Callable, *values: Column) -> Column:
+    """Returns body(*values). Spark would copy a long expression for each use, so it becomes a lambda's variable."""
+    long = {f"v{i}": value for i, value in enumerate(values) if len(str(value)) > 120}
+    if not long:
+        return body(*values)
+    fields = F.struct(*(value.alias(name) for name, value in long.items()))
+    return F.transform(F.array(fields), lambda bound: body(
+        *(bound[f"v{i}"] if f"v{i}" in long else value for i, value in enumerate(values))))[0]
+
+
+def is_missing(value: Operand) -> Column:
+    """True for null, and for a cell such as NA."""
+    return F.coalesce(text_of(value).rlike(MISSING_TEXT), F.lit(True))
+
+
+def present(value: Operand) -> Column:
+    """Turns a cell such as NA into null."""
+    return once(lambda text: F.when(~text.rlike(MISSING_TEXT), text), text_of(value))
+
+
+def to_boolean(value: Operand, strict: bool = True) -> Column:
+    def convert(text: Column) -> Column:
+        truth = F.when(text.rlike("(?i)^ *(?:true|t|yes|y|1) *$"), True).when(text.rlike("(?i)^ *(?:false|f|no|n|0) *$"), False)
+        problem = fail("value", subject_of(value), text, " is not true or false")
+        return truth.when(~text.rlike(MISSING_TEXT), problem) if strict else truth
+    return once(convert, text_of(value))
+
+
+def json_string(value: Operand) -> Column:
+    return F.coalesce(F.to_json(text_of(value).cast("variant")), F.lit("null"))
+
+
+def json_number(value: Operand) -> Column:
+    """JSON has no NaN and no infinities."""
+    return F.coalesce(F.regexp_replace(text_of(value), "^-?(?:nan|inf)$", "null"), F.lit("null"))
+
+
+def json_cell(value: Operand) -> Column:
+    """A cell is a number if it is spelled as JSON spells numbers. A vertical tab stands for a line break."""
+    return once(lambda text: F.when(text.rlike(JSON_NUMBER_TEXT), text)
+                .otherwise(json_string(F.replace(text, F.lit("\v"), F.lit("\n")))), text_of(value))
+
+
+def parsed_json(value: Operand) -> Column:
+    return once(lambda text: F.when(text.isNotNull(), F.coalesce(
+        F.try_parse_json(text), fail("value", subject_of(value), text, " is not JSON"))), text_of(value))
+
+
+def json_variant(json_text: Column) -> Column:
+    return F.parse_json(F.nullif(json_text, F.lit("null")))
+
+
+def json_truth(value: Column, strict: bool = True) -> Column:
+    """Any number but 0 is true."""
+    return once(lambda value: F.when(F.to_json(value).rlike(JSON_NUMBER_TEXT), value.cast("double") != 0)
+                .otherwise(to_boolean(value, strict)), value)
+
+
+def with_booleans_as_digits(value: Column) -> Column:
+    return once(lambda value: F.when(F.schema_of_variant(value) == "BOOLEAN", value.cast("int").cast("string"))
+                .otherwise(value.cast("string")), value)

@@ -1,0 +1,128 @@
+// The aggregates of `stats` and of the simple verbs. Those of text are in python/aggregates.py.
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "rows/value/convert.h"
+#include "spark/values/operations.h"
+
+namespace rs::spark {
+namespace {
+using AggregateKind = Aggregation::Kind;
+
+std::string fraction_literal(const Aggregation& aggregation) {
+  RS_CHECK(aggregation.fraction <= Aggregation::kWhole, "a quantile lies between 0 and 1");
+  return text_operand(
+      constant_of(rows::Value::of_float(static_cast<double>(aggregation.fraction) / Aggregation::kWhole)));
+}
+
+// Aggregates a DOUBLE, or the microseconds of a duration.
+Value of_reals(const Aggregation& aggregation, const Value& real) {
+  switch (aggregation.kind) {
+    case AggregateKind::kSum:
+      return call(real.type, "F.sum", {real.argument()});
+    case AggregateKind::kAverage:
+    case AggregateKind::kDecimalAverage:
+      return call(Type::kFloat, "F.avg", {real.argument()});
+    case AggregateKind::kStddev:
+      return call(Type::kFloat, "F.stddev_samp", {real.argument()});
+    case AggregateKind::kPopulationStddev:
+      return call(Type::kFloat, "F.stddev_pop", {real.argument()});
+    case AggregateKind::kVariance:
+      return call(Type::kFloat, "F.var_samp", {real.argument()});
+    case AggregateKind::kPopulationVariance:
+      return call(Type::kFloat, "F.var_pop", {real.argument()});
+    case AggregateKind::kQuantile:
+      if (real.type == Type::kFloat)
+        return call(Type::kNumber, "approximate_quantile", {real.code, fraction_literal(aggregation)});
+      return call(real.type, "F.percentile_approx", {real.argument(), fraction_literal(aggregation)});
+    default:
+      RS_CHECK(aggregation.kind == AggregateKind::kContinuousQuantile, "the other aggregates need no numbers");
+      if (aggregation.fraction == Aggregation::kWhole / 2) return call(Type::kFloat, "approximate_median", {real.code});
+      return call(Type::kFloat, "F.percentile", {real.argument(), fraction_literal(aggregation)});
+  }
+}
+
+Value of_durations(const Aggregation& aggregation, const std::string& duration) {
+  const Value micros = of_reals(aggregation, call(Type::kInteger, "microseconds_in", {duration}));
+  return call(Type::kDuration, "duration_of", {micros.code});
+}
+
+StatusOr<Value> of_numbers(const Aggregation& aggregation, const Value& value) {
+  const bool is_variance =
+      aggregation.kind == AggregateKind::kVariance || aggregation.kind == AggregateKind::kPopulationVariance;
+  if (value.type == Type::kDuration && !is_variance) return of_durations(aggregation, value.code);
+  if (value.may_be_duration && !is_variance) {
+    RS_ASSIGN_OR_RETURN(numbers, of_numbers(aggregation, computed(Type::kNumber, "n")));
+    return call(Type::kCell, "of_numbers_or_durations",
+                {value.code, "lambda n: " + as_text(numbers).code, "lambda d: " + of_durations(aggregation, "d").code});
+  }
+  RS_ASSIGN_OR_RETURN(real, as_float(value));
+  if (value.type == Type::kFloat || value.type == Type::kNull) return of_reals(aggregation, real);
+  if (aggregation.kind == AggregateKind::kSum && (value.type == Type::kInteger || value.type == Type::kDecimal))
+    return of_reals(aggregation, value);
+  if (aggregation.kind == AggregateKind::kSum) return call_with_mark(Type::kNumber, "exact_sum", value);
+  if (aggregation.kind == AggregateKind::kDecimalAverage) return call_with_mark(Type::kNumber, "exact_mean", value);
+  if (aggregation.kind == AggregateKind::kAverage && value.type != Type::kInteger)
+    return call_with_mark(Type::kFloat, "float_mean", value);
+  return of_reals(aggregation, real);
+}
+
+Value with_traits_of(const Value& value, Value result) {
+  result.mark = value.mark;
+  result.may_lack_year = value.may_lack_year;
+  result.may_be_duration = value.may_be_duration;
+  return result;
+}
+
+// An exact number loses its spelling, except that `stats` keeps that of a code such as 007.
+Value extreme(bool greatest, const Value& value) {
+  if (value.type < Type::kText)
+    return with_traits_of(value, call(value.type, greatest ? "F.max" : "F.min", {value.argument()}));
+  const bool is_checked = value.accepts != Value::Accepts::kAnything;
+  const Value found = with_traits_of(
+      value, call(value.type, "extreme_by", {greatest ? "F.max_by" : "F.min_by", value.code, order_key(value).code}));
+  if (value.type == Type::kNumber || (value.type != Type::kCell && !is_checked)) return found;
+  std::vector<std::string> options;
+  if (!is_checked) options.emplace_back("keeps_codes=True");
+  Value printed = with_traits_of(value, call_with_mark(Type::kCell, "canonical_cell", found, options));
+  printed.mark = DecimalMark::kPlain;
+  return printed;
+}
+
+Value count_distinct(const Value& value, bool live) {
+  const bool has_one_spelling = value.type < Type::kText && value.type != Type::kFloat && value.type != Type::kNull;
+  const std::string counted = (has_one_spelling ? value : as_text(without_missing(value))).argument();
+  if (!live) return call(Type::kInteger, "F.count_distinct", {counted});
+  return cast_to(Type::kInteger, call(Type::kInteger, "F.size", {"F.collect_set(" + counted + ")"}), "long");
+}
+}  // namespace
+
+StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
+                                    bool live) {
+  const Value value = storable(argument);
+  switch (aggregation.kind) {
+    case AggregateKind::kCountRows:
+      return computed(Type::kInteger, "F.count(\"*\")");
+    case AggregateKind::kCount:
+      return call(Type::kInteger, value.type == Type::kCell ? "count_present" : "F.count", {value.argument()});
+    case AggregateKind::kCountIf: {
+      RS_ASSIGN_OR_RETURN(truth, as_boolean(value));
+      return call(Type::kInteger, "F.count_if", {truth.argument()});
+    }
+    case AggregateKind::kCountDistinct:
+      return count_distinct(value, live);
+    case AggregateKind::kApproxDistinct:
+      return call(Type::kInteger, "approximate_distinct", {as_text(without_missing(value)).argument()});
+    case AggregateKind::kMin:
+    case AggregateKind::kMax:
+      return extreme(aggregation.kind == AggregateKind::kMax, value);
+    case AggregateKind::kArgMin:
+    case AggregateKind::kArgMax: {
+      const char* const choose = aggregation.kind == AggregateKind::kArgMax ? "F.max_by" : "F.min_by";
+      return with_traits_of(value,
+                            call(value.type, "extreme_by", {choose, value.code, order_key(storable(order)).code}));
+    }
+    default:
+      return of_numbers(aggregation, value);
+  }
+}
+}  // namespace rs::spark
