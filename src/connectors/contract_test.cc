@@ -81,7 +81,8 @@ struct SourceCase {
 std::vector<SourceCase> source_cases() {
   std::vector<SourceCase> cases;
   for (const SourceConnector* connector : source_connectors())
-    for (const bool rated : {false, true}) cases.push_back({connector, rated});
+    for (const bool rated : {false, true})
+      if (connector->scheme != "hdfs") cases.push_back({connector, rated});  // Only Spark reads it.
   return cases;
 }
 
@@ -340,7 +341,13 @@ TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
   EXPECT_TRUE(finished_);
 }
 
-INSTANTIATE_TEST_SUITE_P(All, SinkContract, testing::ValuesIn(sink_connectors().begin(), sink_connectors().end()),
+std::vector<const SinkConnector*> sink_cases() {
+  std::vector<const SinkConnector*> cases(sink_connectors().begin(), sink_connectors().end());
+  std::erase(cases, find_sink("hdfs"));  // Only Spark writes it.
+  return cases;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, SinkContract, testing::ValuesIn(sink_cases()),
                          [](const auto& each) { return std::string(each.param->scheme); });
 }  // namespace
 }  // namespace rs

@@ -93,7 +93,6 @@ TEST(JobFile, EachFaultHasItsPlaceAndACure) {
       {"stages:\n  - run: [a]\n    parallel: 0\n", "job.yaml:4:15: a stage must have 1 to 1024 tasks", "parallel: 4"},
       {"stages:\n  - run: [a]\n    limits: {}\n", "job.yaml:4:5: `limits` is not supported in this version", "remove"},
       {"stages:\n  - by: 7\n    aggregate: cuont\n", "job.yaml:4:16: `cuont` is not an aggregate", "`count`"},
-      {"sink: { file: out/ }\n", "job.yaml:2:15: a directory cannot be a sink", "specify a file"},
       {"name: x\nname: y\n", "job.yaml:3:1: `name` appears twice", "remove"},
       {"source: { file: a\n", "job.yaml:3:1: ", "YAML"},
       {"---\na: b\n", "job.yaml:2:1: only one YAML document is allowed", "YAML"},

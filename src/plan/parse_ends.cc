@@ -182,7 +182,8 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
   };
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_table_option);
   RS_RETURN_IF_ERROR(sink(rest, into));
-  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !job_.sink.is_external())
+  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !job_.sink.is_external() &&
+      !job_.sink.is_local_file())
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
@@ -308,7 +309,8 @@ Status JobParser::sink(TokenSpan words, size_t into) {
     job_.notes.push_back("the braces in " + job_.sink.path +
                          " are part of the file's name; for a file for each value, end the path with a slash");
   if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
-  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders && !is_external)
+  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders && !is_external &&
+      !job_.sink.is_local_file())
     return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
   return at_word(word, check_no_feedback(job_.source, job_.sink));
 }

@@ -184,7 +184,6 @@ TEST(ParseJob, SinkErrors) {
       {"file:a > dir:b", ErrorId::kBadScheme, 10, "sinks are"},
       {"file:a > fil:b", ErrorId::kBadScheme, 10, "did you mean file:"},
       {"file:a > file:", ErrorId::kBadSink, 10, "without a space"},
-      {"file:a > file:b/", ErrorId::kBadSink, 10, "specify a file"},
       {"file:a > file:b*", ErrorId::kBadSink, 10, "quote the name"},
       {"file:a > stdout:b", ErrorId::kBadSink, 10, "> file:b"},
   };

@@ -620,6 +620,9 @@ Status check_runs_here(const JobSpec& job) {
   };
   if (job.sink.on_cluster() && !job.sink.is_external() && job.sink.path.ends_with('/'))
     return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
+  if (job.sink.is_local_file() && job.sink.path.ends_with('/'))
+    return make_error(ErrorId::kBadSink, "a directory cannot be a sink",
+                      {{"next", "specify a file in it, or use --engine spark, whose executors each write a part"}});
   for (const StageSpec& stage : job.stages)
     if (stage.parallel_most > 0)
       return make_error(ErrorId::kBadParallel, absl::StrCat("`", stage.text, "`: a range of tasks requires a cluster"),

@@ -129,6 +129,8 @@ class Submission {
     if (job_.sink.is_local_file() && !job_.sink.partitions.empty())
       return make_error(ErrorId::kBadSink, "a job on a cluster cannot write a partitioned output to this machine",
                         {{"next", "use > " + format + "hydfs:" + job_.sink.path + "/" + job_.sink.partitions}});
+    if (job_.sink.is_local_file() && job_.sink.path.ends_with('/'))
+      return make_error(ErrorId::kBadSink, "a directory cannot be a sink", {{"next", "specify a file in it"}});
     if (command_.detach && job_.sink.is_table() && !job_.sink.on_cluster())
       return make_error(ErrorId::kOptionClash, "--detach cannot be used with a local " + format + " sink",
                         {{"next", "use > " + format + "hydfs:NAME, or omit --detach"}});

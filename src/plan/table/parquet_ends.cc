@@ -89,7 +89,8 @@ StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unb
 }
 
 Status check_parquet_source(const SourceAddress& source) {
-  if (source.is_stdin() || source.scheme == "file" || source.scheme == "dir" || source.scheme.ends_with("s3"))
+  if (source.is_stdin() || source.scheme == "file" || source.scheme == "dir" || source.scheme.ends_with("s3") ||
+      source.scheme == "hdfs")
     return Ok();
   return make_error(ErrorId::kBadSource, "parquet: cannot read from " + source.scheme + ":",
                     {{"next", source.scheme == "hydfs" ? "rainstorm fs cat NAME | rainstorm submit 'parquet:- | ...'"
@@ -98,7 +99,7 @@ Status check_parquet_source(const SourceAddress& source) {
 
 Status check_parquet_sink(const SinkSpec& sink) {
   RS_CHECK(sink.parquet && sink.json, "the rows of a Parquet sink are JSON");
-  if (!sink.is_local_file() && sink.scheme != "s3")
+  if (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")
     return make_error(ErrorId::kBadSink, "parquet: cannot write to " + sink.scheme + ":",
                       {{"next", "use parquet:FILE, parquet:DIRECTORY/ or parquet:s3://BUCKET/PREFIX/"}});
   const bool rolls = sink.options.contains("size") || sink.options.contains("age");
