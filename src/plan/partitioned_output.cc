@@ -60,14 +60,8 @@ std::string_view period_format(std::string_view name) {
 // The value of zone= in the job's last `window`, or empty.
 std::string window_zone(const JobSpec& job) {
   std::string zone;
-  for (const StageSpec& stage : job.stages) {
-    if (stage.kind != StageSpec::Kind::kVerb || stage.argv[0] != "window") continue;
-    zone.clear();
-    const std::string line = stage_line(stage);
-    for (StageWord word = next_stage_word(line, 0); !word.text.empty(); word = next_stage_word(line, word.end()))
-      if (word.text.starts_with("zone=")) zone = word.text.substr(word.text.find('=') + 1);
-  }
-  std::erase_if(zone, [](char c) { return c == '"' || c == '\''; });
+  for (const StageSpec& stage : job.stages)
+    if (stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "window") zone = zone_of_window(stage);
   return zone;
 }
 
@@ -114,6 +108,15 @@ Status add_formatted(const JobSpec& job, const PathPiece& piece, RowBuilder* row
   return Ok();
 }
 }  // namespace
+
+std::string zone_of_window(const StageSpec& window) {
+  std::string zone;
+  const std::string line = stage_line(window);
+  for (StageWord word = next_stage_word(line, 0); !word.text.empty(); word = next_stage_word(line, word.end()))
+    if (word.text.starts_with("zone=")) zone = word.text.substr(word.text.find('=') + 1);
+  std::erase_if(zone, [](char c) { return c == '"' || c == '\''; });
+  return zone;
+}
 
 bool is_partitioned_path(std::string_view path) {
   return path.ends_with('/') && path.find('{') != std::string_view::npos;

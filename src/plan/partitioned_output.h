@@ -7,6 +7,8 @@
 #include "plan/job.h"
 
 namespace rs {
+std::string zone_of_window(const StageSpec& window);  // The value of its zone=, or the empty text.
+
 // Only a path that ends in a slash is partitioned. In the name of a single file, braces are ordinary characters.
 bool is_partitioned_path(std::string_view path);
 // If sink->path is partitioned, moves everything after its fixed directory to sink->partitions. Errors: kBadSink.

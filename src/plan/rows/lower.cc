@@ -442,7 +442,8 @@ class RowLowering {
     stages_.sink_separator = separator;
     const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
     const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
-    stages_.header = csv_header(builder().known_names(), separator, options.guards_formulas);
+    stages_.sink_columns = builder().known_names();
+    stages_.header = csv_header(stages_.sink_columns, separator, options.guards_formulas);
     std::vector<RowColumn> columns = builder().columns();
     if (partition_) {
       columns.insert(columns.begin(), *partition_);

@@ -35,6 +35,7 @@ struct TableStages {
   VerbPtr write;       // Comes before a csv: sink,
   std::string header;  // whose first line this is, with its line end.
   char sink_separator = ',';
+  std::vector<std::string> sink_columns;  // The names in the header of a csv: sink.
   std::vector<std::string> notes;
   std::vector<StageOutput> outputs;  // See JobPlan. Their places are not set.
 };

@@ -25,12 +25,15 @@ struct TypedColumn {
 struct SourceFrame {
   std::optional<std::vector<TypedColumn>> parquet = {};  // Its columns, whose types are exactly those of value.h.
   bool is_live = false;                                  // It is a streaming DataFrame.
+  std::string sample = {};   // Of JSON: the beginning of its first file, which shows the types of the members.
+  bool parses_json = false;  // The source can use Spark's own JSON reader. See Stages::json_schemas.
 };
 std::string frame_name(size_t input);  // "rows" for the first input.
 
 // The DataFrame that the statements leave in the variable `rows`.
 enum class ResultForm {
-  // The STRING column `line`, without its LF. For a csv: sink it is a finished row, whose line breaks are vertical tabs.
+  // The STRING column `line`, without its LF. For a csv: sink it is a finished row, whose line breaks are vertical
+  // tabs.
   kLines,
   // For a Parquet sink: the columns that `columns` lists. The sink chooses the types of kCell, kNumber and kJson.
   kColumns,
@@ -48,8 +51,9 @@ struct Stages {
   // Of a live job: these apply to each micro-batch of the streaming DataFrame that `statements` leave. They take and
   // leave the variable `rows`. If there are none, the result can go directly to a sink of Structured Streaming.
   std::vector<std::string> batch_statements;
-  bool updates = false;    // The output mode of a live job is "update" instead of "append".
-  bool has_state = false;  // A live job uses Spark's state store.
+  std::vector<std::string> constants;  // Long top-level assignments, which belong after the functions.
+  bool updates = false;                // The output mode of a live job is "update" instead of "append".
+  bool has_state = false;              // A live job uses Spark's state store.
 
   ResultForm form = ResultForm::kLines;
   std::vector<TypedColumn> columns;
@@ -59,6 +63,8 @@ struct Stages {
   // For each input: a stage depends on the order of its records, so the partitions of its DataFrame must be in the
   // order of the files and of their bytes.
   std::vector<bool> needs_order;
+  // For each input: empty, or the members to read instead of `line`, as in "city STRING, tags VARIANT".
+  std::vector<std::string> json_schemas;
   bool keeps_order = false;  // The results are in the order of the first input, provided that it is ordered.
   bool is_sorted = false;    // A `sort` or `top` defines the order of the results.
   std::vector<std::string> notes;

@@ -1,0 +1,152 @@
+"""Reads and writes rows of CSV as Columns.
+
+Spark's own parser accepts broken quotes, and does not keep the line, which a job may pass on unchanged. Within a line, a
+vertical tab stands for a line break.
+"""
+from __future__ import annotations
+
+import re
+
+from lines import byte_view
+from pyspark.sql import Column, DataFrame  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+from values import fail, text_of
+
+BLANK_LINE = r"\A[ \t\r\x1a]*\z"
+# A cell that a spreadsheet would evaluate. A signed number is none, however it is spelled.
+FORMULA = r"(?s)\A[\t\r\n\x0b]*(?:[=@].|[+-](?!(?:[\d.,' %$]|[^\x00-\x7f]|(?<=\d)[eE]|(?<=[eE])[+-])*+\z))"
+
+
+def evaluated(frame: DataFrame, *columns: Column) -> DataFrame:
+    """Adds columns that are computed once. With withColumn(), the optimizer would copy them into each later filter."""
+    return frame.select("*", F.inline(F.array(F.struct(*columns))))
+
+
+def is_evaluated(column: str) -> Column:
+    """Is true for every row, but makes Spark compute a column that may stop the job."""
+    return F.when(F.col(column).isNull(), True).otherwise(F.hash(column) >= -2**31)
+
+
+def has_text(text: str | Column) -> Column:
+    return ~text_of(text).rlike(BLANK_LINE)
+
+
+def decoded(frame: DataFrame, encoding: str = "") -> DataFrame:
+    """Removes CRs and byte-order marks. Unless the encoding is given, a line that is not UTF-8 is Windows-1252."""
+    line, high = F.col("line"), bytes(range(0x80, 0xa0))
+    letters = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte) for byte in high)
+    converted = F.translate(F.decode(line.cast("binary"), "ISO-8859-1"), high.decode("latin-1"), letters)
+    is_utf8 = F.lit(encoding == "utf-8") if encoding else F.is_valid_utf8(line)
+    clean = (F.when(~is_utf8, F.regexp_replace(converted, "^\xef\xbb\xbf|\r+\\z", ""))
+             .when(line.startswith("\ufeff"), F.regexp_replace(line, "^\ufeff|\r+\\z", ""))
+             .when(line.endswith("\r"), F.rtrim(line, F.lit("\r"))).otherwise(line))
+    return evaluated(frame, clean.alias("decoded")).drop("line").withColumnRenamed("decoded", "line")
+
+
+def split_csv(text: Column, separator: str, quote: str) -> Column:
+    """Returns the cells with their quotes and spaces. If a quote is broken, the last one ends with the separator."""
+    plain = F.split(text, re.escape(separator))
+    if not quote:
+        return plain
+    cell = ' *+(?:"[^"]*+(?:""[^"]*+)*+" *+|(?!")[^,]*+)'
+    pattern = f"(?s)\\G({cell}(?=,)|.+),?".translate({ord('"'): quote, ord(","): re.escape(separator)})
+    return F.when(text.contains(quote), F.regexp_extract_all(F.concat(text, F.lit(separator)), F.lit(pattern))).otherwise(plain)
+
+
+def csv_cell(cells: str, position: int, quote: str = '"') -> Column:
+    """Returns the content of a cell, or null if it is empty."""
+    cell = F.trim(F.get(cells, position))
+    plain = F.when(cell != "", cell)
+    if not quote:
+        return plain
+    content = F.replace(F.substr(cell, F.lit(2), F.length(cell) - 2), F.lit(quote * 2), F.lit(quote))
+    return F.when(~cell.startswith(quote), plain).when(cell != quote * 2, F.replace(content, F.lit("\v"), F.lit("\n")))
+
+
+def is_whole_row(text: Column, cells: Column, width: int, separator: str) -> Column:
+    """Is true, or stops the job. A width of 0 allows any number of cells."""
+    broken = fail("csv", "a cell starts with a quote but does not end with one, in the row ", text)
+    wrong = fail("width", "the row ", text, f" does not have {width} cells")
+    check = F.when(F.try_element_at(cells, F.lit(-1)).endswith(separator), broken)
+    return (check.when(F.size(cells) != width, wrong) if width else check).otherwise(True)
+
+
+def csv_records(frame: DataFrame, names: list[str], separator: str = ",", quote: str = '"', header: bool = True,
+                ragged: bool = False, comment: str = "") -> DataFrame:
+    """Adds the column `cells`, and drops blank rows, repeated headers and comments."""
+    def row_of(cells: list[str]) -> str:
+        return "\\A" + re.escape(separator).join(f" *{quote and quote + '?'}{cell}{quote and quote + '?'} *" for cell in cells) + "\\z"
+
+    line, cells, first = F.col("line"), F.col("cells"), csv_cell("cells", 0, quote)
+    width, spelled = len(names), [re.escape(name.replace(quote, quote * 2)) for name in names]
+    no_data = [BLANK_LINE]
+    if width > 1:
+        no_data += [f"\\A(?: |{re.escape(separator)}|{quote * 2 or ' '})*+\\z", *[row_of(spelled)] * header]
+    is_data = F.when(line.rlike("|".join(no_data)), False)
+    if header and width > 2 and max(map(len, names)) > 1:
+        is_data = is_data.when(line.rlike(row_of([f"(?:{'|'.join(spelled)})"] * width)), fail(
+            "table", "the input has a new header, whose columns differ from those before it: ", line))
+    if comment:
+        is_data = is_data.when(line.startswith(comment), F.when(F.size(cells) != width, False).otherwise(fail(
+            "width", line, f" starts like the comments, but has the cells of a row; add comment={comment} or comment=none")))
+    is_whole = is_whole_row(line, cells, 0 if ragged else width, separator)
+    is_ordinary = (first > " ") & ~first.isin(names) & (~line.startswith(comment) if comment else F.lit(True))
+    frame = evaluated(frame, split_csv(line, separator, quote).alias("cells"))
+    return frame.where(F.when(is_ordinary, is_whole).otherwise(is_data.otherwise(is_whole)))
+
+
+def reordered(frame: DataFrame, orders: dict[int, list[int]], separator: str = ",", quote: str = '"') -> DataFrame:
+    """Moves the cells of some files, by their numbers, into the order of the first file."""
+    cells, line = F.col("cells"), F.col("line")
+    for file, order in orders.items():
+        moved = F.array(*(F.coalesce(F.get(cells, position), F.lit("")) for position in order))
+        rest = F.slice(cells, len(order) + 1, F.size(cells))
+        is_whole = (F.size(cells) >= len(order)) & ~F.try_element_at(cells, F.lit(-1)).endswith(separator)
+        line = F.when((F.col("file") == file) & is_whole, F.array_join(F.concat(moved, rest), separator)).otherwise(line)
+    return evaluated(frame, split_csv(F.col("line"), separator, quote).alias("cells")).select(line.alias("line"))
+
+
+def with_cells(frame: DataFrame, text: str | Column, cells: str, width: int = 0, separator: str = ",",
+               quote: str = '"') -> DataFrame:
+    """Adds a column with the cells of a text. It need not be UTF-8, so they have one character for each byte."""
+    row = F.regexp_replace(byte_view(text_of(text)), "^\xef\xbb\xbf|\r+\\z", "")
+    frame = evaluated(frame, split_csv(row, separator, quote).alias(cells))
+    is_whole = is_whole_row(text_of(text), F.col(cells), width, separator)
+    return frame.where(F.when(has_text(text), is_whole).otherwise(True))
+
+
+def in_quotes(text: Column, quote: str) -> Column:
+    return F.concat(F.lit(quote), F.replace(text, F.lit(quote), F.lit(quote * 2)), F.lit(quote))
+
+
+def quoted_cell(value: str | Column, separator: str = ",", quote: str = '"') -> Column:
+    text = text_of(value)
+    needs_quotes = text.contains(separator) | text.startswith(quote) | text.startswith(" ") | text.endswith(" ")
+    return F.when(needs_quotes, in_quotes(text, quote)).otherwise(text)
+
+
+def file_cell(value: str | Column, separator: str = ",", guard: bool = True) -> Column:
+    """Spells a cell of a CSV file. With `guard`, an apostrophe keeps a spreadsheet from evaluating it."""
+    text = text_of(value)
+    special = f'["\\r\\n\\x0b{re.escape(separator)}]|\\A | \\z'
+    cell = F.when(text.rlike(special), in_quotes(text, '"')).otherwise(text)
+    if not guard:
+        return cell
+    guarded = F.concat(F.lit("'"), text)
+    return F.when(text.rlike(FORMULA), F.when(guarded.rlike(special), in_quotes(guarded, '"')).otherwise(guarded)).otherwise(cell)
+
+
+def joined_cells(separator: str, *cells: str | Column) -> Column:
+    line = F.concat_ws(separator, *(F.coalesce(text_of(cell), F.lit("")) for cell in cells))
+    return F.replace(line, F.lit("\n"), F.lit("\v"))
+
+
+def quoted_if_empty(line: Column) -> Column:
+    """Readers of CSV skip an empty line."""
+    return F.when(line == "", '""').otherwise(line)
+
+
+def text_after_last_tab(line: str | Column) -> Column:
+    text = text_of(line)
+    return F.when(text.contains("\t"), F.substring_index(text, "\t", -1)).otherwise(
+        fail("number", text, " has no tab before a number"))

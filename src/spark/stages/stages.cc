@@ -1,0 +1,328 @@
+// Walks through the plan that the embedded engine would run, so that names, short forms and checks are the same.
+#include "spark/stages/stages.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "operators/spark_writer.h"
+#include "operators/table/run_rows.h"
+#include "plan/inputs.h"
+#include "plan/partitioned_output.h"
+#include "plan/rows/spelling.h"
+#include "plan/table/columns.h"
+#include "rows/value/convert.h"
+#include "spark/stages/groups.h"
+#include "spark/stages/join.h"
+#include "spark/stages/line_verbs.h"
+#include "spark/stages/steps.h"
+#include "spark/stages/tables.h"
+
+namespace rs::spark {
+namespace {
+// The row program of a verb, and the slots that the verb reads afterwards.
+struct VerbProgram {
+  const rows::Program* program = nullptr;
+  std::vector<rows::Slot> results = {}, keys = {};
+};
+
+VerbProgram program_of(const Verb& verb) {
+  if (const auto* run = options_of<RunRows>(verb)) return {&run->program, {run->line, run->key.value_or(run->line)}};
+  if (const auto* stats = options_of<StatsSpec>(verb)) return {&stats->program, used_slots(*stats), stats->keys};
+  if (const auto* top = options_of<TopSpec>(verb)) return {&top->program, used_slots(*top)};
+  if (const auto* dedup = options_of<DedupSpec>(verb)) return {&dedup->program, used_slots(*dedup)};
+  if (const auto* timed = options_of<TimedSpec>(verb))
+    return {&timed->program(), used_slots(*timed),
+            std::holds_alternative<StatsSpec>(timed->inner) ? timed->keys() : std::vector<rows::Slot>()};
+  const auto* input = options_of<JoinInputSpec>(verb);
+  if (input == nullptr) return {};
+  VerbProgram of_join{&input->program, input->keys};
+  of_join.results.insert(of_join.results.end(), input->carried.begin(), input->carried.end());
+  return of_join;
+}
+
+// Returns the arguments of the call that computes the slot.
+std::vector<const rows::Node*> arguments_of(const rows::Expression& expression, const rows::Node& call) {
+  std::vector<const rows::Node*> arguments;
+  for (const uint32_t index : call.arguments) arguments.push_back(&expression.nodes[index]);
+  return arguments;
+}
+
+const rows::Expression& expression_of_slot(const rows::Program& program, rows::Slot slot) {
+  const auto found = std::ranges::find_if(program.steps, [slot](const rows::Step& step) {
+    const auto* compute = std::get_if<rows::Compute>(&step);
+    return compute != nullptr && compute->slot == slot;
+  });
+  RS_CHECK(found != program.steps.end(), "the planner has computed this slot");
+  return std::get<rows::Compute>(*found).value;
+}
+
+class StageTranslator {
+ public:
+  StageTranslator(const JobSpec& job, const TableStages& plan, const std::vector<SourceFrame>& sources, bool batches)
+      : job_(job), plan_(plan), batches_(batches), texts_(sources.size()) {
+    RS_CHECK(sources.size() == job.inputs() && plan.verbs.size() == job.stages.size(), "the plan is this job's");
+    stages_.needs_order.resize(sources.size());
+    stages_.json_schemas.resize(sources.size());
+    for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
+    for (size_t index = 0; index <= job.stages.size(); ++index) list_actions(index);
+  }
+
+  StatusOr<Stages> translate() && {
+    for (Frame& frame : frames_) RS_RETURN_IF_ERROR(placed("the source", read_table(&frame)));
+    for (size_t number = 0; number < actions_.size(); ++number) {
+      const Action& action = actions_[number];
+      Frame& frame = frames_[action.input];
+      std::vector<std::string>& texts = texts_[action.input];
+      if (action.is_stage) texts.push_back(job_.stages[action.index].text);
+      if (action.is_stage && plan_.fused.contains(action.index)) continue;
+      const bool sorts_next = !action.is_stage && plan_.stand_ins.contains(action.index) && is_last_before(number);
+      if (sorts_next) texts.push_back(job_.stages[action.index].text);
+      const std::string text = absl::StrJoin(std::exchange(texts, {}), " | ");
+      if (action.is_stage && plan_.stand_ins.contains(action.index)) continue;
+      if (!text.empty()) begin_block(text, &frame);
+      RS_RETURN_IF_ERROR(
+          placed(text.empty() ? "the job" : "`" + text + "`", sorts_next ? sort(number) : perform(number)));
+    }
+    if (!texts_[0].empty()) begin_block(absl::StrJoin(texts_[0], " | "), &frames_[0]);
+    RS_RETURN_IF_ERROR(translate_result(job_, plan_, &frames_[0]));
+    return std::move(stages_);
+  }
+
+ private:
+  // A stage, or a verb that the planner has put before stage `index`. One input of a join is an action of its own.
+  struct Action {
+    size_t index = 0, input = 0;
+    const Verb* verb = nullptr;  // Null for a stage on plain lines.
+    bool is_stage = false;
+    size_t side = kLeftSide;
+  };
+
+  void list_actions(size_t index) {
+    const bool is_sink = index == job_.stages.size();
+    const size_t input = is_sink ? 0 : job_.stages[index].input;
+    if (const auto before = plan_.before.find(index); before != plan_.before.end())
+      for (const VerbPtr& verb : before->second) actions_.push_back({index, input, verb.get()});
+    if (is_sink) return;
+    const Verb* verb = plan_.verbs[index].get();
+    if (const auto* join = dynamic_cast<const JoinVerb*>(verb)) {
+      actions_.push_back({index, job_.stages[index].joins, join->inputs[kRightSide].get(), false, kRightSide});
+      verb = join->inputs[kLeftSide].get();
+    }
+    actions_.push_back({index, input, verb, true});
+  }
+
+  bool is_last_before(size_t number) const {
+    return actions_[number].side == kLeftSide && (number + 1 == actions_.size() || actions_[number + 1].is_stage);
+  }
+
+  // Returns the number of the next action on this input that does anything, or that of all actions.
+  size_t next_action(size_t from, size_t input) const {
+    const auto is_fused = [this](const Action& action) {
+      return action.is_stage && plan_.fused.contains(action.index);
+    };
+    while (from < actions_.size() && (actions_[from].input != input || is_fused(actions_[from]))) ++from;
+    return from;
+  }
+  VerbProgram program_at(size_t number) const {
+    return number < actions_.size() && actions_[number].verb != nullptr ? program_of(*actions_[number].verb)
+                                                                        : VerbProgram();
+  }
+
+  static void begin_block(const std::string& text, Frame* frame) {
+    frame->put("");
+    frame->comment(text);
+  }
+
+  // Puts the name of the stage before a refusal that has none.
+  static Status placed(const std::string& what, const Status& status) {
+    if (error_id(status) != ErrorId::kNotInSpark) return status;
+    const ErrorReport report = report_of(status);
+    if (report.message.find(" cannot run on Spark: ") != std::string::npos) return status;
+    return make_error(ErrorId::kNotInSpark, absl::StrCat(what, " cannot run on Spark: ", report.message),
+                      report.details);
+  }
+
+  Status read_table(Frame* frame) const {
+    const VerbPtr& reader = frame->input == 0 ? plan_.read : plan_.joined_reads[frame->input - 1];
+    if (reader == nullptr || frame->source.parquet) return Ok();
+    const auto* const table = options_of<ReadTable>(*reader);
+    RS_CHECK(table != nullptr, "the job is planned on rows");
+    const VerbProgram first = program_at(next_action(0, frame->input));
+    if (table->rows.names.empty() && first.program != nullptr && use_json_reader(*first.program, first.results, frame))
+      return Ok();
+    return translate_table_reader(*table, frame);
+  }
+
+  // The next program shows what the job calls the values that an aggregate emits.
+  std::vector<std::string> result_names(size_t number) const {
+    const size_t next = next_action(number + 1, actions_[number].input);
+    const VerbProgram reader = program_at(next);
+    if (reader.program == nullptr || reader.program->steps.empty()) return {};
+    const auto* parse = std::get_if<rows::Parse>(reader.program->steps.data());
+    if (parse == nullptr || parse->format.kind != rows::InputFormat::Kind::kTyped) return {};
+    SlotNames known = key_names(next);
+    known.merge(slot_names(*reader.program));
+    std::vector<std::string> names(parse->format.width);
+    for (const rows::ParsedColumn& column : parse->columns) names.at(column.position) = known[column.slot];
+    return names;
+  }
+
+  SlotNames key_names(size_t number) const {
+    const std::vector<rows::Slot> keys = program_at(number).keys;
+    if (keys.empty()) return {};
+    const auto* const timed = options_of<TimedSpec>(*actions_[number].verb);
+    const size_t first = timed != nullptr && timed->timing.adds_bounds() ? 2 : 0;
+    const std::vector<std::string> results = result_names(number);
+    SlotNames names;
+    for (size_t i = 0; i < keys.size() && first + i < results.size(); ++i)
+      if (!results[first + i].empty()) names[keys[i]] = results[first + i];
+    return names;
+  }
+
+  StatusOr<std::vector<Datum>> run_program(size_t number, std::optional<rows::Slot> skipped = {}) {
+    const Action& action = actions_[number];
+    Frame& frame = frames_[action.input];
+    StepOptions options{.names = key_names(number), .skipped = skipped};
+    const auto timed = plan_.timed.find(action.index);
+    if (timed != plan_.timed.end() && action.side < timed->second.uses.size())
+      options.time = timed->second.uses[action.side].value_or(TimeUse()).options;
+    const VerbProgram verb = program_at(number);
+    RS_CHECK(verb.program != nullptr, "the verb has a program");
+    return translate_steps(*verb.program, options, &frame);
+  }
+
+  std::string window_zone(const Action& action) const {
+    for (size_t index = action.index; index-- > 0;)
+      if (job_.stages[index].input == action.input && job_.stages[index].argv[0] == "window")
+        return zone_of_window(job_.stages[index]);
+    return "";
+  }
+
+  bool key_is_used(size_t index) const {
+    for (const StageSpec* stage : later_stages(job_, index)) {
+      const VerbDescriptor* const verb = verb_of_stage(*stage);
+      if (verb == nullptr || verb->name == "sort") return false;
+      if (verb->traits.stateful) return true;
+    }
+    return job_.sink.scheme == "kafka";
+  }
+
+  Status perform(size_t number) {
+    const Action& action = actions_[number];
+    Frame& frame = frames_[action.input];
+    if (action.verb == nullptr) return line_stage(action.index, &frame);
+    if (options_of<RunRows>(*action.verb) != nullptr) return run_rows(number);
+    if (options_of<JoinInputSpec>(*action.verb) != nullptr) return join_input(number);
+    if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
+      return cannot_translate("each row's fate depends on that of the rows before it",
+                              "for the first row of each period, write: window 1h on TIME | dedup KEY");
+    if (program_at(number).program != nullptr) return group(number);
+    RS_CHECK(action.verb->form() == keys_into_lines_verb()->form(), "the planner inserts no other verb");
+    frame.keys.push_back(frame.line);
+    frame.line = Datum::tuple(std::exchange(frame.keys, {}));
+    return Ok();
+  }
+
+  Status line_stage(size_t index, Frame* frame) {
+    // A later program that expects keys gets them even if it does not use them.
+    const bool restores_keys = std::ranges::any_of(actions_, [&](const Action& later) {
+      return later.index > index && later.verb != nullptr && later.verb->form() == keys_into_lines_verb()->form();
+    });
+    RS_RETURN_IF_ERROR(
+        translate_line_stage({job_.stages[index], batches_, restores_keys || key_is_used(index)}, frame));
+    if (const auto check = plan_.checks.find(index); check != plan_.checks.end())
+      translate_row_check(*options_of<ReadRows>(*check->second), frame);
+    return Ok();
+  }
+
+  Status run_rows(size_t number) {
+    const Action& action = actions_[number];
+    const RunRows& run = *options_of<RunRows>(*action.verb);
+    Frame& frame = frames_[action.input];
+    // The last line is the partition, a tab and the result, unless the partition is a cell of CSV.
+    const bool has_partition = number + 1 == actions_.size() && !job_.sink.partitions.empty() && !job_.sink.csv;
+    RS_ASSIGN_OR_RETURN(slots, run_program(number, has_partition ? std::optional(run.line) : std::nullopt));
+    frame.line = slots[run.line];
+    if (run.key) frame.keys = slots[*run.key].parts;
+    if (run.line != rows::kLineSlot) frame.cells.reset();
+    if (!has_partition) return Ok();
+    const rows::Expression& line = expression_of_slot(run.program, run.line);
+    const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
+    frame.line = Datum::tuple({slots[parts.front()->slot], slots[parts.back()->slot]});
+    return Ok();
+  }
+
+  // The planner sorts lines that consist of order_key(sortable(COLUMN), DESCENDING) for each key, a tab and the row.
+  Status sort(size_t number) {
+    const RunRows& run = *options_of<RunRows>(*actions_[number].verb);
+    Frame& frame = frames_[actions_[number].input];
+    if (frame.phase != Frame::Phase::kFinite) return cannot_translate("the input never ends", "use a window and `top`");
+    RS_ASSIGN_OR_RETURN(slots, run_program(number, run.line));
+    const rows::Expression& line = expression_of_slot(run.program, run.line);
+    const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
+    RS_CHECK(parts.size() >= 3, "there is a key");
+    std::vector<std::string> order;
+    for (const rows::Node* key : std::span(parts).first(parts.size() - 2)) {
+      const std::vector<const rows::Node*> arguments = arguments_of(line, *key);
+      rows::Arena arena;
+      const bool descending = rows::read_typed(arguments[1]->text, &arena).value_or(rows::Value()).is_true();
+      order.push_back(sort_order(value_of(slots[arguments_of(line, *arguments[0])[0]->slot]), descending));
+    }
+    frame.line = slots[parts.back()->slot];
+    if (parts.back()->slot != rows::kLineSlot) frame.cells.reset();
+    order.push_back(line_of(frame.line).argument());
+    frame.sort(order);
+    return Ok();
+  }
+
+  Status join_input(size_t number) {
+    const Action& action = actions_[number];
+    RS_ASSIGN_OR_RETURN(slots, run_program(number));
+    joined_[action.side] = {&frames_[action.input], options_of<JoinInputSpec>(*action.verb), std::move(slots)};
+    if (action.side == kRightSide) return Ok();
+    return translate_join(dynamic_cast<const JoinVerb&>(*plan_.verbs[action.index]).spec, joined_, window_zone(action));
+  }
+
+  Status group(size_t number) {
+    const Action& action = actions_[number];
+    Frame* const frame = &frames_[action.input];
+    RS_ASSIGN_OR_RETURN(slots, run_program(number));
+    const GroupContext context{.slots = slots,
+                               .timed = options_of<TimedSpec>(*action.verb),
+                               .zone = window_zone(action),
+                               .names = result_names(number),
+                               .keeps_json_types = job_.sink.json || job_.sink.parquet,
+                               .keeps_order = job_.stages[action.index].argv[0] != "distinct"};
+    const auto spec = [&]<class Spec>(const Spec*) {
+      return context.timed != nullptr ? std::get_if<Spec>(&context.timed->inner) : options_of<Spec>(*action.verb);
+    };
+    if (const auto* stats = spec(static_cast<const StatsSpec*>(nullptr)))
+      return translate_stats(*stats, context, frame);
+    const auto* const top = spec(static_cast<const TopSpec*>(nullptr));
+    RS_RETURN_IF_ERROR(top != nullptr ? translate_top(*top, context, frame)
+                                      : translate_dedup(*spec(static_cast<const DedupSpec*>(nullptr)), context, frame));
+    if (frame->line.value.column != "line") frame->cells.reset();
+    return Ok();
+  }
+
+  const JobSpec& job_;
+  const TableStages& plan_;
+  const bool batches_;
+  Stages stages_;
+  std::deque<Frame> frames_;
+  std::vector<Action> actions_;
+  std::vector<std::vector<std::string>> texts_;  // For each input, the stages that have no comment yet.
+  std::array<JoinInput, 2> joined_;
+};
+}  // namespace
+
+StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFrame>& sources, bool batches) {
+  RS_ASSIGN_OR_RETURN(plan, resolve_columns(job));
+  return StageTranslator(job, plan, sources, batches).translate();
+}
+}  // namespace rs::spark
