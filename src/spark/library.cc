@@ -18,6 +18,8 @@ constexpr char kLibrarySource[] =
 #include <spark_python.inc>
     ;
 
+constexpr std::string_view kTripleQuote = R"(""")";
+
 struct Definition {
   std::string name, text;
   bool is_constant = false;
@@ -50,7 +52,12 @@ Library read_library() {
   Library library;
   std::string comment;
   const std::vector<std::string> lines = absl::StrSplit(kLibrarySource, '\n');
+  bool in_docstring = false;  // Of a module.
   for (const std::string& line : lines) {
+    if (in_docstring || line.starts_with(kTripleQuote)) {
+      in_docstring = line == kTripleQuote ? !in_docstring : !line.ends_with(kTripleQuote);
+      continue;
+    }
     const std::string word = leading_name(line);
     if (word == "import" || word == "from") {
       add_import(line, &library);
@@ -60,7 +67,7 @@ Library read_library() {
       const bool is_constant = word != "def" && word != "class";
       library.definitions.push_back({is_constant ? word : leading_name(line.substr(word.size() + 1)),
                                      std::exchange(comment, "") + line + "\n", is_constant});
-    } else if (!line.starts_with('"') && !library.definitions.empty()) {
+    } else if (!library.definitions.empty()) {
       RS_CHECK(line.empty() || line[0] == ' ', "a definition goes on with indented lines");
       library.definitions.back().text += line + "\n";
     }
