@@ -1,206 +1,119 @@
 #include "spark/program.h"
 
 #include <algorithm>
+#include <optional>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/hash.h"
-#include "connectors/file/inputs.h"
-#include "connectors/file/output.h"
-#include "format/packing.h"
-#include "format/text/python_text.h"
-#include "plan/job_text.h"
+#include "connectors/partitioned/partitioning.h"
+#include "operators/spark_writer.h"
+#include "plan/lookup_tables.h"
 #include "plan/pattern_files.h"
 #include "plan/plan.h"
-#include "plan/table/recognize.h"
-#include "spark/library.h"
-#include "spark/stages.h"
+#include "plan/recognize_operators.h"
+#include "spark/ends/live.h"
+#include "spark/ends/sinks.h"
+#include "spark/ends/sources.h"
+#include "spark/stages/programs.h"
+#include "spark/stages/stages.h"
 
 namespace rs {
+namespace spark {
 namespace {
-constexpr char kProgramForm[] = R"("""A PySpark job. Run it with: spark-submit [--master URL] THIS_FILE$0
-
-job() says what it does; the functions below it say how. Lines are bytes, without their line end.
-Executors must see the input files at the same paths as the driver, which writes the output.
-"""
-$1
-$2
-
-def job(run: Run) -> None:
-$3
-
-$4if __name__ == "__main__":
-    $5
-)";
-
 class ProgramWriter {
  public:
   ProgramWriter(const RunOptions& options, io::Directory& files, const SparkLaunch& launch)
-      : options_(options), files_(files), launch_(launch), job_(options.job) {}
+      : job_(options.job), context_{options, job_, files, launch} {}
 
   StatusOr<SparkProgram> write() {
-    job_.former_tables = true;  // The verbs of the row engine have no translation.
-    RS_RETURN_IF_ERROR(take_in_patterns(&files_, &job_));
-    RS_RETURN_IF_ERROR(look_at_inputs());
     for (StageSpec& stage : job_.stages) stage.parallel_most = 0;  // Spark chooses the number of tasks.
-    const bool batches = job_.source.unbounded() && to_file();
-    RS_ASSIGN_OR_RETURN(plan, plan_job(job_, {}, {.state = batches}));
-    RS_ASSIGN_OR_RETURN(table, resolve_columns(job_));
-    RS_ASSIGN_OR_RETURN(stages, translate_stages(job_, table, batches));
-    RS_ASSIGN_OR_RETURN(names, input_names());
-    notes_ = plan.notes;
-    notes_.insert(notes_.end(), stages.notes.begin(), stages.notes.end());
-    for (const std::string& statement : stages.setup) put(statement);
-    if (job_.source.unbounded())
-      put_stream(names, stages);
-    else
-      put_batch(names, stages, table.header);
-    const char* const start = launch_.monitored ? "submit_monitored(job)" : "submit(job)";
-    const PythonSupport support = python_support(body_ + start);
-    return SparkProgram{absl::Substitute(kProgramForm, from_stdin() ? " INPUT..." : "", support.imports,
-                                         support.constants, body_, support.definitions, start),
-                        notes_};
+    RS_RETURN_IF_ERROR(take_in_patterns(&context_.files, &job_));
+    RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_));
+    recognize_operators(&job_, &context_.files);
+    RS_ASSIGN_OR_RETURN(frames, look_at_sources());
+    const bool batches = job_.unbounded() && !job_.sink.is_stdout();
+    JobSpec planned = job_;
+    if (planned.sink.is_local_file() && planned.sink.path.ends_with('/')) planned.sink.path += "part";
+    RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches}));
+    if (job_.sink.partitions == kSinglePartition) {  // The stages need not compute its partition.
+      job_.sink.partitions.clear();
+      job_.sink.path += "/";
+    }
+    RS_ASSIGN_OR_RETURN(stages, translate_stages(job_, frames, batches));
+    code_.notes.insert(code_.notes.end(), plan.notes.begin(), plan.notes.end());
+    code_.notes.insert(code_.notes.end(), stages.notes.begin(), stages.notes.end());
+    code_.constants = stages.constants;
+    RS_RETURN_IF_ERROR(ship_programs(context_, &code_));
+    RS_RETURN_IF_ERROR(put_sources(stages));
+    for (const std::string& statement : stages.statements) code_.put(statement);
+    const bool is_live = job_.unbounded() || job_.sink.scheme == "kafka";
+    RS_RETURN_IF_ERROR(is_live ? put_live_sink(context_, stages, &code_) : put_file_sink(context_, stages, &code_));
+    const bool monitored = context_.launch.monitored;
+    return assemble_program(code_, monitored ? "submit_monitored" : "submit", job_.reads_stdin() && !monitored);
   }
 
  private:
-  bool from_stdin() const { return job_.source.is_stdin(); }
-  bool to_file() const { return job_.sink.is_local_file(); }
-  void put(const std::string& statement, size_t depth = 1) {
-    RS_CHECK(statement.find('\n') == statement.npos, "a statement is one line");
-    if (statement.empty() && (body_.empty() || body_.ends_with("RDD:\n"))) return;
-    body_.append(statement.empty() ? 0 : 4 * depth, ' ').append(statement).append("\n");
-  }
-
-  bool is_parquet(const InputPath& input) const {
-    const auto file = files_.open(input.path, io::OpenMode::kRead);
-    return file.ok() && packing_of(**file).value_or(Packing::kNone) == Packing::kParquet;
-  }
-
-  Status look_at_inputs() {
-    const bool is_table = job_.source.format != TableFormat::kNone;
-    const SourceSpec copy{{"file", {{launch_.stdin_copy}}}};
-    StatusOr<std::vector<InputPath>> found = expand_inputs(launch_.stdin_copy.empty() ? job_.source : copy, files_);
-    if (found.ok()) inputs_ = *found;
-    if (is_table || error_id(found.status()) != ErrorId::kNoInput) RS_RETURN_IF_ERROR(found.status());
-    if (job_.source.parquet || job_.sink.parquet ||
-        std::ranges::any_of(inputs_, [this](const InputPath& input) { return is_parquet(input); }))
-      return not_in_spark("Parquet", "the generated program reads and writes only text", "omit --engine spark");
-    if (to_file())
-      RS_RETURN_IF_ERROR(check_output(job_.sink.path, job_.source, inputs_, options_.working_directory, files_));
-    if (!is_table) return Ok();
-    if (inputs_.empty())
-      return not_in_spark("a table on standard input", "the program is generated for the columns of a specific file",
-                          "specify the file: csv:FILE or json:FILE");
-    const auto sample = [this](size_t i) {
-      StatusOr<TableSample> taken = sample_file(inputs_[i].path, inputs_[i].stat.size, files_);
-      if (taken.ok() && from_stdin()) taken->name = "standard input";
-      return taken;
-    };
-    RS_ASSIGN_OR_RETURN(table, recognize_table(job_, inputs_.size(), sample));
-    RS_CHECK(table.files.size() == inputs_.size(), "each file has its layout");
-    for (size_t i = 0; i < inputs_.size(); ++i) {
-      RS_ASSIGN_OR_RETURN(beginning, sample(i));
-      layouts_.push_back(layout_arguments(table.files[i], beginning.text));
+  StatusOr<std::vector<SourceFrame>> look_at_sources() {
+    std::vector<SourceFrame> frames;
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      std::optional<FileSource>& files = file_sources_.emplace_back();
+      if (is_live_source(job_.source_of(input))) {
+        RS_ASSIGN_OR_RETURN(frame, look_at_live_source(context_, input, &code_));
+        frames.push_back(std::move(frame));
+      } else {
+        RS_RETURN_IF_ERROR(files.emplace(context_, input).look());
+        frames.push_back(files->frame());
+      }
     }
-    job_.source.table = table;
+    return frames;
+  }
+
+  // The parts of a directory have no order among themselves, but every other sink shows the order of the input.
+  Status put_sources(const Stages& stages) {
+    RS_CHECK(stages.needs_order.size() == job_.inputs(), "the stages say of each input whether its order matters");
+    const bool shows_order = stages.keeps_order && !stages.is_sorted && !is_folder_sink(job_.sink);
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      const bool ordered = stages.needs_order[input] || (input == 0 && shows_order);
+      const std::string members = input < stages.json_schemas.size() ? stages.json_schemas[input] : "";
+      RS_RETURN_IF_ERROR(file_sources_[input] ? file_sources_[input]->put(ordered, members, &code_)
+                                              : put_live_source(context_, input, stages, &code_));
+    }
     return Ok();
   }
 
-  // The program checks the header, so that a later file with other columns is not misread.
-  static std::string layout_arguments(const RecordLayout& layout, std::string_view beginning) {
-    if (layout.kind == RecordLayout::Kind::kLines) return "";
-    if (layout.kind == RecordLayout::Kind::kJson) return ", records=JsonRecords()";
-    return absl::Substitute(", header=$0, records=CsvRecords($1$2)", python_bytes(beginning.substr(0, layout.offset)),
-                            dialect_variable(layout.dialect), layout.cr_ends_rows ? ", cr_ends_rows=True" : "");
-  }
-
-  // Returns an expression for the list of the input files.
-  StatusOr<std::string> input_names() const {
-    if (from_stdin()) return launch_.monitored ? python_strs({launch_.stdin_copy}) : "input_arguments()";
-    RS_CHECK(!job_.source.paths.empty(), "all sources but stdin have a path");
-    if (job_.source.scheme == "dir") return absl::Substitute("folder_files($0)", python_str(job_.source.paths[0].text));
-    std::vector<std::string> items;
-    for (const PathPattern& path : job_.source.paths) {
-      const std::optional<std::string> text = path.glob ? python_glob(path.text) : path.text;
-      if (!text)
-        return not_in_spark(path.text, "it has a quoted character within brackets", "use ? instead of the brackets");
-      const char* const search = job_.source.unbounded() ? "*find_files($0, required=False)" : "*find_files($0)";
-      items.push_back(absl::Substitute(path.glob ? search : "$0", python_str(*text)));
-    }
-    return absl::Substitute("[$0]", absl::StrJoin(items, ", "));
-  }
-
-  void put_source(const std::string& names) {
-    const bool may_be_packed = inputs_.empty() || std::ranges::any_of(inputs_, &InputPath::packed);
-    const char* const decode = may_be_packed ? ", decode=unpack" : "";
-    if (std::ranges::adjacent_find(layouts_, std::not_equal_to()) == layouts_.end())
-      return put(
-          absl::Substitute("lines = read_files(run, $0$1$2)", names, decode, layouts_.empty() ? "" : layouts_[0]));
-    if (!launch_.monitored)
-      notes_.push_back("the files start differently, so the program lists each file that exists now");
-    put("lines = run.context.union([");
-    for (size_t i = 0; i < inputs_.size(); ++i)
-      put(absl::Substitute("read_files(run, [$0]$1$2),", python_str(inputs_[i].path), decode, layouts_[i]), 2);
-    put("])");
-  }
-
-  void put_batch(const std::string& names, const SparkStages& stages, const std::string& header) {
-    put_source(names);
-    for (const std::string& statement : stages.statements) put(statement);
-    put("");
-    std::string blocks = "fetch(run, lines)";
-    if (job_.sink.csv) blocks = absl::Substitute("csv_file($0, $1)", python_bytes(header), blocks);
-    put(to_file() ? absl::Substitute("write_file(run, $0, $1)", blocks, python_str(job_.sink.path))
-                  : absl::Substitute("write_stdout(run, $0)", blocks));
-  }
-
-  void put_stream(const std::string& names, const SparkStages& stages) {
-    RS_CHECK(!job_.source.table && !job_.sink.csv, "a log is no table");
-    put("");
-    put("def transform(lines: RDD, store: Store) -> RDD:");
-    for (const std::string& statement : stages.statements) put(statement, 2);
-    put("return lines", 2);
-    put("");
-    put(absl::Substitute("follow(run, lambda: $0, transform, checkpoint=$1, identity=\"$2\"$3)", names,
-                         launch_.monitored ? python_str(launch_.checkpoint) : "sys.argv[0] + \".checkpoint\"",
-                         absl::Hex(hash64(one_line(job_))),
-                         to_file() ? absl::StrCat(", output=", python_str(job_.sink.path)) : ""));
-    notes_.push_back("on Spark a log may only grow: the job stops when one is rotated");
-  }
-
-  const RunOptions& options_;
-  io::Directory& files_;
-  const SparkLaunch& launch_;
   JobSpec job_;
-  std::vector<InputPath> inputs_;
-  std::vector<std::string> layouts_;  // For each file of a table, the arguments that say how to read it.
-  std::vector<std::string> notes_;
-  std::string body_;
+  const EndContext context_;
+  std::vector<std::optional<FileSource>> file_sources_;  // For each input. Empty if it is live.
+  JobCode code_;
 };
+
+Status check_end(const std::string& scheme, const Settings& settings) {
+  if (scheme == "postgres")
+    return not_in_spark("postgres:", "Spark's JDBC sink cannot write each row exactly once",
+                        "write to Parquet or CSV, and load that with the embedded engine");
+  if (scheme.ends_with("hydfs") || scheme == "stream")
+    return not_in_spark(scheme + ":", "Spark has no client for it",
+                        scheme == "stream" ? "use file:, and copy with rainstorm stream cat and stream append"
+                                           : "use file:, and copy with rainstorm fs get and fs put");
+  if (settings.contains("multiline"))
+    return not_in_spark("multiline=", "Spark's tasks split their input at any line", "use the embedded engine");
+  return Ok();
+}
 }  // namespace
+}  // namespace spark
 
 Status check_for_spark(const RunOptions& options) {
   const JobSpec& job = options.job;
-  const bool bounded = !job.source.unbounded();
-  const std::string in_cluster = (job.source.on_cluster() ? job.source.scheme : job.sink.scheme) + ":";
+  for (size_t input = 0; input < job.inputs(); ++input)
+    RS_RETURN_IF_ERROR(spark::check_end(job.source_of(input).scheme, job.source_of(input).settings));
+  RS_RETURN_IF_ERROR(spark::check_end(job.sink.scheme, job.sink.settings));
   const struct {
     bool applies;
     const char *what, *why, *next = "omit it, or use the embedded engine";
   } refusals[] = {
-      {job.source.on_cluster() || job.sink.on_cluster(), in_cluster.c_str(), "Spark has no client for it",
-       "use file:, and copy with rainstorm fs get and fs put"},
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
        "a file descriptor as the sink", "the driver has its own file descriptors", "write to stdout: or to a file"},
-      {options.state && bounded, "--state without tail:", "Spark does not resume a job over files",
-       "omit it; the output is still written completely or not at all"},
-      {options.state && (options.fresh || options.overwrite), options.fresh ? "--fresh" : "--overwrite",
-       "a checkpoint and its output are never discarded",
-       "omit it; to start over, remove the output and choose another --state"},
-      {options.emit_changes && bounded, "--emit changes without tail:", "a job over files has only final values"},
       {!options.quarantine.empty(), "--on-error quarantine", "the first rejected line ends a Spark job"},
       {options.program_limits != ProgramLimits(), "--batch-timeout, --program-memory or --program-processes",
        "programs have only the limits of their executor"},
@@ -209,11 +122,11 @@ Status check_for_spark(const RunOptions& options) {
   };
   for (const auto& refusal : refusals)
     if (refusal.applies) return not_in_spark(refusal.what, refusal.why, refusal.next);
-  return Ok();
+  return spark::check_live(options);
 }
 
 StatusOr<SparkProgram> spark_program(const RunOptions& options, io::Directory& files, const SparkLaunch& launch) {
   RS_RETURN_IF_ERROR(check_for_spark(options));
-  return ProgramWriter(options, files, launch).write();
+  return spark::ProgramWriter(options, files, launch).write();
 }
 }  // namespace rs

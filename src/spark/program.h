@@ -1,5 +1,6 @@
 // Writes a job as a PySpark program that needs nothing of RainStorm (docs/using/spark.md).
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,13 +11,20 @@ namespace rs {
 struct SparkProgram {
   std::string text;
   std::vector<std::string> notes;  // What a person should know of it.
+  // NAME=VALUE for the driver's environment. Secrets reach the program only this way.
+  std::vector<std::string> environment = {};
 };
 
-// What `run --engine spark` adds. An exported program has none of it.
+// Runs a program that looks at a source for the translation, and returns the fields of its answer.
+using SparkProbe = std::function<StatusOr<std::vector<std::string>>(const SparkProgram& probe)>;
+
 struct SparkLaunch {
-  bool monitored = false;  // The program reports to us (python/monitor.py).
-  std::string stdin_copy;  // A file that holds standard input.
-  std::string checkpoint;
+  SparkProbe probe = nullptr;  // Parquet and tables at a URL need it.
+  // What `run --engine spark` adds. An exported program has none of it.
+  bool monitored = false;       // The program reports to us (python/monitor.py).
+  std::string stdin_copy = {};  // A file that holds standard input.
+  std::string checkpoint = {};
+  std::string master = {};
 };
 
 // Refuses options, sources and sinks that have no equal on Spark (kNotInSpark). Reads nothing.

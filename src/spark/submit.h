@@ -3,8 +3,11 @@
 #include <string>
 
 #include "embedded/run.h"
+#include "spark/program.h"
 
 namespace rs {
-// Call it before the first thread: it forks the guardian, so that Spark's driver ends with this process.
+// Call these before the first thread: they fork the guardian, so that Spark's driver ends with this process.
 StatusOr<RunReport> run_on_spark(const RunOptions& options, const std::string& master, const RunWatch& watch);
+// It starts a local Spark only if the job reads Parquet, or a table at a URL.
+StatusOr<SparkProgram> export_for_spark(const RunOptions& options, io::Directory& files);
 }  // namespace rs

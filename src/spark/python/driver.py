@@ -1,16 +1,22 @@
-"""The session, errors and output of a generated program. spark/library.h says how these files are put together."""
+"""The session, counters and errors of a generated program. spark/library.h says how these files are put together."""
 from __future__ import annotations
 
 import json
-import os
+import re
 import shutil
 import sys
 import uuid
-from contextlib import suppress
 from typing import Any, Callable, Iterable, Iterator
 
-from pyspark import RDD, SparkConf, SparkContext, StorageLevel  # type: ignore
-from pyspark.sql import SparkSession  # type: ignore
+from pyspark import SparkConf, SparkContext  # type: ignore
+from pyspark.sql import Column, DataFrame, Observation, SparkSession  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+
+# The meaning of the job depends on these.
+SESSION = {"spark.sql.session.timeZone": "UTC", "spark.sql.caseSensitive": "true", "spark.sql.ansi.enabled": "true",
+           "spark.sql.mapKeyDedupPolicy": "LAST_WIN", "spark.sql.parquet.outputTimestampType": "TIMESTAMP_MICROS",
+           "spark.sql.files.ignoreMissingFiles": "false", "spark.sql.files.ignoreCorruptFiles": "false",
+           "spark.sql.files.maxRecordsPerFile": "0", "spark.sql.variant.allowDuplicateKeys": "true"}
 
 
 class Run:
@@ -19,23 +25,92 @@ class Run:
     def __init__(self) -> None:
         SparkContext._ensure_initialized()  # Only now does SparkConf show what spark-submit was told.
         conf = SparkConf().setIfMissing("spark.ui.showConsoleProgress", "false")
-        if conf.get("spark.master", "local").startswith("local"):
+        self.is_local = bool(re.fullmatch(r"local(\[.*\])?", conf.get("spark.master", "local")))
+        if self.is_local:
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1").setIfMissing("spark.driver.host", "127.0.0.1")
             conf.setIfMissing("spark.ui.enabled", "false").setIfMissing("spark.log.level", "WARN")
         self.spark = SparkSession.builder.config(conf=conf).getOrCreate()
         self.context = self.spark.sparkContext
-        self.bytes_in, self.lines_in, self.missing = (self.context.accumulator(0) for _ in range(3))
-        self.lines_out = 0
-        self.stdout: Any = sys.stdout.buffer
+        for name, value in SESSION.items():
+            self.spark.conf.set(name, value)
+        if self.spark.conf.get("spark.sql.shuffle.partitions", None) is None:
+            tasks = 2 * self.context.defaultParallelism
+            self.spark.conf.set("spark.sql.shuffle.partitions", tasks if self.is_local else max(tasks, 8))
+            merged = "spark.sql.adaptive.coalescePartitions.initialPartitionNum"  # Spark merges those that are small.
+            if not self.is_local and self.spark.conf.get(merged, None) is None:
+                self.spark.conf.set(merged, max(tasks, 200))
         self.id = uuid.uuid4().hex
+        self.stdout: Any = sys.stdout.buffer
+        self.is_careful = False  # See with_proofs().
+        self.temporaries: list[str] = []
+        self.answer: list[bytes] = []
+        self.reset_counters()
+
+    def reset_counters(self) -> None:
+        self.bytes_in, self.lines_in = self.context.accumulator(0), self.context.accumulator(0)
+        self.lines_out = self.late = 0
+        self.readers: dict[str, Callable] = {}  # Each returns the bytes and the lines that it has read so far.
+        self.missing: list[Observation] = []
+
+    def count_missing(self, frame: DataFrame, count: Column) -> DataFrame:
+        """Adds the sum of a column to the number of lines that aggregates have left out."""
+        self.missing.append(Observation())
+        return frame.observe(self.missing[-1], F.sum(count).alias("lines"))
+
+    def counters(self) -> tuple[int, int, int, int, int]:
+        """Returns the bytes in, the lines in and out, the lines without a number, and the late rows."""
+        read = [(self.bytes_in.value, self.lines_in.value), *(reader() for reader in list(self.readers.values()))]
+        missing = sum(observed(each).get("lines") or 0 for each in self.missing)
+        return sum(size for size, _ in read), sum(lines for _, lines in read), self.lines_out, missing, self.late
+
+    def await_metrics(self) -> None:
+        self.context._jsc.sc().listenerBus().waitUntilEmpty(60_000)
+
+    def temporary(self, path: str) -> str:
+        """Has a local directory removed when the job ends. Its name must end with self.id."""
+        self.temporaries.append(path)
+        return path
+
+
+def observed(observation: Observation) -> dict:
+    """Observation.get would wait forever, or fail, if that part of the plan has not run."""
+    if not observation._jo or not observation._jo.future().isCompleted() or not observation._jo.getRow().length():
+        return {}
+    return observation.get
+
+
+def perform(run: Run, work: Callable) -> None:
+    """Starts the job once more if a task could not be sure of its input. See with_proofs()."""
+    try:
+        work(run)
+    except Exception as error:
+        if 'JobError: ["unsure"' not in str(error) or run.is_careful or run.lines_out:
+            raise
+        run.is_careful = True
+        run.reset_counters()
+        work(run)
+    finally:
+        for path in run.temporaries:
+            shutil.rmtree(path, ignore_errors=True)
+    run.await_metrics()
 
 
 def submit(work: Callable) -> None:
     run = Run()
-    work(run)
-    summary = f"{run.lines_in} lines in, {run.lines_out} out, {run.missing} without a number"
+    perform(run, work)
+    _, lines_in, lines_out, missing, late = run.counters()
+    summary = f"{lines_in} lines in, {lines_out} out, {missing} without a number" + (f", {late} late" if late else "")
     run.context._jvm.System.err.println(summary)  # spark-submit would mix Python's stderr into the output.
     run.spark.stop()
+
+
+def require_class(run: Run, name: str, package: str) -> None:
+    try:
+        run.context._jvm.Thread.currentThread().getContextClassLoader().loadClass(name)
+    except Exception:
+        raise JobError("package", f"Spark lacks the package {package}",
+                       {"next": f"add the line `spark.jars.packages {package}` to spark-defaults.conf, "
+                                f"or give spark-submit --packages {package}"}) from None
 
 
 class JobError(Exception):
@@ -43,20 +118,6 @@ class JobError(Exception):
 
     def __str__(self) -> str:
         return json.dumps(self.args)
-
-
-def stage(name: str, function: Callable) -> Callable:
-    """Adds the stage and the line to the errors of a function."""
-    def named(line: bytes) -> Any:
-        try:
-            return function(line)
-        except JobError as error:
-            raise JobError(*error.args[:2], {"stage": name, "tuple": shown(line)}) from None
-    return named
-
-
-def on_line(function: Callable) -> Callable:
-    return lambda pair: function(pair[1])
 
 
 def shown(text: bytes) -> str:
@@ -96,50 +157,3 @@ def split_lines(blocks: Iterable[bytes]) -> Iterator[bytes]:
         held.append(rest)
     if any(held):
         yield b"".join(held)
-
-
-def fetch(run: Run, lines: RDD, most_blocks: int = 1024) -> Iterator[bytes]:
-    """Computes all partitions in parallel, then brings them to the driver in order, in pieces that fit its memory."""
-    stored = blocks = lines.mapPartitions(join_lines).persist(StorageLevel.DISK_ONLY)
-    sizes = blocks.mapPartitions(lambda part: [sum(1 for _ in part)]).collect()
-    if max(sizes) > most_blocks:
-        numbered = blocks.zipWithIndex().map(lambda pair: pair[::-1])
-        pieces = sum(sizes) // most_blocks + 1
-        blocks = numbered.repartitionAndSortWithinPartitions(pieces, lambda index: index // most_blocks).values()
-    for block in blocks.toLocalIterator() if sum(sizes) > most_blocks else blocks.collect():
-        run.lines_out += block.count(b"\n")
-        yield block
-    stored.unpersist()
-
-
-def write_stdout(run: Run, blocks: Iterable[bytes]) -> None:
-    run.stdout.writelines(blocks)
-    run.stdout.flush()
-
-
-def write_file(run: Run, blocks: Iterable[bytes], name: str) -> None:
-    """The file appears whole or not at all. A device or a pipe is written directly."""
-    path = os.path.realpath(as_bytes(name))
-    if os.path.exists(path) and not os.path.isfile(path):
-        with open(path, "wb") as file:
-            return file.writelines(blocks)
-    temporary = os.path.join(os.path.dirname(path), b".part-" + run.id.encode())
-    try:
-        with open(temporary, "xb") as file:
-            with suppress(FileNotFoundError, PermissionError):
-                shutil.copymode(path, temporary)
-                os.chown(temporary, os.stat(path).st_uid, os.stat(path).st_gid)
-            file.writelines(blocks)
-            file.flush()
-            os.fsync(file)
-        os.replace(temporary, path)
-        sync_folder(path)
-    finally:
-        with suppress(FileNotFoundError):
-            os.remove(temporary)
-
-
-def sync_folder(path: bytes) -> None:
-    folder = os.open(os.path.dirname(path), os.O_RDONLY)
-    os.fsync(folder)
-    os.close(folder)

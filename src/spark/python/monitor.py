@@ -1,15 +1,28 @@
-"""Runs a job for `run --engine spark`, and reports through numbered files beside the program (spark/submit.cc)."""
+"""Runs a job for `run --engine spark`, and reports through numbered files beside the program (spark/driver.cc)."""
 from __future__ import annotations
 
+import base64
 import json
 import os
 import re
+import runpy
 import sys
 import threading
 import time
 from typing import Any, Callable, Iterable
 
-from driver import JobError, Run, as_bytes
+from driver import JobError, Run, as_bytes, perform
+
+# The kinds of error that Spark and its libraries report in their own words. The first match counts.
+SPARK_ERRORS = {
+    "vanished": r"KAFKA_DATA_LOSS|OffsetOutOfRangeException|KAFKA_START_OFFSET_DOES_NOT|RemoteFileChangedException",
+    "rejected": r"RecordTooLargeException|InvalidRecordException",
+    "json": r"MALFORMED_RECORD_IN_PARSING",
+    "lacks": r"UnknownStoreException",
+    "denied": r"AccessDeniedException|AccessControlException|NoAuthWithAWSException",
+    "away": r"ConnectException: (Call From|\w+ on s3a:)|UnknownHostException",
+    "damaged": r"CANNOT_READ_FILE_FOOTER|ParquetDecodingException|ZipException|Unexpected end of input stream|ZstdIOException",
+    "input": r"FAILED_READ_FILE.FILE_NOT_EXIST"}
 
 
 class Mailbox:
@@ -36,49 +49,81 @@ class Mailbox:
         """Nothing is buffered."""
 
 
+class MonitoredRun(Run):
+    def __init__(self, mailbox: Mailbox) -> None:
+        super().__init__()
+        self.stdout = self.mailbox = mailbox
+        self.id = os.path.basename(mailbox.folder)
+
+    def temporary(self, path: str) -> str:
+        self.mailbox.post("temporary", path)
+        return super().temporary(path)
+
+    def post_progress(self) -> None:
+        tracker = self.context.statusTracker()
+        active = [info for info in map(tracker.getStageInfo, tracker.getActiveStageIds()) if info]
+        self.mailbox.post("progress", *self.counters(), sum(info.numCompletedTasks for info in active),
+                          sum(info.numTasks for info in active))
+
+    def watch(self, ended: threading.Event) -> None:
+        while not ended.wait(0.5):
+            self.post_progress()
+            if os.path.exists(self.mailbox.folder + "/stop"):
+                for query in self.spark.streams.active:
+                    query.stop()
+                self.context.cancelAllJobs()
+
+
 def error_fields(error: Exception) -> list[str]:
     """Spark hands on an executor's exception only as the text of its traceback."""
     text = f"{type(error).__name__}: {error}"
     found = re.search(JobError.__name__ + r': (\[".*)', text)
-    if not found:
-        causes = re.findall(r"^(?:: |Caused by: )?([\w.]+(?:Error|Exception): .+)", text, re.M)
-        return ["spark", (causes[-1] if causes else text)[:1000]]
-    kind, message, *details = json.JSONDecoder().raw_decode(found[1])[0]
-    return [kind, message, *(word for pair in dict(*details).items() for word in pair)]
+    if found:
+        kind, message, *details = json.JSONDecoder().raw_decode(found[1])[0]
+        return [kind, message, *(word for pair in dict(*details).items() for word in pair)]
+    causes = re.findall(r"^(?:: |Caused by: )?([\w.]+(?:Error|Exception): .+)", text, re.M) or [text]
+    link = re.search(r"file:/*(/.*)/\.links-[\w-]+/\d+\.parquet", text)
+    if link and "FILE_NOT_EXIST" in text:
+        return ["input", f"an executor does not see the driver's directory {link[1]}", "next",
+                "put the input in a directory that all machines mount at the same path, or use s3:// or hdfs://"]
+    for kind, pattern in SPARK_ERRORS.items():
+        if re.search(pattern, text):
+            cause = next((cause for cause in reversed(causes) if re.search(pattern, cause)), causes[-1])
+            return [kind, re.sub(r"^[\w.]+: (\[[A-Z_.]+\] )?", "", cause)[:1000]]
+    return ["spark", causes[-1][:1000]]
 
 
-def post_progress(run: Run, mailbox: Mailbox) -> None:
-    tracker = run.context.statusTracker()
-    active = [info for info in map(tracker.getStageInfo, tracker.getActiveStageIds()) if info]
-    mailbox.post("progress", run.bytes_in, run.lines_in, run.lines_out, run.missing,
-                 sum(info.numCompletedTasks for info in active), sum(info.numTasks for info in active))
-
-
-def submit_monitored(work: Callable) -> None:
+def monitor(work: Callable) -> MonitoredRun:
     mailbox, ended = Mailbox(os.path.dirname(sys.argv[0])), threading.Event()
-
-    def watch() -> None:
-        while not ended.wait(0.5):
-            post_progress(run, mailbox)
-            if os.path.exists(mailbox.folder + "/stop"):
-                for query in run.spark.streams.active:
-                    query.stop()
-                run.context.cancelAllJobs()
-
     try:
-        run = Run()
-        run.stdout, run.id = mailbox, os.path.basename(mailbox.folder)
-        post_progress(run, mailbox)
-        watcher = threading.Thread(target=watch)
+        run = MonitoredRun(mailbox)
+        run.post_progress()
+        watcher = threading.Thread(target=run.watch, args=[ended])
         watcher.start()
         try:
-            work(run)
+            perform(run, work)
         finally:
             ended.set()
             watcher.join()
-        post_progress(run, mailbox)
-        mailbox.post("done")
-        run.spark.stop()
+        run.post_progress()
+        return run
     except Exception as error:
         mailbox.post("error", *error_fields(error))
         raise
+
+
+def submit_monitored(work: Callable) -> None:
+    run = monitor(work)
+    run.mailbox.post("done")
+    run.spark.stop()
+
+
+def submit_probe(work: Callable) -> None:
+    """Sends run.answer, and then runs the program that is written in return, in the same session."""
+    run = monitor(work)
+    run.mailbox.post("answer", *map(base64.b64encode, run.answer))
+    waiting, running = run.mailbox.folder + "/next.py", run.mailbox.folder + "/job.py"
+    while not os.path.exists(waiting):
+        time.sleep(0.01)
+    os.replace(waiting, running)
+    runpy.run_path(running, run_name="__main__")

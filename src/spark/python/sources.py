@@ -1,146 +1,241 @@
-"""Finds and reads input files."""
+"""Reads local text files. Spark's own reader would reorder them, skip some names, and trust any file at the same path."""
 from __future__ import annotations
 
-import codecs
-import fnmatch
+import hashlib
 import os
 import re
-import sys
+from concurrent.futures import ThreadPoolExecutor
 from itertools import chain
-from typing import Any, Callable, Iterator
+from typing import Any, Iterator, NamedTuple
 
 from driver import JobError, Run, as_bytes, as_text, shown, split_lines
-from programs import run_program
-from pyspark import RDD  # type: ignore
+from formats import json_members
+from pyspark import AccumulatorParam, SparkFiles  # type: ignore
+from pyspark.sql import DataFrame  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD, first_bytes, whole_lines
+from storage import scan_json
 
-BOM = b"\xef\xbb\xbf"
-GZIP = rb"\x1f\x8b\x08"
-ZSTD = rb"\x28\xb5\x2f\xfd|[\x50-\x5f]\x2a\x4d\x18"
-UTF16 = rb"\xff\xfe|\xfe\xff"
-# Archives, other compressions, databases, UTF-32, and UTF-16 without its mark.
-NOT_TEXT = re.compile(rb"(?s).{257}ustar(  )?\0|PK\x03\x04|PK\x05\x06|7z\xbc\xaf\x27\x1c|Rar!\x1a\x07|PAR1\x15|\xfd7zXZ|\x1f\x9d|"
-                      rb"BZh.(1AY&SY|\x17rE8P\x90)|\x04\x22\x4d\x18|\x02\x21\x4c\x18|\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1|"
-                      rb"SQLite format 3\0|\xff\xfe\0\0|\0\0\xfe\xff|([\t-\xff]\0){8}|(\0[\t-\xff]){8}")
 SPLIT_BYTES = 16 << 20
+SHARE_INPUT = "put the input in a directory that all machines mount at the same path, or use s3:// or hdfs://"
 
 
-def input_arguments() -> list[str]:
-    if len(sys.argv) < 2:
-        raise JobError("no input", "specify the input: spark-submit PROGRAM FILE...")
-    return sys.argv[1:]
+class TextFile(NamedTuple):
+    name: str
+    header: bytes = b""  # Everything before the first record.
+    records: Any = None  # CsvRecords or JsonRecords, unless each line is a record.
+    decode: Any = None
 
 
-def find_files(pattern: str, required: bool = True) -> list[str]:
-    """Returns the matches in byte order. ** stands for all folders below; only a dot matches a leading dot."""
-    def entries(folder: bytes, part: bytes) -> list[bytes]:
-        if not re.search(rb"[*?[]", part):
-            return [os.path.join(folder, part)]
-        names = fnmatch.filter(os.listdir(folder or b"."), part) if os.path.isdir(folder or b".") else []
-        return [os.path.join(folder, name) for name in sorted(names) if name[:1] != b"." or part[:1] == b"."]
-
-    def below(folder: bytes) -> Iterator[bytes]:
-        if os.path.isdir(folder or b".") and os.path.realpath(folder) not in seen:
-            seen.add(os.path.realpath(folder))
-            yield folder
-            for entry in entries(folder, b"*"):
-                yield from below(entry)
-
-    paths, parts = [b"/" if pattern.startswith("/") else b""], as_bytes(pattern).split(b"/")
-    for part in filter(None, parts + [b"*"] if parts[-1] == b"**" else parts):
-        seen: set[bytes] = set()
-        paths = [path for folder in paths for path in (below(folder) if part == b"**" else entries(folder, part))]
-    files = [as_text(path) for path in sorted(paths) if os.path.isfile(path)]
-    if required and not files:
-        raise JobError("no input", "no file matches " + pattern)
-    return files
+class ByteRange(NamedTuple):
+    path: bytes
+    start: int
+    end: int
+    file: TextFile = TextFile("")
+    number: int = 0  # Of the file.
+    is_last: bool = True
 
 
-def folder_files(folder: str) -> list[str]:
-    paths = [os.path.join(folder, as_text(name)) for name in sorted(os.listdir(as_bytes(folder))) if name[:1] != b"."]
-    return [path for path in paths if os.path.isfile(as_bytes(path))]
+def read_files(run: Run, names: list[str], header: bytes = b"", records: Any = None, decode: Any = None,
+               ship: bool = False) -> DataFrame:
+    """Returns the column `line`, with partitions in the order of the input."""
+    return read_text_files(run, [TextFile(name, header, records, decode) for name in names], ship=ship)
 
 
-def read_files(run: Run, names: list[str], decode: Any = None, header: bytes = b"", records: Any = None) -> RDD:
-    """Reads lines as bytes, in order. Spark's own readers would reorder files, or end lines at CR."""
-    splits = []
-    for name in names:
-        with open(os.path.realpath(as_bytes(name)), "rb") as file:
-            packed = re.match(b"|".join([GZIP, ZSTD, UTF16]), file.read(4))
-            if packed and not decode:
-                raise JobError("not text", name + " is compressed or UTF-16, but this program reads only plain text")
-            size, borders = file.seek(0, os.SEEK_END), [0]
-            while not packed and file.seek(max(borders[-1], len(header)) + SPLIT_BYTES) < size:
-                if file.readline(1 << 24).endswith(b"\n") and file.tell() < size:
-                    borders.append(file.tell())
-                else:
-                    break
-            if records and len(borders) > 1:
-                borders = [0] + records.borders(run, file.name, [len(header)] + borders[1:])
-            splits += [(file.name, start, end) for start, end in zip(borders, borders[1:] + [size])]
-    return read_splits(run, splits, decode, header, records.lines if records else split_lines)
+def read_json(run: Run, names: list[str], members: str, decode: Any = None, ordered: bool = True,
+              ship: bool = False) -> DataFrame:
+    """Returns some members of JSON Lines. Spark's own reader is faster, but only a local master is sure of its files."""
+    paths = [os.path.realpath(name) for name in names]
+    if run.is_local and all(re.fullmatch(r"[\w./ =+-]*/[^\W_][\w=+.-]*\.(\w*json\w*|log|txt)", path, re.ASCII)
+                            and file_start(as_bytes(path), 2) in (b'{"', b"{ ") for path in paths):
+        return scan_json(run, ["file:" + path for path in paths], members, ordered)
+    return json_members(read_files(run, names, decode=decode, ship=ship), members)
 
 
-def read_splits(run: Run, splits: list, decode: Any, header: bytes, lines_of: Callable) -> RDD:
-    bytes_in, lines_in = run.bytes_in, run.lines_in
+def file_start(path: bytes, size: int) -> bytes:
+    try:
+        with open(path, "rb") as file:
+            return file.read(size)
+    except FileNotFoundError:
+        raise JobError("no input", shown(path) + " does not exist") from None
 
-    def read(path: bytes, start: int, end: int) -> Iterator[bytes]:
-        blocks, count = read_range(path, start, end), 0
-        if start == 0:
-            first, blocks = first_bytes(decode(blocks) if decode else blocks, len(header) + 512)
-            if NOT_TEXT.match(first):
-                raise JobError("not text", shown(path) + " cannot be read as text; decompress or convert it first")
-            if not first.startswith(header):
-                raise JobError("input", f"{shown(path)} does not start with the header {header!r}")
-            only_a_mark = first == BOM
-            blocks = chain([b"\n" if only_a_mark else first.removeprefix(header or BOM)], blocks)
-        for count, line in enumerate(lines_of(blocks), 1):
-            yield line
-        bytes_in.add(end - start)
-        lines_in.add(count)
 
-    tasks = min(len(splits), sum(end - start for _, start, end in splits) * 4 // SPLIT_BYTES)
-    return run.context.parallelize(splits, max(tasks, 1)).flatMap(lambda split: read(*split))
+def read_text_files(run: Run, files: list[TextFile], numbered: bool = False, ship: bool = False) -> DataFrame:
+    """With `numbered`, the column `file` holds the index of each line's file. With `ship`, the executors get copies."""
+    paths = [os.path.realpath(as_bytes(file.name)) for file in files]
+    is_packed = [re.match(b"|".join([GZIP, ZSTD, UTF16]), file_start(path, 4)) for path in paths]
+    sizes = [os.path.getsize(path) for path in paths]
+    most = run.spark._jsparkSession.sessionState().conf().filesMaxPartitionBytes()
+    step = min(max(sum(sizes) // run.context.defaultParallelism + 1, 4 << 20), most)
+    ranges = []
+    for number, (file, path, size) in enumerate(zip(files, paths, sizes)):
+        if is_packed[number] and not file.decode:
+            raise JobError("not text", file.name + " is compressed or UTF-16, but this program reads only plain text")
+        is_whole = is_packed[number] or file.records and not file.records.is_splittable
+        starts = [] if is_whole else line_starts(path, len(file.header), size, step)
+        if starts and file.records:
+            starts = record_starts(run, ByteRange(path, len(file.header), size, file), starts, ship)
+        ranges += [ByteRange(path, start, end, file, number, end == size)
+                   for start, end in zip([0] + starts, starts + [size])]
+    frame = lines_of_ranges(run, ranges, step, ship)
+    return frame if numbered else frame.drop("file")
+
+
+class CountsByRange(AccumulatorParam):
+    """A range counts once, even if Spark reads it several times."""
+
+    def zero(self, value: dict) -> dict:
+        return {}
+
+    def addInPlace(self, counts: dict, more: dict) -> dict:
+        counts.update(more)
+        return counts
+
+
+def line_starts(path: bytes, start: int, size: int, step: int) -> list[int]:
+    starts = [start]
+    with open(path, "rb") as file:
+        while file.seek(starts[-1] + step) < size and file.readline(1 << 24).endswith(b"\n") and file.tell() < size:
+            starts.append(file.tell())
+    return starts[1:]
+
+
+def record_starts(run: Run, rows: ByteRange, starts: list[int], ship: bool) -> list[int]:
+    """Returns the starts that lie outside quotes. If the lines before each are simple, that is only assumed."""
+    def follows_simple_lines(start: int) -> bool:
+        text = b"".join(read_range(rows.path, max(start - (1 << 18), rows.start - 1, 0), start))
+        lines = text if start <= 1 << 18 and not rows.start else text.partition(b"\n")[2]
+        return bool(lines) and records.is_simple(lines)
+
+    def ends_in_quotes(part: tuple) -> list[bool]:
+        states = [False, True]
+        for line in split_lines(verified_bytes(*part)):
+            states = [records.ends_in_quotes(line, inside) for inside in states]
+        return states
+
+    records = rows.file.records
+    if not records.quote or not run.is_careful and all(map(follows_simple_lines, starts)):
+        return starts
+    parts = with_proofs(run, [rows._replace(start=start, end=end) for start, end in zip([rows.start] + starts, starts)], ship)
+    kept, inside = [], False
+    for start, states in zip(starts, run.context.parallelize(parts, len(parts)).map(ends_in_quotes).collect()):
+        inside = states[inside]
+        if not inside:
+            kept.append(start)
+    return kept
+
+
+def lines_of_ranges(run: Run, ranges: list[ByteRange], step: int, ship: bool) -> DataFrame:
+    def read(part: ByteRange, proof: Any) -> Iterator[tuple]:
+        lines = 0
+        for block in record_blocks(part, verified_bytes(part, proof)):
+            records = block.split(b"\n")[:-1]
+            lines += len(records)
+            yield part.number, records
+        counts.add({(part.number, part.start): (part.end - part.start, lines)})
+
+    counts = run.context.accumulator({}, CountsByRange())
+    run.readers[str(len(run.readers))] = lambda: tuple(map(sum, zip((0, 0), *list(counts.value.values()))))
+    tasks = min(len(ranges), -(-sum(part.end - part.start for part in ranges) // step))
+    blocks = run.context.parallelize(with_proofs(run, ranges, ship), max(tasks, 1)).flatMap(lambda pair: read(*pair))
+    frame = run.spark.createDataFrame(blocks, "file int, lines array<binary>", verifySchema=False)
+    frame = frame.select("file", F.explode("lines").alias("line"))
+    return frame.select(F.col("line").cast("string"), "file")
+
+
+def record_blocks(part: ByteRange, blocks: Iterator[bytes]) -> Iterator[bytes]:
+    file = part.file
+    if part.start == 0:
+        first, blocks = first_bytes(file.decode(blocks) if file.decode else blocks, len(file.header) + 512)
+        if NOT_TEXT.match(first):
+            raise JobError("not text", shown(part.path) + " cannot be read as text; decompress or convert it first")
+        if not first.startswith(file.header):
+            raise JobError("input", f"{shown(part.path)} does not start with the header {file.header!r}")
+        blocks = chain([b"\n" if first == BOM else first.removeprefix(file.header or BOM)], blocks)
+    return whole_lines(file.records.rewrite(blocks, part.is_last) if file.records else blocks)
+
+
+class FileProof(NamedTuple):
+    """What a process sees of a file, by which another can tell whether it has the same one."""
+
+    machine: bytes
+    device: int
+    inode: int
+    size: int
+    changed_ns: int
+    edges: bytes  # A checksum of both ends of the range.
+    checksum: bytes = b""  # Of the whole range.
+    is_remote: bool = False
+
+
+def file_proof(part: ByteRange, file: Any) -> FileProof:
+    boot, stat, size = b"/proc/sys/kernel/random/boot_id", os.fstat(file.fileno()), min(part.end - part.start, 4096)
+    edges = hashlib.sha256(os.pread(file.fileno(), size, part.start) + os.pread(file.fileno(), size, part.end - size))
+    machine = file_start(boot, 64) if os.path.exists(boot) else os.uname().nodename.encode()
+    return FileProof(machine, stat.st_dev, stat.st_ino, stat.st_size, stat.st_ctime_ns, edges.digest())
+
+
+def with_proofs(run: Run, ranges: list[ByteRange], ship: bool) -> list[tuple]:
+    """The driver reads whole ranges only after a task has found that it has a copy, or that the file has changed."""
+    def proven(part: ByteRange) -> tuple:
+        with open(part.path, "rb") as file:
+            checksum = range_checksum(file, part) if run.is_careful else b""
+            return part, file_proof(part, file)._replace(checksum=checksum, is_remote=not run.is_local)
+
+    if ship and not run.is_local:
+        for path in {part.path for part in ranges}:
+            run.context.addFile(as_text(path))
+        return [(part, None) for part in ranges]
+    with ThreadPoolExecutor(8) as threads:
+        return list(threads.map(proven, ranges))
+
+
+def is_same_file(mine: FileProof, drivers: FileProof) -> bool:
+    """Nobody can set a file's time of change, but it proves nothing if it has only whole seconds."""
+    is_unchanged = (mine.size, mine.changed_ns) == (drivers.size, drivers.changed_ns)
+    if mine.machine == drivers.machine:
+        return (mine.device, mine.inode) == (drivers.device, drivers.inode) and (is_unchanged or mine.size > drivers.size)
+    return mine.inode == drivers.inode and is_unchanged and mine.changed_ns % 1_000_000_000 != 0
+
+
+def verified_bytes(part: ByteRange, drivers: Any) -> Iterator[bytes]:
+    """Yields nothing before it is certain that this executor has the same bytes as the driver."""
+    if drivers is None:
+        yield from read_range(as_bytes(SparkFiles.get(as_text(os.path.basename(part.path)))), part.start, part.end)
+        return
+    name, executor = shown(part.path), "the executor on " + os.uname().nodename
+    details = {"next": SHARE_INPUT} if drivers.is_remote else {}
+    if not os.path.isfile(part.path):
+        raise JobError("no input", f"{name} is missing" + (f" for {executor}" if details else ""), details)
+    with open(part.path, "rb") as file:
+        mine = file_proof(part, file)
+        is_same = mine.edges == drivers.edges
+        if is_same and not is_same_file(mine, drivers):
+            if not drivers.checksum:
+                raise JobError("unsure", f"{name} may be a copy, so the job starts again and compares checksums")
+            is_same = range_checksum(file, part) == drivers.checksum
+        if not is_same:
+            how = f"{executor} has another {name} than the driver, or the file" if details else name
+            raise JobError("input", how + " was changed while the job ran", details)
+        yield from file_range(file, part.start, part.end)
+
+
+def range_checksum(file: Any, part: ByteRange) -> bytes:
+    checksum = hashlib.sha256()
+    for block in file_range(file, part.start, part.end):
+        checksum.update(block)
+    return checksum.digest()
 
 
 def read_range(path: bytes, start: int, end: int) -> Iterator[bytes]:
-    if not os.path.exists(path):
-        raise JobError("no input", f"{shown(path)} is missing on an executor; every executor needs it at this path")
     with open(path, "rb") as file:
-        file.seek(start)
-        while file.tell() < end:
-            block = file.read(min(end - file.tell(), 1 << 20))
-            if not block:
-                raise JobError("input", shown(path) + " was truncated while it was being read")
-            yield block
+        yield from file_range(file, start, end)
 
 
-def first_bytes(blocks: Iterator[bytes], size: int) -> tuple[bytes, Iterator[bytes]]:
-    """Returns more than `size` bytes if there are so many, and the blocks that follow them."""
-    first = b""
-    for block in blocks:
-        first += block
-        if len(first) > size:
-            break
-    return first, blocks
-
-
-def unpack(blocks: Iterator[bytes]) -> Iterator[bytes]:
-    """Takes off up to three layers of gzip, zstd and UTF-16, which it knows by their first bytes."""
-    for _ in range(4):
-        first, blocks = first_bytes(blocks, 4)
-        blocks = chain([first], blocks)
-        if re.match(UTF16, first) and not NOT_TEXT.match(first):
-            blocks = from_utf16(blocks)
-        elif re.match(GZIP + b"|" + ZSTD, first):
-            blocks = run_program("source", ["gzip" if re.match(GZIP, first) else "zstd", "-dc"], blocks)
-        else:
-            return blocks
-    raise JobError("not text", "a file is compressed more than 3 times")
-
-
-def from_utf16(blocks: Iterator[bytes]) -> Iterator[bytes]:
-    decoder = codecs.getincrementaldecoder("utf-16")("replace")
-    for block in blocks:
-        yield decoder.decode(block).encode()
-    if decoder.decode(b"", final=True):
-        raise JobError("damaged", "a UTF-16 file ends in the middle of a character")
+def file_range(file: Any, start: int, end: int) -> Iterator[bytes]:
+    while start < end:
+        block = os.pread(file.fileno(), min(end - start, 1 << 17), start)
+        if not block:
+            raise JobError("input", shown(file.name) + " was truncated while it was being read")
+        start += len(block)
+        yield block

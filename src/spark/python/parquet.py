@@ -1,0 +1,223 @@
+"""Reads and writes Parquet with Spark's own reader and writer."""
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import uuid
+from typing import Any
+
+from driver import JobError, Run, as_bytes
+from folders import publish_file, require_shared, write_parts
+from output import sync_folder
+from pyspark import SparkFiles, StorageLevel  # type: ignore
+from pyspark.sql import Column, DataFrame  # type: ignore
+from pyspark.sql import functions as F  # type: ignore
+from storage import literal_paths, scan_files
+from values import fail
+
+
+def parquet_column(name: str) -> Column:
+    return F.col("`" + name.replace("`", "``") + "`")
+
+
+def parquet_links(run: Run, names: list[str]) -> list[str]:
+    """Returns new links to the files. On a cluster they lie beside the files, so whoever finds one has the driver's file."""
+    urls = []
+    for name in names:
+        path = os.path.realpath(name)
+        if not os.path.isfile(path):
+            raise JobError("no input", name + " does not exist")
+        if not os.path.getsize(path):
+            continue
+        folder = f"{SparkFiles.getRootDirectory() if run.is_local else os.path.dirname(path)}/.links-{run.id}"
+        link = f"{folder}/{uuid.uuid4().int}.parquet"
+        try:
+            if folder not in run.temporaries:
+                os.makedirs(run.temporary(folder))
+            os.symlink(os.path.relpath(path, os.path.realpath(folder)), link)
+        except OSError as error:
+            raise JobError("input", f"could not create a link beside {name}: {error.strerror}",
+                           {"why": "the link proves that the executors read the driver's file",
+                            "next": "make the directory writable, or read the file from s3:// or hdfs://"}) from None
+        urls.append("file:" + link)
+    return urls
+
+
+def describe_parquet_files(run: Run, names: list[str]) -> list[bytes]:
+    return describe_parquet(run, parquet_links(run, names))
+
+
+def describe_parquet(run: Run, urls: list[str]) -> list[bytes]:
+    """Returns the columns of all files, in the notations of format/parquet/types.h and of Spark."""
+    def notation(kind: Any) -> str:
+        name = kind.typeName()
+        if name == "struct":
+            return "struct(" + ",".join(f"`{field.name.replace('`', '``')}`:{notation(field.dataType)}" for field in kind) + ")"
+        if name in ("array", "map"):
+            inner = [kind.elementType] if name == "array" else [kind.keyType, kind.valueType]
+            return ("list(" if name == "array" else "map(") + ",".join(map(notation, inner)) + ")"
+        if name in ("boolean", "byte", "short", "long", "float", "double", "decimal", "date"):
+            return kind.simpleString()
+        return {"integer": name, "binary": "blob", "variant": "json", "timestamp": "timestamptz",
+                "timestamp_ntz": "timestamp"}.get(name, "text")
+
+    if not urls:
+        raise JobError("table", "the Parquet files are empty, so their columns are unknown")
+    schema = run.spark.read.options(mergeSchema=True, recursiveFileLookup=True).parquet(*literal_paths(urls)).schema
+    return [as_bytes(notation(schema)[len("struct("):-1]), as_bytes(schema.toDDL().replace(" NOT NULL", ""))]
+
+
+def read_parquet_files(run: Run, names: list[str], schema: str, ordered: bool = True) -> DataFrame:
+    return read_parquet(run, parquet_links(run, names), schema, ordered)
+
+
+def read_parquet(run: Run, urls: list[str], schema: str, ordered: bool = True) -> DataFrame:
+    """Widens the numbers, and converts to text what the job has no type for."""
+    def converted(column: Column, kind: str) -> Column:
+        if kind in ("byte", "short", "integer"):
+            return column.cast("bigint")
+        if kind == "float":
+            return column.cast("string").cast("double")
+        if kind == "binary":
+            return F.replace(F.base64(column), F.lit("\r\n"))
+        if kind == "timestamp_ntz":
+            return F.regexp_replace(F.date_format(column, "yyyy-MM-dd'T'HH:mm:ss.SSSSSS"), r"(\.000)?000$", "")
+        kept = "boolean long double decimal string date timestamp variant array map struct"
+        return column if kind in kept.split() else column.cast("string")
+
+    frame = scan_files(run, run.spark.read.format("parquet").schema(schema), urls, ordered)
+    return frame.select(*(converted(parquet_column(field.name), field.dataType.typeName()).alias(field.name)
+                          for field in frame.schema))
+
+
+def record_columns(frame: DataFrame) -> DataFrame:
+    """Makes a VARIANT column of each member that any of the JSON objects in `line` has."""
+    keys = frame.select(F.posexplode(F.json_object_keys("line"))).groupBy("col").agg(F.max("pos").alias("pos"))
+    names = [row[0] for row in keys.orderBy("pos", "col").limit(10_001).collect()]
+    if len(names) > 10_000:
+        raise JobError("parquet type", "the rows have more than 10,000 different columns")
+    others = [name for name in frame.columns if name != "line"]
+    members = frame.select(F.parse_json("line").cast("map<string,variant>").alias("line"), *others)
+    return members.select(*(F.try_element_at("line", F.lit(name)).alias(name) for name in names or ["line"]), *others)
+
+
+def text_evidence(text: Column) -> Column:
+    """An aggregate that shows which types would hold all values of a column of text."""
+    time = r"^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d{1,6})?)?(Z|[+-]\d\d(:?\d\d)?)?)?\z"
+    is_number = text.rlike(r"^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?\z")
+    return F.struct(
+        F.bool_and(is_number).alias("numbers"), F.bool_or(text.rlike("[eE]")).alias("exponents"),
+        F.max(F.length(F.regexp_extract(text, r"^-?(\d*)", 1))).alias("digits"),
+        F.max(F.length(F.regexp_extract(text, r"\.(\d*)", 1))).alias("places"),
+        F.max(F.length(F.regexp_replace(text, r"^[-0.]+|\.|0*([eE].*)?$", ""))).alias("significant"),
+        F.bool_or(is_number & text.try_cast("bigint").isNull()).alias("beyond_bigint"),
+        F.bool_or(is_number & ~text.try_cast("double").cast("string").try_cast("decimal(38,20)")
+                  .eqNullSafe(text.try_cast("decimal(38,20)"))).alias("beyond_double"),
+        F.bool_and(text.rlike(time) & (text.isNull() | text.try_cast("timestamp").isNotNull())).alias("times"),
+        F.max(F.length(text)).alias("length"), F.bool_or(text.rlike(r":\d\d.*[Z+-]")).alias("zones"))
+
+
+def type_of_values(seen: Any, json_type: str) -> str:
+    """`json_type` is the common type of a column of JSON values, and is empty for a column of text."""
+    if json_type.startswith(("ARRAY", "OBJECT")) and "OBJECT<>" not in json_type:
+        members = {"OBJECT": "STRUCT", "VOID": "STRING", "VARIANT": "STRING"}
+        return re.sub(r"`[^`]*`|\b(OBJECT(?=<)|(VOID|VARIANT|DECIMAL\((\d|1[0-5]),\d+\))(?=[>,]))",
+                      lambda match: members.get(match[0], "DOUBLE") if match[1] else match[0], json_type)
+    if json_type == "BOOLEAN":
+        return "boolean"
+    if seen.numbers and json_type not in ("STRING", "VARIANT"):
+        if not seen.beyond_bigint:
+            return "double" if json_type == "DOUBLE" else "bigint"
+        is_exact = seen.significant > 15 and (seen.beyond_double or seen.digits > 17) and not seen.exponents
+        return f"decimal(38,{seen.places})" if is_exact and seen.digits + seen.places <= 38 else "double"
+    if seen.times:
+        return "date" if seen.length == 10 else "timestamp" if seen.zones else "timestamp_ntz"
+    return "string"
+
+
+def parquet_cast(column: Column, old: str, new: str) -> Column:
+    """Yields null for a value that does not fit."""
+    if new == "binary":
+        return F.try_to_binary(column.cast("string"), F.lit("base64"))
+    if old == "string" and "<" in new:
+        column = F.try_parse_json(column)
+    elif new == "string" and "<" in old:
+        return F.to_json(column)
+    elif "<" not in new and (old == "variant" or new.endswith("int")):  # Unlike a number, a text is never truncated.
+        column = column.cast("string")
+        column = F.regexp_replace(column, r"\.0+$", "") if new.endswith("int") else column
+    return column.try_cast(new)
+
+
+class ParquetParts:
+    """The `untyped` columns and those of JSON get their types from their values, unless `types` declares them.
+
+    A column gets its `preferred` type back if all values fit. With `records`, the column `line` holds JSON objects.
+    """
+
+    def __init__(self, run: Run, records: bool = False, untyped: Any = (), types: Any = (), preferred: Any = (),
+                 compression: str = "zstd") -> None:
+        self.run, self.records, self.untyped, self.compression = run, records, untyped, compression
+        self.types, self.preferred = dict(types), dict(preferred)
+
+    def __call__(self, frame: DataFrame, url: str, single: bool = False) -> list[tuple[str, str]]:
+        is_read_twice = self.records or self.evidence(frame)
+        stored = frame.persist(StorageLevel.DISK_ONLY) if is_read_twice or single else frame
+        try:
+            if single and not is_read_twice:
+                stored.count()  # Otherwise the one task that writes would also do all the work.
+            frame = self.typed(record_columns(stored) if self.records else stored)
+            return write_parts(self.run, frame.coalesce(1) if single else frame, url, "part-%010d.parquet",
+                               keep_empty=single, format="parquet", compression=self.compression)
+        finally:
+            stored.unpersist()
+
+    def evidence(self, frame: DataFrame) -> dict[str, Column]:
+        found = {}
+        for name, kind in frame.dtypes:
+            column, preferred = parquet_column(name), self.preferred.get(name)
+            is_open = name in self.untyped or kind == "variant"
+            if name in self.types or not is_open and not preferred:
+                continue
+            text = (F.when(~F.is_variant_null(column), column) if kind == "variant" else column).cast("string")
+            cast = parquet_cast(text, "string", preferred or "string")
+            fits = cast.cast("string").cast("double") == text.try_cast("double") if preferred == "float" else cast.isNotNull()
+            found[name] = F.struct(F.bool_and(text.isNull() | F.coalesce(fits, F.lit(False))),
+                                   F.schema_of_variant_agg(column) if kind == "variant" else F.lit(""),
+                                   text_evidence(text) if is_open else F.lit(None).cast("int"))
+        return found
+
+    def typed(self, frame: DataFrame) -> DataFrame:
+        evidence, types = self.evidence(frame), {name: "string" for name, kind in frame.dtypes if kind == "void"}
+        for name, (fits, json_type, seen) in zip(evidence, frame.agg(*evidence.values()).first() if evidence else []):
+            if name in self.preferred and fits is not False:
+                types[name] = self.preferred[name]
+            elif seen:
+                types[name] = type_of_values(seen, json_type)
+        frame = frame.withColumns({name: F.lit(None) for name in self.types if name not in frame.columns})
+        columns = []
+        for name, kind in frame.dtypes:
+            column, new = parquet_column(name), self.types.get(name) or types.get(name, kind)
+            if kind == "variant":
+                column = F.when(~F.is_variant_null(column), column)
+            if new != kind:
+                error = fail("parquet type", f"the column {name} has the type {new}, which cannot hold ", column)
+                column = F.when(column.isNotNull(), F.coalesce(parquet_cast(column, kind, new), error))
+            columns.append(column.alias(name))
+        return frame.select(*columns)
+
+
+def write_parquet_file(run: Run, frame: DataFrame, name: str, parts: ParquetParts) -> None:
+    """One task writes the file beside its place, and the driver renames it."""
+    path = os.path.realpath(name)
+    staging = run.temporary(f"{os.path.dirname(path)}/.parts-{run.id}")
+    try:
+        require_shared(run, staging, "the output")
+        files = parts(frame, f"file:{staging}/parts", single=True)
+        if not files:
+            raise JobError("output", "an executor does not see the driver's directory for the output")
+        publish_file(files[0][0][5:], path)
+        sync_folder(as_bytes(path))
+    finally:
+        shutil.rmtree(staging, ignore_errors=True)
