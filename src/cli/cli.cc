@@ -173,7 +173,7 @@ int Commands::save() {
 }
 
 int Commands::export_spark() {
-  const auto program = spark_program(invocation_.run, *backend_.client.directory);
+  const auto program = export_for_spark(invocation_.run, *backend_.client.directory);
   if (!program.ok()) return fail(program.status());
   for (const std::string& note : program->notes) console_.err(warning_line(note, invocation_.json));
   return say(invocation_.json ? JsonObject().text("program", program->text).str() + "\n" : program->text);
@@ -287,9 +287,10 @@ int Commands::end_of_run(const RunReport& report) {
 // With -q there is no summary, which otherwise has these counts.
 void Commands::report_omissions(const RunReport& report) {
   if (invocation_.quiet) console_.err(missing_numbers_warning(report.missing_numbers));
-  const std::string where = report.late_rows_file.empty()
-                                ? "keep them with --state NAME, or with --on-error quarantine"
-                                : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
+  const std::string where =
+      !invocation_.spark_master.empty() ? "Spark cannot keep them, and may have dropped more than it counted"
+      : report.late_rows_file.empty()   ? "keep them with --state NAME, or with --on-error quarantine"
+                                        : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
   console_.err(late_rows_warning(report.time.late_rows, where) + ahead_rows_warning(report.time.ahead_rows));
   if (report.quarantined == 0 || invocation_.run.quarantine.empty()) return;
   const std::string command =

@@ -68,6 +68,7 @@ failure, the same command resumes where the job stopped.
   --ui[=PORT]       show the job in a browser, served on 127.0.0.1
   --engine spark[=MASTER]
                     run the job on Apache Spark (see rainstorm help spark)
+  --file PATH       with Spark, also send this file or directory to executors
   --cluster DIR, --node NODE
                     the cluster and node to use for stream: and hydfs:
   --save FILE.yaml  save the job and its options instead of running it; use -
@@ -213,20 +214,28 @@ inline constexpr HelpPage kSparkPage = {
 rainstorm run --engine spark[=MASTER] 'JOB'  run the job with spark-submit
 
 JOB can also be a job file. MASTER defaults to local[*]. spark-submit is looked
-up in $SPARK_HOME/bin, then in PATH (pip install pyspark). Executors must see
-the inputs and programs at the same paths as this machine.
+up in $SPARK_HOME/bin, then in PATH (pip install pyspark). It must be Spark 4.
 
-tail: uses Structured Streaming, which needs Spark 4 and pyarrow. The logs may
-only grow: a rotation stops the job. With --state X, the checkpoint is kept in
-the directory X.spark.
+Executors read and write s3://, hdfs://, kafka:// and directories themselves.
+They must see a local path as this machine does, or the job stops. Programs are
+sent to them.
 
-Not supported: hydfs:, stream:, --rate, --on-error quarantine, --fresh, --plan,
---profile, --ui, --update, --retry-for, operators and limits for programs.
---state and --emit changes need tail:. See docs/using/spark.md for the full
-list.
+  --file PATH      also send this file or directory; can be repeated
+  --at-least-once  accept that a crash may repeat results; a kafka:// sink
+                   requires it
+  --state X        with run, for tail: or a followed topic: keep the checkpoint
+                   in X.spark. On a cluster, X must be in a shared directory,
+                   or be an hdfs:// or s3:// URL
+
+tail: needs pyarrow, and its logs may only grow: a rotation stops the job.
+
+Not supported: hydfs:, stream:, postgres:, tail:s3:, --rate, --on-error
+quarantine, --fresh, --plan, --profile, --ui, --update, --retry-for, operators
+and limits for programs. See docs/spark.md for the full list, and for when to
+use which engine.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
-  rainstorm run --engine spark=yarn 'csv:/shared/sales.csv | by city | count'
+  rainstorm run --engine spark=yarn 'csv:s3://shop/sales/ | by city | count'
 )"};
 
 inline constexpr HelpPage kExplainPage = {"explain", "explain an error code",
