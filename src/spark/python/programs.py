@@ -9,12 +9,14 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import chain, islice
-from typing import Any, Iterable, Iterator
+from typing import Any, Callable, Iterable, Iterator
 
 from driver import JobError, as_bytes, join_lines
 from lines import each_of
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
+from pyspark.sql.udf import UserDefinedFunction  # type: ignore
+from pyspark.util import PythonEvalType  # type: ignore
 
 
 def pipe(rows: DataFrame, stage: str, argv: list[str], workdir: Any = None, whole: bool = False, locale: str = "",
@@ -41,13 +43,20 @@ def pipe(rows: DataFrame, stage: str, argv: list[str], workdir: Any = None, whol
 
     lines = rows.select(F.col("line").cast("binary"))
     if rows.isStreaming:
-        return lines_of_blocks(lines.mapInArrow(through_arrow, "block binary"))
+        return lines_of_blocks(map_batches(lines, through_arrow, "block binary"))
     blocks = lines.rdd.mapPartitions(lambda part: join_lines(row[0] for row in part))
     if whole and blocks.getNumPartitions() != 1:
         blocks = blocks.mapPartitionsWithIndex(lambda index, part: (((index, i), block) for i, block in enumerate(part)))
         blocks = blocks.repartitionAndSortWithinPartitions(1, lambda _: 0).values()
     output = blocks.mapPartitions(through).map(lambda block: (block,))
     return lines_of_blocks(rows.sparkSession.createDataFrame(output, "block binary", verifySchema=False))
+
+
+def map_batches(rows: DataFrame, function: Callable, schema: Any) -> DataFrame:
+    """The same as rows.mapInArrow(), which demands pandas although it does not use it."""
+    udf = UserDefinedFunction(function, schema, evalType=PythonEvalType.SQL_MAP_ARROW_ITER_UDF)
+    call = udf(*(rows[index] for index in range(len(rows.columns))))
+    return DataFrame(rows._jdf.mapInArrow(call._jc, False, None), rows.sparkSession)
 
 
 def output_blocks(pieces: Iterable[bytes]) -> Iterator[bytes]:
@@ -97,7 +106,7 @@ def pipe_beside(rows: DataFrame, stage: str, argv: list[str]) -> DataFrame:
     texts = {name: F.col("`" + name.replace("`", "``") + "`") for name, kind in rows.dtypes if kind == "string"}
     rows = rows.withColumns({name: column.cast("binary") for name, column in texts.items()})
     if rows.isStreaming:
-        rows = rows.mapInArrow(through_arrow, rows.schema)
+        rows = map_batches(rows, through_arrow, rows.schema)
     else:
         rows = rows.sparkSession.createDataFrame(rows.rdd.mapPartitions(through), rows.schema, verifySchema=False)
     return rows.withColumns({name: column.cast("string") for name, column in texts.items()})

@@ -1,12 +1,13 @@
 """Sends the files of programs to the executors (spark/stages/programs.h)."""
 from __future__ import annotations
 
-import atexit
 import hashlib
 import os
+import shutil
 import tarfile
+import tempfile
 import uuid
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Iterable
 
 from driver import JobError, Run
@@ -23,57 +24,74 @@ class ProgramFolder:
     def __init__(self, run: Run, paths: list[str], renamed: dict | None = None, interpreters: Iterable[str] = (),
                  verified: Iterable[str] = (), problem: str = "", always_copy: bool = False) -> None:
         self.home, self.name, self.problem = os.getcwd(), "programs-" + uuid.uuid4().hex, problem
-        self.always_copy, self.stays_here = always_copy, run.is_local and not always_copy
+        self.stays_here = run.is_local and not always_copy
         if self.stays_here:
             return
         self.files = {path: os.path.realpath(path) for path in paths} | (renamed or {})
         self.interpreters = {path: os.path.abspath(path) for path in interpreters}
-        self.digests = {path: self.digest(path) for path in verified}
-        self.stamps = {path: self.stamp(path) for path in self.files.values() if not path.startswith(self.home + "/")}
-        self.marker = os.path.join(self.home, "." + self.name)
-        try:
-            open(self.marker, "x").close()
-            atexit.register(self.remove_marker)
-        except OSError:  # Nobody writes to this directory, so its time of change identifies it.
-            self.marker, self.stamps[self.home] = self.home, self.stamp(self.home)
+        self.digests = {path: (self.stamp(path)[:1], self.digest(path)) for path in verified}
+        self.inodes = {path: self.stamp(path)[:1] for path in [self.home, *self.files.values()]
+                       if not path.startswith(self.home + "/")}
+        self.is_shared = not always_copy and self.executors_share_home(run)
         self.top = "files" + "/job" * max((path.count("../") for path in self.files), default=0)
         if not problem:
             self.send(run)
 
+    def executors_share_home(self, run: Run) -> bool:
+        """A new file tells a shared directory from a clone of it. One that cannot be written must look the same."""
+        with ExitStack() as stack:
+            try:
+                marker = stack.enter_context(tempfile.NamedTemporaryFile(dir=self.home, prefix=".shared-")).name
+            except OSError:
+                marker = self.home
+            stamps = {path: self.stamp(path) for path in [marker, *self.inodes.keys() - {self.home}]}
+            tasks = run.context.parallelize(range(run.context.defaultParallelism))
+            return all(tasks.map(lambda _: all(self.stamp(path) == stamps[path] for path in stamps)).collect())
+
     def send(self, run: Run) -> None:
-        """Spark unpacks the archive on each executor, also on one that starts later."""
-        with tarfile.open(os.path.join(SparkFiles.getRootDirectory(), self.name + ".tar"), "w", dereference=True) as archive:
-            archive.add(self.home, self.top, recursive=False, filter=self.as_writable)
+        """Each executor fetches the archive, also one that starts later."""
+        name = os.path.join(tempfile.mkdtemp(dir=SparkFiles.getRootDirectory()), self.name + ".tar")
+        with tarfile.open(name, "w", dereference=True) as archive:
             for path, local in self.files.items():
                 try:
                     archive.add(local, self.place_of(path), recursive=False)
                 except OSError as error:
                     raise JobError("start", f"{path} could not be sent to the executors: {error.strerror}") from None
-        run.context.addArchive(f"{archive.name!s}#{self.name}")
+        run.context.addFile(name)
 
     def place_of(self, path: str) -> str:
         return os.path.normpath("absolute" + path if path.startswith("/") else f"{self.top}/{path}")
-
-    def remove_marker(self) -> None:
-        with suppress(OSError):
-            os.remove(self.marker)
 
     def locate(self, stage: str, argv: list[str]) -> tuple[str, list[str]]:
         """Runs on an executor. Returns the directory for a program, and its arguments there."""
         if self.stays_here:
             return self.home, argv
-        shares_home = os.path.exists(self.marker) and self.stamps.get(self.home) in (None, self.stamp(self.home))
+        is_shared = self.is_shared and all(self.stamp(path)[:1] == inode for path, inode in self.inodes.items())
         for path, (inode, digest) in self.digests.items():
-            found = self.digest(path)
-            if found[1] != digest and not (shares_home and found[0] == inode):
-                raise JobError("start", f"an executor {'has another' if found[1] else 'does not have'} {path}",
+            if not (is_shared and self.stamp(path)[:1] == inode) and self.digest(path) != digest:
+                raise JobError("start", f"an executor {'has another' if self.stamp(path) else 'does not have'} {path}",
                                {"stage": stage, "next": f"send it with --file {path}"})
-        if shares_home and not self.always_copy and all(self.stamp(path) == stamp for path, stamp in self.stamps.items()):
+        if is_shared:
             return self.home, argv
         if self.problem:
             raise JobError("start", f"an executor does not share {self.home}, and {self.problem}", {"stage": stage})
-        root = SparkFiles.get(self.name)
+        root = self.unpacked()
         return os.path.join(root, self.top), [self.word_in_copy(root, word) for word in argv]
+
+    def unpacked(self) -> str:
+        """The tasks of an executor share one copy. Spark's addArchive() would lose the modes of the files."""
+        root = SparkFiles.get(self.name)
+        if not os.path.isdir(root):
+            draft = tempfile.mkdtemp(dir=os.path.dirname(root))
+            with tarfile.open(root + ".tar") as archive:
+                setattr(archive, "extraction_filter", lambda member, _: member)
+                archive.extractall(draft)
+            os.makedirs(os.path.join(draft, self.top), exist_ok=True)
+            try:
+                os.rename(draft, root)
+            except OSError:  # Another task was faster.
+                shutil.rmtree(draft)
+        return root
 
     def word_in_copy(self, root: str, word: str) -> str:
         """A path that would lead out of the copy is replaced. It is the whole word, or follows NAME= or a flag."""
@@ -84,23 +102,17 @@ class ProgramFolder:
         return self.interpreters.get(word, word)
 
     @staticmethod
-    def as_writable(entry: tarfile.TarInfo) -> tarfile.TarInfo:
-        entry.mode = 0o755
-        return entry
-
-    @staticmethod
     def stamp(path: str) -> tuple:
-        """Is equal on two machines only if they see the same file."""
         with suppress(OSError):
             status = os.stat(path)
             return status.st_ino, status.st_size, status.st_ctime_ns
         return ()
 
     @staticmethod
-    def digest(path: str) -> tuple:
-        """Returns the inode, and a hash of the size and of the first and last 8 MiB."""
+    def digest(path: str) -> bytes:
+        """Covers the size, and the first and last 8 MiB."""
         with suppress(OSError), open(path, "rb") as file:
-            status, start = os.fstat(file.fileno()), file.read(8 << 20)
-            file.seek(max(status.st_size - (8 << 20), len(start)))
-            return status.st_ino, hashlib.sha256(b"%d " % status.st_size + start + file.read()).digest()
-        return None, None
+            size, start = os.fstat(file.fileno()).st_size, file.read(8 << 20)
+            file.seek(max(size - (8 << 20), len(start)))
+            return hashlib.sha256(b"%d " % size + start + file.read()).digest()
+        return b""
