@@ -8,40 +8,40 @@ from pyspark.sql import functions as F  # type: ignore
 
 from instants import duration_text, to_duration
 from numerals import canonical, fixed_text, float_text, is_numeral, is_plain_number, no_number, places_of, scaled
-from numerals import ungrouped, unscaled
-from values import MISSING_TEXT, Operand, once, text_of
+from numerals import digits_after_point, ungrouped, unscaled
+from values import MISSING_TEXT, Operand, fail, is_long, once, subject_of, text_of
+
+
+def summands(value: Operand, text: Column, decimal: str) -> list[Column]:
+    """Returns a number rounded to nine places, the rest, and the number as a DOUBLE if these cannot hold it.
+
+    The last item is the number of places. Only the first branch of each item is evaluated for a plain number."""
+    plain, valid, n = is_plain_number(text, decimal), is_numeral(text, decimal), ungrouped(text, decimal)
+    places = places_of(n)
+    fits = F.abs(n.cast("double")) < F.when(places <= 9, 1e28).when(places <= 27, 1e10).otherwise(0)
+    head, too_long = n.cast("decimal(38,9)"), fail("overflow", subject_of(value), text, " has too many digits for a sum on Spark")
+    return [F.when(plain, text.cast("decimal(38,9)")).when(valid & fits, head),
+            F.when(plain, None).when(valid & fits, n.try_cast("decimal(37,27)") - head.try_cast("decimal(37,27)")),
+            F.when(plain, None).when(valid & ~fits, F.when(n.rlike(r"^[-+]?\d{29}"), too_long).otherwise(n.cast("double"))),
+            F.when(plain, digits_after_point(text)).when(valid, places).otherwise(no_number(value, text, decimal))]
 
 
 def exact_sum(value: Operand, decimal: str = "plain") -> Column:
-    """Adds numerals, and prints as many places as the longest has.
-
-    One DECIMAL holds the first nine places, and another what rounding to these has left over. A number that they cannot
-    hold is added as a DOUBLE, and makes the sum a float."""
-    def each(plain: Callable, exact: Callable, inexact: Callable, other: Callable = lambda text: None) -> Column:
-        def convert(text: Column) -> Column:
-            n = ungrouped(text, decimal)
-            fits = F.abs(n.cast("double")) < F.when(places_of(n) <= 9, 1e28).when(places_of(n) <= 27, 1e10)
-            return (F.when(is_plain_number(text, decimal), plain(text))
-                    .when(is_numeral(text, decimal), F.when(fits, exact(n)).otherwise(inexact(n))).otherwise(other(text)))
-        return once(convert, text_of(value))
-
-    def head_of(n: Column) -> Column:
-        return n.cast("decimal(38,9)")
-
-    def nothing(n: Column) -> None:
-        return None
-
-    def total(head: Column, tail: Column, real: Column, places: Column) -> Column:
-        sums = [F.when(places <= scale, head.try_cast(f"decimal(37,{scale})") + tail.cast(f"decimal(37,{scale})")).cast("string")
+    """Adds numerals, and prints as many places as the longest has. The sum is a float if no DECIMAL holds it."""
+    def total(head: Column, rest: Column, real: Column, places: Column) -> Column:
+        sums = [F.when(places <= scale, head.try_cast(f"decimal(37,{scale})") + rest.cast(f"decimal(37,{scale})")).cast("string")
                 for scale in (18, 27)]
-        inexact = F.coalesce(head.cast("double"), F.lit(0)) + F.coalesce(real, tail.cast("double"))
-        return F.coalesce(F.when(real.isNull(), fixed_text(F.coalesce(F.when(places <= 9, head.cast("string")), *sums), places)),
-                          float_text(inexact))
-    return once(total, F.sum(each(head_of, head_of, nothing)),
-                F.sum(each(nothing, lambda n: n.try_cast("decimal(37,27)") - head_of(n).try_cast("decimal(37,27)"), nothing)),
-                F.sum(each(nothing, nothing, lambda n: n.cast("double"))),
-                F.max(each(lambda text: F.length(F.split_part(text, F.lit("."), F.lit(2))), places_of, nothing,
-                           lambda text: no_number(value, text, decimal))))
+        exact = fixed_text(F.coalesce(F.when(places <= 9, head.cast("string")), *sums), places)
+        inexact = F.coalesce(head.cast("double"), F.lit(0)) + F.coalesce(real, rest.cast("double"))
+        return F.coalesce(F.when(real.isNull(), exact), float_text(inexact))
+
+    text = text_of(value)
+    if is_long(text):
+        parts = once(lambda text: F.struct(*(part.alias(f"p{i}") for i, part in enumerate(summands(value, text, decimal)))), text)
+        head, rest, real, places = (parts[f"p{i}"] for i in range(4))
+    else:
+        head, rest, real, places = summands(value, text, decimal)
+    return once(total, F.sum(head), F.sum(rest), F.sum(real), F.max(places))
 
 
 def count_present(value: Operand) -> Column:

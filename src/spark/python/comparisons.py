@@ -9,12 +9,13 @@ from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
 from instants import ISO_TIME, OTHER_TIME, likely_time, microseconds_in, no_duration, time_text
-from instants import try_microseconds, try_timestamp, unread_time
-from numerals import AMOUNT_TEXT, is_numeral, no_number, numeral, ungrouped
-from values import MISSING_TEXT, Operand, fail, once, subject_of, text_of, to_boolean
+from instants import try_microseconds, try_timestamp
+from numerals import AMOUNT_TEXT, is_numeral, no_number, ungrouped
+from values import MISSING_TEXT, Operand, fail, for_each, once, subject_of, text_of, to_boolean
 
 SIGNS = {"=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
-AMBIGUOUS_DATE = r"^\d\d?(?:([-/])\d\d?\1\d\d(?:\d\d)?|\.\d\d?\.\d{4})(?:$|[ ,T])"
+AMBIGUOUS_DATE = r"^\d\d?(?:[-/]\d\d?[-/]\d\d(?:\d\d)?|\.\d\d?\.\d{4})(?:$|[ ,T])"
+OTHER_CLOCK = r"^\d\d?:\d\d(?:[:.][\d.,]+)? *(?i:[ap]m)?$"
 VERSION_TEXT = r"^(?:v|\d{1,9}\.)\d{1,9}(?:\.\d{1,9}){1,4}(?:$|[-+:/])"
 
 
@@ -99,75 +100,85 @@ def number_key(n: Column) -> Column:
         n.cast("double").alias("size"), n.try_cast("decimal(38,0)").alias("whole"), n.try_cast("decimal(38,18)").alias("exact"))), n)
 
 
+def version_key(text: Column) -> Column:
+    """Equal widths make the order of bytes that of the numbers. A prerelease precedes its version."""
+    padded = F.regexp_replace(F.regexp_replace(F.regexp_extract(text, r"[\d.]+", 0), r"\d+", "00000000$0"), r"\d*(\d{9})", "$1")
+    suffix = F.regexp_replace(F.regexp_replace(text, r"^v?[\d.]+", "!"), "^!-", " ")
+    return F.concat(F.regexp_replace(padded, r"(?:\.0{9})+$", ""), suffix)
+
+
 def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words: bool = True) -> Column:
     """Orders numbers, then durations, times, versions and words. It is null if the value is missing."""
     def ranked(rank: int, size: Column, word: Column = F.lit("")) -> Column:
-        return once(lambda n: F.when(n.isNotNull(), F.struct(F.lit(rank).alias("rank"), number_key(n).alias("size"), word.alias("word"))), size)
+        return F.struct(F.lit(rank).alias("rank"), size.alias("size"), word.alias("word"))
 
-    def convert(text: Column) -> Column:
-        word = ranked(5, F.lit("0"), text) if words else fail("number", subject_of(value), text, " is not a number")
-        nanoseconds = F.regexp_extract(text, r":\d\d[.,]\d{6}(\d{1,3})", 1)
-        time = F.concat(F.unix_micros(try_timestamp(text, yearless=True)).cast("string"), F.lit("."), nanoseconds)
-        # Equal widths make the order of bytes that of the numbers. A prerelease precedes its version.
-        padded = F.regexp_replace(F.regexp_replace(F.regexp_extract(text, r"[\d.]+", 0), r"\d+", "00000000$0"), r"\d*(\d{9})", "$1")
-        suffix = F.regexp_replace(text, r"^v?[\d.]+", "")
-        version = F.concat(F.regexp_replace(padded, r"(?:\.0{9})+$", ""), F.when(suffix.startswith("-"), " ").otherwise("!"), suffix)
-        other = (F.when(text.rlike(AMBIGUOUS_DATE), fail("value", subject_of(value), text, " is an ambiguous date; use strptime"))
-                 .when(is_numeral(text, "point"), no_number(value, text, decimal, "value"))
-                 .when(text.rlike(VERSION_TEXT), ranked(4, F.lit("0"), version) if words else word)
-                 .when(text.rlike(OTHER_TIME) & ~text.rlike(ISO_TIME), unread_time(value, text))
-                 .when(text.rlike(AMOUNT_TEXT + r"|^\d\d?:\d\d(?:[:.][\d.,]+)? *(?i:[ap]m)?$"),
-                       fail("value", subject_of(value), text, " has a unit that Spark does not order; use amount(COLUMN)")))
+    def read(text: Column) -> Column:
+        zero = F.lit("0")
+        word = ranked(5, zero, text) if words else fail("number", subject_of(value), text, " is not a number")
+        unordered = f"{AMBIGUOUS_DATE}|(?!{ISO_TIME}){OTHER_TIME}|{AMOUNT_TEXT}|{OTHER_CLOCK}"
+        problem = fail("value", subject_of(value), text, " has no order on Spark; convert it with strptime() or amount()")
+
+        def other(time: Column, length: Column) -> Column:
+            nanoseconds = F.regexp_extract(text, r":\d\d[.,]\d{6}(\d{1,3})", 1)
+            return (F.when(time.isNotNull(), ranked(3, F.concat(time.cast("string"), F.lit("."), nanoseconds)))
+                    .when(length.isNotNull(), ranked(2, length.cast("string")))
+                    .when(text.rlike(f"(?!{AMBIGUOUS_DATE}){VERSION_TEXT}"), ranked(4, zero, version_key(text)) if words else word)
+                    .when(text.rlike(unordered) | is_numeral(text, "point"), problem).otherwise(word))
         return (F.when(is_numeral(text, decimal), ranked(1, ungrouped(text, decimal)))
-                .when(text.isNull() | (text.rlike(MISSING_TEXT) if is_cell or not words else F.lit(False)), None)
+                .when(text.rlike(MISSING_TEXT) if is_cell or not words else F.lit(False), None)
                 .when(~text.rlike(r"\d"), word)
-                .otherwise(F.coalesce(ranked(3, time), ranked(2, try_microseconds(text).cast("string")), other, word)))
-    return once(convert, text_of(value))
+                .when(text.isNotNull(), once(other, F.unix_micros(try_timestamp(text, yearless=True)), try_microseconds(text))))
+    return once(lambda found: F.when(found.isNotNull(), F.struct(
+        found["rank"].alias("rank"), number_key(found["size"]), found["word"])), once(read, text_of(value)))
 
 
-def compare_values(a: Operand, sign: str, b: Operand) -> Column:
+def compare_values(a: Operand, sign: str, b: Operand, decimal: str = "plain") -> Column:
     """Orders two texts of the same kind, such as two numbers or two times."""
     def test(a: Column, b: Column) -> Column:
         def by_keys(left: Column, right: Column) -> Column:
             return (F.when(left["rank"] == right["rank"], SIGNS[sign](left, right))
                     .when(left.isNull() | right.isNull(), F.when(F.coalesce(left, right)["rank"] == 5, SIGNS[sign](a, b)))
                     .otherwise(fail("value", a, " cannot be compared with ", b)))
-        return F.when(is_short_number(a) & is_short_number(b), SIGNS[sign](a.cast("double"), b.cast("double"))).otherwise(
-            once(by_keys, sort_key(a), sort_key(b)))
+        are_short = is_short_number(a, decimal) & is_short_number(b, decimal)
+        return F.when(are_short, SIGNS[sign](a.cast("double"), b.cast("double"))).otherwise(
+            for_each(lambda text: sort_key(text, decimal), by_keys, a, b))
     return once(test, text_of(a), text_of(b))
 
 
 def compare_numbers(a: Operand, sign: str, b: Operand) -> Column:
-    return SIGNS[sign](number_key(numeral(a, error="value")), number_key(numeral(b, error="value")))
+    """Compares two numerals."""
+    return SIGNS[sign](number_key(text_of(a)), number_key(text_of(b)))
 
 
-def equal_numbers(a: Operand, b: Operand) -> Column:
-    """One of the two is a number, to which a word is unequal."""
-    return once(lambda a, b: F.when(is_numeral(a) & is_numeral(b), number_key(ungrouped(a)) == number_key(ungrouped(b)))
-                .when(~a.rlike(MISSING_TEXT) & ~b.rlike(MISSING_TEXT), False), text_of(a), text_of(b))
+def equal_numbers(value: Operand, other: Operand, decimal: str = "plain") -> Column:
+    """Compares a text with a numeral, to which a word is unequal."""
+    return once(lambda text, n: F.when(is_numeral(text, decimal), number_key(ungrouped(text, decimal)) == number_key(n))
+                .when(~text.rlike(MISSING_TEXT) & n.isNotNull(), False), text_of(value), text_of(other))
 
 
-def equal_values(a: Operand, b: Operand, cells: bool = True) -> Column:
+def equal_values(a: Operand, b: Operand, cells: bool = True, decimal: str = "plain") -> Column:
     """True for the same bytes, time or duration. Cells may also be the same number, unless one is a code such as 007."""
     def meaning(text: Column) -> Column:
-        is_quantity = is_numeral(text) & ~text.rlike(r"^0\d") if cells else F.lit(False)
-        return F.coalesce(F.when(is_quantity, F.to_json(number_key(ungrouped(text)))),
-                          F.unix_micros(try_timestamp(F.when(F.length(text) > 7, text))).cast("string"), try_microseconds(text).cast("string"))
+        is_quantity = is_numeral(text, decimal) & ~text.rlike(r"^0\d") if cells else F.lit(False)
+        return F.coalesce(F.when(is_quantity, F.to_json(number_key(ungrouped(text, decimal)))),
+                          F.when(F.length(text) > 7, F.unix_micros(try_timestamp(text)).cast("string")),
+                          try_microseconds(text).cast("string"))
 
     def test(a: Column, b: Column) -> Column:
         def by_meaning(left: Column, right: Column) -> Column:
             has_missing = a.rlike(MISSING_TEXT) | b.rlike(MISSING_TEXT) if cells else F.lit(False)
             return F.when(~has_missing | F.coalesce(left, right).isNull(), F.coalesce(left == right, F.lit(False)))
-        return F.when(a == b, True).when(a != b, F.when(F.concat(a, b).rlike(r"\d"), once(by_meaning, meaning(a), meaning(b))).otherwise(False))
+        unlike = F.when(F.concat(a, b).rlike(r"\d"), for_each(meaning, by_meaning, a, b)).otherwise(False)
+        return F.when(a == b, True).when(a != b, unlike)
     return once(test, text_of(a), text_of(b))
 
 
-def extreme_of(choose: Callable, *values: Operand, is_cell: bool = True) -> Column:
-    """Applies F.greatest or F.least to texts. Of equal values, the first wins."""
-    def candidate(i: int, text: Column) -> Column:
+def extreme_of(choose: Callable, *values: Operand, is_cell: bool = True, decimal: str = "plain") -> Column:
+    """Applies F.array_max or F.array_min to texts. Of equal values, the first wins."""
+    def candidate(text: Column, i: Column) -> Column:
         return once(lambda order: F.when(order.isNotNull(), F.struct(
-            order.alias("order"), F.lit(i if choose is F.least else -i).alias("turn"), text.alias("text"))), sort_key(text, is_cell=is_cell))
-    return once(lambda *texts: choose(*(candidate(i, text) for i, text in enumerate(texts)))["text"], *map(text_of, values))
+            order, i if choose is F.array_min else -i, text.alias("text"))), sort_key(text, decimal, is_cell))
+    return choose(F.transform(F.array(*map(text_of, values)), candidate))["text"]
 
 
 def join_key(value: Operand, decimal: str = "plain") -> Column:

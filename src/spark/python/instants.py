@@ -6,8 +6,8 @@ from datetime import timedelta
 from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
-from numerals import is_numeral, subtract, ungrouped
-from values import MISSING_TEXT, Operand, fail, once, subject_of, text_of
+from numerals import is_numeral, numeral, subtract, ungrouped
+from values import MISSING_TEXT, Operand, fail, for_each, once, subject_of, text_of
 
 ISO_TIME = (r"^ *\[?\d{4}(?:-\d\d|[-/]\d\d?[-/]\d\d?(?:[T ]\d\d?(?::\d\d(?::\d\d(?:[.,]\d+)?)?)?"
             r" *(?:Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?)?)\]? *\z")
@@ -131,12 +131,13 @@ def duration_text(interval: Column) -> Column:
     return once(spell, microseconds_in(interval))
 
 
-def difference(a: Operand, b: Operand) -> Column:
+def difference(a: Operand, b: Operand, decimal: str = "plain") -> Column:
     """Subtracts two numbers, or two times, which gives a duration."""
     def convert(a: Column, b: Column) -> Column:
-        time_pattern = r"^ *\[?(?:\d{4}[-/]|.*\d:\d\d)"
-        return F.when(a.rlike(time_pattern) | b.rlike(time_pattern),
-                      duration_text(likely_time(a) - likely_time(b))).otherwise(subtract(a, b))
+        time_start = r"^ *\[?(?:\d{4}[-/]|.*\d:\d\d)"
+        of_times = duration_text(for_each(likely_time, lambda a, b: a - b, a, b))
+        return F.when(a.rlike(time_start) | b.rlike(time_start), of_times).otherwise(
+            for_each(lambda text: numeral(text, decimal), subtract, a, b))
     return once(convert, text_of(a), text_of(b))
 
 

@@ -1,8 +1,8 @@
 """Numbers that are kept as text, and exact arithmetic on them.
 
-A DECIMAL column has one scale, and Spark rounds a product that does not fit. Text keeps the places of each number. The
-argument `decimal` is the decimal mark of a column: "point", "comma", "auto" if it is unknown, or "plain" for a point in
-a column in which the meaning of a comma is unknown.
+A DECIMAL column has one scale, and Spark rounds a product that does not fit. Text keeps the places of each number.
+numeral() checks a text, and the arithmetic takes and gives such numerals. The argument `decimal` is the decimal mark of
+a column: "point", "comma", "auto" if it is unknown, or "plain" for a point where the meaning of a comma is unknown.
 """
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def numeral(value: Operand, decimal: str = "plain", error: str | None = "number"
     def convert(text: Column) -> Column:
         spelled = F.when(is_plain_number(text, decimal), text).when(is_numeral(text, decimal), ungrouped(text, decimal))
         return spelled.otherwise(no_number(value, text, decimal, error)) if error else spelled
-    return once(convert, text_of(value)) if isinstance(value, (str, Column)) else F.lit(str(value).lower())
+    return once(convert, text_of(value))
 
 
 def with_point(value: Operand, decimal: str) -> Column:
@@ -81,13 +81,16 @@ def cast_number(text: Column, data_type: str) -> Column:
 
 
 def exponent_of(n: Column) -> Column:
-    return F.split_part(F.concat(n, F.lit("e0")), F.lit("e"), F.lit(2)).cast("int")
+    return F.when(n.contains("e"), F.substring_index(n, "e", -1).cast("int")).otherwise(0)
+
+
+def digits_after_point(text: Column) -> Column:
+    return F.when(text.contains("."), F.octet_length(F.substring_index(text, ".", -1))).otherwise(0)
 
 
 def places_of(n: Column) -> Column:
     """The number of digits after the point."""
-    digits = F.split_part(F.substring_index(n, "e", 1), F.lit("."), F.lit(2))
-    return F.greatest(F.length(digits) - exponent_of(n), F.lit(0))
+    return F.greatest(digits_after_point(F.substring_index(n, "e", 1)) - exponent_of(n), F.lit(0))
 
 
 def scaled(n: Column, places: Column) -> Column:
@@ -108,7 +111,7 @@ def unscaled(whole: Column, places: Column) -> Column:
 def fixed_text(exact: Column, places: Column) -> Column:
     """Prints a DECIMAL that has at most so many places."""
     return once(lambda text, n: F.concat(F.substring_index(text, ".", 1), F.when(n == 0, "").otherwise(
-        F.concat(F.lit("."), F.rpad(F.split_part(text, F.lit("."), F.lit(2)), n, "0")))), exact.cast("string"), places)
+        F.concat(F.lit("."), F.rpad(F.regexp_replace(text, r"^[^.]*\.?", ""), n, "0")))), exact.cast("string"), places)
 
 
 def float_text(real: Column) -> Column:
@@ -145,7 +148,7 @@ def marked_json_cell(value: Operand, decimal: str) -> Column:
 def calculated(a: Operand, b: Operand, exact: Callable, inexact: Callable) -> Column:
     """Applies an operator to two numerals. The result is a float if 38 digits do not hold it."""
     return once(lambda a, b: F.coalesce(exact(a, b), float_text(inexact(a.cast("double"), b.cast("double")))),
-                numeral(a), numeral(b))
+                text_of(a), text_of(b))
 
 
 def aligned(operation: Callable) -> Callable:
@@ -171,7 +174,7 @@ def negated(value: Operand) -> Column:
 
 
 def absolute(value: Operand) -> Column:
-    return F.regexp_replace(canonical(numeral(value)), "^-", "")
+    return F.regexp_replace(canonical(text_of(value)), "^-", "")
 
 
 def sign_of(x: Column) -> Column:
@@ -223,9 +226,10 @@ def rounded(value: Operand, places: int = 0) -> Column:
     """Rounds half away from zero, and adds no places."""
     def exact(n: Column) -> Column:
         if places < 0:
-            return F.try_multiply(scaled(n, F.lit(places)), scaled(F.lit("1"), F.lit(-places))).cast("string")
+            whole = F.try_multiply(scaled(n, F.lit(places)), F.lit(f"1e{-places}").cast("decimal(38,0)"))
+            return F.when(places_of(n) <= 38, whole.cast("string"))
         return once(lambda p: F.when(p <= 38, once(lambda p: unscaled(scaled(n, p), p), F.least(p, F.lit(places)))), places_of(n))
-    return once(lambda n: F.coalesce(exact(n), float_text(float_rounded(n.cast("double"), places))), numeral(value))
+    return once(lambda n: F.coalesce(exact(n), float_text(float_rounded(n.cast("double"), places))), text_of(value))
 
 
 def float_whole_part(x: Column, direction: int) -> Column:
@@ -242,7 +246,7 @@ def whole_part(value: Operand, direction: int) -> Column:
         step = F.when(n.rlike(r"\.\d*[1-9]") & (real * direction > 0), direction).otherwise(0)
         exact = (F.substring_index(n, ".", 1).cast("decimal(38,0)") + step).cast("string")
         return F.when(n.rlike("[en]"), float_text(float_whole_part(real, direction))).otherwise(exact)
-    return once(convert, canonical(numeral(value)))
+    return once(convert, canonical(text_of(value)))
 
 
 def logarithm(function: Callable, x: Column) -> Column:

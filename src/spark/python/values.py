@@ -28,17 +28,26 @@ def subject_of(value: Operand) -> str:
 def text_of(value: Operand) -> Column:
     if isinstance(value, (str, Column)):
         return (F.col(value) if isinstance(value, str) else value).cast("string")
-    return F.lit(str(value))
+    return F.lit(str(value).lower())
+
+
+def is_long(value: Column) -> bool:
+    return len(str(value)) > 120
 
 
 def once(body: Callable, *values: Column) -> Column:
     """Returns body(*values). Spark would copy a long expression for each use, so it becomes a lambda's variable."""
-    long = {f"v{i}": value for i, value in enumerate(values) if len(str(value)) > 120}
+    long = {f"v{i}": value for i, value in enumerate(values) if is_long(value)}
     if not long:
         return body(*values)
     fields = F.struct(*(value.alias(name) for name, value in long.items()))
     return F.transform(F.array(fields), lambda bound: body(
         *(bound[f"v{i}"] if f"v{i}" in long else value for i, value in enumerate(values))))[0]
+
+
+def for_each(convert: Callable, body: Callable, *values: Column) -> Column:
+    """Returns body(*map(convert, values)), with only one copy of the conversion."""
+    return once(lambda items: body(*(items[i] for i in range(len(values)))), F.transform(F.array(*values), lambda x: convert(x)))
 
 
 def is_missing(value: Operand) -> Column:

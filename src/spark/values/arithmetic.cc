@@ -51,16 +51,15 @@ StatusOr<Value> apply_to_numbers(std::string_view sign, const Value& a, const Va
     if (!is_numeric(*value) && !is_untyped(*value)) return wrong_type(*value, "is not a number");
   if (sign == "/" || a.type == Type::kFloat || b.type == Type::kFloat) return apply_to_floats(sign, a, b);
   if (a.type == Type::kInteger && b.type == Type::kInteger) return apply_to_integers(sign, a, b);
-  const std::vector<std::string> operands = {pointed_operand(a), pointed_operand(b)};
   if (sign == "-" && is_untyped(a) && is_untyped(b)) {
-    Value difference = call(Type::kCell, "difference", operands);
+    Value difference = call(Type::kCell, "difference", operands_with_mark({{a, b}}));
     difference.may_be_duration = true;
     return difference;
   }
   constexpr std::pair<std::string_view, std::string_view> kNames[] = {
       {"+", "add"}, {"-", "subtract"}, {"*", "multiply"}, {"//", "quotient"}, {"%", "remainder"}};
   for (const auto& [known, function] : kNames)
-    if (known == sign) return call(Type::kNumber, function, operands);
+    if (known == sign) return call(Type::kNumber, function, {numeral_operand(a), numeral_operand(b)});
   RS_CHECK(false, "each operator has a function");
 }
 
@@ -139,7 +138,7 @@ StatusOr<Value> change_sign(Arguments arguments) {
     return Value{.type = value.type, .code = "-" + value.operand(), .is_operation = true};
   }
   if (!is_numeric(value) && !is_untyped(value)) return wrong_type(value, "is not a number");
-  Value result = call(Type::kNumber, kAlways ? "negated" : "absolute", {pointed_operand(value)});
+  Value result = call(Type::kNumber, kAlways ? "negated" : "absolute", {numeral_operand(value)});
   if (!value.may_be_duration) return result;
   result = call(Type::kCell, "with_other_sign", {value.code, kAlways ? "True" : "False"});
   result.may_be_duration = true;

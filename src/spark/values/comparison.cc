@@ -86,10 +86,9 @@ StatusOr<Value> compare_with_number(const Value& value, std::string_view sign, c
     if (error != "number") further.push_back("error=" + python_str(error));
     return call_with_mark(Type::kBoolean, "compare_number", value, further);
   }
-  if (tests_equality(sign))
-    return negated_if(sign == "!=",
-                      call(Type::kBoolean, "equal_numbers", {pointed_operand(value), text_operand(number)}));
-  return call(Type::kBoolean, "compare_numbers", {pointed_operand(value), python_str(sign), text_operand(number)});
+  if (tests_equality(sign) && is_untyped(value))
+    return negated_if(sign == "!=", call_with_mark(Type::kBoolean, "equal_numbers", value, {text_operand(number)}));
+  return call(Type::kBoolean, "compare_numbers", {numeral_operand(value), python_str(sign), text_operand(number)});
 }
 
 // `word` is a constant kText.
@@ -121,11 +120,13 @@ StatusOr<Value> compare_with_text(const Value& value, std::string_view sign, con
 
 Value compare_texts(const Value& a, std::string_view sign, const Value& b) {
   RS_CHECK(is_untyped(a) && is_untyped(b), "the other types have their own rules");
-  if (!tests_equality(sign))
-    return call(Type::kBoolean, "compare_values", {pointed_operand(a), python_str(sign), pointed_operand(b)});
+  std::vector<std::string> arguments = operands_with_mark({{a, b}});
+  if (!tests_equality(sign)) {
+    arguments.insert(arguments.begin() + 1, python_str(sign));
+    return call(Type::kBoolean, "compare_values", arguments);
+  }
   // A string of digits is a code, and JSON spells equal numbers alike.
   const bool has_codes = a.type == Type::kText || b.type == Type::kText || (a.type == Type::kJson && b.type == a.type);
-  std::vector<std::string> arguments = {pointed_operand(a), pointed_operand(b)};
   if (has_codes) arguments = {a.argument(), b.argument(), "cells=False"};
   return negated_if(sign == "!=", call(Type::kBoolean, "equal_values", arguments));
 }
@@ -197,18 +198,22 @@ StatusOr<Value> null_if_equal(Arguments arguments) {
   return translate_case(std::vector<Value>{is_equal, constant_of({}), arguments[0]});
 }
 
-StatusOr<Value> extreme_argument(const char* function, Arguments arguments) {
+StatusOr<Value> extreme_argument(bool greatest, Arguments arguments) {
   RS_ASSIGN_OR_RETURN(choices, unified(arguments));
   std::erase_if(choices, [](const Value& choice) { return choice.type == Type::kNull; });
   if (choices.size() < 2) return choices.empty() ? constant_of({}) : without_missing(choices[0]);
   const Type type = choices[0].type;
   std::vector<std::string> codes;
-  codes.reserve(choices.size());
-  for (const Value& choice : choices) codes.push_back(type < Type::kText ? choice.code : pointed_operand(choice));
-  if (type < Type::kText) return call(type, function, codes);
-  codes.insert(codes.begin(), function);
+  if (type < Type::kText) {
+    for (const Value& choice : choices) codes.push_back(choice.argument());
+    return call(type, greatest ? "F.greatest" : "F.least", codes);
+  }
+  codes = operands_with_mark(choices);
+  codes.insert(codes.begin(), greatest ? "F.array_max" : "F.array_min");
   if (type == Type::kText) codes.emplace_back("is_cell=False");
-  return call(type == Type::kJson ? Type::kCell : type, "extreme_of", codes);
+  Value result = call(type == Type::kJson ? Type::kCell : type, "extreme_of", codes);
+  result.mark = choices[0].mark;
+  return result;
 }
 
 constexpr Function kComparisonFunctions[] = {
@@ -223,8 +228,8 @@ constexpr Function kComparisonFunctions[] = {
     {"is_null", test_null},
     {"is_distinct_from", test_distinct},
     {"nullif", null_if_equal},
-    {"greatest", [](Arguments in) { return extreme_argument("F.greatest", in); }},
-    {"least", [](Arguments in) { return extreme_argument("F.least", in); }},
+    {"greatest", [](Arguments in) { return extreme_argument(true, in); }},
+    {"least", [](Arguments in) { return extreme_argument(false, in); }},
 };
 }  // namespace
 

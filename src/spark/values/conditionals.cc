@@ -7,6 +7,8 @@
 
 namespace rs::spark {
 namespace {
+bool has_point(DecimalMark mark) { return mark == DecimalMark::kPlain || mark == DecimalMark::kPoint; }
+
 // The type in which each of the values is still printed as before.
 Type common_type(Arguments values) {
   const auto all = [&](auto holds) {
@@ -31,7 +33,8 @@ Value converted_to(Type type, DecimalMark mark, const Value& value) {
   if (value.type == Type::kNull || (value.type == type && value.mark == mark)) return value;
   if (type == Type::kJson) return call(type, "json_variant", {as_json_text(value).code});
   Value text = as_text(value);
-  if (value.type == Type::kCell && value.mark != mark) text = computed(type, "text_of(" + pointed_operand(value) + ")");
+  if (value.type == Type::kCell && !has_point(value.mark) && value.mark != mark)
+    text = computed(type, "text_of(" + pointed_operand(value) + ")");
   if (type == Type::kCell && value.type == Type::kText && constant_text(value).value_or("").empty())
     text = call(type, "F.nullif", {text.code, "F.lit(\"\")"});
   text.type = type;
@@ -43,9 +46,8 @@ Value converted_to(Type type, DecimalMark mark, const Value& value) {
 DecimalMark common_mark(Arguments values) {
   const auto cell = std::ranges::find(values, Type::kCell, &Value::type);
   if (cell == values.end()) return DecimalMark::kPlain;
-  const auto has_point = [](DecimalMark mark) { return mark == DecimalMark::kPlain || mark == DecimalMark::kPoint; };
   const bool fits = std::ranges::all_of(values, [&](const Value& value) {
-    if (value.type == Type::kCell) return value.mark == cell->mark;
+    if (value.type == Type::kCell) return value.mark == cell->mark || (has_point(value.mark) && has_point(cell->mark));
     return has_point(cell->mark) || value.type == Type::kInteger || !is_numeric(value);
   });
   return fits ? cell->mark : DecimalMark::kPlain;

@@ -21,8 +21,8 @@ std::vector<std::string> time_arguments(std::string first, bool may_lack_year) {
 }
 
 Value json_text_of_cell(const Value& cell) {
-  const bool has_point = cell.mark == DecimalMark::kPlain || cell.mark == DecimalMark::kPoint;
-  if (has_point) return call(Type::kText, "json_cell", {cell.argument()});
+  if (cell.mark == DecimalMark::kPlain || cell.mark == DecimalMark::kPoint)
+    return call(Type::kText, "json_cell", {cell.argument()});
   return call_with_mark(Type::kText, "marked_json_cell", cell);
 }
 

@@ -22,7 +22,7 @@ StatusOr<Value> round_number(Arguments arguments) {
   const std::string count = absl::StrCat(*places);
   if (value.type == Type::kFloat) return call(Type::kFloat, "float_rounded", {value.code, count});
   if (value.type == Type::kInteger && *places >= 0) return value;
-  return call(Type::kNumber, "rounded", {pointed_operand(value), count});
+  return call(Type::kNumber, "rounded", {numeral_operand(value), count});
 }
 
 // Rounds down if kDirection is negative, up if it is positive, and otherwise toward zero.
@@ -32,7 +32,7 @@ StatusOr<Value> whole_number(Arguments arguments) {
   RS_RETURN_IF_ERROR(check_number(value));
   if (value.type == Type::kInteger) return value;
   if (value.type == Type::kFloat) return call(Type::kFloat, "float_whole_part", {value.code, absl::StrCat(kDirection)});
-  return call(Type::kNumber, "whole_part", {pointed_operand(value), absl::StrCat(kDirection)});
+  return call(Type::kNumber, "whole_part", {numeral_operand(value), absl::StrCat(kDirection)});
 }
 
 // `opening` is the start of a call, such as "F.sqrt(". The arguments follow it as floats.

@@ -35,7 +35,10 @@ inline bool is_time(const Value& value) { return value.type == Type::kTime || va
 
 // These return an Operand of python/values.py. A number among the constants is a Python number.
 std::string text_operand(const Value& value);
+std::string numeral_operand(const Value& value);  // A text is checked, and stops the job unless it is a number.
 std::string pointed_operand(const Value& value);  // A number in a cell gets a decimal point, whatever its mark is.
+// Operands for a function that takes one decimal mark for all, followed by that mark if it is not the default.
+std::vector<std::string> operands_with_mark(Arguments values);
 // Calls `function` with the value, the further arguments, and the decimal mark if it is not the default.
 Value call_with_mark(Type type, std::string_view function, const Value& value, std::vector<std::string> further = {});
 // Returns a Column that compares with another; a constant becomes a Python literal where PySpark accepts one.

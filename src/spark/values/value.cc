@@ -1,5 +1,6 @@
 #include "spark/values/value.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
@@ -195,6 +196,24 @@ std::string text_operand(const Value& value) {
 std::string pointed_operand(const Value& value) {
   if (!has_own_mark(value)) return text_operand(value);
   return call(Type::kCell, "with_point", {value.argument(), mark_literal(value.mark)}).code;
+}
+
+std::string numeral_operand(const Value& value) {
+  return is_untyped(value) ? call_with_mark(Type::kNumber, "numeral", value).code : text_operand(value);
+}
+
+std::vector<std::string> operands_with_mark(Arguments values) {
+  const auto allows_point = [](const Value& value) {
+    return !has_own_mark(value) || value.mark == DecimalMark::kPoint;
+  };
+  const auto marked = std::ranges::find_if(values, has_own_mark);
+  const auto has_same_mark = [&](const Value& value) { return has_own_mark(value) && value.mark == marked->mark; };
+  const bool share_mark = marked != values.end() &&
+                          (std::ranges::all_of(values, allows_point) || std::ranges::all_of(values, has_same_mark));
+  std::vector<std::string> operands;
+  for (const Value& value : values) operands.push_back(share_mark ? text_operand(value) : pointed_operand(value));
+  if (share_mark) operands.push_back("decimal=" + mark_literal(marked->mark));
+  return operands;
 }
 
 Value call_with_mark(Type type, std::string_view function, const Value& value, std::vector<std::string> further) {
