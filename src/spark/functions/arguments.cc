@@ -5,7 +5,7 @@
 #include "operators/spark_writer.h"
 
 namespace rs::spark {
-std::string text_operand(const Value& value) { return as_text(value).argument(); }
+std::string text_input(const Value& value) { return as_text(value).argument(); }
 
 StatusOr<std::string> count_operand(const Value& value) {
   if (const std::optional<int64_t> number = constant_integer(value))

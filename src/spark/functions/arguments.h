@@ -13,7 +13,7 @@ namespace rs::spark {
 using Operands = std::span<const Value>;
 
 // Returns the value as text, for a Python function that also accepts the name of a column.
-std::string text_operand(const Value& value);
+std::string text_input(const Value& value);
 
 // Returns a position or a length as an INT, which is what Spark needs. It is limited to a size that no text reaches.
 StatusOr<std::string> count_operand(const Value& value);

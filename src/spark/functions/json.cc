@@ -20,7 +20,7 @@ std::optional<std::string> split_parts(const Value& value) { return arguments_of
 
 // Returns a VARIANT. `parse` is the Python function that reads a text.
 std::string as_document(const Value& value, std::string_view parse = "json_of_text") {
-  return value.type == Type::kJson ? value.code : call(Type::kJson, parse, {text_operand(value)}).code;
+  return value.type == Type::kJson ? value.code : call(Type::kJson, parse, {text_input(value)}).code;
 }
 
 std::string element_texts(const Value& array) {
@@ -52,7 +52,7 @@ StatusOr<Value> translate_array_length(Operands in) {
 StatusOr<Value> translate_length(Operands in) {
   if (split_parts(in[0])) return translate_array_length(in);
   if (in[0].type == Type::kJson) return call(Type::kInteger, "json_length", {in[0].code});
-  return call(Type::kInteger, "text_length", {text_operand(in[0])});
+  return call(Type::kInteger, "text_length", {text_input(in[0])});
 }
 
 // Returns the Python function that searches an array of texts for this value.
@@ -68,7 +68,7 @@ StatusOr<Value> translate_list_contains(Operands in) {
 
 StatusOr<Value> translate_contains(Operands in) {
   if (split_parts(in[0])) return translate_list_contains(in);
-  if (in[0].type != Type::kJson) return call(Type::kBoolean, "F.contains", {text_operand(in[0]), text_operand(in[1])});
+  if (in[0].type != Type::kJson) return call(Type::kBoolean, "F.contains", {text_input(in[0]), text_input(in[1])});
   return call(Type::kBoolean, "json_contains", {element_search(in[1]), in[0].code, as_text(in[1]).code});
 }
 
@@ -88,7 +88,7 @@ StatusOr<Value> translate_list_extract(Operands in) {
 }
 
 StatusOr<Value> translate_array_to_string(Operands in) {
-  return call(Type::kText, "F.call_function", {python_str("array_join"), element_texts(in[0]), text_operand(in[1])});
+  return call(Type::kText, "F.call_function", {python_str("array_join"), element_texts(in[0]), text_input(in[1])});
 }
 
 StatusOr<Value> translate_json_extract(Operands in) {

@@ -44,7 +44,7 @@ Value syslog_column(std::string_view name, const std::vector<std::string>& place
 }  // namespace
 
 StatusOr<ParsedText> parse_text(const rows::InputFormat& format, const Value& text, bool whole_line) {
-  std::vector<std::string> arguments = {text_operand(text)};
+  std::vector<std::string> arguments = {text_input(text)};
   if (format.kind == FormatKind::kRegex) {
     RS_ASSIGN_OR_RETURN(regex, regex_arguments(format.pattern));
     arguments.push_back(regex);

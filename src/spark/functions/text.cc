@@ -22,27 +22,27 @@ std::optional<int64_t> small_constant(const Value& value) {
 template <FixedName kFunction, Type kResult = Type::kText>
 StatusOr<Value> of_texts(Operands in) {
   std::vector<std::string> texts;
-  for (const Value& value : in) texts.push_back(text_operand(value));
+  for (const Value& value : in) texts.push_back(text_input(value));
   return call(kResult, kFunction.text, texts);
 }
 
 StatusOr<Value> translate_field(Operands in) {
   RS_CHECK(in.size() == 2, "the planner adds the line");
   if (const std::optional<int64_t> number = small_constant(in[1]); number > 0)
-    return call(Type::kCell, "awk_field", {text_operand(in[0]), absl::StrCat(*number)});
+    return call(Type::kCell, "awk_field", {text_input(in[0]), absl::StrCat(*number)});
   RS_ASSIGN_OR_RETURN(number, count_operand(in[1]));
-  return call(Type::kCell, "any_awk_field", {text_operand(in[0]), number});
+  return call(Type::kCell, "any_awk_field", {text_input(in[0]), number});
 }
 
 StatusOr<Value> translate_bars(Operands in) {
   const Value left = as_text(in[0]);
   return call(Type::kText, "F.concat",
-              {arguments_of_call(left, "F.concat").value_or(left.argument()), text_operand(in[1])});
+              {arguments_of_call(left, "F.concat").value_or(left.argument()), text_input(in[1])});
 }
 
 StatusOr<Value> translate_concat_ws(Operands in) {
   std::vector<std::string> texts;
-  for (const Value& value : in) texts.push_back(text_operand(value));
+  for (const Value& value : in) texts.push_back(text_input(value));
   const std::optional<std::string> separator = constant_text(in[0]);
   if (separator && is_utf8(*separator)) {
     texts[0] = python_str(*separator);
@@ -60,40 +60,40 @@ StatusOr<Value> translate_concat(Operands in) {
 }
 
 StatusOr<Value> translate_strlen(Operands in) {
-  return computed(Type::kInteger, "F.octet_length(" + text_operand(in[0]) + ").cast(\"long\")");
+  return computed(Type::kInteger, "F.octet_length(" + text_input(in[0]) + ").cast(\"long\")");
 }
 
 template <FixedName kTrim>
 StatusOr<Value> translate_trim(Operands in) {
-  if (in.size() == 1) return call(Type::kText, "without_spaces", {kTrim.text, text_operand(in[0])});
-  return call(Type::kText, "by_characters", {kTrim.text, text_operand(in[0]), text_operand(in[1])});
+  if (in.size() == 1) return call(Type::kText, "without_spaces", {kTrim.text, text_input(in[0])});
+  return call(Type::kText, "by_characters", {kTrim.text, text_input(in[0]), text_input(in[1])});
 }
 
 StatusOr<Value> translate_substring(Operands in) {
   const std::optional<int64_t> first = small_constant(in[1]);
   if (first && *first != 0 && in.size() == 2)
-    return call(Type::kText, "substring_of", {text_operand(in[0]), absl::StrCat(*first)});
+    return call(Type::kText, "substring_of", {text_input(in[0]), absl::StrCat(*first)});
   if (const std::optional<int64_t> size = in.size() > 2 ? small_constant(in[2]) : std::nullopt;
       first && *first != 0 && size >= 0)
-    return call(Type::kText, "substring_of", {text_operand(in[0]), absl::StrCat(*first), absl::StrCat(*size)});
+    return call(Type::kText, "substring_of", {text_input(in[0]), absl::StrCat(*first), absl::StrCat(*size)});
   RS_ASSIGN_OR_RETURN(start, count_operand(in[1]));
-  if (in.size() == 2) return call(Type::kText, "text_slice", {text_operand(in[0]), start, "F.lit(2**30)"});
+  if (in.size() == 2) return call(Type::kText, "text_slice", {text_input(in[0]), start, "F.lit(2**30)"});
   RS_ASSIGN_OR_RETURN(length, count_operand(in[2]));
-  return call(Type::kText, "text_slice", {text_operand(in[0]), start, length});
+  return call(Type::kText, "text_slice", {text_input(in[0]), start, length});
 }
 
 StatusOr<Value> translate_left(Operands in) {
   if (const std::optional<int64_t> size = small_constant(in[1]); size >= 0)
-    return call(Type::kText, "substring_of", {text_operand(in[0]), "1", absl::StrCat(*size)});
+    return call(Type::kText, "substring_of", {text_input(in[0]), "1", absl::StrCat(*size)});
   RS_ASSIGN_OR_RETURN(count, count_operand(in[1]));
-  return call(Type::kText, "left_of", {text_operand(in[0]), count});
+  return call(Type::kText, "left_of", {text_input(in[0]), count});
 }
 
 // A Python function of a text and a number.
 template <FixedName kFunction>
 StatusOr<Value> of_text_and_count(Operands in) {
   RS_ASSIGN_OR_RETURN(count, count_operand(in[1]));
-  return call(Type::kText, kFunction.text, {text_operand(in[0]), count});
+  return call(Type::kText, kFunction.text, {text_input(in[0]), count});
 }
 
 // Spark's substring_index() would also count the second "--" in "---".
@@ -107,9 +107,9 @@ StatusOr<Value> translate_split_part(Operands in) {
   const std::optional<std::string> separator = constant_text(in[1]);
   const int64_t position = small_constant(in[2]).value_or(0);
   if (separator && is_utf8(*separator) && !can_overlap(*separator) && position != 0)
-    return call(Type::kText, "split_part", {text_operand(in[0]), python_str(*separator), absl::StrCat(position)});
+    return call(Type::kText, "split_part", {text_input(in[0]), python_str(*separator), absl::StrCat(position)});
   RS_ASSIGN_OR_RETURN(number, count_operand(in[2]));
-  return call(Type::kText, "any_split_part", {text_operand(in[0]), text_operand(in[1]), number});
+  return call(Type::kText, "any_split_part", {text_input(in[0]), text_input(in[1]), number});
 }
 
 // The functions of arrays recognize this form, and use the array without the conversion.
@@ -121,12 +121,12 @@ StatusOr<Value> translate_split(Operands in) {
 template <FixedName kPad>
 StatusOr<Value> translate_pad(Operands in) {
   RS_ASSIGN_OR_RETURN(length, count_operand(in[1]));
-  const std::string fill = text_operand(in.size() > 2 ? in[2] : text_constant(" "));
-  return call(Type::kText, "pad_text", {kPad.text, text_operand(in[0]), length, fill});
+  const std::string fill = text_input(in.size() > 2 ? in[2] : text_constant(" "));
+  return call(Type::kText, "pad_text", {kPad.text, text_input(in[0]), length, fill});
 }
 
 StatusOr<Value> translate_reverse(Operands in) {
-  return call(Type::kText, "by_characters", {"F.reverse", text_operand(in[0])});
+  return call(Type::kText, "by_characters", {"F.reverse", text_input(in[0])});
 }
 
 StatusOr<Value> translate_chr(Operands in) {

@@ -47,7 +47,7 @@ StatusOr<DatePart> constant_part(const Value& value, std::string_view function) 
 // The microseconds of a duration, or those between 1970 and a time.
 StatusOr<std::string> epoch_micros_of(const Value& value) {
   if (value.type == Type::kDuration) return "microseconds_in(" + value.code + ")";
-  if (type_depends_on_data(value)) return "epoch_micros(" + text_operand(value) + ")";
+  if (type_depends_on_data(value)) return "epoch_micros(" + text_input(value) + ")";
   RS_ASSIGN_OR_RETURN(time, time_operand(value, false));
   return "F.unix_micros(" + time.argument() + ")";
 }
@@ -69,7 +69,7 @@ StatusOr<Value> translate_part(DatePart part, const Value& value) {
   if (is_of_clock && value.type == Type::kDuration) return part_of_duration(part, value);
   RS_ASSIGN_OR_RETURN(time, time_operand(value, rows::needs_year(part)));
   const bool may_be_clock = is_of_clock && type_depends_on_data(value);
-  const std::string argument = may_be_clock ? "time_of_day(" + text_operand(value) + ")" : time.argument();
+  const std::string argument = may_be_clock ? "time_of_day(" + text_input(value) + ")" : time.argument();
   const std::string form(kPartsOfTime[static_cast<size_t>(part)]);
   return computed(Type::kInteger, absl::StrReplaceAll(form, {{"$", argument}}) + ".cast(\"long\")");
 }
@@ -140,7 +140,7 @@ StatusOr<Value> translate_time_of_count(Operands in) {
 template <int64_t kUnitMicros>
 StatusOr<Value> translate_epoch_unit(Operands in) {
   const std::string unit = absl::StrCat(kUnitMicros);
-  if (type_depends_on_data(in[0])) return call(Type::kCell, "epoch_cell", {text_operand(in[0]), unit});
+  if (type_depends_on_data(in[0])) return call(Type::kCell, "epoch_cell", {text_input(in[0]), unit});
   const Type type = in[0].type;
   if (type == Type::kInteger || type == Type::kDecimal || type == Type::kFloat || type == Type::kNumber)
     return translate_time_of_count<kUnitMicros>(in);

@@ -118,7 +118,7 @@ StatusOr<Value> parsed_time(Operands in, const std::string& function) {
     if (item.is_specifier || item.letter == '%') format += '%';
     format += alias != kAliases.npos ? kMeanings[alias] : item.letter;
   }
-  return call(Type::kTime, function, {text_operand(in[0]), python_str(format)});
+  return call(Type::kTime, function, {text_input(in[0]), python_str(format)});
 }
 }  // namespace
 

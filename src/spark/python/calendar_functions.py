@@ -17,7 +17,7 @@ TIME_SPECIFIERS = {
     "j": (r"(\d{1,3}+)", "D"), "f": (r"(\d{1,6}+)\d*+", "SSSSSS"), "p": ("([AaPp][Mm])", "a"),
     "a": ("(?i:(?:mon|tue|wed|thu|fri|sat|sun)(?:(?:s|nes|rs|ur)?day)?+)", ""),
     "b": ("([A-Za-z]{3})(?i:r?uary|ch|il|ust|t?ember|ober|(?<=jun)e|(?<=jul)y)?+", "MMM"),
-    "z": (r"(?=[ZzUG+-])(?:[Zz]|UTC|GMT)?+([+-]\d\d(?::?\d\d)?+)?+", "[XXX][X]")}
+    "z": (r"(?=[ZzUG+-])(?:[Zz]|UTC|GMT)?+([+-]\d\d(?::?\d\d)?+)?+", "[xxx][x]")}
 
 
 def try_strptime(value: Operand, layout: str) -> Column:
@@ -94,7 +94,8 @@ def epoch_count(micros: Column, unit_micros: int) -> Column:
 def epoch_time(count: Column, unit_micros: int) -> Column:
     """Returns the time that is so many units after 1970."""
     first, end = -62167219200 * 10**6 // unit_micros, 253402300800 * 10**6 // unit_micros
-    return once(lambda n: F.when((n < first) | (n >= end), fail("value", n, " gives a time outside the years 0 to 9999"))
+    problem = " gives a time outside the years 0 to 9999"
+    return once(lambda n: F.when((n < first) | (n >= end), fail("value", n, problem))
                 .otherwise(F.timestamp_micros(F.round(n * unit_micros).cast("long"))), count)
 
 

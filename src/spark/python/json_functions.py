@@ -51,7 +51,7 @@ def json_array(variant: Column, element_type: str = "string") -> Column:
 
 def element_of(array: Column, number: Column) -> Column:
     """Elements count from 1, and -1 is the last."""
-    return F.try_element_at(array, F.when(number != 0, number))
+    return F.try_element_at(array, once(lambda n: F.when(n != 0, n), number))
 
 
 def json_element(variant: Column, number: Column) -> Column:
@@ -84,7 +84,8 @@ def has_word(texts: Column, word: Column) -> Column:
 
 def has_equal(texts: Column, wanted: Column) -> Column:
     """Numbers, times and durations are equal however they are spelled."""
-    return F.when(wanted.isNotNull(), F.exists(texts, lambda text: F.coalesce(equal_values(text, wanted), F.lit(False))))
+    is_found = F.exists(texts, lambda text: F.coalesce(equal_values(text, wanted), F.lit(False)))
+    return F.when(wanted.isNotNull(), is_found)
 
 
 def json_contains(has: Callable[[Column, Column], Column], variant: Column, wanted: Column) -> Column:

@@ -1,14 +1,13 @@
 """The formats combined, syslog, logfmt and regex of `parse` (spark/functions/line_formats.cc).
 
-Spark has no function that returns all groups of a match. So one replacement rewrites a line as a text in which each part
-follows PART_MARK, and each column is then cut out of that text.
+Spark has no function that returns all groups of a match. So one replacement rewrites a line as a text in which each
+part follows PART_MARK, and each column is then cut out of that text.
 """
 from __future__ import annotations
 
 from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
-from instants import to_time
 from lines import byte_view, from_byte_view
 from text import by_characters, without_cr
 from values import Operand, fail, json_cell, json_string, once, text_of
@@ -16,7 +15,7 @@ from values import Operand, fail, json_cell, json_string, once, text_of
 PART_MARK = "\x00\x1f"
 IN_QUOTES = r'(?:[^"\\]++|\\.)*+'
 ACCESS_LOG = (
-    r'(?s)\A([^ ]++) ([^ ]*+) (?>((?<= - ).+?|[^ ]++) \[)(?=[^\]]*\d)([^\]]*+)\] "'  # Client, ident, user and time.
+    r'(?s)\A([^ ]++) ([^ ]*+) (?>((?<= - ).+?|[^ ]++) \[)(?=[^\]]*\d)([^\]\[]*+)\] "'  # Client, ident, user and time.
     r'(?:([A-Z](?:[^ "\\]++|\\.)*+) ( ?+(?:[^ ?"\\]++|\\.| (?!HTTP/.(?:..)?"))*+)'  # Method and path.
     r'(?:\?((?:[^ "\\]++|\\.| (?!HTTP/.(?:..)?"))*+))?(?: (HTTP/.(?:..)?))?'  # Query and protocol.
     r'|(' + IN_QUOTES + r'))" (\d{1,16}+|-) (\d{1,16}+|-)(?![^ \x0b])'  # Any other request, status and bytes.
@@ -35,7 +34,8 @@ LOGFMT_PAIR = r'[\x00- ]*+([^\x00- ][^\x00- =]*+)(="' + IN_QUOTES + r'"|=(?!")[^
 def record_text(text: Column) -> Column:
     """Removes a byte-order mark and a final CR. A text that contains PART_MARK becomes null."""
     start = F.when(text.startswith("\ufeff"), 4).otherwise(1)
-    return F.when(~text.contains(PART_MARK), without_cr(F.substring(text.cast("binary"), start, 2**31 - 1).cast("string")))
+    rest = F.substring(text.cast("binary"), start, 2**31 - 1).cast("string")
+    return F.when(~text.contains(PART_MARK), without_cr(rest))
 
 
 def unless_blank(text: Column, problem: str) -> Column:
@@ -68,8 +68,9 @@ def with_line_feeds(value: Operand) -> Column:
 
 
 def parse_regex(value: Operand, pattern: str, groups: list[int], subject: str = "a line") -> Column:
-    return matched_parts(with_line_feeds(value), r"\A(?s:.*?)(?:" + pattern + ")(?s:.*)",
-                         ["$" + str(group) for group in groups], subject + " is not matched by the pattern of parse regex")
+    parts = ["$" + str(group) for group in groups]
+    return matched_parts(with_line_feeds(value), r"\A(?s:.*?)(?:" + pattern + ")(?s:.*)", parts,
+                         subject + " is not matched by the pattern of parse regex")
 
 
 def parse_combined(value: Operand, subject: str = "a line") -> Column:
@@ -88,7 +89,8 @@ def combined_text(parts: Operand, number: int) -> Column:
 
 def combined_time(parts: Operand, number: int) -> Column:
     text = matched_part(parts, number)
-    return F.coalesce(F.try_to_timestamp(text, F.lit("dd/MMM/yyyy:HH:mm:ss XX")), to_time(text))
+    return F.coalesce(F.try_to_timestamp(text, F.lit("dd/MMM/yyyy:HH:mm:ss XX")), text.try_cast("timestamp"),
+                      F.when(text.isNotNull(), fail("no match", text, " is not the time of an access log")))
 
 
 def parse_syslog(value: Operand, subject: str = "a line") -> Column:

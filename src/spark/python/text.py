@@ -18,10 +18,13 @@ UNICODE_SPACES = " \u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\
 WORD_CODES = "2D|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F"
 
 
-def by_characters(function: Callable[..., Column], *texts: Operand) -> Column:
-    """Applies a function of texts. If the first text is not UTF-8, each byte counts as a character."""
-    return once(lambda *texts: F.when(F.is_valid_utf8(texts[0]), function(*texts)).otherwise(
-        from_byte_view(function(*map(byte_view, texts)))), *map(text_of, texts))
+def by_characters(function: Callable[..., Column], *texts: Operand, counts: tuple[Column, ...] = ()) -> Column:
+    """Calls function(*texts, *counts). If the first text is not UTF-8, each byte counts as a character."""
+    def apply(*values: Column) -> Column:
+        of_bytes = function(*map(byte_view, values[:len(texts)]), *values[len(texts):])
+        return F.when(F.is_valid_utf8(values[0]), function(*values)).otherwise(from_byte_view(of_bytes))
+
+    return once(apply, *map(text_of, texts), *counts)
 
 
 def text_count(count: Column) -> Column:
@@ -48,11 +51,11 @@ def awk_field(value: Operand, number: int) -> Column:
 
 def any_awk_field(value: Operand, number: Column) -> Column:
     """Field -1 is the last one, and field 0 is the whole line."""
-    def pick(text: Column) -> Column:
-        return F.try_element_at(F.regexp_extract_all(text, F.lit(r"[^ \t\n]+"), 0), number)
+    def pick(line: Column, number: Column) -> Column:
+        found = F.try_element_at(F.regexp_extract_all(line, F.lit(r"[^ \t\n]+"), 0), number)
+        return F.when(number == 0, F.nullif(line, F.lit(""))).otherwise(found)
 
-    line = without_cr(text_of(value))
-    return F.when(number == 0, F.nullif(line, F.lit(""))).otherwise(by_characters(pick, line))
+    return by_characters(pick, without_cr(text_of(value)), counts=(number,))
 
 
 def in_case(value: Operand, of_text: Callable[[Column], Column], of_ascii: Callable[[str], str]) -> Column:
@@ -87,22 +90,24 @@ def substring_of(text: Operand, start: int, length: int = 2**31 - 1) -> Column:
 
 def text_slice(text: Operand, start: Column, length: Column) -> Column:
     """A negative start counts from the end, and a negative length takes the characters before the start."""
-    def cut(text: Column) -> Column:
+    def cut(text: Column, start: Column, length: Column) -> Column:
         begin = F.when(start < 0, F.length(text) + start).otherwise(start - 1) + F.least(length, F.lit(0))
         first = F.greatest(begin, F.lit(0))
         return F.substring(text, first + 1, begin + F.abs(length) - first)
 
-    return by_characters(cut, text)
+    return by_characters(cut, text, counts=(start, length))
 
 
 def left_of(text: Operand, count: Column) -> Column:
     """A negative count is the number of characters to leave out."""
-    return by_characters(lambda text: F.left(text, F.when(count < 0, F.length(text) + count).otherwise(count)), text)
+    return by_characters(lambda text, n: F.left(text, F.when(n < 0, F.length(text) + n).otherwise(n)), text,
+                         counts=(count,))
 
 
 def right_of(text: Operand, count: Column) -> Column:
     """A negative count is the number of characters to leave out."""
-    return by_characters(lambda text: F.right(text, F.when(count < 0, F.length(text) + count).otherwise(count)), text)
+    return by_characters(lambda text, n: F.right(text, F.when(n < 0, F.length(text) + n).otherwise(n)), text,
+                         counts=(count,))
 
 
 def without_spaces(trim: Callable[..., Column], value: Operand) -> Column:
@@ -111,11 +116,12 @@ def without_spaces(trim: Callable[..., Column], value: Operand) -> Column:
 
 
 def pad_text(pad: Callable[..., Column], text: Operand, length: Column, fill: Operand) -> Column:
-    def extend(text: Column, fill: Column) -> Column:
+    def extend(text: Column, fill: Column, length: Column) -> Column:
         is_stuck = (fill == "") & (F.length(text) < length)
-        return F.when(is_stuck, fail("value", fill, " has no characters to pad with")).otherwise(pad(text, length, fill))
+        problem = fail("value", fill, " has no characters to pad with")
+        return F.when(is_stuck, problem).otherwise(pad(text, length, fill))
 
-    return by_characters(extend, text, fill)
+    return by_characters(extend, text, fill, counts=(length,))
 
 
 def split_part(value: Operand, separator: str, number: int) -> Column:
@@ -133,11 +139,11 @@ def split_text(value: Operand, separator: Operand) -> Column:
 
 
 def any_split_part(text: Operand, separator: Operand, number: Column) -> Column:
-    def pick(text: Column, separator: Column) -> Column:
+    def pick(text: Column, separator: Column, number: Column) -> Column:
         part = F.try_element_at(split_text(text, separator), F.when(number != 0, number))
         return F.when(text.isNotNull() & separator.isNotNull() & number.isNotNull(), F.coalesce(part, F.lit("")))
 
-    return by_characters(pick, text, separator)
+    return by_characters(pick, text, separator, counts=(number,))
 
 
 def character_of(code: Column) -> Column:
@@ -177,8 +183,8 @@ def partition_name(value: Operand) -> Column:
         escaped = F.regexp_replace(percent_encoded(text, WORD_CODES + "|2E|[89A-F]"), r"\A\.", "%2E")
         return (F.when(text.rlike(r"\A[\w-][\w.-]{0,199}\z"), text)
                 .when(text.isNull() | (text == ""), "null")
-                .when(~F.is_valid_utf8(text), fail("partition", text, " is not UTF-8, as Spark's directory names must be"))
-                .when(F.octet_length(escaped) > 200, fail("partition", text, " is too long for the name of a directory"))
+                .when(~F.is_valid_utf8(text), fail("partition", text, " is not UTF-8, so it cannot name a directory"))
+                .when(F.octet_length(escaped) > 200, fail("partition", text, " is too long to name a directory"))
                 .otherwise(escaped))
 
     return once(escape, text_of(value))
