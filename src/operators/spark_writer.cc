@@ -22,11 +22,15 @@ void SparkWriter::change(const std::string& line) {
   put(absl::Substitute("$0 = $0.withColumn(\"line\", $1)", stage.frame, line));
 }
 
+std::string SparkWriter::piped_frame() const {
+  return stage.observed && !stage.live && !stage.endless ? "counted_now(" + stage.frame + ")" : stage.frame;
+}
+
 void SparkWriter::pipe_pattern(const std::vector<std::string>& argv) {
   RS_CHECK(!argv.empty() && (argv[0] == "grep" || argv[0] == "sed"), "the lines of other programs cannot be traced");
   const char* const options = stage.keyed ? "" : argv[0] == "grep" ? ", locale=\"C\", exits=(0, 1)" : ", locale=\"C\"";
-  put(absl::Substitute("$0 = $1($0, $2, $3$4)", stage.frame, stage.keyed ? "pipe_beside" : "pipe",
-                       python_str(stage.text), python_strs(argv), options));
+  put(absl::Substitute("$0 = $1($5, $2, $3$4)", stage.frame, stage.keyed ? "pipe_beside" : "pipe",
+                       python_str(stage.text), python_strs(argv), options, piped_frame()));
 }
 
 std::string spark_literal(std::string_view bytes) {

@@ -19,6 +19,7 @@ struct SparkStage {
   bool live = false;           // It is a streaming DataFrame.
   bool keyed = false;          // It has further columns, which must stay with their lines.
   bool endless = false;        // The job never ends, even if the DataFrame is only one of its batches.
+  bool observed = false;       // An earlier stage counts something in it for the job's summary.
 };
 
 class SparkWriter {
@@ -34,6 +35,8 @@ class SparkWriter {
   // These add statements. Their arguments are Column expressions.
   void filter(const std::string& condition);
   void change(const std::string& line);
+  // Returns the DataFrame for a function that passes it to a program.
+  std::string piped_frame() const;
   // Pipes the lines through grep or sed, where Java would be too slow or would not find the longest match.
   void pipe_pattern(const std::vector<std::string>& argv);
 

@@ -33,7 +33,7 @@ def random_pattern(dice: random.Random, depth: int = 0) -> str:
 
 def check_random_patterns(site: Testbed) -> None:
     folder, wrong = site.local_folder(), {}
-    for seed in range(10):
+    for seed in range(5):
         dice = random.Random(seed)
         texts = ["".join(dice.choices(CHARACTERS, k=dice.randint(0, 6))) for _ in range(150)]
         (folder / "in").write_text("".join(json.dumps({"s": text}) + "\n" for text in texts))

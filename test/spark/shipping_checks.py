@@ -80,7 +80,8 @@ def check_a_shared_directory_is_used_as_it_is(site: Testbed) -> None:
 def check_an_exported_program_ships_the_files_beside_it(site: Testbed) -> None:
     folder, output = write_files(site.folder(), FEE_FILES), site.shared_folder() / "out"
     job = f"{source(site)} | 2x python3 fee.py rates > file:{output}"
-    (folder / "job.py").write_bytes(subprocess.check_output([site.binary, "export", "spark", "--file", "data/note", job], cwd=folder))
+    program = subprocess.check_output([site.binary, "export", "spark", "--file", "data/note", job], cwd=folder)
+    (folder / "job.py").write_bytes(program)
     folder = write_files(folder.rename(f"{folder}-moved"), {"rates": "later"})
     environment = site.environment("cluster")
     subprocess.run([environment["SPARK_HOME"] + "/bin/spark-submit", "job.py"], cwd=folder, env=environment, check=True,

@@ -13,6 +13,7 @@ from typing import Any, Callable, Iterable, Iterator
 
 from driver import JobError, as_bytes, join_lines
 from lines import each_of
+from pyspark import StorageLevel  # type: ignore
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 from pyspark.sql.udf import UserDefinedFunction  # type: ignore
@@ -50,6 +51,12 @@ def pipe(rows: DataFrame, stage: str, argv: list[str], workdir: Any = None, whol
         blocks = blocks.repartitionAndSortWithinPartitions(1, lambda _: 0).values()
     output = blocks.mapPartitions(through).map(lambda block: (block,))
     return lines_of_blocks(rows.sparkSession.createDataFrame(output, "block binary", verifySchema=False))
+
+
+def counted_now(rows: DataFrame) -> DataFrame:
+    """Computes and stores the rows. Spark would not report what it observes in them once they have become an RDD."""
+    rows.persist(StorageLevel.DISK_ONLY).count()
+    return rows
 
 
 def map_batches(rows: DataFrame, function: Callable, schema: Any) -> DataFrame:

@@ -121,10 +121,10 @@ bool put_program(const StageSpec& stage, const StandIn& program, bool batches, S
   if (!whole && !is_verb)
     spark->notes.push_back(
         absl::Substitute("`$0` must process each line independently; this is not checked on Spark", stage.text));
-  spark->put(absl::Substitute("$0 = pipe($0, $1, $2$3$4$5$6)", frame, python_str(stage.text), python_strs(argv),
+  spark->put(absl::Substitute("$0 = pipe($7, $1, $2$3$4$5$6)", frame, python_str(stage.text), python_strs(argv),
                               needs_folder(stage) ? ", workdir" : "", whole ? ", whole=True" : "",
                               is_verb ? absl::StrCat(", locale=", python_str(program.locale)) : "",
-                              is_grep_program(argv[0]) ? ", exits=(0, 1)" : ""));
+                              is_grep_program(argv[0]) ? ", exits=(0, 1)" : "", spark->piped_frame()));
   return whole;
 }
 
