@@ -7,10 +7,11 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "format/text/python_text.h"
+#include "spark/stages/layout.h"
 
 namespace rs::spark {
 namespace {
-constexpr size_t kStatementColumns = 112, kLongestColumnName = 32;
+constexpr size_t kLongestColumnName = 32;
 }  // namespace
 
 std::string frame_name(size_t input) {
@@ -37,17 +38,15 @@ Frame::Frame(size_t number, const SourceFrame& from, Stages* to)
   }
 }
 
-void Frame::put(std::string statement) {
+void Frame::put(const std::string& statement) {
   RS_CHECK(statement.find('\n') == statement.npos, "a statement is one line");
-  (phase == Phase::kMicroBatch ? stages.batch_statements : stages.statements).push_back(std::move(statement));
+  std::vector<std::string>& lines = phase == Phase::kMicroBatch ? stages.batch_statements : stages.statements;
+  if (statement.starts_with('#')) return lines.push_back(statement);
+  for (std::string& line : statement_lines(statement)) lines.push_back(std::move(line));
 }
 
 void Frame::assign(const std::string& function, const std::vector<std::string>& arguments) {
-  const std::string start = absl::StrCat(variable, " = ", function, "("), list = absl::StrJoin(arguments, ", ");
-  if (arguments.size() < 2 || start.size() + list.size() < kStatementColumns) return put(start + list + ")");
-  put(start);
-  for (const std::string& argument : arguments) put("    " + argument + ",");
-  put(")");
+  put(absl::StrCat(variable, " = ", function, "(", absl::StrJoin(arguments, ", "), ")"));
 }
 
 void Frame::apply(const std::string& method, const std::vector<std::string>& arguments) {

@@ -35,6 +35,7 @@ class Frame {
   bool has_records = false;                  // The column `line` holds unchanged records of the JSON source.
   std::map<std::string, Type> member_types;  // Of the columns that Spark's JSON reader has made instead of `line`.
 
+  bool counts_missing = false;  // An Observation counts the lines that an aggregate has left out.
   bool in_input_order = true;
   bool is_sorted = false;
   // The order in which the embedded engine emits these rows. It costs a sort, so it is applied only if it can be seen.
@@ -49,8 +50,8 @@ class Frame {
   std::map<std::string, std::string> event_times;
   bool has_stream_join = false;
 
-  void put(std::string statement);
-  // Puts `variable = FUNCTION(ARGUMENTS)`, with a line for each argument if it would be too long.
+  void put(const std::string& statement);
+  // These put `variable = FUNCTION(ARGUMENTS)` and `variable = variable.METHOD(ARGUMENTS)`.
   void assign(const std::string& function, const std::vector<std::string>& arguments);
   void apply(const std::string& method, const std::vector<std::string>& arguments);
   void comment(const std::string& text);

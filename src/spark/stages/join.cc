@@ -39,6 +39,7 @@ class JoinTranslator {
     if (spec_.windows && !is_live(right_)) left_.pending_order = {parts[1].value.code};
 
     left_.has_stream_join |= right_.has_stream_join || (is_live(left_) && is_live(right_));
+    left_.counts_missing |= right_.counts_missing;
     left_.has_watermark |= right_.has_watermark;
     left_.has_closed_windows = false;
     if (is_live(right_)) left_.phase = Frame::Phase::kStream;

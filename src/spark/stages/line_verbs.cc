@@ -61,11 +61,12 @@ class LineStageTranslator {
             .frame = frame_.variable,
             .live = frame_.phase == Frame::Phase::kStream,
             .keyed = frame_.has_other_columns(),
-            .endless = frame_.phase != Frame::Phase::kFinite};
+            .endless = frame_.phase != Frame::Phase::kFinite,
+            .observed = frame_.counts_missing};
   }
 
   Status take(SparkWriter* writer) {
-    for (std::string& statement : writer->statements) frame_.put(std::move(statement));
+    for (const std::string& statement : writer->statements) frame_.put(statement);
     for (std::string& note : writer->notes) frame_.stages.notes.push_back(std::move(note));
     return writer->refusal();
   }
@@ -95,9 +96,9 @@ class LineStageTranslator {
     return take(&writer);
   }
 
-  StatusOr<std::vector<Datum>> run(const rows::Program& program) {
+  StatusOr<std::vector<Datum>> run(const rows::Program& program, SlotNames names = {}) {
     const bool reads_json = stage_.argv.size() > 1 && stage_.argv[1].starts_with("json:");
-    return translate_steps(program, {.keeps_blank_rows = !reads_json}, &frame_);
+    return translate_steps(program, {.names = std::move(names), .keeps_blank_rows = !reads_json}, &frame_);
   }
 
   Status on_fields(const VerbDescriptor& verb) {
@@ -108,8 +109,12 @@ class LineStageTranslator {
     if (!verb.traits.stateful) {
       RS_RETURN_IF_ERROR(verb.plan_rows(call, &rows).status());
       std::vector<rows::Slot> keys;
-      for (const RowColumn& key : rows.take_keys()) keys.push_back(key.slot);
-      RS_ASSIGN_OR_RETURN(slots, run(rows.take_program(keys)));
+      SlotNames names;
+      for (const RowColumn& key : rows.take_keys()) {
+        keys.push_back(key.slot);
+        names[key.slot] = key.name;
+      }
+      RS_ASSIGN_OR_RETURN(slots, run(rows.take_program(keys), std::move(names)));
       if (verb.traits.keys == KeyEffect::kSets) frame_.keys.clear();
       for (const rows::Slot key : keys) frame_.keys.push_back(slots[key]);
       return Ok();
@@ -130,7 +135,7 @@ class LineStageTranslator {
       }
     }
     frame_.keys.clear();
-    std::vector<std::string> names(spec.keys.size(), "key");
+    std::vector<std::string> names(spec.keys.size());
     names.emplace_back(verb.name);
     RS_RETURN_IF_ERROR(translate_stats(spec, {.slots = slots, .names = names}, &frame_));
     frame_.line.kind = Datum::Kind::kRow;

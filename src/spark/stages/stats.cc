@@ -131,6 +131,7 @@ class StatsTranslator {
     results_.back().value.name = shown;
     if (!spec_.simple_verb || counts_rows || frame_.phase != Frame::Phase::kFinite) return Ok();
     missing_ = frame_.new_column("missing");
+    frame_.counts_missing = true;
     aggregates_.push_back(
         absl::StrCat("count_missing_numbers(", as_text(argument).argument(), ").alias(", python_str(missing_), ")"));
     return Ok();

@@ -42,7 +42,8 @@ class ResultTranslator {
       if (job_.sink.parquet) stages_.form = ResultForm::kRecords;
       selected_.insert(selected_.begin(), aliased(job_.sink.csv ? csv_line() : line_of(line_), "line"));
     }
-    frame_.apply("select", selected_);
+    if (selected_ != std::vector<std::string>{"\"line\""} || frame_.has_other_columns())
+      frame_.apply("select", selected_);
     stages_.keeps_order = frame_.in_input_order;
     stages_.is_sorted = frame_.is_sorted;
     return Ok();

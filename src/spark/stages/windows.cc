@@ -14,6 +14,8 @@ constexpr int64_t kLiveDelayMicros = 5 * kMicrosOfSecond;  // The default of del
 // Spark's window() generates code for each window of a row.
 constexpr int64_t kMostGeneratedWindows = 120;
 
+constexpr const char* kNoLateRows = "on Spark, delay= has no effect on an input that ends: no row is late";
+
 // True if changes of the zone's offset move no border, so that all windows have the same length.
 bool are_regular(const rows::FixedWindows& windows) {
   const auto keeps_borders = [&](const rows::ZoneChange& change) {
@@ -97,6 +99,9 @@ StatusOr<Value> event_time(const Value& from, const TimeOptions& options, Frame*
       return column_value(frame->event_times.begin()->second, Type::kTime);
     }
   }
+  std::vector<std::string>& notes = frame->stages.notes;
+  if (frame->phase == Frame::Phase::kFinite && options.delay_micros && std::ranges::count(notes, kNoLateRows) == 0)
+    notes.emplace_back(kNoLateRows);
   RS_ASSIGN_OR_RETURN(converted, as_time(from));
   const Value time = frame->add_column(
       "event_time", call(Type::kTime, "required_time", {converted.code, python_str(from.name)}), true);
