@@ -46,7 +46,8 @@ class ProgramFolder:
                 marker = self.home
             stamps = {path: self.stamp(path) for path in [marker, *self.inodes.keys() - {self.home}]}
             tasks = run.context.parallelize(range(run.context.defaultParallelism))
-            return all(tasks.map(lambda _: all(self.stamp(path) == stamps[path] for path in stamps)).collect())
+            answers = tasks.map(lambda _: all(self.stamp(path) == stamps[path] for path in stamps)).collect()
+        return all(answers)
 
     def send(self, run: Run) -> None:
         """Each executor fetches the archive, also one that starts later."""
