@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "format/text/python_regex.h"
 #include "format/text/python_text.h"
 #include "io/real/real.h"
 
@@ -25,13 +24,16 @@ void expect_refused(const std::string& line, const std::string& name, const RunO
 TEST(SparkProgram, RefusesByName) {
   expect_refused("hydfs:a | count", "hydfs:");
   expect_refused("file:a > hydfs:b", "hydfs:");
+  expect_refused("stream:a", "stream:");
+  expect_refused("json:a > postgres://db/t", "postgres:");
+  expect_refused("json:a | join (json:hydfs:b) on id", "hydfs:");
+  expect_refused("file:a multiline=indent", "multiline=");
   expect_refused("file:a > file:/dev/stdout", "descriptor");
   expect_refused("csv:- | count", "standard input");
   expect_refused("tail:a | sort", "`sort`");
   expect_refused("tail:a | ./mine", "`./mine`");
   expect_refused("by 1 | operator ./mine", "`operator ./mine`");
   expect_refused("where '1 ~ a\\B'", "\\B");
-  expect_refused("by 2 | count 1", "`count 1`");
   expect_refused("file:[a\\*]", "brackets");
   expect_refused("file:a > file:b", "--state", {.state = "s"});
   expect_refused("tail:a > file:b", "--fresh", {.state = "s", .fresh = true});
@@ -45,20 +47,35 @@ TEST(SparkProgram, RefusesByName) {
 TEST(SparkProgram, HoldsOnlyWhatTheJobNeeds) {
   const std::string text = exported("file:a | grep json_field | words | 2-16x count").value().text;
   EXPECT_NE(text.find("def read_files("), text.npos);
-  for (const char* absent : {"def json_field(", "Decimal", "Mailbox", "sqlite3", "ainstorm", "RainStorm"})
+  for (const char* absent : {"def json_field(", "def use_bucket(", "Mailbox", "sqlite3", "ainstorm", "RainStorm"})
     EXPECT_EQ(text.find(absent), text.npos) << absent;
+}
+
+TEST(SparkProgram, AsksSparkForTheColumnsOfParquetAtAUrl) {
+  RunOptions options{.job =
+                         parse_job("parquet:hdfs://nn:8020/in/ | by city | sum n > csv:hdfs://nn:8020/out/").value()};
+  int probes = 0;
+  const auto probe = [&](const SparkProgram& program) -> StatusOr<std::vector<std::string>> {
+    EXPECT_NE(program.text.find(R"(describe_parquet(run, find_objects(run, "hdfs://nn:8020/in/")))"),
+              std::string::npos);
+    ++probes;
+    return std::vector<std::string>{"city:text,n:integer", "city STRING,n INT"};
+  };
+  const std::string text = spark_program(options, *io::real_directory(), {.probe = probe}).value().text;
+  EXPECT_EQ(probes, 1);
+  EXPECT_NE(text.find(R"("city STRING,n INT", ordered=False))"), text.npos);
+  EXPECT_NE(text.find(R"(write_folder(run, rows, "hdfs://nn:8020/out", TextParts(run, "csv", header=)"), text.npos);
+}
+
+TEST(SparkProgram, WritesToAUrlOnlyBelowASlash) {
+  EXPECT_EQ(error_id(exported("file:a > hdfs://nn:8020/out").status()), ErrorId::kBadSink);
+  EXPECT_EQ(error_id(exported("hdfs://nn:8020/out/*.txt > hdfs://nn:8020/out/").status()), ErrorId::kOutputIsInput);
 }
 
 TEST(PythonText, StaysInItsLiteralOrComment) {
   EXPECT_EQ(python_bytes("\"\\\n\xff"), R"(b"\"\\\n\xff")");
   EXPECT_EQ(python_str("ä\r\xff\u2028\xed\xa0\x80"), R"("ä\r\udcff\U00002028\udced\udca0\udc80")");
   EXPECT_EQ(python_comment("a\nb\r\f"), R"(# a\nb\r\x0c)");
-}
-
-TEST(PythonRegex, ListsWhatRe2Matches) {
-  EXPECT_EQ(python_regex(R"(^/api/(v1|\d+)/"{,2}\z)").value(), R"(r"^/api/(?:v1|[0-9]+)/\x22\{,2\}$")");
-  EXPECT_EQ(python_regex("((?i)k)k").value(), R"(r"(?:[Kk\u212a])k")");
-  for (const char* without : {"a*(?i)+", "a)(b", "\\C", "^*"}) EXPECT_FALSE(python_regex(without).ok()) << without;
 }
 }  // namespace
 }  // namespace rs

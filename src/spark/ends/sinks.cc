@@ -95,6 +95,19 @@ std::string without_final_slashes(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   return path;
 }
+
+// The parts in an HDFS directory are replaced, so it must not hold the job's input.
+Status check_not_read(const JobSpec& job) {
+  const std::string root = without_final_slashes(job.sink.path) + "/";
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    if (job.source_of(input).scheme != "hdfs") continue;
+    const std::string& path = job.source_of(input).paths.at(0).text;
+    if (path.starts_with(root) || (path.ends_with('/') && root.starts_with(path)))
+      return make_error(ErrorId::kOutputIsInput, "the job would read its own output hdfs:" + root,
+                        {{"next", "choose an output that the source does not read"}});
+  }
+  return Ok();
+}
 }  // namespace
 
 bool is_folder_sink(const SinkSpec& sink) {
@@ -111,6 +124,7 @@ StatusOr<FolderSink> folder_sink(const EndContext& context, const Stages& stages
   if (!url.ends_with('/') && sink.partitions.empty())
     return make_error(ErrorId::kBadSink, "the executors write several files under a prefix, which ends in a slash",
                       {{"next", absl::StrCat("write ", sink.scheme, ":", sink.path, "/")}});
+  if (sink.scheme == "hdfs") RS_RETURN_IF_ERROR(check_not_read(context.job));
   return FolderSink{python_str(without_final_slashes(url)), parts};
 }
 

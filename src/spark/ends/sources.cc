@@ -32,8 +32,7 @@ std::string records_argument(const RecordLayout& layout) {
   if (layout.kind != RecordLayout::Kind::kCsv) return ", records=JsonRecords(" + comment + ")";
   return absl::StrCat(", records=CsvRecords(", python_bytes(layout.dialect.separator), ", ",
                       layout.dialect.quote == '\0' ? "b\"\"" : python_bytes(layout.dialect.quote),
-                      comment.empty() ? "" : ", ", comment, layout.backslashes ? ", backslashes=True" : "",
-                      layout.cr_ends_rows ? ", cr_ends_rows=True" : "", ")");
+                      comment.empty() ? "" : ", ", comment, layout.cr_ends_rows ? ", cr_ends_rows=True" : "", ")");
 }
 
 // The program checks the header, so that a later file with other columns is not misread.
@@ -227,15 +226,16 @@ Status FileSource::put(bool ordered, const std::string& json_schema, JobCode* co
   RS_ASSIGN_OR_RETURN(files, file_list(context_, code));
   const std::string order = ordered ? "" : ", ordered=False";
   if (context_.job.unbounded() && !source_.is_external()) code->put("run.is_careful = True");
-  if (source_.parquet || source_.is_external())
-    code->put(absl::Substitute("$0 = $1(run, $2$3$4)", frame_name(input_),
-                               !source_.is_external() ? "read_parquet_files"
-                               : source_.parquet      ? "read_parquet"
-                                                      : "read_objects",
-                               files, json_schema.empty() ? arguments_ : ", members=" + python_str(json_schema),
-                               order));
-  else
+  if (!source_.parquet && !source_.is_external()) {
     put_local_text(files, json_schema, order, code);
+    return Ok();
+  }
+  const char* const read = !source_.is_external() ? "read_parquet_files"
+                           : source_.parquet      ? "read_parquet"
+                                                  : "read_objects";
+  code->put(absl::Substitute("$0 = $1(run, $2$3$4)", frame_name(input_), read, files, arguments_, order));
+  if (!json_schema.empty())
+    code->put(absl::Substitute("$0 = parse_json_lines(run, $0, $1)", frame_name(input_), python_str(json_schema)));
   return Ok();
 }
 }  // namespace rs::spark

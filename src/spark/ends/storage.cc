@@ -45,7 +45,7 @@ Status configure_bucket(const EndContext& context, const Url& url, const Connect
   }
   code->statements.insert(code->statements.begin(), statement);
   code->packages.push_back("org.apache.hadoop:hadoop-aws:HADOOP_VERSION");
-  if (!connection.get("ca_file").empty())
+  if (!connection.get("ca_file").empty() && !connection.get("endpoint").starts_with("http:"))
     code->notes.push_back("Spark does not read " + connection.get("ca_file") +
                           "; its certificates must be in Java's trust store on every machine");
   if (!context.launch.monitored && connection.is_named && !connection.get("access_key_id").empty())

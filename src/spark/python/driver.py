@@ -25,6 +25,7 @@ class Run:
     def __init__(self) -> None:
         SparkContext._ensure_initialized()  # Only now does SparkConf show what spark-submit was told.
         conf = SparkConf().setIfMissing("spark.ui.showConsoleProgress", "false")
+        conf.setIfMissing("spark.python.sql.dataFrameDebugging.enabled", "false")  # It slows down every Column operator.
         self.is_local = bool(re.fullmatch(r"local(\[.*\])?", conf.get("spark.master", "local")))
         if self.is_local:
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1").setIfMissing("spark.driver.host", "127.0.0.1")
@@ -43,6 +44,7 @@ class Run:
         self.stdout: Any = sys.stdout.buffer
         self.is_careful = False  # See with_proofs().
         self.temporaries: list[str] = []
+        self.links: dict[str, str] = {}  # The input that each temporary link stands for.
         self.answer: list[bytes] = []
         self.reset_counters()
 

@@ -84,7 +84,7 @@ def publish_file(source: str, target: str) -> None:
     os.replace(as_bytes(source), as_bytes(target))
 
 
-def require_shared(run: Run, folder: str, what: str) -> None:
+def require_shared(run: Run, folder: str, what: str, kind: str = "output") -> None:
     """Creates a directory, and stops the job unless the executors that run now see it."""
     os.makedirs(folder, exist_ok=True)
     if run.is_local:
@@ -97,11 +97,11 @@ def require_shared(run: Run, folder: str, what: str) -> None:
     finally:
         os.rmdir(mark)
     if strangers:
-        raise JobError("output", f"the executor on {strangers[0]} does not see the driver's directory for {what}",
-                       {"where": re.sub(r"/\.parts-[^/]*$", "", folder), "next": SHARE_FOLDER})
+        raise JobError(kind, f"the executor on {strangers[0]} does not see the driver's directory for {what}",
+                       {"where": re.sub(r"/\.(parts|links)-[^/]*$", "", folder), "next": SHARE_FOLDER})
 
 
-def write_parts(run: Run, frame: DataFrame, url: str, name: str, header: bytes = b"", keep_empty: bool = False,
+def write_parts(run: Run, frame: DataFrame, url: str, name: str, header: bytes = b"",
                 **options: Any) -> list[tuple[str, str]]:
     """Returns the URL and the final name of each file. A partition gets one file, and other output one for each task."""
     is_partitioned = "_partition" in frame.columns
@@ -127,7 +127,7 @@ def write_parts(run: Run, frame: DataFrame, url: str, name: str, header: bytes =
                            {"where": url.removeprefix("file:"), "next": SHARE_FOLDER})
         files.append((found[key, task], as_text(bytes(path)).lstrip("/") + name % (1 if is_partitioned else number)))
     run.lines_out += metrics.get("rows", 0)
-    return files or [(empty, name % 1) for empty in found.values() if keep_empty]
+    return files
 
 
 def written_files(run: Run, url: str) -> dict[tuple[int, int], str]:

@@ -12,6 +12,7 @@ import time
 from typing import Any, Callable, Iterable
 
 from driver import JobError, Run, as_bytes, perform
+from sources import SHARE_INPUT
 
 # The kinds of error that Spark and its libraries report in their own words. The first match counts.
 SPARK_ERRORS = {
@@ -74,18 +75,19 @@ class MonitoredRun(Run):
                 self.context.cancelAllJobs()
 
 
-def error_fields(error: Exception) -> list[str]:
+def error_fields(error: Exception, links: dict[str, str]) -> list[str]:
     """Spark hands on an executor's exception only as the text of its traceback."""
     text = f"{type(error).__name__}: {error}"
     found = re.search(JobError.__name__ + r': (\[".*)', text)
     if found:
         kind, message, *details = json.JSONDecoder().raw_decode(found[1])[0]
         return [kind, message, *(word for pair in dict(*details).items() for word in pair)]
+    if links:
+        text = re.sub(r"file:/*(/\S*/\d+\.parquet)", lambda link: links.get(link[1], link[0]), text)
     causes = re.findall(r"^(?:: |Caused by: )?([\w.]+(?:Error|Exception): .+)", text, re.M) or [text]
-    link = re.search(r"file:/*(/.*)/\.links-[\w-]+/\d+\.parquet", text)
-    if link and "FILE_NOT_EXIST" in text:
-        return ["input", f"an executor does not see the driver's directory {link[1]}", "next",
-                "put the input in a directory that all machines mount at the same path, or use s3:// or hdfs://"]
+    if links and "FileNotFoundException" in text:
+        return ["input", "a Parquet file was removed, or an executor does not see the driver's directory for it",
+                "next", SHARE_INPUT]
     for kind, pattern in SPARK_ERRORS.items():
         if re.search(pattern, text):
             cause = next((cause for cause in reversed(causes) if re.search(pattern, cause)), causes[-1])
@@ -95,8 +97,10 @@ def error_fields(error: Exception) -> list[str]:
 
 def monitor(work: Callable) -> MonitoredRun:
     mailbox, ended = Mailbox(os.path.dirname(sys.argv[0])), threading.Event()
+    links: dict[str, str] = {}
     try:
         run = MonitoredRun(mailbox)
+        links = run.links
         run.post_progress()
         watcher = threading.Thread(target=run.watch, args=[ended])
         watcher.start()
@@ -108,7 +112,7 @@ def monitor(work: Callable) -> MonitoredRun:
         run.post_progress()
         return run
     except Exception as error:
-        mailbox.post("error", *error_fields(error))
+        mailbox.post("error", *error_fields(error, links))
         raise
 
 

@@ -41,6 +41,9 @@ def parquet_links(run: Run, names: list[str]) -> list[str]:
                            {"why": "the link proves that the executors read the driver's file",
                             "next": "make the directory writable, or read the file from s3:// or hdfs://"}) from None
         urls.append("file:" + link)
+        run.links[link] = name
+    if urls:
+        require_shared(run, os.path.dirname(urls[0][5:]), "the input", "input")
     return urls
 
 
@@ -102,38 +105,38 @@ def record_columns(frame: DataFrame) -> DataFrame:
     return members.select(*(F.try_element_at("line", F.lit(name)).alias(name) for name in names or ["line"]), *others)
 
 
-def text_evidence(text: Column) -> Column:
-    """An aggregate that shows which types would hold all values of a column of text."""
-    time = r"^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d{1,6})?)?(Z|[+-]\d\d(:?\d\d)?)?)?\z"
-    is_number = text.rlike(r"^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?\z")
-    return F.struct(
-        F.bool_and(is_number).alias("numbers"), F.bool_or(text.rlike("[eE]")).alias("exponents"),
-        F.max(F.length(F.regexp_extract(text, r"^-?(\d*)", 1))).alias("digits"),
-        F.max(F.length(F.regexp_extract(text, r"\.(\d*)", 1))).alias("places"),
-        F.max(F.length(F.regexp_replace(text, r"^[-0.]+|\.|0*([eE].*)?$", ""))).alias("significant"),
-        F.bool_or(is_number & text.try_cast("bigint").isNull()).alias("beyond_bigint"),
-        F.bool_or(is_number & ~text.try_cast("double").cast("string").try_cast("decimal(38,20)")
-                  .eqNullSafe(text.try_cast("decimal(38,20)"))).alias("beyond_double"),
-        F.bool_and(text.rlike(time) & (text.isNull() | text.try_cast("timestamp").isNotNull())).alias("times"),
-        F.max(F.length(text)).alias("length"), F.bool_or(text.rlike(r":\d\d.*[Z+-]")).alias("zones"))
+def value_kinds(text: Column) -> Column:
+    """An aggregate with the kinds of value that a column of text has, and the most digits around a decimal point."""
+    number, day, clock = r"^-?(0|[1-9]\d*)", r"^\d{4}-\d\d-\d\d", r"[T ]\d\d:\d\d(:\d\d(\.\d{1,6})?)?"
+    is_short, exact = F.octet_length(text) <= 15, "decimal(38,20)"
+    fits_double = text.try_cast("double").cast("string").try_cast(exact) == text.try_cast(exact)
+    kind = (F.when(text.rlike(number + r"\z") & text.try_cast("bigint").isNotNull(),
+                   F.when(is_short | fits_double, "integer").otherwise("long integer"))
+            .when(text.rlike(number + r"(\.\d+)?\z"), F.when(is_short | fits_double, "double").otherwise("decimal"))
+            .when(text.rlike(number + r"(\.\d+)?[eE][+-]?\d+\z"), "exponent")
+            .when(~text.rlike(day + f"({clock}(Z|[+-]\\d\\d(:?\\d\\d)?)?)?\\z") | text.try_cast("timestamp").isNull(), "text")
+            .when(is_short, "date").when(text.rlike(day + clock + r"\z"), "local time").otherwise("time"))
+    digits = F.octet_length(F.substring_index(text, ".", 1))
+    return F.struct(F.collect_set(F.when(text.isNotNull(), kind)), F.max(digits), F.max(F.octet_length(text) - digits - 1))
 
 
-def type_of_values(seen: Any, json_type: str) -> str:
+def type_of_values(json_type: str, found: list[str], digits: int, places: int) -> str:
     """`json_type` is the common type of a column of JSON values, and is empty for a column of text."""
+    kinds = set(found)
     if json_type.startswith(("ARRAY", "OBJECT")) and "OBJECT<>" not in json_type:
         members = {"OBJECT": "STRUCT", "VOID": "STRING", "VARIANT": "STRING"}
         return re.sub(r"`[^`]*`|\b(OBJECT(?=<)|(VOID|VARIANT|DECIMAL\((\d|1[0-5]),\d+\))(?=[>,]))",
                       lambda match: members.get(match[0], "DOUBLE") if match[1] else match[0], json_type)
     if json_type == "BOOLEAN":
         return "boolean"
-    if seen.numbers and json_type not in ("STRING", "VARIANT"):
-        if not seen.beyond_bigint:
-            return "double" if json_type == "DOUBLE" else "bigint"
-        is_exact = seen.significant > 15 and (seen.beyond_double or seen.digits > 17) and not seen.exponents
-        return f"decimal(38,{seen.places})" if is_exact and seen.digits + seen.places <= 38 else "double"
-    if seen.times:
-        return "date" if seen.length == 10 else "timestamp" if seen.zones else "timestamp_ntz"
-    return "string"
+    if kinds and kinds <= {"date", "local time", "time"}:
+        return "timestamp" if "time" in kinds else "timestamp_ntz" if "local time" in kinds else "date"
+    if not kinds or kinds & {"text", "date", "local time", "time"} or json_type in ("STRING", "VARIANT"):
+        return "string"
+    if kinds <= {"integer", "long integer"} and json_type != "DOUBLE":
+        return "bigint"
+    needs_decimal = kinds & {"decimal", "long integer"} and "exponent" not in kinds and digits + max(places, 0) <= 38
+    return f"decimal(38,{max(places, 0)})" if needs_decimal else "double"
 
 
 def parquet_cast(column: Column, old: str, new: str) -> Column:
@@ -161,15 +164,11 @@ class ParquetParts:
         self.run, self.records, self.untyped, self.compression = run, records, untyped, compression
         self.types, self.preferred = dict(types), dict(preferred)
 
-    def __call__(self, frame: DataFrame, url: str, single: bool = False) -> list[tuple[str, str]]:
-        is_read_twice = self.records or self.evidence(frame)
-        stored = frame.persist(StorageLevel.DISK_ONLY) if is_read_twice or single else frame
+    def __call__(self, frame: DataFrame, url: str) -> list[tuple[str, str]]:
+        stored = frame.persist(StorageLevel.DISK_ONLY) if self.records or self.evidence(frame) else frame
         try:
-            if single and not is_read_twice:
-                stored.count()  # Otherwise the one task that writes would also do all the work.
-            frame = self.typed(record_columns(stored) if self.records else stored)
-            return write_parts(self.run, frame.coalesce(1) if single else frame, url, "part-%010d.parquet",
-                               keep_empty=single, format="parquet", compression=self.compression)
+            return write_parts(self.run, self.typed(stored), url, "part-%010d.parquet", format="parquet",
+                               compression=self.compression)
         finally:
             stored.unpersist()
 
@@ -185,16 +184,17 @@ class ParquetParts:
             fits = cast.cast("string").cast("double") == text.try_cast("double") if preferred == "float" else cast.isNotNull()
             found[name] = F.struct(F.bool_and(text.isNull() | F.coalesce(fits, F.lit(False))),
                                    F.schema_of_variant_agg(column) if kind == "variant" else F.lit(""),
-                                   text_evidence(text) if is_open else F.lit(None).cast("int"))
+                                   value_kinds(text) if is_open else F.lit(None).cast("int"))
         return found
 
     def typed(self, frame: DataFrame) -> DataFrame:
+        frame = record_columns(frame) if self.records else frame
         evidence, types = self.evidence(frame), {name: "string" for name, kind in frame.dtypes if kind == "void"}
         for name, (fits, json_type, seen) in zip(evidence, frame.agg(*evidence.values()).first() if evidence else []):
             if name in self.preferred and fits is not False:
                 types[name] = self.preferred[name]
             elif seen:
-                types[name] = type_of_values(seen, json_type)
+                types[name] = type_of_values(json_type, *seen)
         frame = frame.withColumns({name: F.lit(None) for name in self.types if name not in frame.columns})
         columns = []
         for name, kind in frame.dtypes:
@@ -209,15 +209,32 @@ class ParquetParts:
 
 
 def write_parquet_file(run: Run, frame: DataFrame, name: str, parts: ParquetParts) -> None:
-    """One task writes the file beside its place, and the driver renames it."""
+    """All partitions are computed in parallel, and then written in order."""
     path = os.path.realpath(name)
-    staging = run.temporary(f"{os.path.dirname(path)}/.parts-{run.id}")
+    temporary = run.temporary(f"{os.path.dirname(path)}/.parts-{run.id}") + "/file"
+    stored = frame.persist(StorageLevel.DISK_ONLY)
     try:
-        require_shared(run, staging, "the output")
-        files = parts(frame, f"file:{staging}/parts", single=True)
-        if not files:
-            raise JobError("output", "an executor does not see the driver's directory for the output")
-        publish_file(files[0][0][5:], path)
+        run.lines_out += stored.count()
+        write_on_driver(run, parts.typed(stored), "file:" + temporary, parts.compression)
+        publish_file(temporary, path)
         sync_folder(as_bytes(path))
     finally:
-        shutil.rmtree(staging, ignore_errors=True)
+        stored.unpersist()
+        shutil.rmtree(os.path.dirname(temporary), ignore_errors=True)
+
+
+def write_on_driver(run: Run, frame: DataFrame, url: str, compression: str) -> None:
+    """Spark has no public way to do this. The driver's JVM holds one partition at a time."""
+    jvm, session, schema = run.context._jvm, run.spark._jsparkSession, frame._jdf.schema()
+    hadoop, sql, invoke = jvm.org.apache.hadoop.mapreduce, jvm.org.apache.spark.sql, jvm.java.lang.invoke
+    task = hadoop.Job.getInstance(session.sessionState().newHadoopConf())
+    options = jvm.PythonUtils.toScalaMap({"compression": compression})
+    factory = sql.execution.datasources.parquet.ParquetFileFormat().prepareWrite(session, task, options, schema)
+    attempt = hadoop.task.TaskAttemptContextImpl(task.getConfiguration(), hadoop.TaskAttemptID())
+    writer = factory.newInstance(url, schema, attempt)
+    signature = invoke.MethodType.methodType(jvm.java.lang.Void.TYPE, sql.catalyst.InternalRow._java_lang_class)
+    write = invoke.MethodHandles.publicLookup().bind(writer, "write", signature)
+    consumer = invoke.MethodHandleProxies.asInterfaceInstance(jvm.java.util.function.Consumer._java_lang_class, write)
+    values = frame._jdf.queryExecution().executedPlan().executeToIterator()
+    jvm.scala.jdk.javaapi.CollectionConverters.asJava(values).forEachRemaining(consumer)
+    writer.close()

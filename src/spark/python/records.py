@@ -37,12 +37,11 @@ def whole_lines(blocks: Iterable[bytes]) -> Iterator[bytes]:
 class CsvRecords:
     """A line break within quotes becomes a vertical tab. A quote counts only at the start of a cell."""
 
-    def __init__(self, separator: bytes, quote: bytes, comment: bytes = b"", backslashes: bool = False,
-                 cr_ends_rows: bool = False) -> None:
+    def __init__(self, separator: bytes, quote: bytes, comment: bytes = b"", cr_ends_rows: bool = False) -> None:
         def compiled(pattern: bytes) -> re.Pattern:
             return re.compile(pattern.replace(b"S", re.escape(separator)).replace(b"Q", quote or b"\n"))
 
-        self.quote, self.comment, self.backslashes, self.cr_ends_rows = quote, comment, backslashes, cr_ends_rows
+        self.quote, self.comment, self.cr_ends_rows = quote, comment, cr_ends_rows
         self.is_splittable = not cr_ends_rows
         cell = rb"(?: *Q[^Q]*(?:QQ[^Q]*)*Q(?!Q)|(?! *Q))[^S]*"
         self.closed = compiled(cell + b"(?:S" + cell + b")*")
@@ -52,8 +51,7 @@ class CsvRecords:
         """A quick test that is true only if no line of the block ends within quotes."""
         if not self.quote or self.quote not in block:
             return True
-        has_comments = self.comment and (block.startswith(self.comment) or b"\n" + self.comment in block)
-        if has_comments or self.backslashes and b"\\" in block:
+        if self.comment and (block.startswith(self.comment) or b"\n" + self.comment in block):
             return False
         closed: Any = self.closed_cells.match(block)
         return closed.end() == len(block)
@@ -61,8 +59,6 @@ class CsvRecords:
     def ends_in_quotes(self, line: bytes, inside: bool) -> bool:
         if self.quote not in line or not inside and self.comment and line.startswith(self.comment):
             return inside
-        if self.backslashes:
-            line = re.sub(rb"\\.", b"_", line)
         return not self.closed.fullmatch(self.quote + line if inside else line)
 
     def rewrite(self, blocks: Iterable[bytes], is_last: bool) -> Iterator[bytes]:

@@ -9,12 +9,11 @@ from itertools import chain
 from typing import Any, Iterator, NamedTuple
 
 from driver import JobError, Run, as_bytes, as_text, shown, split_lines
-from formats import json_members
 from pyspark import AccumulatorParam, SparkFiles  # type: ignore
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD, first_bytes, whole_lines
-from storage import scan_json
+from storage import json_reader, parse_json_lines, scan_files
 
 SPLIT_BYTES = 16 << 20
 SHARE_INPUT = "put the input in a directory that all machines mount at the same path, or use s3:// or hdfs://"
@@ -46,10 +45,18 @@ def read_json(run: Run, names: list[str], members: str, decode: Any = None, orde
               ship: bool = False) -> DataFrame:
     """Returns some members of JSON Lines. Spark's own reader is faster, but only a local master is sure of its files."""
     paths = [os.path.realpath(name) for name in names]
-    if run.is_local and all(re.fullmatch(r"[\w./ =+-]*/[^\W_][\w=+.-]*\.(\w*json\w*|log|txt)", path, re.ASCII)
-                            and file_start(as_bytes(path), 2) in (b'{"', b"{ ") for path in paths):
-        return scan_json(run, ["file:" + path for path in paths], members, ordered)
-    return json_members(read_files(run, names, decode=decode, ship=ship), members)
+    if run.is_local and all(map(is_plain_json, paths)):
+        return scan_files(run, json_reader(run, members), ["file:" + path for path in paths], ordered)
+    return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members)
+
+
+def is_plain_json(path: str) -> bool:
+    """Spark's reader skips some names, takes others for compressed files, and ignores a second object on a line."""
+    has_plain_name = re.fullmatch(r"[\w./ =+-]*/[^\W_][\w=+.-]*\.(\w*json\w*|log|txt)", path, re.ASCII)
+    if not has_plain_name or file_start(as_bytes(path), 2) not in (b'{"', b"{ "):
+        return False
+    with open(path, "rb") as file:
+        return not any(re.search(rb"\} *\{", block) for block in iter(lambda: file.read(1 << 18) + file.readline(), b""))
 
 
 def file_start(path: bytes, size: int) -> bytes:

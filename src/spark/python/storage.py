@@ -7,9 +7,11 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable
 
+from cells import decoded
 from driver import JobError, Run, as_bytes, require_class, shown
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
+from members import json_records
 from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD
 
 
@@ -110,8 +112,8 @@ def sample_objects(run: Run, urls: list[str]) -> list[bytes]:
     return fields
 
 
-def read_objects(run: Run, urls: list[str], headers: Any = (), members: str = "", ordered: bool = True) -> DataFrame:
-    """Returns the column `line`, or else those members of JSON Lines. Each file of a table must have one of the headers."""
+def read_objects(run: Run, urls: list[str], headers: Any = (), ordered: bool = True) -> DataFrame:
+    """Returns the column `line`. Each file of a table must have one of the headers."""
     def check(url: str) -> None:
         lines = object_start(run, url, 1 << 16 if headers else 512).removeprefix(BOM).splitlines()
         if headers and any(lines) and set(headers).isdisjoint(lines):
@@ -119,14 +121,17 @@ def read_objects(run: Run, urls: list[str], headers: Any = (), members: str = ""
 
     with ThreadPoolExecutor(16) as threads:
         list(threads.map(check, urls))
-    if members:
-        return scan_json(run, urls, members, ordered)
     return scan_files(run, run.spark.read.format("text").schema("line string").option("lineSep", "\n"), urls, ordered)
 
 
-def scan_json(run: Run, urls: list[str], members: str, ordered: bool) -> DataFrame:
-    reader = run.spark.read.format("json").schema(members).options(mode="FAILFAST", allowSingleQuotes=False)
-    return scan_files(run, reader, urls, ordered)
+def json_reader(run: Run, members: str) -> Any:
+    return run.spark.read.format("json").schema(members).options(mode="FAILFAST", allowSingleQuotes=False)
+
+
+def parse_json_lines(run: Run, lines: DataFrame, members: str) -> DataFrame:
+    """Spark's JSON reader is faster than from_json(), also on lines that have been read and checked."""
+    texts = getattr(json_records(decoded(lines)).select("line")._jdf, "as")(run.context._jvm.Encoders.STRING())
+    return DataFrame(json_reader(run, members)._jreader.json(texts), run.spark)
 
 
 def literal_paths(urls: list[str]) -> list[str]:
