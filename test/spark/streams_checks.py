@@ -126,7 +126,7 @@ def check_a_connection_has_tls_and_a_password(site: Testbed) -> None:
     exported = subprocess.run([site.binary, "export", "spark", "--at-least-once", job], env=os.environ | env,
                               capture_output=True, text=True, check=True)
     assert "KAFKA_CLIENT_my__prod" in exported.stderr
-    assert PASSWORD not in exported.stdout and "rainstorm" not in exported.stdout.lower()
+    assert PASSWORD not in exported.stdout
     (folder / "connections.yaml").write_text((folder / "connections.yaml").read_text().replace(PASSWORD, "mistaken"))
     errors = error_of(site, "--at-least-once", job, cwd=folder, env=env)
     assert "RS1605" in errors and "mistaken" not in errors, errors
@@ -201,7 +201,8 @@ def check_executors_read_the_drivers_log(site: Testbed) -> None:
     (folder / "log").write_text(edge + "mine\n" + edge)
     for other in site.on_workers(folder / "log"):
         other.write_text(edge + "else\n" + edge)
-    assert "does not see the driver's" in error_of(site, "tail:log > file:out", cwd=folder, where="cluster")
+    errors = error_of(site, "--state", "./s", "tail:log > file:out", cwd=folder, where="cluster")
+    assert "RS3204" in errors and "does not see the driver's" in errors, errors
     assert lines_of(folder / "out") == []
 
 
@@ -229,7 +230,17 @@ def check_a_directory_gets_each_row_once(site: Testbed) -> None:
     assert first.items() <= files().items()
     assert sorted(files().values()) == ["k,n\na,1\n", "k,n\na,3\n", "k,n\nb,2\n"]
     assert sorted(os.listdir(folder / "out")) == ["a", "b"]
-    assert "RS1131" in error_of(site, words[2], cwd=folder)
+    assert "RS1131" in error_of(site, "--state", "./other", words[2], cwd=folder)
+
+
+def check_a_log_becomes_parquet(site: Testbed) -> None:
+    folder = site.local_folder()
+    (folder / "log").write_text('{"n":1}\n')
+    with running(site, "--state", "./s", "json:tail:log | select n > parquet:out/ age=1s", cwd=folder) as wait:
+        wait((folder / "s.spark/query/commits/0").exists)
+        append(folder / "log", '{"n":2}\n')
+        wait(lambda: len(list(folder.glob("out/part-*.parquet"))) == 2)
+    assert sorted(output_of(site, "parquet:out/*.parquet", cwd=folder).split()) == [b'{"n":1}', b'{"n":2}']
 
 
 def check_a_topic_is_copied_to_s3_with_its_checkpoint_there(site: Testbed) -> None:

@@ -125,7 +125,7 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
 
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
   RS_CHECK(job.sink.parquet, "the sink writes Parquet");
-  if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty())
+  if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty() && !job.sink.path.ends_with('/'))
     return make_error(ErrorId::kBadSink, "a Parquet file is written when the job ends, but this source never ends",
                       {{"next", "write to a directory, which gets a new file every minute: > parquet:DIRECTORY/"}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));

@@ -12,6 +12,7 @@
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
 #include "plan/job_text.h"
+#include "plan/table/parquet_ends.h"
 #include "spark/ends/live_kafka.h"
 #include "spark/ends/live_table.h"
 #include "spark/ends/sinks.h"
@@ -90,9 +91,12 @@ Status put_logs(const SourceSpec& source, const std::string& frame, JobCode* cod
 }
 
 // Each batch adds files to a directory, so such a job has fewer batches.
-double seconds_between_files(const SinkSpec& sink) {
-  constexpr double kOnDisk = 10;
-  return sink.is_local_file() ? kOnDisk : static_cast<double>(s3::rolling_of(sink.settings).age_ns) / kSecond;
+StatusOr<double> seconds_between_files(const SinkSpec& sink) {
+  if (!sink.is_local_file()) return static_cast<double>(s3::rolling_of(sink.settings).age_ns) / kSecond;
+  constexpr double kForText = 10;
+  if (!sink.parquet) return kForText;
+  RS_ASSIGN_OR_RETURN(options, parse_parquet_options(sink.options, true));
+  return static_cast<double>(options.roll_ns) / kSecond;
 }
 
 size_t first_endless_input(const JobSpec& job) {
@@ -115,9 +119,6 @@ Status check_live(const RunOptions& options) {
     RS_RETURN_IF_ERROR(check_live_source(job.source_of(input), job));
     RS_RETURN_IF_ERROR(check_no_feedback(job.source_of(input), job.sink));
   }
-  if (job.unbounded() && job.sink.parquet && !is_folder_sink(job.sink))
-    return not_in_spark("one Parquet file for a job that never ends", "a Parquet file cannot be appended to",
-                        "name a directory, with a slash at its end");
   return job.sink.scheme == "kafka" ? check_kafka_sink(options) : Ok();
 }
 
@@ -158,7 +159,8 @@ Status put_live_sink(const EndContext& context, const Stages& stages, JobCode* c
     RS_ASSIGN_OR_RETURN(folder, folder_sink(context, stages, code));
     code->put(absl::Substitute("output = BatchFolder(run, $0, checkpoint)", folder.root));
     writes = {absl::Substitute("output.add(rows, batch, $0)", folder.parts)};
-    absl::StrAppend(&options, ", seconds=", seconds_between_files(sink));
+    RS_ASSIGN_OR_RETURN(seconds, seconds_between_files(sink));
+    absl::StrAppend(&options, ", seconds=", seconds);
   }
   RS_CHECK(context.job.unbounded(), "other sinks of jobs that end are written elsewhere");
   if (!code->statements.back().empty()) code->put("");
