@@ -7,7 +7,7 @@ import shutil
 import tarfile
 import tempfile
 import uuid
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from typing import Iterable
 
 from driver import JobError, Run
@@ -29,25 +29,30 @@ class ProgramFolder:
             return
         self.files = {path: os.path.realpath(path) for path in paths} | (renamed or {})
         self.interpreters = {path: os.path.abspath(path) for path in interpreters}
-        self.digests = {path: (self.stamp(path)[:1], self.digest(path)) for path in verified}
-        self.inodes = {path: self.stamp(path)[:1] for path in [self.home, *self.files.values()]
-                       if not path.startswith(self.home + "/")}
-        self.is_shared = not always_copy and self.executors_share_home(run)
+        self.digests = {path: (self.stamp(path), self.digest(path)) for path in verified}
+        self.always_copy = always_copy
+        self.marker, self.stamps = "", {path: self.stamp(path) for path in self.files.values()}
+        if not always_copy:
+            self.mark_home(run)
         self.top = "files" + "/job" * max((path.count("../") for path in self.files), default=0)
         if not problem:
             self.send(run)
 
-    def executors_share_home(self, run: Run) -> bool:
-        """A new file tells a shared directory from a clone of it. One that cannot be written must look the same."""
-        with ExitStack() as stack:
-            try:
-                marker = stack.enter_context(tempfile.NamedTemporaryFile(dir=self.home, prefix=".shared-")).name
-            except OSError:
-                marker = self.home
-            stamps = {path: self.stamp(path) for path in [marker, *self.inodes.keys() - {self.home}]}
-            tasks = run.context.parallelize(range(run.context.defaultParallelism))
-            answers = tasks.map(lambda _: all(self.stamp(path) == stamps[path] for path in stamps)).collect()
-        return all(answers)
+    def mark_home(self, run: Run) -> None:
+        """A new directory tells a shared home from a clone of it. If none can be made, all files must look the same."""
+        marker = f"{self.home}/.shared-{run.id}"
+        try:
+            os.makedirs(marker, exist_ok=True)
+        except OSError:
+            self.stamps[self.home] = self.stamp(self.home)
+        else:
+            self.marker = run.temporary(marker)
+            self.stamps = {path: stamp for path, stamp in self.stamps.items() if not path.startswith(self.home + "/")}
+
+    def is_shared(self) -> bool:
+        """Each executor decides for itself, also one that starts later."""
+        has_marker = not self.always_copy and os.path.isdir(self.marker or self.home)
+        return has_marker and all(self.stamp(path) == stamp for path, stamp in self.stamps.items())
 
     def send(self, run: Run) -> None:
         """Each executor fetches the archive, also one that starts later."""
@@ -67,9 +72,9 @@ class ProgramFolder:
         """Runs on an executor. Returns the directory for a program, and its arguments there."""
         if self.stays_here:
             return self.home, argv
-        is_shared = self.is_shared and all(self.stamp(path)[:1] == inode for path, inode in self.inodes.items())
-        for path, (inode, digest) in self.digests.items():
-            if not (is_shared and self.stamp(path)[:1] == inode) and self.digest(path) != digest:
+        is_shared = self.is_shared()
+        for path, (stamp, digest) in self.digests.items():
+            if not (is_shared and self.stamp(path) == stamp) and self.digest(path) != digest:
                 raise JobError("start", f"an executor {'has another' if self.stamp(path) else 'does not have'} {path}",
                                {"stage": stage, "next": f"send it with --file {path}"})
         if is_shared:
@@ -111,9 +116,9 @@ class ProgramFolder:
 
     @staticmethod
     def digest(path: str) -> bytes:
-        """Covers the size, and the first and last 8 MiB."""
+        checksum = hashlib.sha256()
         with suppress(OSError), open(path, "rb") as file:
-            size, start = os.fstat(file.fileno()).st_size, file.read(8 << 20)
-            file.seek(max(size - (8 << 20), len(start)))
-            return hashlib.sha256(b"%d " % size + start + file.read()).digest()
+            for block in iter(lambda: file.read(1 << 20), b""):
+                checksum.update(block)
+            return checksum.digest()
         return b""
