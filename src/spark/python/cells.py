@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import re
 
-from lines import byte_view
+from lines import PLAIN_CSV_FIELD, byte_view, from_byte_view, is_closed_csv, plain_csv
 from pyspark.sql import Column, DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
+from text import without_cr
 from values import fail, text_of
 
 BLANK_LINE = r"\A[ \t\r\x1a]*\z"
@@ -113,6 +114,20 @@ def with_cells(frame: DataFrame, text: str | Column, cells: str, width: int = 0,
     frame = evaluated(frame, split_csv(row, separator, quote).alias(cells))
     is_whole = is_whole_row(text_of(text), F.col(cells), width, separator)
     return frame.where(F.when(has_text(text), is_whole).otherwise(True))
+
+
+def tsv_field(line: str | Column, number: int) -> Column:
+    fields = F.concat(without_cr(text_of(line)), F.lit("\t" * number))
+    return F.substring_index(F.substring_index(fields, "\t", number), "\t", -1)
+
+
+def csv_field(line: str | Column, number: int) -> Column:
+    """Returns a field of a plain line, in which text may follow a closing quote."""
+    fields = plain_csv(text_of(line))
+    pattern = f'^(?:{PLAIN_CSV_FIELD},){{{number - 1}}}(?:"((?:[^"]++|"")*+)")?([^,]*)'
+    content = F.concat(F.replace(F.regexp_extract(fields, pattern, 1), F.lit('""'), F.lit('"')),
+                       F.regexp_extract(fields, pattern, 2))
+    return F.when(is_closed_csv(text_of(line), f"csv:{number}"), from_byte_view(content))
 
 
 def in_quotes(text: Column, quote: str) -> Column:

@@ -27,11 +27,20 @@ def json_records(frame: DataFrame) -> DataFrame:
     return frame.where(F.when(has_braces, is_one_object(line)).when(has_text(line), incomplete).otherwise(False))
 
 
-def json_members(frame: DataFrame, schema: str, text: str | Column = "line", prefix: str = "") -> DataFrame:
-    """Adds a column for each member that the schema lists."""
+def quoted_fractions(record: Column) -> Column:
+    """Turns the numbers that Spark would round or respell, such as 1.50, into strings."""
+    others = r'(?:"(?:[^"\\]++|\\.)*+"|[^"\d-]++|(?!-0)-?\d++(?![.eE]))*+'
+    quoted = F.regexp_replace(record, rf"\G({others})(-?(?:0|[1-9]\d*+)(?:\.\d++)?(?:[eE][-+]?\d++)?)", '$1"$2"')
+    return F.when(record.rlike(r"[:,\[]\s*+(?:-?\d++[.eE]|-0)"), quoted).otherwise(record)
+
+
+def json_members(frame: DataFrame, schema: str, text: str | Column = "line", prefix: str = "",
+                 exact: bool = False) -> DataFrame:
+    """Adds a column for each member that the schema lists. With `exact`, numbers keep their spelling."""
     record = text_of(text)
     options = {"allowSingleQuotes": "false", "columnNameOfCorruptRecord": "_malformed"}
-    parsed = F.from_json(record, ", ".join(filter(None, [schema, "_malformed STRING"])), options)
+    parsed = F.from_json(quoted_fractions(record) if exact else record, ", ".join(filter(None, [schema, "_malformed STRING"])),
+                         options)
     frame, members = evaluated(frame, parsed.alias("_members")), F.col("_members")
     frame = frame.where(F.when(members["_malformed"].isNotNull(), fail("json", record, " is not a JSON object")).otherwise(True))
     names = frame.schema["_members"].dataType.names[:-1]

@@ -27,6 +27,7 @@ class Frame {
   const SourceFrame& source;
   Stages& stages;
   Phase phase;
+  bool keeps_json_types = false;  // The sink tells a JSON string from a number.
 
   Datum line;               // What the next stage receives.
   std::vector<Datum> keys;  // The keys that travel beside plain lines.

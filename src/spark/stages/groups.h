@@ -14,7 +14,6 @@ struct GroupContext {
   const TimedSpec* timed = nullptr;
   std::string zone = {};                // The value of zone= in the window stage.
   std::vector<std::string> names = {};  // Of the values in the verb's result, as far as they are known.
-  bool keeps_json_types = false;        // The sink tells a JSON string from a number.
   bool keeps_order = true;              // False for `distinct`, whose results come in any order.
 };
 

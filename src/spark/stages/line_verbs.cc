@@ -97,8 +97,7 @@ class LineStageTranslator {
   }
 
   StatusOr<std::vector<Datum>> run(const rows::Program& program, SlotNames names = {}) {
-    const bool reads_json = stage_.argv.size() > 1 && stage_.argv[1].starts_with("json:");
-    return translate_steps(program, {.names = std::move(names), .keeps_blank_rows = !reads_json}, &frame_);
+    return translate_steps(program, {.names = std::move(names), .on_fields = true}, &frame_);
   }
 
   Status on_fields(const VerbDescriptor& verb) {

@@ -17,20 +17,30 @@ namespace rs::spark {
 namespace {
 using FormatKind = rows::InputFormat::Kind;
 
-// Spark converts a VARIANT slowly, so a member that has one kind of value in the sample is read as a STRING. Only the
-// reader of files (`is_exact`) keeps the digits of a fraction in that case.
-Type sampled_type(const std::string& name, std::string_view sample, bool is_exact) {
-  rows::JsonReader reader(JsonPath{{name}});
-  rows::Arena arena;
-  std::set<Type> types;
-  for (const absl::string_view line : absl::StrSplit(absl::string_view(sample.data(), sample.size()), '\n')) {
-    rows::Value member;
-    if (!reader.member(rows::Value::of_json({line.data(), line.size()}), &arena, &member) || member.is_null()) continue;
-    const bool is_number = member.type == rows::Type::kInteger || (is_exact && member.is_number());
-    types.insert(is_number ? Type::kCell : member.type == rows::Type::kText ? Type::kText : Type::kJson);
+// The kinds of value that the records of a sample have at a path.
+struct SampledKinds {
+  bool text = false, integer = false, fraction = false, boolean = false, nested = false;
+
+  SampledKinds(const JsonPath& path, std::string_view sample) {
+    rows::JsonReader reader(path);
+    rows::Arena arena;
+    for (const absl::string_view line : absl::StrSplit(absl::string_view(sample.data(), sample.size()), '\n')) {
+      rows::Value member;
+      if (!reader.member(rows::Value::of_json({line.data(), line.size()}), &arena, &member)) continue;
+      text |= member.type == rows::Type::kText;
+      integer |= member.type == rows::Type::kInteger;
+      fraction |= member.is_number() && member.type != rows::Type::kInteger;
+      boolean |= member.type == rows::Type::kBoolean;
+      nested |= member.type == rows::Type::kJson;
+    }
   }
-  return types.size() == 1 ? *types.begin() : Type::kJson;
-}
+  bool is_scalar() const { return !nested && (text || integer || fraction || boolean); }
+  // Spark converts a VARIANT slowly, so a member that is always a number or always a string is read as a STRING.
+  Type type() const {
+    if (boolean || nested || text == (integer || fraction)) return Type::kJson;
+    return text ? Type::kText : Type::kCell;
+  }
+};
 
 // A path such as user.id also finds the member that is named so. Returns that name, or nothing if there is an index.
 std::string dotted_name(const JsonPath& path) {
@@ -40,17 +50,28 @@ std::string dotted_name(const JsonPath& path) {
 
 using MemberTypes = std::map<std::string, Type>;
 
-void add_member_types(const rows::Parse& parse, std::string_view sample, bool is_exact, MemberTypes* types) {
-  for (const rows::ParsedColumn& column : parse.columns) {
-    if (column.path.empty() || column.path[0].index >= 0) continue;
-    const std::string& name = column.path[0].name;
-    if (column.path.size() > 1)
-      (*types)[name] = Type::kJson;
-    else if (!types->contains(name))
-      (*types)[name] = sampled_type(name, sample, is_exact);
-    if (const std::string dotted = dotted_name(column.path); !dotted.empty()) (*types)[dotted] = Type::kJson;
+// What a job reads of the records of a JSON source.
+struct Members {
+  MemberTypes types = {};
+  std::set<std::string> fractions = {};  // The members in which the sample has numbers that are not whole.
+  bool are_scalars = true;
+
+  void add(const rows::Parse& parse, std::string_view sample) {
+    for (const rows::ParsedColumn& column : parse.columns) {
+      if (column.path.empty() || column.path[0].index >= 0) continue;
+      const SampledKinds kinds(column.path, sample);
+      const std::string& name = column.path[0].name;
+      const bool is_nested = column.path.size() > 1 || (types.contains(name) && types[name] == Type::kJson);
+      types[name] = is_nested ? Type::kJson : kinds.type();
+      if (const std::string dotted = dotted_name(column.path); !dotted.empty()) types[dotted] = Type::kJson;
+      if (kinds.fraction) fractions.insert(name);
+      are_scalars &= kinds.is_scalar();
+    }
   }
-}
+  bool has_variant() const {
+    return std::ranges::any_of(types, [](const auto& member) { return member.second == Type::kJson; });
+  }
+};
 
 std::string schema_text(const MemberTypes& types) {
   return absl::StrJoin(types, ", ", [](std::string* out, const auto& member) {
@@ -110,14 +131,24 @@ class ParseTranslator {
     }
   }
 
+  // Unlike a cell of a table, a field of a plain line keeps its spaces.
+  void read_field() {
+    for (const rows::ParsedColumn& column : parse_.columns) {
+      const std::string line = as_text(value_of(from_)).argument(), number = absl::StrCat(column.position + 1);
+      const char* const function = parse_.format.dialect.quote == '\0' ? "tsv_field" : "csv_field";
+      set(column, frame_.add_column(name_of(column), call(Type::kText, function, {line, number}), true));
+    }
+  }
+
   // The source has split its own records. Other text may not be UTF-8, so its bytes are split.
   void read_csv() {
     const CsvDialect dialect = parse_.format.dialect;
+    if (options_.on_fields) return read_field();
     const bool is_source = frame_.cells && is_line();
     const std::string cells = python_str(is_source ? frame_.cells.value_or("") : frame_.new_column("cells"));
     if (!is_source) {
       const std::string text = as_text(value_of(from_)).argument();
-      if (is_line() && !options_.keeps_blank_rows) frame_.apply("where", {"has_text(" + text + ")"});
+      if (is_line()) frame_.apply("where", {"has_text(" + text + ")"});
       frame_.put(absl::StrCat(frame_.variable, " = with_cells(", frame_.variable, ", ", text, ", ", cells,
                               parse_.format.width > 0 ? absl::StrCat(", width=", parse_.format.width) : "",
                               dialect_arguments(dialect), ")"));
@@ -151,13 +182,14 @@ class ParseTranslator {
   }
 
   // Makes a column of each member, and returns the prefix of their names.
-  std::string put_members(const Value& text, const MemberTypes& types) {
+  std::string put_members(const Value& text, const MemberTypes& types, bool keeps_spelling) {
     std::string prefix;
     const auto is_taken = [&](const auto& member) { return frame_.has_column(prefix + member.first); };
     for (size_t number = 2; std::ranges::any_of(types, is_taken); ++number) prefix = absl::StrCat("json", number, "_");
     std::vector<std::string> arguments = {frame_.variable, python_str(schema_text(types))};
     if (text.column != "line") arguments.push_back("text=" + text.argument());
     if (!prefix.empty()) arguments.push_back("prefix=" + python_str(prefix));
+    if (keeps_spelling && !types.empty()) arguments.emplace_back("exact=True");
     frame_.assign("json_members", arguments);
     for (const auto& [name, type] : types) frame_.reserve(prefix + name);
     return prefix;
@@ -167,17 +199,20 @@ class ParseTranslator {
     const bool is_read = !frame_.member_types.empty() && is_line();
     const Value text = as_text(value_of(from_));
     const bool is_record = frame_.has_records && text.column == "line";
-    MemberTypes types;
-    if (is_read)
-      types = frame_.member_types;
-    else
-      add_member_types(parse_, is_record ? frame_.source.sample : std::string_view(), false, &types);
+    Members members{.types = is_read ? frame_.member_types : MemberTypes()};
+    if (!is_read) members.add(parse_, is_record ? frame_.source.sample : std::string_view());
+    // A number keeps its spelling only as a string. That is harmless unless it is written as JSON again.
+    const bool keeps_spelling =
+        !members.has_variant() || options_.on_fields || (members.are_scalars && !frame_.keeps_json_types);
+    if (!keeps_spelling)
+      for (const std::string& name : members.fractions) members.types[name] = Type::kJson;
+    const MemberTypes& types = members.types;
     if (is_line() && !is_read && !is_record) frame_.apply("where", {"has_text(" + text.argument() + ")"});
     const bool has_index = std::ranges::any_of(parse_.columns, [](const rows::ParsedColumn& column) {
       return !column.path.empty() && column.path[0].index >= 0;
     });
     const bool parses = !is_read && (!types.empty() || (!has_index && !is_record));
-    const std::string prefix = parses ? put_members(text, types) : "";
+    const std::string prefix = parses ? put_members(text, types, keeps_spelling) : "";
 
     for (const rows::ParsedColumn& column : parse_.columns) {
       const JsonPath& path = column.path;
@@ -228,7 +263,7 @@ Status translate_parse(const rows::Parse& parse, const StepOptions& options, Fra
 
 bool use_json_reader(const rows::Program& program, std::span<const rows::Slot> results, Frame* frame) {
   if (!frame->source.parses_json || std::ranges::count(results, rows::kLineSlot) > 0) return false;
-  MemberTypes types;
+  Members members;
   for (const rows::Step& step : program.steps) {
     if (std::ranges::count(rows::slots_read(step), rows::kLineSlot) == 0) continue;
     const auto* parse = std::get_if<rows::Parse>(&step);
@@ -237,9 +272,10 @@ bool use_json_reader(const rows::Program& program, std::span<const rows::Slot> r
     };
     if (parse == nullptr || parse->format.kind != FormatKind::kJson || !std::ranges::all_of(parse->columns, is_member))
       return false;
-    add_member_types(*parse, frame->source.sample, true, &types);
+    members.add(*parse, frame->source.sample);
   }
-  if (types.empty() || types.contains("line")) return false;
+  MemberTypes& types = members.types;
+  if (types.empty() || types.contains("line") || (members.has_variant() && !members.fractions.empty())) return false;
   frame->stages.json_schemas[frame->input] = schema_text(types);
   for (const auto& [name, type] : types) frame->reserve(name);
   frame->member_types = std::move(types);

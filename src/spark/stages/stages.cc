@@ -69,6 +69,7 @@ class StageTranslator {
     stages_.needs_order.resize(sources.size());
     stages_.json_schemas.resize(sources.size());
     for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
+    for (Frame& frame : frames_) frame.keeps_json_types = job.sink.json || job.sink.parquet;
     for (size_t index = 0; index <= job.stages.size(); ++index) list_actions(index);
   }
 
@@ -296,7 +297,6 @@ class StageTranslator {
                                .timed = options_of<TimedSpec>(*action.verb),
                                .zone = window_zone(action),
                                .names = result_names(number),
-                               .keeps_json_types = job_.sink.json || job_.sink.parquet,
                                .keeps_order = job_.stages[action.index].argv[0] != "distinct"};
     const auto spec = [&]<class Spec>(const Spec*) {
       return context.timed != nullptr ? std::get_if<Spec>(&context.timed->inner) : options_of<Spec>(*action.verb);

@@ -108,7 +108,7 @@ class StatsTranslator {
     groups_.push_back(aliased(key, name));
     Value result = stored_in(key, name);
     // 7 and "7" are one key, which is a string if any row had it as one.
-    if (value.type == Type::kJson && context_.keeps_json_types) {
+    if (value.type == Type::kJson && frame_.keeps_json_types) {
       const std::string is_string = frame_.new_column(name + "_is_string");
       aggregates_.push_back(
           absl::StrCat("F.bool_or(is_json_string(", value.code, ")).alias(", python_str(is_string), ")"));

@@ -22,7 +22,7 @@ struct StepOptions {
   // The step that computes this slot is left to the caller, who needs its arguments instead.
   std::optional<rows::Slot> skipped = {};
   TimeOptions time = {};
-  bool keeps_blank_rows = false;  // A field of a blank plain line is empty.
+  bool on_fields = false;  // The program stands in for a verb on the fields of plain lines.
 };
 
 // Returns what each slot holds afterwards. The program's input is Frame::line. Errors: kNotInSpark.

@@ -78,7 +78,7 @@ class ResultTranslator {
     if (line_.kind == Datum::Kind::kRow) return Ok();
     const size_t width = plan_.sink_columns.size();
     rows::Parse parse{.format = {.kind = rows::InputFormat::Kind::kCsv, .dialect = writer_.dialect}};
-    StepOptions options{.keeps_blank_rows = true};
+    StepOptions options;
     for (uint32_t position = 0; position < width; ++position) {
       parse.columns.push_back({.position = position, .slot = position + 1});
       options.names[position + 1] = plan_.sink_columns[position];
@@ -199,6 +199,7 @@ Status translate_table_reader(const ReadTable& table, Frame* frame) {
       {frame->variable, absl::StrCat(python_strs(rows.names), dialect_arguments(rows.dialect),
                                      rows.has_header ? "" : ", header=False", rows.ragged ? ", ragged=True" : "",
                                      !comment.empty() && syntax.guessed_comment ? ", comment=" + comment : "")});
+  if (rows.encoding == Encoding::kUtf8) frame->cells.reset();  // These cells have lost any bytes that are not UTF-8.
   return Ok();
 }
 

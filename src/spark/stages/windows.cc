@@ -102,7 +102,7 @@ StatusOr<Value> event_time(const Value& from, const TimeOptions& options, Frame*
   std::vector<std::string>& notes = frame->stages.notes;
   if (frame->phase == Frame::Phase::kFinite && options.delay_micros && std::ranges::count(notes, kNoLateRows) == 0)
     notes.emplace_back(kNoLateRows);
-  RS_ASSIGN_OR_RETURN(converted, as_time(from));
+  RS_ASSIGN_OR_RETURN(converted, as_dated_time(from));
   const Value time = frame->add_column(
       "event_time", call(Type::kTime, "required_time", {converted.code, python_str(from.name)}), true);
   RS_RETURN_IF_ERROR(add_watermark(time, options.delay_micros.value_or(kLiveDelayMicros), frame));
