@@ -18,10 +18,12 @@ def summands(value: Operand, text: Column, decimal: str) -> list[Column]:
     The last item is the number of places. Only the first branch of each item is evaluated for a plain number."""
     plain, valid, n = is_plain_number(text, decimal), is_numeral(text, decimal), ungrouped(text, decimal)
     places = places_of(n)
-    fits = F.abs(n.cast("double")) < F.when(places <= 9, 1e28).when(places <= 27, 1e10).otherwise(0)
+    fits = F.abs(n.cast("double")) < F.when(places <= 9, 1e28).when(places <= 18, 1e18).when(places <= 27, 1e10).otherwise(0)
     head, too_long = n.cast("decimal(38,9)"), fail("overflow", subject_of(value), text, " has too many digits for a sum on Spark")
+    rest = F.coalesce(*((n.try_cast(wide) - head.try_cast(wide)).cast("decimal(38,27)")
+                        for wide in ("decimal(37,27)", "decimal(37,18)")))
     return [F.when(plain, text.cast("decimal(38,9)")).when(valid & fits, head),
-            F.when(plain, None).when(valid & fits, n.try_cast("decimal(37,27)") - head.try_cast("decimal(37,27)")),
+            F.when(plain, None).when(valid & fits, rest),
             F.when(plain, None).when(valid & ~fits, F.when(n.rlike(r"^[-+]?\d{29}"), too_long).otherwise(n.cast("double"))),
             F.when(plain, digits_after_point(text)).when(valid, places).otherwise(no_number(value, text, decimal))]
 
@@ -84,13 +86,19 @@ def approximate_distinct(value: Operand) -> Column:
     return F.hll_sketch_estimate(F.hll_sketch_agg(F.concat(F.lit("."), text_of(value)), 14))
 
 
+def extreme(choose: Callable, value: Column, order: Column) -> Column:
+    """Applies F.min_by or F.max_by. Of equal values the longer spelling wins, so 1.50 is preferred to 1.5."""
+    def rank(order: Column, text: Column) -> Column:
+        return F.when(order.isNotNull(), F.struct(order, F.octet_length(text) * (-1 if choose is F.min_by else 1), text))
+    return choose(value, once(rank, order, text_of(value)))
+
+
 def extreme_by(choose: Callable, value: Column, order: Column) -> Column:
-    """Applies F.min_by or F.max_by. Among equal rows the least value wins, and of equal numbers the longer spelling."""
+    """Returns the value of the row that F.min_by or F.max_by chooses. Among equal rows, the least value wins."""
     def rank(order: Column, text: Column) -> Column:
         size = F.when(is_numeral(text), ungrouped(text).cast("double")).otherwise(float("inf"))
-        length = F.when(is_numeral(text), F.length(text))
         reversed_text = F.concat(F.translate(F.hex(text), "0123456789ABCDEF", "FEDCBA9876543210"), F.lit("G"))
-        ties = (size, -length, text) if choose is F.min_by else (-size, length, reversed_text)
+        ties = (size, text) if choose is F.min_by else (-size, reversed_text)
         return F.when(order.isNotNull() & text.isNotNull(), F.struct(order, *ties))
     return choose(value, once(rank, order, text_of(value)))
 
@@ -99,11 +107,13 @@ def canonical_cell(cell: Column, decimal: str = "plain", keeps_codes: bool = Fal
     """Prints an exact number as a computed one. With `keeps_codes`, 007 stays as it is."""
     def convert(text: Column) -> Column:
         is_changed = is_numeral(text, decimal) & ~text.rlike(r"^0\d") if keeps_codes else is_numeral(text, decimal)
-        return F.coalesce(F.when(is_changed, once(lambda n: F.when(~n.rlike("[en]"), n), canonical(ungrouped(text, decimal)))), text)
+        exact = once(lambda n: F.when(~n.rlike("[en]"), n), canonical(ungrouped(text, decimal)))
+        return F.coalesce(F.when(is_changed, exact), text)
     return once(convert, cell)
 
 
 def of_numbers_or_durations(value: Column, of_numbers: Callable, of_durations: Callable) -> Column:
     """Aggregates a difference, which is a duration if its operands were times."""
     is_duration = value.rlike("[hms]$")
-    return F.coalesce(duration_text(of_durations(to_duration(F.when(is_duration, value)))), of_numbers(F.when(~is_duration, value)))
+    length = of_durations(to_duration(F.when(is_duration, value)))
+    return F.coalesce(duration_text(length), of_numbers(F.when(~is_duration, value)))

@@ -21,10 +21,11 @@ VERSION_TEXT = r"^(?:v|\d{1,9}\.)\d{1,9}(?:\.\d{1,9}){1,4}(?:$|[-+:/])"
 
 def is_short_number(text: Column, decimal: str = "plain") -> Column:
     """True for a plain number of up to 15 digits. No two of them are the same DOUBLE."""
-    return (F.octet_length(text) <= 15) & text.rlike(r"^-?\d+\.?\d*\z" if decimal in ("plain", "point") else r"^-?\d+\z")
+    return (F.octet_length(text) <= 15) & text.rlike(r"^-?\d+\z" if decimal in ("comma", "auto") else r"^-?\d+\.?\d*\z")
 
 
-def compare_number(value: Operand, sign: str, other: int | float | Decimal, decimal: str = "plain", error: str = "number") -> Column:
+def compare_number(value: Operand, sign: str, other: int | float | Decimal, decimal: str = "plain",
+                   error: str = "value") -> Column:
     """Compares exactly. A missing value gives null. A word is unequal to every number, and has no order with it."""
     holds, exact = SIGNS[sign], Decimal(str(other))
 
@@ -37,9 +38,16 @@ def compare_number(value: Operand, sign: str, other: int | float | Decimal, deci
         is_short = is_short_number(text, decimal) if len(exact.as_tuple().digits) <= 15 else F.lit(False)
         result = F.when(is_short, holds(text.cast("double"), float(other))).when(is_numeral(text, decimal), slow)
         if sign in ("=", "!="):
-            result = result.when(~text.rlike(MISSING_TEXT + r"|^\s*[-+]?\d*[.,][\d.,]+\s*$") | text.rlike(VERSION_TEXT), sign == "!=")
+            is_word = ~text.rlike(MISSING_TEXT + r"|^\s*[-+]?\d*[.,][\d.,]+\s*$") | text.rlike(VERSION_TEXT)
+            result = result.when(is_word, sign == "!=")
         return result.otherwise(no_number(value, text, decimal, error))
     return once(test, text_of(value))
+
+
+def where_number(value: Operand, sign: str, other: int | float | Decimal, decimal: str = "plain") -> Column:
+    """The short form of `where` has its own error, and takes a word such as NA for unequal to every number."""
+    holds = compare_number(value, sign, other, decimal, "number")
+    return F.coalesce(holds, text_of(value).rlike("[A-Za-z]")) if sign == "!=" else holds
 
 
 def equal_to_any(value: Operand, others: list[int | Decimal], decimal: str = "plain") -> Column:
@@ -52,10 +60,11 @@ def equal_to_any(value: Operand, others: list[int | Decimal], decimal: str = "pl
     return once(test, text_of(value))
 
 
-def compare_time(value: Operand, sign: str, other: Column, spelling: str = "", yearless: bool = False) -> Column:
+def compare_time(value: Operand, sign: str, other: Column, spelling: str = "", yearless: bool = False,
+                 error: str = "value") -> Column:
     """Compares with a TIMESTAMP. A text that differs from its `spelling` only in digits is compared by bytes."""
     def test(text: Column, other: Column) -> Column:
-        by_time = SIGNS[sign](likely_time(value if isinstance(value, str) else text, yearless), other)
+        by_time = SIGNS[sign](likely_time(value if isinstance(value, str) else text, yearless, error), other)
         if sign in ("=", "!="):
             may_be_time = text.rlike(f"{ISO_TIME}|{OTHER_TIME}|{AMBIGUOUS_DATE}" + r"|^\d{9,}(?:\.\d*)?$")
             by_time = F.when(may_be_time, by_time).when(~text.rlike(MISSING_TEXT), sign == "!=")
@@ -66,11 +75,11 @@ def compare_time(value: Operand, sign: str, other: Column, spelling: str = "", y
     return once(test, text_of(value), other)
 
 
-def compare_duration(value: Operand, sign: str, other: Column) -> Column:
+def compare_duration(value: Operand, sign: str, other: Column, error: str) -> Column:
     """The number 0 needs no unit."""
     def test(text: Column) -> Column:
         length = try_microseconds(F.regexp_replace(text, r"^0(?:\.0*)?$", "0s"))
-        unlike = F.when(~text.rlike(MISSING_TEXT), sign == "!=") if sign in ("=", "!=") else no_duration(value, text)
+        unlike = F.when(~text.rlike(MISSING_TEXT), sign == "!=") if sign in ("=", "!=") else no_duration(value, text, error)
         return F.coalesce(SIGNS[sign](length, microseconds_in(other)), F.when(other.isNotNull(), unlike))
     return once(test, text_of(value))
 
@@ -91,13 +100,18 @@ def compare_boolean(value: Operand, sign: str, other: Column) -> Column:
 def compare_word(value: Operand, sign: str, word: Column, error: str) -> Column:
     """Orders a cell and a word by bytes. A number or a date has no order with a word."""
     return once(lambda text: F.when(is_numeral(text) | text.rlike(f"{ISO_TIME}|{AMBIGUOUS_DATE}"), fail(
-        error, subject_of(value), text, " cannot be compared with the text ", word)).otherwise(SIGNS[sign](text, word)), text_of(value))
+        error, subject_of(value), text, " cannot be compared with the text ", word))
+        .otherwise(SIGNS[sign](text, word)), text_of(value))
 
 
 def number_key(n: Column) -> Column:
-    """Orders numerals. The decimals decide between numbers that are the same DOUBLE."""
-    return once(lambda n: F.when(n.isNotNull(), F.struct(
-        n.cast("double").alias("size"), n.try_cast("decimal(38,0)").alias("whole"), n.try_cast("decimal(38,18)").alias("exact"))), n)
+    """Orders numerals by their DOUBLE, and then by what that has lost, which is nothing for up to 15 digits."""
+    def convert(n: Column) -> Column:
+        real = n.cast("double")
+        lost = [(n.try_cast(wide) - real.try_cast(wide)).cast("double") for wide in ("decimal(37,18)", "decimal(37,0)")]
+        rest = F.when(F.octet_length(n) <= 15, 0.0).otherwise(F.coalesce(*lost, F.lit(0.0)))
+        return F.when(n.isNotNull(), F.struct(real.alias("real"), rest.alias("rest")))
+    return once(convert, n)
 
 
 def version_key(text: Column) -> Column:
@@ -109,7 +123,7 @@ def version_key(text: Column) -> Column:
 
 def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words: bool = True) -> Column:
     """Orders numbers, then durations, times, versions and words. It is null if the value is missing."""
-    def ranked(rank: int, size: Column, word: Column = F.lit("")) -> Column:
+    def ranked(rank: int | Column, size: Column, word: Column = F.lit("")) -> Column:
         return F.struct(F.lit(rank).alias("rank"), size.alias("size"), word.alias("word"))
 
     def read(text: Column) -> Column:
@@ -122,14 +136,20 @@ def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words
             nanoseconds = F.regexp_extract(text, r":\d\d[.,]\d{6}(\d{1,3})", 1)
             return (F.when(time.isNotNull(), ranked(3, F.concat(time.cast("string"), F.lit("."), nanoseconds)))
                     .when(length.isNotNull(), ranked(2, length.cast("string")))
-                    .when(text.rlike(f"(?!{AMBIGUOUS_DATE}){VERSION_TEXT}"), ranked(4, zero, version_key(text)) if words else word)
+                    .when(text.rlike(VERSION_TEXT) & ~text.rlike(AMBIGUOUS_DATE),
+                          ranked(4, zero, version_key(text)) if words else word)
                     .when(text.rlike(unordered) | is_numeral(text, "point"), problem).otherwise(word))
         return (F.when(is_numeral(text, decimal), ranked(1, ungrouped(text, decimal)))
                 .when(text.rlike(MISSING_TEXT) if is_cell or not words else F.lit(False), None)
                 .when(~text.rlike(r"\d"), word)
                 .when(text.isNotNull(), once(other, F.unix_micros(try_timestamp(text, yearless=True)), try_microseconds(text))))
-    return once(lambda found: F.when(found.isNotNull(), F.struct(
-        found["rank"].alias("rank"), number_key(found["size"]), found["word"])), once(read, text_of(value)))
+
+    def convert(text: Column) -> Column:
+        general = once(lambda found: F.when(found.isNotNull(), ranked(found["rank"], number_key(found["size"]), found["word"])),
+                       read(text))
+        short = F.struct(text.cast("double").alias("real"), F.lit(0.0).alias("rest"))
+        return F.when(is_short_number(text, decimal), ranked(1, short)).otherwise(general)
+    return once(convert, text_of(value))
 
 
 def compare_values(a: Operand, sign: str, b: Operand, decimal: str = "plain") -> Column:

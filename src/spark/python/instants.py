@@ -13,7 +13,8 @@ ISO_TIME = (r"^ *\[?\d{4}(?:-\d\d|[-/]\d\d?[-/]\d\d?(?:[T ]\d\d?(?::\d\d(?::\d\d
             r" *(?:Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?)?)\]? *\z")
 MONTH_NAME = "(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*"
 # The other forms that the embedded engine reads. They must not pass for words.
-OTHER_TIME = (rf"^ *\[?(?:\d{{4}}[-/]\d\d?[-/]\d\d?[Tt ]\d?\d:\d\d|\d{{8}}T\d{{4}}|(?:\w{{3,9}}[ ,]+)?(?:\d\d?[ /-]*)?{MONTH_NAME}"
+OTHER_TIME = (rf"^ *\[?(?:\d{{4}}[-/]\d\d?[-/]\d\d?[Tt ]\d?\d:\d\d|\d{{8}}T\d{{4}}"
+              rf"|(?:\w{{3,9}}[ ,]+)?(?:\d\d?[ /-]*)?{MONTH_NAME}"
               r"[ /,-]+\d\d?(?:\d\d|\b))[-+\d :.,]*(?i:[ap]m)? *(?:[A-Z]{1,4})?[-+\d :]*(?:\[.*)?\]? *\z")
 YEARLESS_TIME = rf"^{MONTH_NAME} +\d\d?(?: \d\d:\d\d(?::\d\d(?:\.\d+)?)?)?\z"
 DURATION_UNITS = {"w|wks?|weeks?": 604800e6, "d|days?": 86400e6, "h|hrs?|hours?": 3600e6, "m|mins?|minutes?": 60e6,
@@ -47,22 +48,22 @@ def unread_time(value: Operand, text: Column) -> Column:
     return fail("value", subject_of(value), text, " has no year, or a form that Spark does not read; use strptime")
 
 
-def to_time(value: Operand, strict: bool = True, yearless: bool = False) -> Column:
+def to_time(value: Operand, strict: bool = True, yearless: bool = False, error: str = "value") -> Column:
     """Reads a time in text, or a Unix time. Other text is an error if `strict`, and otherwise null."""
     def convert(text: Column) -> Column:
         other = F.when(text.rlike(OTHER_TIME) & ~text.rlike(ISO_TIME), unread_time(value, text))
         if strict:
-            other = other.when(~text.rlike(MISSING_TEXT), fail("value", subject_of(value), text, " is not a time"))
+            other = other.when(~text.rlike(MISSING_TEXT), fail(error, subject_of(value), text, " is not a time"))
         return F.when(text.rlike(r"^[1-9]\d{11,13}\z"), F.timestamp_millis(text.cast("long"))).otherwise(F.coalesce(
             try_timestamp(text, yearless), F.when(is_numeral(text), unix_time(ungrouped(text))), other))
     return once(convert, text_of(value))
 
 
-def likely_time(value: Operand, yearless: bool = False) -> Column:
+def likely_time(value: Operand, yearless: bool = False, error: str = "value") -> Column:
     """Next to a time, a number is a Unix time only in the years 1985 to 2286. So 20260301 is not one."""
     return once(lambda text: once(lambda time: F.when(~F.year(time).between(1985, 2286) & is_numeral(text), fail(
-        "value", subject_of(value), text, " is a number, and not a time")).otherwise(time),
-        to_time(value if isinstance(value, str) else text, yearless=yearless)), text_of(value))
+        error, subject_of(value), text, " is a number, and not a time")).otherwise(time),
+        to_time(value if isinstance(value, str) else text, yearless=yearless, error=error)), text_of(value))
 
 
 def dated_time(time: Column) -> Column:
@@ -96,7 +97,8 @@ def try_microseconds(text: Column) -> Column:
 
     def convert(text: Column) -> Column:
         parts = F.regexp_extract_all(text, F.lit(r"[\d.]+ *\p{L}+"), 0)
-        total = F.aggregate(parts, F.lit(0).cast("decimal(30,3)"), lambda total, part: (total + length(part)).cast("decimal(30,3)"))
+        wide = "decimal(30,3)"
+        total = F.aggregate(parts, F.lit(0).cast(wide), lambda total, part: (total + length(part)).cast(wide))
         form = "".join(rf"(?:\d{{1,13}}(?:\.\d*)? *(?:{names}),? *)?" for names in DURATION_UNITS)
         return F.when(text.rlike(rf"^ *-?(?=\d){form}\z"), total * F.when(text.contains("-"), -1).otherwise(1))
     clock = r"(?<![\d:])(\d{1,6}):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))? *$"
@@ -108,8 +110,8 @@ def try_duration(text: Column) -> Column:
     return duration_of(F.floor(try_microseconds(text)))
 
 
-def no_duration(value: Operand, text: Column) -> Column:
-    return F.when(~text.rlike(MISSING_TEXT), fail("value", subject_of(value), text, " is not a duration"))
+def no_duration(value: Operand, text: Column, error: str = "value") -> Column:
+    return F.when(~text.rlike(MISSING_TEXT), fail(error, subject_of(value), text, " is not a duration"))
 
 
 def to_duration(value: Operand) -> Column:
@@ -124,8 +126,8 @@ def duration_text(interval: Column) -> Column:
 
     def spell(signed: Column) -> Column:
         n = F.abs(signed)
-        long = F.concat_ws("", part(F.floor(n / (3600 * 10**6)), 0, "h"), part(F.floor(n % (3600 * 10**6) / (60 * 10**6)), 0, "m"),
-                           part(n % (60 * 10**6), 6, "s"))
+        minutes = F.floor(n / (60 * 10**6))
+        long = F.concat_ws("", part(F.floor(minutes / 60), 0, "h"), part(minutes % 60, 0, "m"), part(n % (60 * 10**6), 6, "s"))
         return F.concat(F.when(signed < 0, "-").otherwise(""), F.when(n == 0, "0s").when(n < 1000, part(n, 0, "us"))
                         .when(n < 10**6, part(n, 3, "ms")).when(n >= 10**6, long))
     return once(spell, microseconds_in(interval))

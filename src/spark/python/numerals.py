@@ -3,6 +3,7 @@
 A DECIMAL column has one scale, and Spark rounds a product that does not fit. Text keeps the places of each number.
 numeral() checks a text, and the arithmetic takes and gives such numerals. The argument `decimal` is the decimal mark of
 a column: "point", "comma", "auto" if it is unknown, or "plain" for a point where the meaning of a comma is unknown.
+It is "text" outside a table, where numbers have no thousands separators.
 """
 from __future__ import annotations
 
@@ -21,13 +22,15 @@ AMOUNT_TEXT = (r"^ *(-?)(?=[$€£¥₹₩₽]|.*[^\d .,a-fA-F]|.*\d *(?:B|bytes
 
 def is_plain_number(text: Column, decimal: str) -> Column:
     """True for the usual spelling of a number, which needs no further checks."""
-    return text.rlike(r"^-?\d{1,18}(?:\.\d{1,9})?\z" if decimal in ("plain", "point") else r"^-?\d{1,18}\z")
+    return text.rlike(r"^-?\d{1,18}\z" if decimal in ("comma", "auto") else r"^-?\d{1,18}(?:\.\d{1,9})?\z")
 
 
 def is_numeral(text: Column, decimal: str = "plain") -> Column:
     """True for any spelling of a number. Spark's casts would also accept 5d and 0x1p3."""
     marks = {"comma": [",."], "auto": [".,", ",."]}.get(decimal, [".,"])
     forms = [rf"(?:\d+|[1-9]\d{{0,2}}(?:[{group}{THOUSANDS}]\d{{3}})+)(?:[{mark}]\d*)?|[{mark}]\d+" for mark, group in marks]
+    if decimal == "text":
+        forms = [r"\d+\.?\d*|\.\d+"]
     return text.rlike(rf"^(?!{AMBIGUOUS_NUMBER.get(decimal, '$')})\s*(?:[-+−]?(?:{'|'.join(forms)})(?:[eE][-+]?\d{{1,9}})?"
                       r"|[-+]?(?:Infinity|Inf|inf)|NaN|nan)\s*$")
 
@@ -105,7 +108,9 @@ def unscaled(whole: Column, places: Column) -> Column:
         before = F.greatest(F.length(digits) - places, F.lit(1))
         pointed = F.overlay(F.lpad(digits, before + places, "0"), F.lit("."), before + 1, 0)
         return F.concat(sign, F.when(places == 0, digits).when(places <= 38, pointed))
-    return once(lambda i: spell(F.when(i < 0, "-").otherwise(""), F.abs(i).cast("string")), whole)
+    # Spark's abs() would round a DECIMAL to 34 digits.
+    return once(lambda text: spell(F.when(text.startswith("-"), "-").otherwise(""), F.substring_index(text, "-", -1)),
+                whole.cast("string"))
 
 
 def fixed_text(exact: Column, places: Column) -> Column:
@@ -145,10 +150,15 @@ def marked_json_cell(value: Operand, decimal: str) -> Column:
     return once(convert, text_of(value))
 
 
-def calculated(a: Operand, b: Operand, exact: Callable, inexact: Callable) -> Column:
-    """Applies an operator to two numerals. The result is a float if 38 digits do not hold it."""
-    return once(lambda a, b: F.coalesce(exact(a, b), float_text(inexact(a.cast("double"), b.cast("double")))),
-                text_of(a), text_of(b))
+def calculated(a: Operand, b: Operand, exact: Callable, inexact: Callable, small: Callable | None = None) -> Column:
+    """Applies an operator to two numerals. The result is a float if 38 digits do not hold it.
+
+    `small` is a shortcut for whole numbers of up to nine digits; by default it is `inexact`."""
+    def apply(a: Column, b: Column) -> Column:
+        return F.when(a.rlike(r"^-?\d{1,9}$") & b.rlike(r"^-?\d{1,9}$"),
+                      (small or inexact)(a.cast("long"), b.cast("long")).cast("string")).otherwise(
+            F.coalesce(exact(a, b), float_text(inexact(a.cast("double"), b.cast("double")))))
+    return once(apply, text_of(a), text_of(b))
 
 
 def aligned(operation: Callable) -> Callable:
@@ -195,7 +205,7 @@ def divisor(y: Column) -> Column:
 
 
 def remainder(a: Operand, b: Operand) -> Column:
-    return calculated(a, b, aligned(lambda x, y: x % divisor(y)), float_remainder)
+    return calculated(a, b, aligned(lambda x, y: x % divisor(y)), float_remainder, lambda x, y: x % divisor(y))
 
 
 def float_remainder(x: Column, y: Column) -> Column:
@@ -207,7 +217,7 @@ def quotient(a: Operand, b: Operand) -> Column:
     def exact(a: Column, b: Column) -> Column:
         whole = once(lambda x, y: F.try_divide(x - x % divisor(y), y), scaled(a, F.lit(0)), scaled(b, F.lit(0)))
         return F.when(places_of(a) + places_of(b) == 0, whole.cast("decimal(38,0)").cast("string"))
-    return calculated(a, b, exact, lambda x, y: x / divisor(y))
+    return calculated(a, b, exact, lambda x, y: x / divisor(y), lambda x, y: F.call_function("div", x, divisor(y)))
 
 
 def divide(x: Column, y: Column) -> Column:

@@ -59,10 +59,10 @@ StatusOr<Value> of_numbers(const Aggregation& aggregation, const Value& value) {
   if (value.type == Type::kFloat || value.type == Type::kNull) return of_reals(aggregation, real);
   if (aggregation.kind == AggregateKind::kSum && (value.type == Type::kInteger || value.type == Type::kDecimal))
     return of_reals(aggregation, value);
-  if (aggregation.kind == AggregateKind::kSum) return call_with_mark(Type::kNumber, "exact_sum", value);
-  if (aggregation.kind == AggregateKind::kDecimalAverage) return call_with_mark(Type::kNumber, "exact_mean", value);
+  if (aggregation.kind == AggregateKind::kSum) return call_on_number(Type::kNumber, "exact_sum", value);
+  if (aggregation.kind == AggregateKind::kDecimalAverage) return call_on_number(Type::kNumber, "exact_mean", value);
   if (aggregation.kind == AggregateKind::kAverage && value.type != Type::kInteger)
-    return call_with_mark(Type::kFloat, "float_mean", value);
+    return call_on_number(Type::kFloat, "float_mean", value);
   return of_reals(aggregation, real);
 }
 
@@ -79,7 +79,7 @@ Value extreme(bool greatest, const Value& value) {
     return with_traits_of(value, call(value.type, greatest ? "F.max" : "F.min", {value.argument()}));
   const bool is_checked = value.accepts != Value::Accepts::kAnything;
   const Value found = with_traits_of(
-      value, call(value.type, "extreme_by", {greatest ? "F.max_by" : "F.min_by", value.code, order_key(value).code}));
+      value, call(value.type, "extreme", {greatest ? "F.max_by" : "F.min_by", value.code, order_key(value).code}));
   if (value.type == Type::kNumber || (value.type != Type::kCell && !is_checked)) return found;
   std::vector<std::string> options;
   if (!is_checked) options.emplace_back("keeps_codes=True");

@@ -133,7 +133,7 @@ StatusOr<Value> apply_operator(std::string_view sign, Arguments arguments) {
 template <bool kAlways>
 StatusOr<Value> change_sign(Arguments arguments) {
   const Value& value = arguments[0];
-  if (value.type == Type::kDuration || (is_numeric(value) && value.type != Type::kNumber)) {
+  if (value.type == Type::kDuration || value.type == Type::kInteger || value.type == Type::kFloat) {
     if (!kAlways) return call(value.type, "F.abs", {value.argument()});
     return Value{.type = value.type, .code = "-" + value.operand(), .is_operation = true};
   }

@@ -20,7 +20,7 @@ StatusOr<Value> number_to_cast(const Value& value) {
   if (value.type == Type::kBoolean) return cast_to(Type::kInteger, value, "long");
   if (!is_untyped(value)) return null_unless_strict<kStrict>(wrong_type(value, "is not a number"));
   const Value text = value.type == Type::kJson ? call(Type::kText, "with_booleans_as_digits", {value.code}) : value;
-  return call_with_mark(Type::kNumber, "numeral", text, {kStrict ? "error=\"value\"" : "error=None"});
+  return call_on_number(Type::kNumber, "numeral", text, {kStrict ? "error=\"value\"" : "error=None"});
 }
 
 template <bool kStrict>

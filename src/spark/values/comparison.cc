@@ -40,7 +40,8 @@ StatusOr<Value> compare_kinds(const Value& a, std::string_view sign, const Value
   return call(Type::kBoolean, "F.when", {both, sign == "=" ? "False" : "True"});
 }
 
-StatusOr<Value> compare_with_time(const Value& value, std::string_view sign, const Value& other) {
+StatusOr<Value> compare_with_time(const Value& value, std::string_view sign, const Value& other,
+                                  std::string_view error) {
   RS_ASSIGN_OR_RETURN(time, as_time(other));
   if (is_time(value)) return native(value, sign, time);
   if (!is_untyped(value) && !is_numeric(value)) return compare_kinds(value, sign, other);
@@ -49,14 +50,17 @@ StatusOr<Value> compare_with_time(const Value& value, std::string_view sign, con
   const std::string spelling = constant_text(other).value_or("");
   if (RE2::FullMatch(spelling, ordered_by_bytes)) arguments.push_back(python_str(spelling));
   if (time.may_lack_year) arguments.emplace_back("yearless=True");
+  if (error != "value") arguments.push_back("error=" + python_str(error));
   return call(Type::kBoolean, "compare_time", arguments);
 }
 
-StatusOr<Value> compare_with_duration(const Value& value, std::string_view sign, const Value& other) {
+StatusOr<Value> compare_with_duration(const Value& value, std::string_view sign, const Value& other,
+                                      std::string_view error) {
   RS_ASSIGN_OR_RETURN(duration, as_duration(other));
   if (value.type == Type::kDuration) return native(value, sign, duration);
   if (!is_untyped(value)) return compare_kinds(value, sign, other);
-  return call(Type::kBoolean, "compare_duration", {value.argument(), python_str(sign), duration.code});
+  return call(Type::kBoolean, "compare_duration",
+              {value.argument(), python_str(sign), duration.code, python_str(error)});
 }
 
 StatusOr<Value> compare_with_boolean(const Value& value, std::string_view sign, const Value& truth) {
@@ -66,8 +70,7 @@ StatusOr<Value> compare_with_boolean(const Value& value, std::string_view sign, 
   return call(Type::kBoolean, "compare_boolean", {value.argument(), python_str(sign), truth.code});
 }
 
-StatusOr<Value> compare_with_number(const Value& value, std::string_view sign, const Value& number,
-                                    std::string_view error) {
+StatusOr<Value> compare_with_number(const Value& value, std::string_view sign, const Value& number) {
   RS_CHECK(is_numeric(number), "the caller has checked the type");
   if (value.type == Type::kDuration && constant_integer(number) == 0)
     return native(value, sign, constant_of(rows::Value::of_duration(0)));
@@ -81,11 +84,8 @@ StatusOr<Value> compare_with_number(const Value& value, std::string_view sign, c
   if (is_exact(value) && is_exact(number)) return native(value, sign, number);
   if (value.may_be_duration && constant_integer(number) == 0)
     return call(Type::kBoolean, "compare_with_zero", {value.code, python_str(sign)});
-  if (number.constant) {
-    std::vector<std::string> further = {python_str(sign), text_operand(number)};
-    if (error != "number") further.push_back("error=" + python_str(error));
-    return call_with_mark(Type::kBoolean, "compare_number", value, further);
-  }
+  if (number.constant)
+    return call_with_mark(Type::kBoolean, "compare_number", value, {python_str(sign), text_operand(number)});
   if (tests_equality(sign) && is_untyped(value))
     return negated_if(sign == "!=", call_with_mark(Type::kBoolean, "equal_numbers", value, {text_operand(number)}));
   return call(Type::kBoolean, "compare_numbers", {numeral_operand(value), python_str(sign), text_operand(number)});
@@ -102,8 +102,8 @@ StatusOr<Value> compare_with_text(const Value& value, std::string_view sign, con
     return native(may_be_empty ? call(Type::kText, "F.coalesce", {value.argument(), word.code}) : as_text(value), sign,
                   word);
   }
-  if (reading.kind == ReadingKind::kTime) return compare_with_time(value, sign, word);
-  if (reading.kind == ReadingKind::kDuration) return compare_with_duration(value, sign, word);
+  if (reading.kind == ReadingKind::kTime) return compare_with_time(value, sign, word, error);
+  if (reading.kind == ReadingKind::kDuration) return compare_with_duration(value, sign, word, error);
   if (reading.kind == ReadingKind::kNumber && reading.unit.empty())
     return compare(value, sign, constant_of(rows::without_spelling(reading.value)), error);
   if (reading.kind == ReadingKind::kNumber)
@@ -238,13 +238,13 @@ StatusOr<Value> compare(const Value& left, std::string_view sign, const Value& r
   if (precedence(left) > precedence(right)) return compare(right, mirrored(sign), left, error);
   if (is_untyped(right) && right.constant)
     return compare_with_text(left, sign, text_constant(*constant_text(right)), error);
-  if (is_time(right)) return compare_with_time(left, sign, right);
+  if (is_time(right)) return compare_with_time(left, sign, right, error);
   if (right.type == Type::kDuration) {
-    if (is_numeric(left) && left.constant) return compare_with_number(right, mirrored(sign), left, error);
-    return compare_with_duration(left, sign, right);
+    if (is_numeric(left) && left.constant) return compare_with_number(right, mirrored(sign), left);
+    return compare_with_duration(left, sign, right, error);
   }
   if (right.type == Type::kBoolean) return compare_with_boolean(left, sign, right);
-  if (is_numeric(right)) return compare_with_number(left, sign, right, error);
+  if (is_numeric(right)) return compare_with_number(left, sign, right);
   return compare_texts(left, sign, right);
 }
 

@@ -93,7 +93,7 @@ StatusOr<Value> as_integer(const Value& value) {
   if (value.type == Type::kInteger) return value;
   if (value.type == Type::kNull) return cast_to(Type::kInteger, value, "long");
   if (!is_untyped(value) && !is_numeric(value)) return wrong_type(value, "is not a whole number");
-  return call_with_mark(Type::kInteger, "to_integer", value);
+  return call_on_number(Type::kInteger, "to_integer", value);
 }
 
 StatusOr<Value> as_exact(const Value& value) {
@@ -101,8 +101,8 @@ StatusOr<Value> as_exact(const Value& value) {
   if (value.type == Type::kNull) return cast_to(Type::kInteger, value, "long");
   if (const std::optional<Value> number = converted_constant(value, rows::as_number)) return *number;
   if (!is_untyped(value) && !is_numeric(value)) return wrong_type(value, "is not a number");
-  Value exact = call_with_mark(Type::kDecimal, "to_decimal", value);
-  exact.places = "once(places_of, " + call_with_mark(Type::kNumber, "numeral", value).code + ")";
+  Value exact = call_on_number(Type::kDecimal, "to_decimal", value);
+  exact.places = "once(places_of, " + call_on_number(Type::kNumber, "numeral", value).code + ")";
   return exact;
 }
 
@@ -113,7 +113,7 @@ StatusOr<Value> as_float(const Value& value) {
   if (content && content->is_number()) return constant_of(rows::Value::of_float(rows::to_double(*content)));
   if (is_numeric(value) || value.type == Type::kNull) return cast_to(Type::kFloat, value, "double");
   if (!is_untyped(value)) return wrong_type(value, "is not a number");
-  return call_with_mark(Type::kFloat, "to_float", value);
+  return call_on_number(Type::kFloat, "to_float", value);
 }
 
 StatusOr<Value> as_time(const Value& value) {
@@ -165,7 +165,7 @@ Value order_key(const Value& value) {
   if (value.type == Type::kNumber) return call(Type::kNull, "number_key", {value.code});
   if (!is_untyped(value)) return value;
   if (value.accepts == Value::Accepts::kNumbers)
-    return call(Type::kNull, "number_key", {call_with_mark(Type::kNumber, "numeral", value).code});
+    return call(Type::kNull, "number_key", {call_on_number(Type::kNumber, "numeral", value).code});
   std::vector<std::string> options;
   if (value.type != Type::kCell) options.emplace_back("is_cell=False");
   if (value.accepts == Value::Accepts::kQuantities) options.emplace_back("words=False");

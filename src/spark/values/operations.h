@@ -41,6 +41,8 @@ std::string pointed_operand(const Value& value);  // A number in a cell gets a d
 std::vector<std::string> operands_with_mark(Arguments values);
 // Calls `function` with the value, the further arguments, and the decimal mark if it is not the default.
 Value call_with_mark(Type type, std::string_view function, const Value& value, std::vector<std::string> further = {});
+// The same for a function that needs a number. Only a cell may have thousands separators there.
+Value call_on_number(Type type, std::string_view function, const Value& value, std::vector<std::string> further = {});
 // Returns a Column that compares with another; a constant becomes a Python literal where PySpark accepts one.
 std::string literal_or_code(const Value& value);
 

@@ -199,7 +199,7 @@ std::string pointed_operand(const Value& value) {
 }
 
 std::string numeral_operand(const Value& value) {
-  return is_untyped(value) ? call_with_mark(Type::kNumber, "numeral", value).code : text_operand(value);
+  return is_untyped(value) ? call_on_number(Type::kNumber, "numeral", value).code : text_operand(value);
 }
 
 std::vector<std::string> operands_with_mark(Arguments values) {
@@ -220,5 +220,10 @@ Value call_with_mark(Type type, std::string_view function, const Value& value, s
   further.insert(further.begin(), text_operand(value));
   if (has_own_mark(value)) further.push_back("decimal=" + mark_literal(value.mark));
   return call(type, function, further);
+}
+
+Value call_on_number(Type type, std::string_view function, const Value& value, std::vector<std::string> further) {
+  if (value.type == Type::kText || value.type == Type::kJson) further.emplace_back("decimal=\"text\"");
+  return call_with_mark(type, function, value, std::move(further));
 }
 }  // namespace rs::spark

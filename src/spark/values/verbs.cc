@@ -1,6 +1,7 @@
 // The functions that the planner calls on behalf of verbs (rows/functions/verbs.cc).
 #include "absl/strings/ascii.h"
 #include "base/check.h"
+#include "format/text/python_text.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "spark/functions/patterns.h"
@@ -24,11 +25,9 @@ Value text_or_empty(const Value& value) {
 StatusOr<Value> short_number_test(const Value& value, const std::string& sign, const std::string& word) {
   const std::optional<rows::Value> number = rows::as_number(rows::Value::of_text(word));
   RS_CHECK(number && !number->is_null(), "the condition was checked with the job");
-  RS_ASSIGN_OR_RETURN(holds, compare(value, sign, constant_of(rows::without_spelling(*number)), "number"));
-  if (sign != "!=" || !is_untyped(value)) return holds;
-  // A word such as NA is unequal to every number, as other words are.
-  return call(Type::kBoolean, "F.coalesce",
-              {holds.code, method(Type::kBoolean, as_text(value), "rlike(\"[A-Za-z]\")").code});
+  const Value constant = constant_of(rows::without_spelling(*number));
+  if (!is_untyped(value) || value.may_be_duration) return compare(value, sign, constant);
+  return call_with_mark(Type::kBoolean, "where_number", value, {python_str(sign), text_operand(constant)});
 }
 
 StatusOr<Value> short_equality(const Value& value, const std::string& word) {
@@ -36,10 +35,8 @@ StatusOr<Value> short_equality(const Value& value, const std::string& word) {
   if (word == "true" || word == "false")
     return operation(Type::kBoolean, call(Type::kText, "F.lower", {text.argument()}), "==", constant);
   if (word.empty()) return operation(Type::kBoolean, text_or_empty(value), "==", constant);
-  if (word == "null") {
-    // An empty cell is not the null of JSON, but the two cannot be told apart here.
+  if (word == "null" && (value.type != Type::kCell || value.is_member))
     return operation(Type::kBoolean, call(Type::kText, "F.coalesce", {text.argument(), constant.code}), "==", constant);
-  }
   const rows::Reading reading = rows::read_value(rows::Value::of_text(word));
   const bool by_bytes = !rows::may_equal_other_text(reading) || reading.kind == rows::Reading::Kind::kNumber;
   return compare(by_bytes ? text : value, "=", constant, "number");
