@@ -24,22 +24,37 @@ constexpr size_t kQuotedLogBytes = 2000;
 constexpr char kWholeLog[] = "to see Spark's full log: rainstorm export spark 'JOB' > job.py; spark-submit job.py";
 
 // The kinds of JobError in python/.
-constexpr std::pair<std::string_view, ErrorId> kErrorKinds[] = {
-    {"number", ErrorId::kNotANumber},       {"overflow", ErrorId::kNumberOverflow},
-    {"value", ErrorId::kValueType},         {"no match", ErrorId::kNoMatch},
-    {"csv", ErrorId::kBrokenCsv},           {"json", ErrorId::kBrokenJson},
-    {"width", ErrorId::kRowWidth},          {"program", ErrorId::kProgramFailed},
-    {"start", ErrorId::kProgramStart},      {"no input", ErrorId::kNoInput},
-    {"input", ErrorId::kInputChanged},      {"damaged", ErrorId::kInputDamaged},
-    {"not text", ErrorId::kInputKind},      {"table", ErrorId::kTableUnclear},
-    {"data loss", ErrorId::kDataLoss},      {"output exists", ErrorId::kOutputExists},
-    {"output", ErrorId::kOutputPath},       {"output denied", ErrorId::kOutputDenied},
-    {"partition", ErrorId::kPartitionName}, {"parquet type", ErrorId::kParquetType},
-    {"job changed", ErrorId::kJobChanged},  {"busy", ErrorId::kStateBusy},
-    {"message", ErrorId::kKafkaValue},      {"rejected", ErrorId::kKafkaRejected},
-    {"vanished", ErrorId::kSourceVanished}, {"lacks", ErrorId::kServerLacks},
-    {"away", ErrorId::kServerAway},         {"denied", ErrorId::kServerDenied},
-    {"unsupported", ErrorId::kNotInSpark},  {"package", ErrorId::kNoSpark}};
+constexpr std::pair<std::string_view, ErrorId> kErrorKinds[] = {{"number", ErrorId::kNotANumber},
+                                                                {"overflow", ErrorId::kNumberOverflow},
+                                                                {"value", ErrorId::kValueType},
+                                                                {"no match", ErrorId::kNoMatch},
+                                                                {"csv", ErrorId::kBrokenCsv},
+                                                                {"json", ErrorId::kBrokenJson},
+                                                                {"width", ErrorId::kRowWidth},
+                                                                {"program", ErrorId::kProgramFailed},
+                                                                {"start", ErrorId::kProgramStart},
+                                                                {"no input", ErrorId::kNoInput},
+                                                                {"input", ErrorId::kInputChanged},
+                                                                {"damaged", ErrorId::kInputDamaged},
+                                                                {"not text", ErrorId::kInputKind},
+                                                                {"table", ErrorId::kTableUnclear},
+                                                                {"data loss", ErrorId::kDataLoss},
+                                                                {"output exists", ErrorId::kOutputExists},
+                                                                {"output", ErrorId::kOutputPath},
+                                                                {"output denied", ErrorId::kOutputDenied},
+                                                                {"partition", ErrorId::kPartitionName},
+                                                                {"parquet type", ErrorId::kParquetType},
+                                                                {"job changed", ErrorId::kJobChanged},
+                                                                {"busy", ErrorId::kStateBusy},
+                                                                {"message", ErrorId::kKafkaValue},
+                                                                {"rejected", ErrorId::kKafkaRejected},
+                                                                {"vanished", ErrorId::kSourceVanished},
+                                                                {"lacks", ErrorId::kServerLacks},
+                                                                {"away", ErrorId::kServerAway},
+                                                                {"denied", ErrorId::kServerDenied},
+                                                                {"unsupported", ErrorId::kNotInSpark},
+                                                                {"package", ErrorId::kNoSpark},
+                                                                {"output is input", ErrorId::kOutputIsInput}};
 
 // The fields are "error", the kind, the message, and the names and values of details.
 Status reported_error(const std::vector<std::string>& fields) {

@@ -69,7 +69,6 @@ TEST(SparkProgram, AsksSparkForTheColumnsOfParquetAtAUrl) {
 
 TEST(SparkProgram, WritesToAUrlOnlyBelowASlash) {
   EXPECT_EQ(error_id(exported("file:a > hdfs://nn:8020/out").status()), ErrorId::kBadSink);
-  EXPECT_EQ(error_id(exported("hdfs://nn:8020/out/*.txt > hdfs://nn:8020/out/").status()), ErrorId::kOutputIsInput);
 }
 
 TEST(PythonText, StaysInItsLiteralOrComment) {

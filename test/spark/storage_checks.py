@@ -9,10 +9,12 @@ import json
 import os
 import re
 import subprocess
+import time
 import uuid
 from pathlib import Path
 from typing import Any
 
+from comparison import PATIENCE_S
 from testbed import Testbed
 
 SHORT = ["check_a_copy_that_differs_only_in_the_middle"]
@@ -71,7 +73,7 @@ def check_a_copy_that_differs_only_in_the_middle(site: Testbed) -> None:
 
 def check_one_worker_with_another_file(site: Testbed) -> None:
     ours = numbered(50_000)
-    folder = with_copies(site, "app.log", ours, ours, ours.replace(b"500\n", b"XXX\n"))
+    folder = with_copies(site, "app.log", ours, ours, ours.replace(b"500\n", b"abc\n"))
     done = site.run("file:app.log", cwd=folder, env=SMALL_TASKS)
     if done.stdout != ours:  # Spark may have repeated all of that worker's tasks on the other one.
         stops(done, "RS3204")
@@ -155,11 +157,11 @@ def check_local_parquet_is_the_drivers(site: Testbed) -> None:
 
 def check_parquet_keeps_its_types(site: Testbed) -> None:
     import pyarrow  # type: ignore
-    time = datetime.datetime(2026, 3, 1, 10, 0, 0, 500_000)
+    moment = datetime.datetime(2026, 3, 1, 10, 0, 0, 500_000)
     folder, columns = site.local_folder(), {
         "small": pyarrow.array([1, None], "int16"), "ratio": pyarrow.array([0.1, 2], "float32"), "text": ["007", "8"],
-        "price": [decimal.Decimal("12.50"), None], "day": [time.date(), None], "local": [time, None],
-        "utc": [time.replace(tzinfo=datetime.timezone.utc), None], "bytes": [b"\xff" * 70, None],
+        "price": [decimal.Decimal("12.50"), None], "day": [moment.date(), None], "local": [moment, None],
+        "utc": [moment.replace(tzinfo=datetime.timezone.utc), None], "bytes": [b"\xff" * 70, None],
         "user": [{"id": 1, "tags": ["a"]}, None], "yes": [True, False]}
     (folder / "in.parquet").write_bytes(parquet_bytes(columns))
     answer(site.run("parquet:in.parquet > parquet:out.parquet", cwd=folder, where="local"))
@@ -214,6 +216,26 @@ def check_objects_that_spark_would_misread(site: Testbed) -> None:
     stops(site.run(f"s3://{bucket}/packed", cwd=site.folder()), "RS1500", ".gz")
     stops(site.run(f"s3://{bucket}/p.parquet", cwd=site.folder()), "parquet:")
     stops(site.run(f"json:s3://{bucket}/bad.json | sum a", cwd=site.folder()), "RS1034")
+
+
+def check_an_object_that_is_replaced_during_the_job(site: Testbed) -> None:
+    bucket, folder = put_objects(site, {"in/a": b"old\n"}), site.shared_folder()
+    (folder / "wait").write_text(f"#!/bin/sh\ncat; touch {folder}/read; until [ -e {folder}/replaced ]; do sleep 0.1; done\n")
+    (folder / "wait").chmod(0o755)
+    job = site.start(f"s3://{bucket}/in/ | ./wait", cwd=folder)
+    while not (folder / "read").exists() and job.poll() is None:
+        time.sleep(0.1)
+    site.s3.client().put_object(Bucket=bucket, Key="in/a", Body=b"new\n")
+    (folder / "replaced").touch()
+    output, errors = job.communicate(timeout=PATIENCE_S)
+    assert job.returncode != 0 and not output and b"RS1609" in errors, errors
+
+
+def check_output_too_large_to_collect_at_once(site: Testbed) -> None:
+    folder, lines = site.shared_folder(), b"".join(b"%06d%s\n" % (n, b"x" * 2000) for n in range(20_000))
+    (folder / "in").write_bytes(lines)
+    answer(site.run("file:in > file:out", cwd=folder))
+    assert (folder / "out").read_bytes() == lines
 
 
 def check_tables_from_s3_to_s3(site: Testbed) -> None:

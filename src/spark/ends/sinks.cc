@@ -8,7 +8,7 @@
 #include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "connectors/partitioned/partitioning.h"
+#include "connectors/file/output.h"
 #include "format/parquet/types.h"
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
@@ -80,13 +80,16 @@ StatusOr<std::string> parquet_parts(const JobSpec& job, const Stages& stages) {
   return "ParquetParts(" + absl::StrJoin(arguments, ", ") + ")";
 }
 
+const char* part_extension(const SinkSpec& sink) {
+  if (sink.parquet) return "parquet";
+  if (sink.json) return "jsonl";
+  return sink.csv ? "csv" : "txt";
+}
+
 std::string text_parts(const SinkSpec& sink, const Stages& stages) {
   RS_CHECK(stages.form == ResultForm::kLines, "a sink of text gets lines");
   const auto compress = sink.settings.find("compress");
-  return absl::StrCat("TextParts(run, ",
-                      python_str(sink.json  ? "jsonl"
-                                 : sink.csv ? "csv"
-                                            : "txt"),
+  return absl::StrCat("TextParts(run, ", python_str(part_extension(sink)),
                       stages.header.empty() ? "" : ", header=" + python_bytes(stages.header),
                       compress == sink.settings.end() ? "" : ", compression=" + python_str(compress->second), ")");
 }
@@ -96,15 +99,14 @@ std::string without_final_slashes(std::string path) {
   return path;
 }
 
-// The parts in an HDFS directory are replaced, so it must not hold the job's input.
-Status check_not_read(const JobSpec& job) {
-  const std::string root = without_final_slashes(job.sink.path) + "/";
-  for (size_t input = 0; input < job.inputs(); ++input) {
-    if (job.source_of(input).scheme != "hdfs") continue;
-    const std::string& path = job.source_of(input).paths.at(0).text;
-    if (path.starts_with(root) || (path.ends_with('/') && root.starts_with(path)))
-      return make_error(ErrorId::kOutputIsInput, "the job would read its own output hdfs:" + root,
-                        {{"next", "choose an output that the source does not read"}});
+// A pattern of tail: would go on to match the new parts. The program checks the files of other sources.
+Status check_not_followed(const EndContext& context) {
+  const SinkSpec& sink = context.job.sink;
+  const std::string part = absl::StrCat(without_final_slashes(sink.path), "/part-00001.", part_extension(sink));
+  for (size_t input = 0; input < context.job.inputs(); ++input) {
+    const SourceSpec& source = context.job.source_of(input);
+    if (source.scheme == "tail")
+      RS_RETURN_IF_ERROR(check_output(part, source, {}, context.options.working_directory, context.files));
   }
   return Ok();
 }
@@ -119,12 +121,12 @@ StatusOr<FolderSink> folder_sink(const EndContext& context, const Stages& stages
   const SinkSpec& sink = context.job.sink;
   RS_CHECK(is_folder_sink(sink), "the sink is a directory");
   RS_ASSIGN_OR_RETURN(parts, sink.parquet ? parquet_parts(context.job, stages) : text_parts(sink, stages));
+  if (sink.is_local_file()) RS_RETURN_IF_ERROR(check_not_followed(context));
   if (sink.is_local_file()) return FolderSink{"file_url(" + python_str(without_final_slashes(sink.path)) + ")", parts};
   RS_ASSIGN_OR_RETURN(url, hadoop_url(context, sink.scheme, sink.path, code));
   if (!url.ends_with('/') && sink.partitions.empty())
     return make_error(ErrorId::kBadSink, "the executors write several files under a prefix, which ends in a slash",
                       {{"next", absl::StrCat("write ", sink.scheme, ":", sink.path, "/")}});
-  if (sink.scheme == "hdfs") RS_RETURN_IF_ERROR(check_not_read(context.job));
   return FolderSink{python_str(without_final_slashes(url)), parts};
 }
 

@@ -162,7 +162,7 @@ Status FileSource::look_at_parquet() {
   RS_ASSIGN_OR_RETURN(columns, parse_parquet_columns(fields[0]));
   frame_.parquet.emplace();
   for (const ParquetType& column : columns.children) frame_.parquet->push_back(column_of_parquet(column));
-  arguments_ = ", " + python_str(fields[1]);
+  arguments_ = ", " + python_str(fields[1]) + (context_.launch.monitored ? ", check=False" : "");
   const TableSample sample{.name = "the input", .whole = true, .parquet_columns = fields[0]};
   RS_ASSIGN_OR_RETURN(table, recognize_table(input_job(context_.job, input_), std::max<size_t>(paths_.size(), 1),
                                              [&](size_t) { return sample; }));

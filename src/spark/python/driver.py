@@ -45,6 +45,8 @@ class Run:
         self.is_careful = False  # See with_proofs().
         self.temporaries: list[str] = []
         self.links: dict[str, str] = {}  # The input that each temporary link stands for.
+        self.inputs: set[str] = set()  # The URLs of the files that the job reads.
+        self.checks: list[Callable] = []  # See check_inputs().
         self.answer: list[bytes] = []
         self.reset_counters()
 
@@ -64,6 +66,11 @@ class Run:
         read = [(self.bytes_in.value, self.lines_in.value), *(reader() for reader in list(self.readers.values()))]
         missing = sum(observed(each).get("lines") or 0 for each in self.missing)
         return sum(size for size, _ in read), sum(lines for _, lines in read), self.lines_out, missing, self.late
+
+    def check_inputs(self) -> None:
+        """Stops the job if an input has changed. It is called after the work, and before any output appears."""
+        while self.checks:
+            self.checks.pop()()
 
     def await_metrics(self) -> None:
         self.context._jsc.sc().listenerBus().waitUntilEmpty(60_000)

@@ -1,6 +1,7 @@
 """Output that the executors write: a shared directory, or one in S3 or HDFS."""
 from __future__ import annotations
 
+import fcntl
 import os
 import re
 import shutil
@@ -12,49 +13,72 @@ from driver import JobError, Run, as_bytes, as_text, observed
 from output import copy_permissions, sync_folder
 from pyspark.sql import DataFrame, Observation, Window  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
-from storage import hadoop_path
+from storage import hadoop_path, list_files
 
 SHARE_FOLDER = "use a directory that all machines mount at the same path, or s3:// or hdfs://"
 
 
-def write_folder(run: Run, frame: DataFrame, root: str, parts: Callable) -> None:
-    """The parts are written into a hidden directory, and get their names only when all of them are complete."""
+def write_folder(run: Run, frame: DataFrame, root: str, parts: Any) -> None:
+    """The parts are written into a hidden directory, and get their names only when all of them are complete.
+
+    While that happens, the file _INCOMPLETE exists. Parts of an earlier job are replaced, except in S3.
+    """
+    if not root.startswith("s3a:"):
+        check_not_read(run, root)
     if root.startswith("file:"):
         return write_local_folder(run, frame, root[5:], parts)
     system, staging = hadoop_path(run, f"{root}/.parts-{run.id}")
-
-    def move(url: str, name: str) -> None:
-        target = hadoop_path(run, f"{root}/{name}")[1]
-        if not root.startswith("s3a:"):
-            system.mkdirs(target.getParent())
-        if not system.rename(hadoop_path(run, url)[1], target):
-            raise JobError("output denied", f"could not rename {url} to {root}/{name}")
-
     try:
         files = parts(frame, staging.toString())
-        if root.startswith("s3a:"):  # Objects are added, and never replaced.
-            files = [(url, re.sub(r"part-(?=[^/]*$)", f"part-{run.id[-16:].strip('-')}-", name)) for url, name in files]
+        job = run.id[-16:].strip("-")  # In S3 a later job does not repair this one, so it must not remove the mark.
+        mark = hadoop_path(run, root + "/_INCOMPLETE" + (f"-{job}" if root.startswith("s3a:") else ""))[1]
+        system.create(mark, True).close()
+        if root.startswith("s3a:"):
+            move_parts(run, root, [(url, re.sub(r"part-(?=[^/]*$)", f"part-{job}-", name)) for url, name in files])
         else:
-            for folder in replaced_folders(frame, files):
-                for old in system.globStatus(hadoop_path(run, f"{root}/{folder}/part-*")[1]) or []:
-                    if is_part(old.getPath().getName()):
-                        system.delete(old.getPath(), False)
-        with ThreadPoolExecutor(16) as threads:
-            list(threads.map(lambda file: move(*file), files))
+            move_parts(run, root, files)
+            for name in surplus_parts(frame, files, parts, lambda folder: list_files(run, f"{root}/{folder}", False)):
+                system.delete(hadoop_path(run, f"{root}/{name}")[1], False)
+        system.delete(mark, False)
     finally:
         system.delete(staging, True)
 
 
-def replaced_folders(frame: DataFrame, files: list[tuple[str, str]]) -> set[str]:
-    """The partitions for which the job has no rows keep their files."""
-    return {os.path.dirname(name) for _, name in files} if "_partition" in frame.columns else {""}
+def check_not_read(run: Run, root: str) -> None:
+    def place(url: str) -> str:
+        return url[5:] if url.startswith("file:") else re.sub(r"^\w+:(//[^/]*)?", "", url)
+
+    def server(url: str) -> Any:
+        return None if url.startswith("file:") else hadoop_path(run, url)[0].getCanonicalServiceName()
+
+    for url in run.inputs:
+        if url[:4] == root[:4] and place(url).startswith(place(root) + "/") and server(url) == server(root):
+            raise JobError("output is input", f"the input {url.removeprefix('file:')} is in the directory of the output",
+                           {"next": "write to another directory"})
 
 
-def is_part(name: str) -> bool:
-    return bool(re.fullmatch(r"part-\d+\.(txt|csv|jsonl|parquet)(\.gz|\.zst)?", name))
+def move_parts(run: Run, root: str, files: list[tuple[str, str]]) -> None:
+    def move(url: str, name: str) -> None:
+        system, target = hadoop_path(run, f"{root}/{name}")
+        if not root.startswith("s3a:"):
+            system.mkdirs(target.getParent())
+            system.delete(target, False)
+        if not system.rename(hadoop_path(run, url)[1], target):
+            raise JobError("output denied", f"could not rename {url} to {root}/{name}, so the output is incomplete")
+
+    with ThreadPoolExecutor(16) as threads:
+        list(threads.map(lambda file: move(*file), files))
 
 
-def write_local_folder(run: Run, frame: DataFrame, root: str, parts: Callable) -> None:
+def surplus_parts(frame: DataFrame, files: list[tuple[str, str]], parts: Any, listing: Callable) -> list[str]:
+    """Returns the older parts of this format. The partitions for which the job has no rows keep theirs."""
+    names, pattern = {name for _, name in files}, rf"part-\d+\.{parts.extension}(\.gz|\.zst)?"
+    folders = {os.path.dirname(name) for name in names} if "_partition" in frame.columns else {""}
+    found = [os.path.join(folder, os.path.basename(path)) for folder in folders for path in listing(folder)]
+    return [name for name in found if name not in names and re.fullmatch(pattern, os.path.basename(name))]
+
+
+def write_local_folder(run: Run, frame: DataFrame, root: str, parts: Any) -> None:
     staging = run.temporary(f"{root}/.parts-{run.id}")
     is_new = not os.path.isdir(root)
     try:
@@ -66,14 +90,17 @@ def write_local_folder(run: Run, frame: DataFrame, root: str, parts: Callable) -
             with suppress(OSError):
                 os.rmdir(root)
         raise
-    for url, name in files:
-        publish_file(url[5:], f"{root}/{name}")
-    names = {name for _, name in files}
-    for folder in replaced_folders(frame, files):
-        for old in map(as_text, os.listdir(as_bytes(f"{root}/{folder}"))):
-            if is_part(old) and os.path.join(folder, old) not in names:
-                os.remove(as_bytes(f"{root}/{folder}/{old}"))
-        sync_folder(as_bytes(f"{root}/{folder}/"))
+    with open(root + "/_INCOMPLETE", "w") as mark:
+        with suppress(OSError):  # Not every file system has locks.
+            fcntl.flock(mark, fcntl.LOCK_EX)
+        for url, name in files:
+            publish_file(url[5:], f"{root}/{name}")
+        for name in surplus_parts(frame, files, parts, lambda folder: os.listdir(f"{root}/{folder}")):
+            os.remove(f"{root}/{name}")
+        for folder in {os.path.dirname(name) for _, name in files}:
+            sync_folder(as_bytes(f"{root}/{folder}/"))
+        with suppress(FileNotFoundError):
+            os.remove(mark.name)
 
 
 def publish_file(source: str, target: str) -> None:
@@ -119,6 +146,7 @@ def write_parts(run: Run, frame: DataFrame, url: str, name: str, header: bytes =
     frame = frame.observe(written, F.collect_list(file).alias("files"), F.count(F.lit(1)).alias("rows"))
     writer = frame.drop("_task", "_place", "_partition").write
     (writer.partitionBy("_folder") if is_partitioned else writer).save(url, **options)
+    run.check_inputs()
     written._jo.getRow()  # It waits for the metrics.
     found, files, metrics = written_files(run, url), [], observed(written)
     for number, (key, task, path) in enumerate(sorted(metrics.get("files") or []), 1):
@@ -133,10 +161,9 @@ def write_parts(run: Run, frame: DataFrame, url: str, name: str, header: bytes =
 def written_files(run: Run, url: str) -> dict[tuple[int, int], str]:
     """Lists the files by the hash of their partition and the number of their task."""
     system, path = hadoop_path(run, url)
-    base, listing = system.makeQualified(path).toString(), system.listFiles(path, True)
+    base = system.makeQualified(path).toString()
     files: dict[tuple[int, int], str] = {}
-    while listing.hasNext():
-        name = listing.next().getPath().toString()
+    for name in list_files(run, url):
         match = re.fullmatch(r"/(?:_folder=(-?\d+)/)?part-(\d+)[^/]*", name[len(base):])
         if match:
             if files.setdefault((int(match[1] or 0), int(match[2])), name) != name:

@@ -5,11 +5,12 @@ import glob
 import os
 import shutil
 import tempfile
+import zlib
 from contextlib import suppress
-from itertools import islice
+from itertools import islice, zip_longest
 from typing import Iterable, Iterator
 
-from driver import Run, as_bytes, as_text
+from driver import JobError, Run, as_bytes, as_text
 from pyspark import RDD, SparkFiles, StorageLevel  # type: ignore
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
@@ -18,8 +19,10 @@ from pyspark.sql import functions as F  # type: ignore
 def fetch(run: Run, frame: DataFrame) -> Iterator[bytes]:
     """Computes all partitions in parallel, then yields the column `line` in their order, as blocks of whole lines."""
     for block in fetch_from_disk(frame) if run.is_local else fetch_from_executors(run, frame):
+        run.check_inputs()
         run.lines_out += block.count(b"\n")
         yield block
+    run.check_inputs()
 
 
 def fetch_from_disk(frame: DataFrame) -> Iterator[bytes]:
@@ -45,14 +48,19 @@ def fetch_from_executors(run: Run, frame: DataFrame, most_bytes: int = 32 << 20)
     values = getattr(column, "as")(jvm.Encoders.BINARY()).javaRDD()  # DataFrame.rdd would build a Row for each line.
     stored = RDD(jvm.SerDeUtil.javaToPython(values), run.context).mapPartitions(joined).persist(StorageLevel.DISK_ONLY)
     try:
-        sizes = stored.map(len).collect()
-        if sum(sizes) <= most_bytes:
+        marks = stored.map(lambda block: (len(block), zlib.crc32(block))).collect()
+        total = sum(size for size, _ in marks)
+        if total <= most_bytes:
             yield from stored.collect()
             return
-        step = max(len(sizes) * most_bytes // sum(sizes), 1)
+        step = max(len(marks) * most_bytes // total, 1)
         numbered = stored.zipWithIndex().map(lambda pair: pair[::-1])
-        pieces = numbered.repartitionAndSortWithinPartitions(len(sizes) // step + 1, lambda index: index // step)
-        yield from pieces.values().toLocalIterator()
+        pieces = numbered.repartitionAndSortWithinPartitions(len(marks) // step + 1, lambda index: index // step)
+        for mark, block in zip_longest(marks, pieces.values().toLocalIterator()):
+            if block is None or mark != (len(block), zlib.crc32(block)):
+                raise JobError("spark", "an executor was lost while the output was fetched, and its lines came back in "
+                                        "another order; run the job again, or write to a directory")
+            yield block
     finally:
         stored.unpersist()
 

@@ -13,6 +13,7 @@ from output import sync_folder
 from pyspark import SparkFiles, StorageLevel  # type: ignore
 from pyspark.sql import Column, DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
+from pyspark.sql.types import DataType  # type: ignore
 from storage import literal_paths, scan_files
 from values import fail
 
@@ -42,6 +43,7 @@ def parquet_links(run: Run, names: list[str]) -> list[str]:
                             "next": "make the directory writable, or read the file from s3:// or hdfs://"}) from None
         urls.append("file:" + link)
         run.links[link] = name
+        run.inputs.add("file:" + path)
     if urls:
         require_shared(run, os.path.dirname(urls[0][5:]), "the input", "input")
     return urls
@@ -65,17 +67,22 @@ def describe_parquet(run: Run, urls: list[str]) -> list[bytes]:
         return {"integer": name, "binary": "blob", "variant": "json", "timestamp": "timestamptz",
                 "timestamp_ntz": "timestamp"}.get(name, "text")
 
+    schema = parquet_schema(run, urls)
+    return [as_bytes(notation(DataType.fromDDL(schema))[len("struct("):-1]), as_bytes(schema)]
+
+
+def parquet_schema(run: Run, urls: list[str]) -> str:
     if not urls:
         raise JobError("table", "the Parquet files are empty, so their columns are unknown")
-    schema = run.spark.read.options(mergeSchema=True, recursiveFileLookup=True).parquet(*literal_paths(urls)).schema
-    return [as_bytes(notation(schema)[len("struct("):-1]), as_bytes(schema.toDDL().replace(" NOT NULL", ""))]
+    reader = run.spark.read.options(mergeSchema=True, recursiveFileLookup=True)
+    return reader.parquet(*literal_paths(urls)).schema.toDDL()
 
 
-def read_parquet_files(run: Run, names: list[str], schema: str, ordered: bool = True) -> DataFrame:
-    return read_parquet(run, parquet_links(run, names), schema, ordered)
+def read_parquet_files(run: Run, names: list[str], schema: str, ordered: bool = True, check: bool = True) -> DataFrame:
+    return read_parquet(run, parquet_links(run, names), schema, ordered, check)
 
 
-def read_parquet(run: Run, urls: list[str], schema: str, ordered: bool = True) -> DataFrame:
+def read_parquet(run: Run, urls: list[str], schema: str, ordered: bool = True, check: bool = True) -> DataFrame:
     """Widens the numbers, and converts to text what the job has no type for."""
     def converted(column: Column, kind: str) -> Column:
         if kind in ("byte", "short", "integer"):
@@ -89,6 +96,8 @@ def read_parquet(run: Run, urls: list[str], schema: str, ordered: bool = True) -
         kept = "boolean long double decimal string date timestamp variant array map struct"
         return column if kind in kept.split() else column.cast("string")
 
+    if check and (found := parquet_schema(run, urls)) != schema:
+        raise JobError("input", f"the Parquet files have the columns {found}, but this program is for {schema}")
     frame = scan_files(run, run.spark.read.format("parquet").schema(schema), urls, ordered)
     return frame.select(*(converted(parquet_column(field.name), field.dataType.typeName()).alias(field.name)
                           for field in frame.schema))
@@ -159,6 +168,8 @@ class ParquetParts:
     A column gets its `preferred` type back if all values fit. With `records`, the column `line` holds JSON objects.
     """
 
+    extension = "parquet"
+
     def __init__(self, run: Run, records: bool = False, untyped: Any = (), types: Any = (), preferred: Any = (),
                  compression: str = "zstd") -> None:
         self.run, self.records, self.untyped, self.compression = run, records, untyped, compression
@@ -198,7 +209,7 @@ class ParquetParts:
         frame = frame.withColumns({name: F.lit(None) for name in self.types if name not in frame.columns})
         columns = []
         for name, kind in frame.dtypes:
-            column, new = parquet_column(name), self.types.get(name) or types.get(name, kind)
+            column, new = parquet_column(name), (types | self.types).get(name, kind)
             if kind == "variant":
                 column = F.when(~F.is_variant_null(column), column)
             if new != kind:
@@ -216,6 +227,7 @@ def write_parquet_file(run: Run, frame: DataFrame, name: str, parts: ParquetPart
     try:
         run.lines_out += stored.count()
         write_on_driver(run, parts.typed(stored), "file:" + temporary, parts.compression)
+        run.check_inputs()
         publish_file(temporary, path)
         sync_folder(as_bytes(path))
     finally:

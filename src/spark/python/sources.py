@@ -45,9 +45,17 @@ def read_json(run: Run, names: list[str], members: str, decode: Any = None, orde
               ship: bool = False) -> DataFrame:
     """Returns some members of JSON Lines. Spark's own reader is faster, but only a local master is sure of its files."""
     paths = [os.path.realpath(name) for name in names]
-    if run.is_local and all(map(is_plain_json, paths)):
+    if run.is_local and len(set(paths)) == len(paths) and all(map(is_plain_json, paths)):
+        sizes = {path: os.path.getsize(path) for path in paths}
+        run.checks.append(lambda: check_not_truncated(sizes))
         return scan_files(run, json_reader(run, members), ["file:" + path for path in paths], ordered)
     return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members)
+
+
+def check_not_truncated(sizes: dict[str, int]) -> None:
+    for path, size in sizes.items():
+        if os.path.isfile(path) and os.path.getsize(path) < size:
+            raise JobError("input", path + " was truncated while it was being read")
 
 
 def is_plain_json(path: str) -> bool:
@@ -56,7 +64,7 @@ def is_plain_json(path: str) -> bool:
     if not has_plain_name or file_start(as_bytes(path), 2) not in (b'{"', b"{ "):
         return False
     with open(path, "rb") as file:
-        return not any(re.search(rb"\} *\{", block) for block in iter(lambda: file.read(1 << 18) + file.readline(), b""))
+        return not any(re.search(rb"\}[ \t,]*\{", block) for block in iter(lambda: file.read(1 << 18) + file.readline(), b""))
 
 
 def file_start(path: bytes, size: int) -> bytes:
@@ -70,6 +78,7 @@ def file_start(path: bytes, size: int) -> bytes:
 def read_text_files(run: Run, files: list[TextFile], numbered: bool = False, ship: bool = False) -> DataFrame:
     """With `numbered`, the column `file` holds the index of each line's file. With `ship`, the executors get copies."""
     paths = [os.path.realpath(as_bytes(file.name)) for file in files]
+    run.inputs.update("file:" + as_text(path) for path in paths)
     is_packed = [re.match(b"|".join([GZIP, ZSTD, UTF16]), file_start(path, 4)) for path in paths]
     sizes = [os.path.getsize(path) for path in paths]
     most = run.spark._jsparkSession.sessionState().conf().filesMaxPartitionBytes()

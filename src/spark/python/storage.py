@@ -11,7 +11,7 @@ from cells import decoded
 from driver import JobError, Run, as_bytes, require_class, shown
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
-from members import json_records
+from members import json_records, quoted_fractions
 from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD
 
 
@@ -31,7 +31,7 @@ def use_bucket(run: Run, bucket: str, keys: str = "AWS", endpoint: str = "", reg
     choose({"access.key": env(keys + "_ACCESS_KEY_ID"), "secret.key": env(keys + "_SECRET_ACCESS_KEY", ""),
             "session.token": token, "aws.credentials.provider":
             f"org.apache.hadoop.fs.s3a.{'Temporary' if token else 'Simple'}AWSCredentialsProvider"})
-    endpoint = endpoint or env("AWS_ENDPOINT_URL_S3") or env("AWS_ENDPOINT_URL", "")
+    endpoint = endpoint or env("AWS_ENDPOINT_URL_S3") or env("AWS_ENDPOINT_URL") or ""
     choose({"endpoint": endpoint})
     choose({"endpoint.region": region or env("AWS_REGION") or env("AWS_DEFAULT_REGION")})
     if addressing or endpoint and conf.getPropertySources("fs.s3a.path.style.access")[0].endswith("default.xml"):
@@ -58,6 +58,12 @@ def find_objects(run: Run, url: str, is_pattern: bool = False) -> list[str]:
             return matches(parts[1:], names) or not is_hidden and matches(parts, names[1:])
         return not is_hidden and fnmatch.fnmatchcase(names[0], parts[0]) and matches(parts[1:], names[1:])
 
+    def check_versions() -> None:
+        now = list_files(run, root, len(parts) > 1)
+        for name in files:
+            if now.get(name) != files[name]:
+                raise JobError("vanished", f"{name} was replaced or deleted while the job ran")
+
     root = re.split(r"[*?[]", url)[0].rpartition("/")[0] + "/" if is_pattern else url
     parts = re.sub(r"(^|(?<=/))(\*\*)?$", "**/*", url[len(root):], count=1).split("/")
     system, path = hadoop_path(run, root)
@@ -65,20 +71,27 @@ def find_objects(run: Run, url: str, is_pattern: bool = False) -> list[str]:
         raise JobError("no input", f"{root} does not exist")
     if not root.endswith("/") and system.getFileStatus(path).isDirectory():
         raise JobError("no input", f"{root} is a directory", {"next": "end the URL with a slash to read all that is in it"})
-    base, listing = system.makeQualified(path).toString().rstrip("/") + "/", system.listFiles(path, len(parts) > 1)
-    sizes = {}
-    while listing.hasNext():
-        status = listing.next()
-        name = status.getPath().toString()
-        if not root.endswith("/") or matches(parts, name[len(base):].split("/")):
-            sizes[name] = status.getLen()
-    if not sizes:
+    base, files = system.makeQualified(path).toString().rstrip("/") + "/", list_files(run, root, len(parts) > 1)
+    files = {name: files[name] for name in files if not root.endswith("/") or matches(parts, name[len(base):].split("/"))}
+    if url.startswith("s3a:"):
+        run.checks.append(check_versions)
+    if not files:
         raise JobError("no input", "no file matches " + url)
-    for name in sizes:
+    for name in files:
         if re.search(r"/[._][^/]*$|\._COPYING_$|:[^/]*$", name):
             raise JobError("unsupported", f"Spark cannot read {name}: its name starts with . or _, or has a colon",
                            {"next": "rename it, or use the embedded engine"})
-    return sorted((name for name in sizes if sizes[name]), key=as_bytes)
+    return sorted((name for name, (size, _) in files.items() if size), key=as_bytes)
+
+
+def list_files(run: Run, url: str, recursive: bool = True) -> dict[str, tuple[int, str]]:
+    """Returns the size of each file, and its ETag if it has one."""
+    system, path = hadoop_path(run, url)
+    listing, files = system.listFiles(path, recursive), {}
+    while listing.hasNext():
+        status = listing.next()
+        files[status.getPath().toString()] = status.getLen(), status.getEtag() if url.startswith("s3a:") else ""
+    return files
 
 
 def object_start(run: Run, url: str, size: int) -> bytes:
@@ -130,7 +143,8 @@ def json_reader(run: Run, members: str) -> Any:
 
 def parse_json_lines(run: Run, lines: DataFrame, members: str) -> DataFrame:
     """Spark's JSON reader is faster than from_json(), also on lines that have been read and checked."""
-    texts = getattr(json_records(decoded(lines)).select("line")._jdf, "as")(run.context._jvm.Encoders.STRING())
+    line = F.col("line") if "VARIANT" in members else quoted_fractions(F.col("line"))  # It would respell 1.50.
+    texts = getattr(json_records(decoded(lines)).select(line)._jdf, "as")(run.context._jvm.Encoders.STRING())
     return DataFrame(json_reader(run, members)._jreader.json(texts), run.spark)
 
 
@@ -144,6 +158,7 @@ def scan_files(run: Run, reader: Any, urls: list[str], ordered: bool) -> DataFra
         half = len(paths) // 2
         return union(paths[:half]).union(union(paths[half:])) if half else reader.load(paths)
 
+    run.inputs.update(urls)
     if "scans" not in run.readers:
         run.readers["scans"] = scan_counter(run)
     reader, paths = reader.option("recursiveFileLookup", True), literal_paths(urls)
@@ -159,7 +174,7 @@ def scan_files(run: Run, reader: Any, urls: list[str], ordered: bool) -> DataFra
 def scan_counter(run: Run) -> Callable:
     """Takes the bytes and the records from the metrics of the stages. A scan that is repeated counts once."""
     def count() -> tuple[int, int]:
-        jobs = filter(None, map(tracker.getJobInfo, tracker.getJobIdsForGroup(group)))
+        jobs = [job for job in map(tracker.getJobInfo, tracker.getJobIdsForGroup(group)) if job]
         for stage in {stage for job in jobs for stage in job.stageIds if tracker.getStageInfo(stage)}:
             metrics = store.lastStageAttempt(stage)
             if metrics.inputRecords():
