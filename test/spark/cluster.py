@@ -93,9 +93,13 @@ class Cluster(Server):
             return False
 
     def environment(self, settings: dict[str, str] | None = None) -> dict[str, str]:
-        """The workers offer one core each, so one application runs at a time. It waits until both executors are there."""
+        """Returns the variables of an application that waits for both executors, which fetch shuffles as if they were remote.
+
+        The workers offer one core each, so one application runs at a time.
+        """
         settings = {"spark.master": self.url, "spark.cores.max": "2", "spark.scheduler.minRegisteredResourcesRatio": "1",
-                    "spark.scheduler.maxRegisteredResourcesWaitingTime": "180s", **(settings or {})}
+                    "spark.scheduler.maxRegisteredResourcesWaitingTime": "180s",
+                    "spark.shuffle.readHostLocalDisk": "false", **(settings or {})}
         folder = Path(tempfile.mkdtemp(prefix="conf-", dir=self.folder))
         return {**configure(folder, self.connectors, settings), "TMPDIR": str(self.driver / ".tmp")}
 

@@ -9,11 +9,11 @@ import tempfile
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Iterable
 
-from differences import REFUSALS, VALUE_ERRORS, keeps_order, nearly_equal
+from differences import REFUSALS, VALUE_ERRORS, keeps_order, nearly_equal, rewritten_json
 
 PATIENCE_S = 600
 
@@ -55,6 +55,8 @@ def differences(job: str, got: dict[str, Any], wanted: dict[str, Any]) -> list[s
     for name in got | wanted:
         ours, theirs = got.get(name), wanted.get(name)
         if isinstance(ours, bytes) and isinstance(theirs, bytes):
+            if sorted_lines(ours) != sorted_lines(theirs):
+                ours, theirs = rewritten_json(job, ours), rewritten_json(job, theirs)
             if not keeps_order(job):
                 ours, theirs = sorted_lines(ours), sorted_lines(theirs)
             if ours != theirs and nearly_equal(job, ours, theirs):
@@ -100,6 +102,9 @@ class Comparison:
         if is_refused(said, REFUSALS):
             return "refused by name"
         wanted, complaint = self.outcome(case, "embedded")
+        if any(name.endswith(".late") for name in wanted):  # On Spark, a finite job has no late rows.
+            in_time = [re.sub(r" delay=\w+", "", word) for word in case.arguments]
+            wanted, complaint = self.outcome(replace(case, arguments=in_time), "embedded")
         different = differences(case.job(), got, wanted)
         if self.verbose:
             print(f"{case.name}: {shlex.join(case.arguments)!a:.200}\n  {got['stdout']!r:.600} {got['error'] or ''}", flush=True)
@@ -112,8 +117,8 @@ class Comparison:
             return "only warned of a lost key"
         if got["error"] and any(re.search(message.encode(), said) for message in VALUE_ERRORS):
             return "value refused"
-        errors = [f"  {engine} said {text[text.find(b'error['):]!r:.600}"
-                  for engine, text in (("Spark", said), ("embedded", complaint)) if b"error[" in text or b"CHECK" in text]
+        errors = [f"  {engine} said {text[max(text.find(b'error['), 0):]!r:.600}"
+                  for engine, outcome, text in (("Spark", got, said), ("embedded", wanted, complaint)) if outcome["exit code"]]
         heading = f"FAILED {case.name}: {' '.join(case.arguments)!a:.700}"
         print("\n".join([heading, *errors, *different[:1 if errors else 3]]), flush=True)
         return "failed"

@@ -1,17 +1,20 @@
 """The ways in which Spark may differ from the embedded engine. docs/using/spark.md states each of them."""
 from __future__ import annotations
 
+import json
 import math
 import re
+from decimal import Context, Decimal
 
-# The beginnings of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
-REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout"]
+# Words of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
+REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
+            "each row's fate depends", "in a zone with summer time"]
 # Messages of a job that stops at a value which the embedded engine can process.
-VALUE_ERRORS = ["more than 38 digits", "cannot compare"]
+VALUE_ERRORS = ["more than 38 digits", "cannot compare", "too many digits for a sum on Spark"]
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.
-         "a clock, random numbers", "2-16x is refused"]
+         "a clock, random numbers", "2-16x is refused", "the windows at the ends of the calendar are cut"]
 # The relative errors of estimates, and of sums of floats, which depend on the order of their terms.
 ESTIMATES = {"approx_distinct": 0.05, "quantile": 0.0101, "median": 0.0101}
 FLOAT_ERROR = 1e-9
@@ -19,8 +22,8 @@ NUMBER = re.compile(rb"(?<![\w.])(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 
 
 def keeps_order(job: str) -> bool:
-    """Results by key come in another order, unless a `sort` or a `top` of all rows follows."""
-    ordered, keyed = True, False
+    """Results by key, and rows in a directory, come in another order, unless a `sort` or a `top` of all rows follows."""
+    ordered, keyed = not re.search(r"> *\S+/(\s|$)", job), False
     verbs = "by|window|join|dedup|stats|count|distinct|sum|avg|min|max|top|sort"
     for verb in re.findall(rf"(?:^|\|)\s*(?:\d+x )?({verbs})\b", job):
         if verb in ("by", "window"):
@@ -31,6 +34,19 @@ def keeps_order(job: str) -> bool:
             ordered = verb == "sort" or (verb == "top" and not keyed)
             keyed = False
     return ordered and not (re.search(r"\bwindow\b", job) and not re.search(r"\bsort\b", job))
+
+
+def rewritten_json(job: str, text: bytes) -> bytes:
+    """In a JSON record that a job rewrites, numbers lose their trailing zeros, and nested objects have their keys sorted."""
+    def plain(line: bytes) -> bytes:
+        try:
+            record = json.loads(line, parse_float=lambda number: f"{Decimal(number).normalize(Context(99)):f}", parse_int=str)
+            return repr([(name, json.dumps(value, sort_keys=True)) for name, value in record.items()]).encode()
+        except (ValueError, AttributeError):
+            return line
+
+    rewrites = "json" in job and re.search(r"\| *(\d+x )?(set|join)\b", job) and not re.search(r"\| *(select|stats)\b", job)
+    return b"\n".join(map(plain, text.split(b"\n"))) if rewrites else text
 
 
 def nearly_equal(job: str, got: bytes, wanted: bytes) -> bool:

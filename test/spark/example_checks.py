@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import time
+from collections import Counter
 from pathlib import Path
 from typing import Callable, Iterator
 
@@ -49,10 +50,10 @@ class Copy:
                                              Body=path.read_bytes())
 
     def through_s3(self, job: str) -> str:
-        """Returns the job with all its inputs in the bucket, and with a new prefix there as its sink."""
+        """Returns the job with its inputs in the bucket, and a new prefix there as its sink. A lookup table must stay local."""
         self.outputs += 1
         stages, kind, partitions = re.fullmatch(r"(.*?)(?:> (file|csv|json):[^/\s]+/?(\S*))?", job, re.S).groups("")
-        stages = re.sub(r"\b(?:file:|(csv:|json:))", rf"\1s3://{self.bucket}/in/", stages)
+        stages = re.sub(r"(?<!lookup )\b(?:file:|(csv:|json:))", rf"\1s3://{self.bucket}/in/", stages)
         return f"{stages} > {kind + ':' if kind in ('csv', 'json') else ''}s3://{self.bucket}/out{self.outputs}/{partitions}"
 
     def spark_answer(self, job: str) -> dict[str, bytes]:
@@ -73,14 +74,14 @@ class Copy:
             return files_in(self.folder / sink[1])
         return {"output": (self.folder / sink[1]).read_bytes() if sink else done.stdout}
 
-    def compare(self, job: str, done: subprocess.CompletedProcess | None = None) -> list[str]:
+    def compare(self, job: str, done: subprocess.CompletedProcess | None = None, view: Callable = dict) -> list[str]:
         """Runs the job on the cluster, unless that has been `done`, and returns what is wrong."""
         done = done or self.site.run(self.through_s3(job), cwd=self.folder)
         if done.returncode != 0:
             return [f"{job}\n  exit {done.returncode}: {done.stderr[-700:]!r}"]
         wanted = self.embedded_answer(job)
         assert wanted and all(wanted.values()), f"{job} has no result to compare"
-        return [f"{job}\n{text}" for text in differences(job, self.spark_answer(job), wanted)[:1]]
+        return [f"{job}\n{text}" for text in differences(job + " > directory/", view(self.spark_answer(job)), view(wanted))[:1]]
 
     def refusal(self, words: list[str], name: str) -> list[str]:
         done = self.site.run(*words, cwd=self.folder)
@@ -136,16 +137,22 @@ def nexmark_copy(site: Testbed) -> Copy:
     return copy
 
 
+def bids_by_bidder(answer: dict[str, bytes]) -> dict[str, bytes]:
+    """The windows of q12 are in processing time, so only the totals over all of them can be compared."""
+    totals: Counter[int] = Counter()
+    for row in map(json.loads, answer["output"].splitlines()):
+        assert list(row) == ["window_start", "window_end", "bidder", "bids"], row
+        totals[row["bidder"]] += row["bids"]
+    return {"output": b"".join(b"%d %d\n" % pair for pair in totals.items())}
+
+
 def nexmark(site: Testbed, names: list[str]) -> dict[str, list[str]]:
-    """A finite job on Spark has neither --emit changes nor processing time. Such jobs run without, for their final values."""
+    """A finite job on Spark refuses --emit changes. Such jobs then run without it, for their final values."""
     copy, results = nexmark_copy(site), {}
     for name in names:
         *options, job = QUERIES[name].arguments
         results[name] = copy.refusal([*options, copy.through_s3(job)], "--emit") if options else []
-        if name == "q12":
-            results[name] += copy.refusal([copy.through_s3(job)], "processing time")
-            job = job.replace("| window 10s\n", "")
-        results[name] += copy.compare(job)
+        results[name] += copy.compare(job, view=bids_by_bidder if name == "q12" else dict)
     return results
 
 
@@ -227,4 +234,4 @@ def check_losing_an_executor(site: Testbed) -> None:
     output, errors = run.communicate(timeout=PATIENCE_S)
     report({"q17": copy.compare(job, subprocess.CompletedProcess(run.args, run.returncode, output, errors))})
     [log] = shared.glob("app-*")
-    assert_work_was_lost([json.loads(line) for line in log.read_text().splitlines()])
+    assert_work_was_lost([json.loads(line) for line in log.read_bytes().splitlines()])

@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import json
-import re
 import tempfile
 from pathlib import Path
 from random import Random
@@ -111,15 +110,13 @@ def write_rows_case(seed: int, folder: Path) -> str:
 
 
 def write_events_case(seed: int, folder: Path) -> str:
-    """Windows and joins, as test/windows checks them. No row of a finite job is late on Spark, so none may be late here."""
+    """Windows and joins, as test/windows checks them."""
     case = random_events.random_case(seed, 80)
     for name, partitions in zip("lr", case.inputs):
         (folder / name).mkdir()
         for number, rows in enumerate(partitions):
             random_rows.write_json(rows, folder / name / f"{number}.jsonl", seed)
     stages = " | ".join(case.stages).replace("{right}", "json:r/*.jsonl")
-    if any(case.late):
-        stages = re.sub(r" delay=\w+", "", stages)
     return f"json:l/*.jsonl | {stages} > json:out"
 
 

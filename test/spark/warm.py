@@ -34,9 +34,12 @@ server.sendall(json.dumps([sys.argv[1:], os.getcwd(), dict(os.environ)]).encode(
 signal.signal(signal.SIGINT, signal.SIG_DFL)
 sys.exit((server.recv(1) or b"\\1")[0])
 """
+# Spark puts archives on the workers' PYTHONPATH, whose indexes Python reads again for each task, in about 0.2 s.
+WORKER_PYTHON = '#!/bin/sh\nunset PYTHONPATH\nexec {python} "$@"\n'
 SETTINGS = {"spark.ui.showConsoleProgress": "false", "spark.log.level": "ERROR", "spark.scheduler.mode": "FAIR",
             "spark.driver.memory": "3g", "spark.sql.ui.retainedExecutions": "5", "spark.ui.retainedJobs": "50",
-            "spark.ui.retainedStages": "50", "spark.locality.wait": "0"}
+            "spark.ui.retainedStages": "50", "spark.locality.wait": "0",
+            "spark.python.sql.dataFrameDebugging.enabled": "false"}
 
 
 @contextmanager
@@ -158,8 +161,10 @@ def serve(home: Path, arguments: list[str]) -> None:
     import pyspark.sql.functions  # type: ignore # noqa: F401 (The programs inherit the imported modules.)
     import pyspark.sql.classic.dataframe  # type: ignore # noqa: F401
     (home / "bin").mkdir(parents=True, exist_ok=True)
-    (home / "bin/spark-submit").write_text(CLIENT.format(python=sys.executable, address=str(home / "socket")))
-    (home / "bin/spark-submit").chmod(0o755)
+    for name, script in (("spark-submit", CLIENT), ("python", WORKER_PYTHON)):
+        (home / "bin" / name).write_text(script.format(python=os.environ["PYSPARK_PYTHON"], address=str(home / "socket")))
+        (home / "bin" / name).chmod(0o755)
+    os.environ["PYSPARK_PYTHON"] = str(home / "bin/python")
     (home / "socket").unlink(missing_ok=True)
     listener = socket.create_server(str(home / "socket"), family=socket.AF_UNIX)
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
