@@ -92,7 +92,8 @@ def check_a_topic_is_written_as_by_the_embedded_engine(site: Testbed) -> None:
     folder, topics = site.local_folder(), Topics(site.kafka)
     (folder / "rows").write_text("".join(json.dumps({"user": f"u{n % 5}", "n": n}) + "\n" for n in range(50)))
     (folder / "envelopes").write_text(
-        '{"key":"k","value":{"a":[1.50,12,"\\"2.50"]},"headers":[{"key":"h","value_base64":"/w=="},{"key":"h","value":null}],"offset":3}\n'
+        '{"key":"k","value":{"a":[1.50,12,"\\"2.50"]},'
+        '"headers":[{"key":"h","value_base64":"/w=="},{"key":"h","value":null}],"offset":3}\n'
         '{"key_base64":"/g==","value":null,"timestamp":0}\n{"key":"k","value":-0.12345678901234567890}\n')
     for job, arrange in [("file:rows > {} partitions=1", list), ("json:rows > json:{} key=user partitions=3", list),
                          ("json:rows | by user | count > json:{} partitions=3", sorted),
@@ -255,3 +256,15 @@ def check_a_topic_is_copied_to_s3_with_its_checkpoint_there(site: Testbed) -> No
     with running(site, *words, cwd=site.folder(), where="cluster") as wait:
         wait(lambda: has(b"c"))
     assert sorted(b"".join(site.s3.objects(bucket, "out/part-").values()).split()) == [b"a", b"b", b"c"]
+
+
+def check_a_driver_stops_when_another_takes_over(site: Testbed) -> None:
+    folder, name = site.local_folder(), "/" + uuid.uuid4().hex
+    (folder / "log").write_text("a\n")
+    job = site.start("--state", site.hdfs.url(name), "tail:log > file:out/", cwd=folder, where="local")
+    wait_until(lambda: list(folder.glob("out/part-*")), job)
+    last, = site.hdfs.names(f"{name}.spark/progress")
+    site.hdfs.call("PUT", f"{name}.spark/progress/{last}", f"RENAME&destination={name}.spark/progress/{int(last) + 2}")
+    append(folder / "log", "b\n")
+    assert b"has taken over" in job.communicate(timeout=PATIENCE_S)[1]
+    assert [path.read_text() for path in folder.glob("out/part-*")] == ["a\n"]

@@ -1,6 +1,7 @@
 #include "spark/ends/live.h"
 
 #include <algorithm>
+#include <array>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -32,6 +33,15 @@ Status check_live_source(const SourceSpec& source, const JobSpec& job) {
   if (source.scheme == "tail") return Ok();
   return not_in_spark(source.scheme + ":", "Spark's file source would skip or misread some objects",
                       "read the objects that exist now without tail:, or use the embedded engine");
+}
+
+Status check_format_is_named(const SourceSpec& source) {
+  const auto is_named = [&source](const char* option) { return source.options.contains(option); };
+  if (source.format != TableFormat::kCsv || !source.unbounded() ||
+      std::ranges::all_of(std::array{"columns", "separator", "decimal"}, is_named))
+    return Ok();
+  return not_in_spark("detecting the format of live CSV with --state at a URL", "the next start could detect another",
+                      "give the source columns=, separator= and decimal=");
 }
 
 Status check_checkpoint_options(const RunOptions& options) {
@@ -117,6 +127,7 @@ Status check_live(const RunOptions& options) {
   RS_RETURN_IF_ERROR(check_checkpoint_options(options));
   for (size_t input = 0; input < job.inputs(); ++input) {
     RS_RETURN_IF_ERROR(check_live_source(job.source_of(input), job));
+    if (has_remote_checkpoint(options)) RS_RETURN_IF_ERROR(check_format_is_named(job.source_of(input)));
     RS_RETURN_IF_ERROR(check_no_feedback(job.source_of(input), job.sink));
   }
   return job.sink.scheme == "kafka" ? check_kafka_sink(options) : Ok();

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import sqlite3
+import uuid
 from typing import Any, Iterable
 
 from driver import JobError, Run, as_bytes
@@ -28,8 +29,10 @@ class Checkpoint:
         self.output = os.path.realpath(as_bytes(output)) if output else b""
         job = f"{job} in {os.getcwd()!a}"
         self.open_database()
+        self.replay: dict | None = None
+        self.is_old = bool(self.db.execute("SELECT * FROM sqlite_master WHERE name = 'totals'").fetchone())
         row = self.db.execute("SELECT facts FROM progress").fetchone()
-        self.facts: dict = json.loads(row[0]) if row else self.convert(job)
+        self.facts: dict = self.is_old and self.convert(job) or (json.loads(row[0]) if row else {})
         if not self.facts:
             if os.path.exists(self.output):
                 raise JobError("output exists", output + " already exists and was not written by this checkpoint")
@@ -39,9 +42,7 @@ class Checkpoint:
         if self.facts["job"] != job:
             raise JobError("job changed", folder + " is the checkpoint of another job, or of another working directory")
         batch = self.facts["batch"]
-        if batch > 0 or os.path.exists(self.folder + "/query/commits/0"):
-            self.facts.pop("replay", None)
-        if batch >= 0 and "replay" not in self.facts and not os.path.exists(f"{self.folder}/query/offsets/{batch}"):
+        if batch >= 0 and self.replay is None and not os.path.exists(f"{self.folder}/query/offsets/{batch}"):
             raise JobError("data loss", folder + " has lost the offsets of its last batch")
         self.deliver()
 
@@ -50,35 +51,42 @@ class Checkpoint:
         self.db = sqlite3.connect(self.folder + "/store.db", check_same_thread=False)
         try:
             self.db.executescript("""
-                PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = EXTRA; BEGIN EXCLUSIVE;
+                PRAGMA auto_vacuum = FULL; PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = EXTRA; BEGIN EXCLUSIVE;
                 CREATE TABLE IF NOT EXISTS progress (facts); CREATE TABLE IF NOT EXISTS pending (data); COMMIT""")
         except sqlite3.OperationalError as error:
             if "locked" in str(error):
                 raise JobError("busy", f"another process is using the checkpoint {self.folder}") from None
             raise
 
-    def convert(self, job: str) -> dict:
-        """Takes over from a version that kept totals itself. Batch 0 reads the logs again, and counts as committed."""
-        is_old = self.db.execute("SELECT * FROM sqlite_master WHERE name = 'totals'").fetchone()
-        row = self.db.execute("SELECT * FROM last").fetchone() if is_old else None
-        if not row or row[0] != job:
-            return {"job": row[0]} if row else {}
+    def convert(self, job: str) -> dict | None:
+        """Takes over from a release that kept totals itself. Batch 0 reads the logs again, and counts as committed.
+
+        The old tables stay valid until a batch with new lines commits, and each start until then begins anew.
+        """
+        row = self.db.execute("SELECT * FROM last").fetchone()
+        if not row or row[0] == "converted":
+            return None
+        if row[0] != job:
+            return {"job": row[0]}
         _, batch, position, data = row
-        self.facts = {"job": job, "position": position}
         if batch >= 0:
             if not os.path.exists(f"{self.folder}/offsets/offsets/{batch}"):
                 raise JobError("data loss", self.folder + " has lost the offsets of its last batch")
             with open(f"{self.folder}/offsets/offsets/{batch}") as file:
-                self.facts["replay"] = json.loads(file.readlines()[-1])
-        self.db.execute("UPDATE last SET identity = 'converted', data = x''")
-        self.db.execute("DROP TABLE totals")
+                self.replay = json.loads(file.readlines()[-1])
+        shutil.rmtree(self.folder + "/query", ignore_errors=True)
+        self.facts = {"job": job, "position": position, "batch": min(batch, 0)}
+        self.db.execute("DELETE FROM pending")
         self.commit(min(batch, 0), [data])
-        shutil.rmtree(self.folder + "/offsets", ignore_errors=True)
         return self.facts
 
     def commit(self, batch: int, blocks: Iterable[bytes] = ()) -> None:
         with self.db:
             self.db.executemany("INSERT INTO pending VALUES (?)", ([block] for block in blocks))
+            if self.is_old and batch > self.facts.get("batch", -1):
+                self.db.execute("UPDATE last SET identity = 'converted', data = x''")
+                self.db.execute("DROP TABLE totals")
+                self.is_old = False
             self.save(batch=batch)
         self.deliver()
 
@@ -108,10 +116,13 @@ class Checkpoint:
 
 
 class RemoteCheckpoint:
-    """A checkpoint in HDFS or S3. Each commit renames a new file into `progress`, where the highest number counts."""
+    """A checkpoint in HDFS or S3. Each commit renames a new file into `progress`, where the highest number counts.
+
+    A driver commits when it starts, which makes the next commit of any earlier driver fail.
+    """
 
     def __init__(self, run: Run, url: str, job: str, header: bytes = b"") -> None:
-        self.run, self.url = run, url
+        self.run, self.url, self.replay = run, url, None
         self.system, files = hadoop_path(run, url + "/progress/[0-9]*")
         self.version = max((int(file.getPath().getName()) for file in self.system.globStatus(files) or []), default=0)
         self.facts: dict = {"batch": -1}
@@ -121,10 +132,11 @@ class RemoteCheckpoint:
             stream.close()
         else:
             write_stdout(run, filter(None, [header]))
-        if remember(self, "job", job) != job:
+        if self.facts.setdefault("job", job) != job:
             raise JobError("job changed", url + " is the checkpoint of another job")
         if self.facts["batch"] >= 0 and not self.system.exists(self.path(f"query/offsets/{self.facts['batch']}")):
             raise JobError("data loss", url + " has lost the offsets of its last batch")
+        self.commit(self.facts["batch"])
 
     def path(self, name: str) -> Any:
         return hadoop_path(self.run, f"{self.url}/{name}")[1]
@@ -132,10 +144,13 @@ class RemoteCheckpoint:
     def commit(self, batch: int, blocks: Iterable[bytes] = ()) -> None:
         write_stdout(self.run, blocks)
         self.facts["batch"] = batch
-        stream = self.system.create(self.path("progress/new"), True)
+        draft = "progress/new-" + uuid.uuid4().hex
+        stream = self.system.create(self.path(draft), True)
         stream.write(json.dumps(self.facts).encode())
         stream.close()
-        rename_url(self.run, self.url + "/progress/new", f"{self.url}/progress/{self.version + 1}")
+        if self.version and not self.system.exists(self.path(f"progress/{self.version}")):
+            raise JobError("busy", f"another process has taken over the checkpoint {self.url}")
+        rename_url(self.run, f"{self.url}/{draft}", f"{self.url}/progress/{self.version + 1}")
         self.system.delete(self.path(f"progress/{self.version}"), False)
         self.version += 1
 

@@ -19,7 +19,7 @@ from streaming import count_stream
 
 def read_logs(run: Run, checkpoint: Any, names: Callable) -> DataFrame:
     """Returns the lines that the files names() have, and all that are appended later."""
-    reader, source = LogReader(names, checkpoint.facts.get("replay")), "logs_" + uuid.uuid4().hex
+    reader, source = LogReader(names, checkpoint.replay), "logs_" + uuid.uuid4().hex
 
     class Logs(DataSource):
         @classmethod
@@ -41,12 +41,14 @@ class LogReader(DataSourceStreamReader):
 
     def __init__(self, names: Callable, first_end: dict | None) -> None:
         self.names, self.folder = names, os.getcwd()
+        self.planned: tuple = (None, None, [])  # The last two offsets, and the ranges between them.
         self.first_end = first_end and {os.path.realpath(bytes.fromhex(key)).hex(): at for key, at in first_end.items()}
 
     def initialOffset(self) -> dict:
         return {}
 
-    def latestOffset(self) -> dict:
+    def latestOffset(self, start: dict | None = None, limit: Any = None) -> dict:
+        """Spark logs the result and insists on it after a restart, so it is checked first. Spark 4.2 added `start`."""
         if self.first_end is not None:
             return self.first_end
         os.chdir(self.folder)
@@ -56,19 +58,15 @@ class LogReader(DataSourceStreamReader):
                 first, stat, end = file.read(512), os.fstat(file.fileno()), last_line_end(file)
                 if not re.match(GZIP + b"|" + ZSTD, first) and not NOT_TEXT.match(first):
                     logs.setdefault((stat.st_dev, stat.st_ino), (path.hex(), [end, log_mark(file, end)]))
-        return dict(logs.values())
+        start, latest = self.planned[1] if start is None else start, dict(logs.values())
+        if start is not None:
+            self.partitions(start, latest)
+        return latest
 
     def partitions(self, start: dict, end: dict) -> list[InputPartition]:
-        self.first_end, ranges = None, []
-        for key in start | end:
-            path = bytes.fromhex(key)
-            known = [] if key in start else map(bytes.fromhex, start)
-            is_renamed = any(re.match(re.escape(log) + rb"[-._](\d|old)", path) for log in known)
-            if is_renamed or key not in end or not os.path.exists(path):
-                raise rotated_log(path)
-            if start.get(key) != end[key]:
-                ranges += split_log(path, start.get(key), end[key])
-        return [InputPartition(each) for each in ranges] or [InputPartition(None)]
+        if self.planned[:2] != (start, end):
+            self.first_end, self.planned = None, (start, end, new_ranges(start, end))
+        return [InputPartition(each) for each in self.planned[2] or [None]]
 
     def read(self, partition: InputPartition) -> Iterator:
         """Runs on an executor, and checks that it reads the same bytes as the driver."""
@@ -86,9 +84,21 @@ class LogReader(DataSourceStreamReader):
         yield pyarrow.record_batch([pyarrow.compute.split_pattern(text, b"\n").flatten()], ["line"])
 
 
+def new_ranges(start: dict, end: dict) -> list[tuple]:
+    ranges = []
+    for key in start | end:
+        path, known = bytes.fromhex(key), [] if key in start else map(bytes.fromhex, start)
+        is_renamed = any(re.match(re.escape(log) + rb"[-._](\d|old)", path) for log in known)
+        if is_renamed or key not in end or not os.path.exists(path):
+            raise rotated_log(path)
+        if start.get(key) != end[key]:
+            ranges += split_log(path, start.get(key), end[key])
+    return ranges
+
+
 def split_log(path: bytes, start: list | None, end: list) -> list[tuple]:
     """Divides the new lines of a log into ranges, each with its checksum."""
-    ranges = []
+    ranges: list[tuple] = []
     with open(path, "rb") as file:
         at = file.seek(start[0] if start else 0)
         while at < end[0]:

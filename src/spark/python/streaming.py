@@ -19,17 +19,27 @@ from storage import hadoop_path
 def follow(run: Run, rows: DataFrame, write: Callable, checkpoint: Any, mode: str = "append", has_state: bool = False,
            seconds: float = 0.5) -> None:
     """Calls write(rows, batch) for each batch that the checkpoint has not committed, until the query is stopped."""
+    def check_executors() -> None:
+        """An executor that does not share the checkpoint would keep the state on its own disk."""
+        executors = run.context._jsc.sc().getExecutorMemoryStatus().keys().mkString(" ").split()
+        if checkpoint.url.startswith("file:") and not checked.issuperset(executors):
+            require_shared(run, checkpoint.url[5:], "the checkpoint; move it, and name its place with --state")
+            checked.update(executors)
+
     def process(rows: DataFrame, batch: int) -> None:
         if batch > checkpoint.facts["batch"] + 1:
             raise JobError("data loss", checkpoint.url + " has lost the record of its output")
         if has_state:  # Each batch has to update the state completely, and only once.
             rows.persist().count()
+            check_executors()
         if batch > checkpoint.facts["batch"]:
             write(rows, batch)
         rows.unpersist()
 
+    checked: set[str] = set()
     if has_state:
-        use_state_store(run, checkpoint.url)
+        check_executors()
+        use_state_store(run)
     counters = QueryCounters(run)
     run.spark.streams.addListener(counters)
     query = rows.writeStream.outputMode(mode).foreachBatch(process).option("checkpointLocation", checkpoint.url + "/query")
@@ -38,10 +48,8 @@ def follow(run: Run, rows: DataFrame, write: Callable, checkpoint: Any, mode: st
     run.spark.streams.removeListener(counters)
 
 
-def use_state_store(run: Run, url: str) -> None:
+def use_state_store(run: Run) -> None:
     """Spark's defaults keep the state in memory. The first batch fixes these settings for good."""
-    if url.startswith("file:"):
-        require_shared(run, url.removeprefix("file:"), "the checkpoint, which --state or --temp-dir chooses")
     store = "spark.sql.streaming.stateStore."
     defaults = {store + "providerClass": "org.apache.spark.sql.execution.streaming.state.RocksDBStateStoreProvider",
                 store + "rocksdb.changelogCheckpointing.enabled": "true"}
@@ -103,21 +111,24 @@ class BatchFolder:
                 sync_folder(as_bytes(draft[5:]))
         self.checkpoint.facts["moves"] = moves
         self.checkpoint.commit(batch)
-        self.publish()
+        if not all(self.publish()):
+            raise JobError("data loss", f"another process has moved or removed files in {self.drafts}")
 
-    def publish(self) -> None:
+    def publish(self) -> list[bool]:
         with ThreadPoolExecutor(16) as threads:
-            list(threads.map(lambda pair: self.move(*pair), self.checkpoint.facts.pop("moves", [])))
+            moved = list(threads.map(lambda pair: self.move(*pair), self.checkpoint.facts.pop("moves", [])))
         system, drafts = hadoop_path(self.run, self.drafts)
         system.delete(drafts, True)
+        return moved
 
-    def move(self, draft: str, final: str) -> None:
-        """S3 renames by copying, so a crash can leave both names."""
+    def move(self, draft: str, final: str) -> bool:
+        """Returns false if it was moved before. S3 renames by copying, so a crash can leave both names."""
         system, path = hadoop_path(self.run, draft)
         if not system.exists(path) or system.exists(hadoop_path(self.run, final)[1]):
-            return
+            return False
         if self.is_on_disk:
             publish_file(draft[5:], final[5:])
             sync_folder(as_bytes(final[5:]))
         else:
             rename_url(self.run, draft, final)
+        return True
