@@ -268,6 +268,8 @@ def check_a_named_connection_and_its_secret(site: Testbed) -> None:
     denied = site.run("s3://wrong/in.csv", cwd=folder, env=env, where="local")
     stops(denied, "RS1605")
     assert b"dummy-wrong-secret" not in denied.stderr
+    away = {"AWS_ENDPOINT_URL": "http://127.0.0.1:1"}
+    stops(site.run(f"s3://{site.bucket()}/a", cwd=folder, env=away, where="local"), "RS1604")
     exported = subprocess.run([site.binary, "export", "spark", "csv:s3://sales/in.csv | sum amount"], cwd=folder,
                               env=site.environment("local") | env, capture_output=True)
     assert bucket.encode() in answer(exported) and settings["secret_access_key"].encode() not in exported.stdout

@@ -4,8 +4,10 @@ from __future__ import annotations
 import fnmatch
 import os
 import re
+import socket
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable
+from urllib.parse import urlsplit
 
 from cells import decoded
 from driver import JobError, Run, as_bytes, require_class, shown
@@ -36,6 +38,13 @@ def use_bucket(run: Run, bucket: str, keys: str = "AWS", endpoint: str = "", reg
     choose({"endpoint.region": region or env("AWS_REGION") or env("AWS_DEFAULT_REGION")})
     if addressing or endpoint and conf.getPropertySources("fs.s3a.path.style.access")[0].endswith("default.xml"):
         conf.set(f"fs.s3a.bucket.{bucket}.path.style.access", str(addressing != "virtual").lower())
+    server = urlsplit(conf.get(f"fs.s3a.bucket.{bucket}.endpoint") or conf.get("fs.s3a.endpoint") or "")
+    if server.hostname and not (conf.get("fs.s3a.proxy.host") or conf.get(f"fs.s3a.bucket.{bucket}.proxy.host")):
+        try:  # Hadoop would try for minutes, and say nothing.
+            socket.create_connection((server.hostname, server.port or (80 if server.scheme == "http" else 443)), 10).close()
+        except OSError as error:
+            raise JobError("away", f"could not connect to the S3 server {server.hostname}: {error}",
+                           {"next": "check AWS_ENDPOINT_URL, or the endpoint of the connection"}) from None
 
 
 def hadoop_path(run: Run, url: str) -> tuple[Any, Any]:
