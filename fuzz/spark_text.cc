@@ -12,7 +12,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static const Regex kLiteral(R"(\A[br]?"(?:[^"\\\x00-\x1f]|\\[ -~])*"\z)", Regex::Prefer::kFirst);
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   RS_CHECK(kLiteral.matches(rs::python_bytes(text)) && kLiteral.matches(rs::python_str(text)), "it is one literal");
-  rs::python_comment(text);
   rs::python_glob(text);
   if (size > 40) return 0;
   for (const Regex::Unit unit : {Regex::Unit::kBytes, Regex::Unit::kCharacters}) {

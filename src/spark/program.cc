@@ -74,7 +74,7 @@ class ProgramWriter {
     const bool shows_order = stages.keeps_order && !stages.is_sorted && !is_folder_sink(job_.sink);
     for (size_t input = 0; input < job_.inputs(); ++input) {
       const bool ordered = stages.needs_order[input] || (input == 0 && shows_order);
-      const std::string members = input < stages.json_schemas.size() ? stages.json_schemas[input] : "";
+      const std::string members = input < stages.json_members.size() ? stages.json_members[input] : "";
       RS_RETURN_IF_ERROR(file_sources_[input] ? file_sources_[input]->put(ordered, members, &code_)
                                               : put_live_source(context_, input, stages, &code_));
     }

@@ -74,7 +74,6 @@ TEST(SparkProgram, WritesToAUrlOnlyBelowASlash) {
 TEST(PythonText, StaysInItsLiteralOrComment) {
   EXPECT_EQ(python_bytes("\"\\\n\xff"), R"(b"\"\\\n\xff")");
   EXPECT_EQ(python_str("ä\r\xff\u2028\xed\xa0\x80"), R"("ä\r\udcff\U00002028\udced\udca0\udc80")");
-  EXPECT_EQ(python_comment("a\nb\r\f"), R"(# a\nb\r\x0c)");
 }
 }  // namespace
 }  // namespace rs

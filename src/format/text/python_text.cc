@@ -61,7 +61,6 @@ std::string python_bytes(std::string_view bytes) {
 
 std::string python_bytes(char byte) { return python_bytes(std::string_view(&byte, 1)); }
 std::string python_str(std::string_view bytes) { return absl::StrCat("\"", escaped_text(bytes, true), "\""); }
-std::string python_comment(std::string_view bytes) { return absl::StrCat("# ", escaped_text(bytes, false)); }
 
 bool is_python_text(std::string_view bytes) {
   while (!bytes.empty()) {

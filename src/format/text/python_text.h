@@ -12,7 +12,6 @@ std::string python_bytes(char byte);
 std::string python_str(std::string_view bytes);
 bool is_python_text(std::string_view bytes);  // That literal has no surrogates, so it can be passed to Java.
 std::string python_strs(const std::vector<std::string>& words);  // A list of them.
-std::string python_comment(std::string_view bytes);              // One line, without its end.
 
 // The same pattern of paths for fnmatch. None: it has a backslash within brackets.
 std::optional<std::string> python_glob(std::string_view pattern);

@@ -199,21 +199,19 @@ StatusOr<std::string> FileSource::file_list(const EndContext& context, JobCode* 
   return absl::Substitute("[$0]", absl::StrJoin(items, ", "));
 }
 
-void FileSource::put_local_text(const std::string& files, const std::string& json_schema, const std::string& order,
+void FileSource::put_local_text(const std::string& files, const std::string& json_members, const std::string& order,
                                 JobCode* code) const {
   const bool may_be_compressed = paths_.empty() || std::ranges::any_of(paths_, &InputPath::packed);
   const std::string decode = may_be_compressed ? ", decode=unpack" : "";
   const bool is_numbered = source_.table && !source_.table->syntax.orders.empty();
   if (!is_numbered && std::ranges::adjacent_find(layouts_, std::not_equal_to()) == layouts_.end()) {
     const bool is_shipped = source_.is_stdin() && context_.launch.monitored;
-    const std::string layout = !json_schema.empty() ? ", " + python_str(json_schema)
-                               : layouts_.empty()   ? ""
-                                                    : layouts_[0];
+    const std::string layout = !json_members.empty() ? ", " + json_members : layouts_.empty() ? "" : layouts_[0];
     return code->put(absl::Substitute("$0 = $1(run, $2$3$4$5$6)", frame_name(input_),
-                                      json_schema.empty() ? "read_files" : "read_json", files, layout, decode,
-                                      json_schema.empty() ? "" : order, is_shipped ? ", ship=True" : ""));
+                                      json_members.empty() ? "read_files" : "read_json", files, layout, decode,
+                                      json_members.empty() ? "" : order, is_shipped ? ", ship=True" : ""));
   }
-  RS_CHECK(json_schema.empty(), "files of JSON Lines have one layout");
+  RS_CHECK(json_members.empty(), "files of JSON Lines have one layout");
   if (!context_.launch.monitored)
     code->notes.push_back("the files start differently, so the program lists each file that exists now");
   code->put(frame_name(input_) + " = read_text_files(run, [");
@@ -222,20 +220,20 @@ void FileSource::put_local_text(const std::string& files, const std::string& jso
   code->put(is_numbered ? "], numbered=True)" : "])");
 }
 
-Status FileSource::put(bool ordered, const std::string& json_schema, JobCode* code) const {
+Status FileSource::put(bool ordered, const std::string& json_members, JobCode* code) const {
   RS_ASSIGN_OR_RETURN(files, file_list(context_, code));
   const std::string order = ordered ? "" : ", ordered=False";
   if (context_.job.unbounded() && !source_.is_external()) code->put("run.is_careful = True");
   if (!source_.parquet && !source_.is_external()) {
-    put_local_text(files, json_schema, order, code);
+    put_local_text(files, json_members, order, code);
     return Ok();
   }
   const char* const read = !source_.is_external() ? "read_parquet_files"
                            : source_.parquet      ? "read_parquet"
                                                   : "read_objects";
   code->put(absl::Substitute("$0 = $1(run, $2$3$4)", frame_name(input_), read, files, arguments_, order));
-  if (!json_schema.empty())
-    code->put(absl::Substitute("$0 = parse_json_lines(run, $0, $1)", frame_name(input_), python_str(json_schema)));
+  if (!json_members.empty())
+    code->put(absl::Substitute("$0 = parse_json_lines(run, $0, $1)", frame_name(input_), json_members));
   return Ok();
 }
 }  // namespace rs::spark

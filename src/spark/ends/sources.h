@@ -16,7 +16,7 @@ class FileSource {
   Status look();
   const SourceFrame& frame() const { return frame_; }
   // Adds the statements that define frame_name(input). If `ordered`, its partitions are in the order of the bytes.
-  Status put(bool ordered, const std::string& json_schema, JobCode* code) const;
+  Status put(bool ordered, const std::string& json_members, JobCode* code) const;
 
  private:
   Status look_at_local_files();
@@ -27,7 +27,7 @@ class FileSource {
   // Asks Spark for the fields that `function` of python/ returns for the files.
   StatusOr<std::vector<std::string>> probe(const std::string& function) const;
   StatusOr<std::string> file_list(const EndContext& context, JobCode* code) const;  // A Python expression.
-  void put_local_text(const std::string& files, const std::string& json_schema, const std::string& order,
+  void put_local_text(const std::string& files, const std::string& json_members, const std::string& order,
                       JobCode* code) const;
 
   const EndContext& context_;

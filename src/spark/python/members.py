@@ -16,7 +16,9 @@ def is_one_object(text: Column) -> Column:
     """Is true, or stops the job. from_json() would ignore all objects of a line but the first."""
     objects = F.from_json(F.concat(F.lit("["), text, F.lit("]")), "ARRAY<STRING>")
     has_several = text.rlike(r"\}[\s,]*\{") & F.coalesce(F.size(objects) != 1, F.lit(True))
-    return F.when(has_several, fail("json", "Spark reads one object from each line, but got ", text)).otherwise(True)
+    has_one_brace = F.octet_length(F.substring_index(text, "}", 1)) + 1 == F.octet_length(text)
+    several = fail("json", "Spark reads one object from each line, but got ", text)
+    return F.when(has_one_brace, True).when(has_several, several).otherwise(True)
 
 
 def json_records(frame: DataFrame) -> DataFrame:
@@ -38,13 +40,13 @@ def json_members(frame: DataFrame, schema: str, text: str | Column = "line", pre
                  exact: bool = False) -> DataFrame:
     """Adds a column for each member that the schema lists. With `exact`, numbers keep their spelling."""
     record = text_of(text)
-    options = {"allowSingleQuotes": "false", "columnNameOfCorruptRecord": "_malformed"}
-    parsed = F.from_json(quoted_fractions(record) if exact else record, ", ".join(filter(None, [schema, "_malformed STRING"])),
+    options = {"allowSingleQuotes": "false", "columnNameOfCorruptRecord": "_not_an_object"}
+    parsed = F.from_json(quoted_fractions(record) if exact else record, ", ".join(filter(None, [schema, "_not_an_object STRING"])),
                          options)
-    frame, members = evaluated(frame, parsed.alias("_members")), F.col("_members")
-    frame = frame.where(F.when(members["_malformed"].isNotNull(), fail("json", record, " is not a JSON object")).otherwise(True))
-    names = frame.schema["_members"].dataType.names[:-1]
-    return frame.select("*", *(members[name].alias(prefix + name) for name in names)).drop("_members")
+    frame, members = evaluated(frame, parsed.alias("_parsed_object")), F.col("_parsed_object")
+    frame = frame.where(F.when(members["_not_an_object"].isNotNull(), fail("json", record, " is not a JSON object")).otherwise(True))
+    names = frame.schema["_parsed_object"].dataType.names[:-1]
+    return frame.select("*", *(members[name].alias(prefix + name) for name in names)).drop("_parsed_object")
 
 
 def json_or_null(value: str | Column, *path: str | int) -> Column:
@@ -69,7 +71,7 @@ def is_json_string(value: Column) -> Column:
 
 def json_key(text: str, is_string: str) -> Column:
     """Gives the key of a group, which is compared as text, its type in JSON back."""
-    return F.when(F.col(is_string), F.col(text).cast("variant")).otherwise(F.parse_json(text))
+    return F.when(F.col(is_string), F.col(text).cast("variant")).when(F.col(text) != "", F.parse_json(text))
 
 
 def json_map(text: str | Column) -> Column:

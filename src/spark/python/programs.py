@@ -30,7 +30,7 @@ def pipe(rows: DataFrame, stage: str, argv: list[str], workdir: Any = None, whol
 
     def through(blocks: Iterable[bytes]) -> Iterator[bytes]:
         env = {key: value for key, value in os.environ.items()
-               if not is_locale(key) and not key.startswith("RAINSTORM_SECRET_")} | settings
+               if not is_locale(key) and not key.startswith(("RAINSTORM_SECRET_", "KAFKA_CLIENT"))} | settings
         blocks = iter(blocks)
         first = list(islice(blocks, 1))
         if first or whole:

@@ -41,7 +41,7 @@ def read_files(run: Run, names: list[str], header: bytes = b"", records: Any = N
     return read_text_files(run, [TextFile(name, header, records, decode) for name in names], ship=ship)
 
 
-def read_json(run: Run, names: list[str], members: str, decode: Any = None, ordered: bool = True,
+def read_json(run: Run, names: list[str], members: str, exact: bool = False, decode: Any = None, ordered: bool = True,
               ship: bool = False) -> DataFrame:
     """Returns some members of JSON Lines. Spark's own reader is faster, but only a local master is sure of its files."""
     paths = [os.path.realpath(name) for name in names]
@@ -49,7 +49,7 @@ def read_json(run: Run, names: list[str], members: str, decode: Any = None, orde
         sizes = {path: os.path.getsize(path) for path in paths}
         run.checks.append(lambda: check_not_truncated(sizes))
         return scan_files(run, json_reader(run, members), ["file:" + path for path in paths], ordered)
-    return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members)
+    return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members, exact)
 
 
 def check_not_truncated(sizes: dict[str, int]) -> None:

@@ -150,9 +150,9 @@ def json_reader(run: Run, members: str) -> Any:
     return run.spark.read.format("json").schema(members).options(mode="FAILFAST", allowSingleQuotes=False)
 
 
-def parse_json_lines(run: Run, lines: DataFrame, members: str) -> DataFrame:
+def parse_json_lines(run: Run, lines: DataFrame, members: str, exact: bool = False) -> DataFrame:
     """Spark's JSON reader is faster than from_json(), also on lines that have been read and checked."""
-    line = F.col("line") if "VARIANT" in members else quoted_fractions(F.col("line"))  # It would respell 1.50.
+    line = quoted_fractions(F.col("line")) if exact else F.col("line")  # It would respell 1.50.
     texts = getattr(json_records(decoded(lines)).select(line)._jdf, "as")(run.context._jvm.Encoders.STRING())
     return DataFrame(json_reader(run, members)._jreader.json(texts), run.spark)
 

@@ -41,7 +41,6 @@ Frame::Frame(size_t number, const SourceFrame& from, Stages* to)
 void Frame::put(const std::string& statement) {
   RS_CHECK(statement.find('\n') == statement.npos, "a statement is one line");
   std::vector<std::string>& lines = phase == Phase::kMicroBatch ? stages.batch_statements : stages.statements;
-  if (statement.starts_with('#')) return lines.push_back(statement);
   for (std::string& line : statement_lines(statement)) lines.push_back(std::move(line));
 }
 
@@ -52,8 +51,6 @@ void Frame::assign(const std::string& function, const std::vector<std::string>& 
 void Frame::apply(const std::string& method, const std::vector<std::string>& arguments) {
   assign(variable + "." + method, arguments);
 }
-
-void Frame::comment(const std::string& text) { put(python_comment(text)); }
 
 std::string Frame::new_column(std::string_view wish) {
   std::string name;
@@ -73,10 +70,14 @@ std::string Frame::new_column(std::string_view wish) {
 void Frame::forget_columns() {
   RS_CHECK(pending_order.empty(), "the order refers to the columns");
   columns_.clear();
-  cells.reset();
   window.reset();
   event_times.clear();
   has_records = false;
+  forget_records();
+}
+
+void Frame::forget_records() {
+  cells.reset();
   member_types.clear();
 }
 

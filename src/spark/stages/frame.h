@@ -33,10 +33,13 @@ class Frame {
   std::vector<Datum> keys;  // The keys that travel beside plain lines.
   // The column that holds the unparsed cells of `line`, as long as that is a record of the CSV source.
   std::optional<std::string> cells;
+  CsvDialect cell_dialect;
+  size_t cell_count = 0;                     // Zero if the rows are ragged.
   bool has_records = false;                  // The column `line` holds unchanged records of the JSON source.
   std::map<std::string, Type> member_types;  // Of the columns that Spark's JSON reader has made instead of `line`.
 
   bool counts_missing = false;  // An Observation counts the lines that an aggregate has left out.
+  bool numbers_rows = false;    // It uses monotonically_increasing_id().
   bool in_input_order = true;
   bool is_sorted = false;
   // The order in which the embedded engine emits these rows. It costs a sort, so it is applied only if it can be seen.
@@ -55,13 +58,14 @@ class Frame {
   // These put `variable = FUNCTION(ARGUMENTS)` and `variable = variable.METHOD(ARGUMENTS)`.
   void assign(const std::string& function, const std::vector<std::string>& arguments);
   void apply(const std::string& method, const std::vector<std::string>& arguments);
-  void comment(const std::string& text);
 
   // Returns an unused column name that resembles `wish`, and needs no quotes in Spark.
   std::string new_column(std::string_view wish);
   bool has_column(const std::string& name) const { return columns_.contains(name); }
   bool has_other_columns() const { return columns_.size() > 1; }  // Besides `line`.
   void reserve(const std::string& name) { columns_.insert(name); }
+  // After a verb that has replaced `line`, so that nothing known about the records of the source applies to it.
+  void forget_records();
   // After a statement that has dropped all columns but those that will be named next.
   void forget_columns();
 

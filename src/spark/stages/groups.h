@@ -22,7 +22,8 @@ Status translate_stats(const StatsSpec& spec, const GroupContext& context, Frame
 Status translate_top(const TopSpec& spec, const GroupContext& context, Frame* frame);
 Status translate_dedup(const DedupSpec& spec, const GroupContext& context, Frame* frame);
 
-std::string sort_order(const Value& value, bool descending);  // An argument of orderBy(). Nulls come last.
+// Appends an argument of orderBy(), in which nulls come last.
+void add_sort_order(const Value& value, bool descending, std::vector<std::string>* order);
 
 // These are shared by stats.cc and ranking.cc.
 Value group_key(const Datum& key);  // Keys are compared as text.

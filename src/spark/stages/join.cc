@@ -39,6 +39,7 @@ class JoinTranslator {
     if (spec_.windows && !is_live(right_)) left_.pending_order = {parts[1].value.code};
 
     left_.has_stream_join |= right_.has_stream_join || (is_live(left_) && is_live(right_));
+    left_.numbers_rows |= right_.numbers_rows;
     left_.counts_missing |= right_.counts_missing;
     left_.has_watermark |= right_.has_watermark;
     left_.has_closed_windows = false;
@@ -53,6 +54,9 @@ class JoinTranslator {
   Status check_live_inputs() {
     if (!is_live(left_) && is_live(right_) && (spec_.is_left || spec_.windows))
       return cannot_translate("a streaming query cannot close the rows of a finite input", "put the live input first");
+    if (is_live(left_) != is_live(right_) && (left_.numbers_rows || right_.numbers_rows))
+      return cannot_translate("a streaming query cannot use the order of a finite input, as its `dedup` does",
+                              "choose the row of each key with: by KEY | top 1 COLUMN");
     for (Frame* frame : {&left_, &right_})
       if (frame->phase == Frame::Phase::kMicroBatch || (is_live(left_) && is_live(right_)))
         RS_RETURN_IF_ERROR(keep_state(frame));
@@ -104,16 +108,19 @@ class JoinTranslator {
 
   void carry(size_t side, const std::map<std::string, std::string>& event_times, std::vector<Datum>* parts) {
     const JoinInput& input = inputs_[side];
+    // The right time of a left join is null where there is no match, and Spark would drop such rows from a window.
+    const bool has_watermark = is_live(*input.frame) && (side == kLeftSide || !spec_.is_left);
     if (input.spec->carried.empty()) parts->emplace_back();
     for (const rows::Slot slot : input.spec->carried) {
       for_each_value(&parts->emplace_back(input.slots[slot]), [&](Value& value) {
         const auto time = event_times.find(value.code);
-        const bool is_time = spec_.within_micros && time != event_times.end() && time->second == times_[side].column;
+        const bool is_time =
+            has_watermark && spec_.within_micros && time != event_times.end() && time->second == times_[side].column;
         value = select(side, value, value.name.empty() ? value.column.value_or("value") : value.name);
         if (is_time) left_.event_times[value.code] = time_columns_[side];
       });
     }
-    if (spec_.within_micros) left_.event_times[time_columns_[side]] = time_columns_[side];
+    if (spec_.within_micros && is_live(*input.frame)) left_.event_times[time_columns_[side]] = time_columns_[side];
   }
 
   void add_key_conditions() {

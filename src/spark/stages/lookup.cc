@@ -84,6 +84,8 @@ Status translate_lookup(const rows::Lookup& lookup, const SlotNames& names, Fram
   frame->stages.constants.push_back(constant + " = " + table_literal(table, columns));
   frame->put(absl::StrCat("table = table_of(run, ", constant, ", ", python_strs(column_names),
                           variants.empty() ? "" : ", variants=" + python_strs(variants), ")"));
+  // The optimizer would remove a sort that lies directly below a join.
+  if (frame->is_sorted) frame->add_column("sorted", computed(Type::kBoolean, "F.lit(True)"), true);
   frame->apply("join", {"F.broadcast(table)", "[" + absl::StrJoin(conditions, ", ") + "]", "\"left\""});
   for (size_t i = 0; i < lookup.slots.size(); ++i) slots[lookup.slots[i]] = Datum::of(columns[keys + i]);
   return Ok();

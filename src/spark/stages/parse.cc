@@ -144,7 +144,8 @@ class ParseTranslator {
   void read_csv() {
     const CsvDialect dialect = parse_.format.dialect;
     if (options_.on_fields) return read_field();
-    const bool is_source = frame_.cells && is_line();
+    const bool is_source = frame_.cells && is_line() && dialect == frame_.cell_dialect &&
+                           (parse_.format.width == 0 || parse_.format.width == frame_.cell_count);
     const std::string cells = python_str(is_source ? frame_.cells.value_or("") : frame_.new_column("cells"));
     if (!is_source) {
       const std::string text = as_text(value_of(from_)).argument();
@@ -189,7 +190,7 @@ class ParseTranslator {
     std::vector<std::string> arguments = {frame_.variable, python_str(schema_text(types))};
     if (text.column != "line") arguments.push_back("text=" + text.argument());
     if (!prefix.empty()) arguments.push_back("prefix=" + python_str(prefix));
-    if (keeps_spelling && !types.empty()) arguments.emplace_back("exact=True");
+    if (keeps_spelling) arguments.emplace_back("exact=True");
     frame_.assign("json_members", arguments);
     for (const auto& [name, type] : types) frame_.reserve(prefix + name);
     return prefix;
@@ -212,7 +213,8 @@ class ParseTranslator {
       return !column.path.empty() && column.path[0].index >= 0;
     });
     const bool parses = !is_read && (!types.empty() || (!has_index && !is_record));
-    const std::string prefix = parses ? put_members(text, types, keeps_spelling) : "";
+    const std::string prefix =
+        parses ? put_members(text, types, keeps_spelling && (options_.on_fields || !members.fractions.empty())) : "";
 
     for (const rows::ParsedColumn& column : parse_.columns) {
       const JsonPath& path = column.path;
@@ -223,6 +225,7 @@ class ParseTranslator {
       const bool is_element = path[0].index >= 0;
       Value value = is_element ? call(Type::kJson, "F.parse_json", {text.argument()})
                                : column_value(prefix + path[0].name, types.at(path[0].name));
+      value.is_member = value.type == Type::kCell;
       if (value.type == Type::kJson) value = value_at(value, path, is_element ? 0 : 1);
       if (const std::string dotted = dotted_name(path); !dotted.empty())
         value = call(Type::kJson, "F.coalesce",
@@ -276,7 +279,8 @@ bool use_json_reader(const rows::Program& program, std::span<const rows::Slot> r
   }
   MemberTypes& types = members.types;
   if (types.empty() || types.contains("line") || (members.has_variant() && !members.fractions.empty())) return false;
-  frame->stages.json_schemas[frame->input] = schema_text(types);
+  frame->stages.json_members[frame->input] =
+      python_str(schema_text(types)) + (members.fractions.empty() ? "" : ", exact=True");
   for (const auto& [name, type] : types) frame->reserve(name);
   frame->member_types = std::move(types);
   return true;

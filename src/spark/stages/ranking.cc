@@ -17,7 +17,10 @@ class RankingTranslator {
  public:
   RankingTranslator(const std::vector<rows::Slot>& keys, const GroupContext& context, Frame* frame)
       : context_(context), frame_(*frame) {
-    for (const rows::Slot key : keys) keys_.push_back(group_key(context.slots[key]));
+    for (const rows::Slot slot : keys) {
+      const Value key = group_key(context.slots[slot]);
+      keys_.push_back(key.constant ? frame_.add_column("key", key) : key);
+    }
   }
 
   Status top(const TopSpec& spec) {
@@ -26,7 +29,8 @@ class RankingTranslator {
       return cannot_translate("it ranks all rows, but the input never ends", "put a window before it");
     std::vector<std::string> ranks;
     for (const RankColumn& rank : spec.ranks)
-      ranks.push_back(sort_order(value_of(context_.slots[rank.slot]), !rank.ascending));
+      add_sort_order(value_of(context_.slots[rank.slot]), !rank.ascending, &ranks);
+    if (ranks.empty()) ranks.emplace_back("F.lit(True)");
     std::vector<std::string> order = ranks;
     order.push_back(line_of(context_.slots[spec.tie_breaker]).argument());
     const bool is_global = keys_.empty() && !window_end_;
@@ -50,6 +54,7 @@ class RankingTranslator {
     std::vector<std::string> order;
     if (is_finite) {
       frame_.depend_on_order();
+      frame_.numbers_rows = true;
       order.push_back(frame_.add_column("position", computed(Type::kInteger, "F.monotonically_increasing_id()")).code);
     } else {
       order.push_back(line_of(context_.slots[spec.row]).operand());
@@ -156,8 +161,9 @@ class RankingTranslator {
 };
 }  // namespace
 
-std::string sort_order(const Value& value, bool descending) {
-  return order_key(value).operand() + (descending ? ".desc()" : ".asc_nulls_last()");
+void add_sort_order(const Value& value, bool descending, std::vector<std::string>* order) {
+  if (value.constant || value.type == Type::kNull) return;  // Spark would take an integer for the number of a column.
+  order->push_back(order_key(value).operand() + (descending ? ".desc()" : ".asc_nulls_last()"));
 }
 
 Status translate_top(const TopSpec& spec, const GroupContext& context, Frame* frame) {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "operators/spark_writer.h"
+#include "format/text/python_text.h"
 #include "operators/table/run_rows.h"
 #include "plan/inputs.h"
 #include "plan/partitioned_output.h"
@@ -30,14 +30,26 @@ struct VerbProgram {
   std::vector<rows::Slot> results = {}, keys = {};
 };
 
+// Unlike used_slots(), it leaves out the slots that an aggregation does not have, which would stand for the line.
+std::vector<rows::Slot> slots_of_stats(const StatsSpec& spec) {
+  std::vector<rows::Slot> slots = spec.keys;
+  for (const Aggregation& aggregation : spec.aggregations) {
+    if (aggregation.kind != Aggregation::Kind::kCountRows) slots.push_back(aggregation.argument);
+    if (aggregation.kind >= Aggregation::Kind::kArgMin) slots.push_back(aggregation.order);
+  }
+  return slots;
+}
+
 VerbProgram program_of(const Verb& verb) {
   if (const auto* run = options_of<RunRows>(verb)) return {&run->program, {run->line, run->key.value_or(run->line)}};
-  if (const auto* stats = options_of<StatsSpec>(verb)) return {&stats->program, used_slots(*stats), stats->keys};
+  if (const auto* stats = options_of<StatsSpec>(verb)) return {&stats->program, slots_of_stats(*stats), stats->keys};
   if (const auto* top = options_of<TopSpec>(verb)) return {&top->program, used_slots(*top)};
   if (const auto* dedup = options_of<DedupSpec>(verb)) return {&dedup->program, used_slots(*dedup)};
-  if (const auto* timed = options_of<TimedSpec>(verb))
-    return {&timed->program(), used_slots(*timed),
-            std::holds_alternative<StatsSpec>(timed->inner) ? timed->keys() : std::vector<rows::Slot>()};
+  if (const auto* timed = options_of<TimedSpec>(verb)) {
+    const auto* stats = std::get_if<StatsSpec>(&timed->inner);
+    if (stats == nullptr) return {&timed->program(), used_slots(*timed)};
+    return {&stats->program, slots_of_stats(*stats), stats->keys};
+  }
   const auto* input = options_of<JoinInputSpec>(verb);
   if (input == nullptr) return {};
   VerbProgram of_join{&input->program, input->keys};
@@ -67,7 +79,7 @@ class StageTranslator {
       : job_(job), plan_(plan), batches_(batches), texts_(sources.size()) {
     RS_CHECK(sources.size() == job.inputs() && plan.verbs.size() == job.stages.size(), "the plan is this job's");
     stages_.needs_order.resize(sources.size());
-    stages_.json_schemas.resize(sources.size());
+    stages_.json_members.resize(sources.size());
     for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
     for (Frame& frame : frames_) frame.keeps_json_types = job.sink.json || job.sink.parquet;
     for (size_t index = 0; index <= job.stages.size(); ++index) list_actions(index);
@@ -136,7 +148,7 @@ class StageTranslator {
 
   static void begin_block(const std::string& text, Frame* frame) {
     frame->put("");
-    frame->comment(text);
+    frame->put("begin_stage(" + python_str(text) + ")");
   }
 
   // Puts the name of the stage before a refusal that has none.
@@ -249,8 +261,8 @@ class StageTranslator {
     const bool has_partition = number + 1 == actions_.size() && !job_.sink.partitions.empty() && !job_.sink.csv;
     RS_ASSIGN_OR_RETURN(slots, run_program(number, has_partition ? std::optional(run.line) : std::nullopt));
     frame.line = slots[run.line];
-    if (run.key) frame.keys = slots[*run.key].parts;
-    if (run.line != rows::kLineSlot) frame.cells.reset();
+    frame.keys = run.key ? slots[*run.key].parts : run.line == rows::kLineSlot ? frame.keys : std::vector<Datum>();
+    if (run.line != rows::kLineSlot) frame.forget_records();
     if (!has_partition) return Ok();
     const rows::Expression& line = expression_of_slot(run.program, run.line);
     const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
@@ -267,15 +279,16 @@ class StageTranslator {
     const rows::Expression& line = expression_of_slot(run.program, run.line);
     const std::vector<const rows::Node*> parts = arguments_of(line, line.nodes.back());
     RS_CHECK(parts.size() >= 3, "there is a key");
+    frame.keys.clear();
     std::vector<std::string> order;
     for (const rows::Node* key : std::span(parts).first(parts.size() - 2)) {
       const std::vector<const rows::Node*> arguments = arguments_of(line, *key);
       rows::Arena arena;
       const bool descending = rows::read_typed(arguments[1]->text, &arena).value_or(rows::Value()).is_true();
-      order.push_back(sort_order(value_of(slots[arguments_of(line, *arguments[0])[0]->slot]), descending));
+      add_sort_order(value_of(slots[arguments_of(line, *arguments[0])[0]->slot]), descending, &order);
     }
     frame.line = slots[parts.back()->slot];
-    if (parts.back()->slot != rows::kLineSlot) frame.cells.reset();
+    if (parts.back()->slot != rows::kLineSlot) frame.forget_records();
     order.push_back(line_of(frame.line).argument());
     frame.sort(order);
     return Ok();
@@ -284,6 +297,7 @@ class StageTranslator {
   Status join_input(size_t number) {
     const Action& action = actions_[number];
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
+    frames_[action.input].keys.clear();
     joined_[action.side] = {&frames_[action.input], options_of<JoinInputSpec>(*action.verb), std::move(slots)};
     if (action.side == kRightSide) return Ok();
     return translate_join(dynamic_cast<const JoinVerb&>(*plan_.verbs[action.index]).spec, joined_, window_zone(action));
@@ -293,6 +307,7 @@ class StageTranslator {
     const Action& action = actions_[number];
     Frame* const frame = &frames_[action.input];
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
+    frame->keys.clear();
     const GroupContext context{.slots = slots,
                                .timed = options_of<TimedSpec>(*action.verb),
                                .zone = window_zone(action),
@@ -306,7 +321,7 @@ class StageTranslator {
     const auto* const top = spec(static_cast<const TopSpec*>(nullptr));
     RS_RETURN_IF_ERROR(top != nullptr ? translate_top(*top, context, frame)
                                       : translate_dedup(*spec(static_cast<const DedupSpec*>(nullptr)), context, frame));
-    if (frame->line.value.column != "line") frame->cells.reset();
+    if (frame->line.value.column != "line") frame->forget_records();
     return Ok();
   }
 

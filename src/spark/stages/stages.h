@@ -26,7 +26,7 @@ struct SourceFrame {
   std::optional<std::vector<TypedColumn>> parquet = {};  // Its columns, whose types are exactly those of value.h.
   bool is_live = false;                                  // It is a streaming DataFrame.
   std::string sample = {};   // Of JSON: the beginning of its first file, which shows the types of the members.
-  bool parses_json = false;  // The source can use Spark's own JSON reader. See Stages::json_schemas.
+  bool parses_json = false;  // The source can use Spark's own JSON reader. See Stages::json_members.
 };
 std::string frame_name(size_t input);  // "rows" for the first input.
 
@@ -63,8 +63,8 @@ struct Stages {
   // For each input: a stage depends on the order of its records, so the partitions of its DataFrame must be in the
   // order of the files and of their bytes.
   std::vector<bool> needs_order;
-  // For each input: empty, or the members to read instead of `line`, as in "city STRING, tags VARIANT".
-  std::vector<std::string> json_schemas;
+  // For each input: empty, or the arguments of read_json() that name the members to read instead of `line`.
+  std::vector<std::string> json_members;
   bool keeps_order = false;  // The results are in the order of the first input, provided that it is ordered.
   bool is_sorted = false;    // A `sort` or `top` defines the order of the results.
   std::vector<std::string> notes;

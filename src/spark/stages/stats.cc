@@ -107,12 +107,14 @@ class StatsTranslator {
     const std::string shown = next_name(value.name.empty() ? "key" : value.name), name = frame_.new_column(shown);
     groups_.push_back(aliased(key, name));
     Value result = stored_in(key, name);
-    // 7 and "7" are one key, which is a string if any row had it as one.
-    if (value.type == Type::kJson && frame_.keeps_json_types) {
+    // 7 and "7" are one key, as are null and "" for a simple verb. It is a string if any row had it as one.
+    const bool joins_null = spec_.simple_verb && value.type == Type::kText && value.column != "line";
+    if (frame_.keeps_json_types && (value.type == Type::kJson || joins_null)) {
       const std::string is_string = frame_.new_column(name + "_is_string");
-      aggregates_.push_back(
-          absl::StrCat("F.bool_or(is_json_string(", value.code, ")).alias(", python_str(is_string), ")"));
-      result = call(Type::kJson, "json_key", {result.argument(), python_str(is_string)});
+      const std::string test = joins_null ? value.operand() + ".isNotNull()" : "is_json_string(" + value.code + ")";
+      aggregates_.push_back(absl::StrCat("F.bool_or(", test, ").alias(", python_str(is_string), ")"));
+      result = joins_null ? call(Type::kText, "F.when", {column_value(is_string, Type::kBoolean).code, result.code})
+                          : call(Type::kJson, "json_key", {result.argument(), python_str(is_string)});
     }
     result.name = shown;
     results_.push_back(Datum::of(std::move(result)));

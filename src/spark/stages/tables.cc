@@ -193,6 +193,8 @@ Status translate_table_reader(const ReadTable& table, Frame* frame) {
   }
   reorder_files(table, frame);
   frame->cells = frame->new_column("cells");
+  frame->cell_dialect = rows.dialect;
+  frame->cell_count = rows.ragged ? 0 : rows.names.size();
   RS_CHECK(frame->cells == "cells", "csv_records() names the column");
   frame->assign(
       "csv_records",

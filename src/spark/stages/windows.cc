@@ -16,6 +16,12 @@ constexpr int64_t kMostGeneratedWindows = 120;
 
 constexpr const char* kNoLateRows = "on Spark, delay= has no effect on an input that ends: no row is late";
 
+constexpr const char* kNoIdleTime = "on Spark, only later rows close a window; the passing of time does not";
+
+void add_note(const char* note, Frame* frame) {
+  if (std::ranges::count(frame->stages.notes, note) == 0) frame->stages.notes.emplace_back(note);
+}
+
 // True if changes of the zone's offset move no border, so that all windows have the same length.
 bool are_regular(const rows::FixedWindows& windows) {
   const auto keeps_borders = [&](const rows::ZoneChange& change) {
@@ -53,6 +59,7 @@ Status add_watermark(const Value& time, int64_t delay_micros, Frame* frame) {
   RS_CHECK(time.column.has_value(), "a watermark belongs to a column");
   frame->apply("withWatermark", {time.argument(), delay_micros == 0 ? "\"0 seconds\"" : interval_text(delay_micros)});
   frame->has_watermark = true;
+  add_note(kNoIdleTime, frame);
   return Ok();
 }
 
@@ -90,6 +97,8 @@ StatusOr<std::string> window_column(const Value& time, const rows::FixedWindows&
 
 StatusOr<Value> event_time(const Value& from, const TimeOptions& options, Frame* frame) {
   if (frame->phase != Frame::Phase::kFinite) {
+    if (options.idle_micros.value_or(0) > 0)
+      return cannot_translate("only rows move its watermark, so idle= cannot take effect", "omit idle=");
     if (is_window_start(from, *frame)) return from;
     if (const auto known = frame->event_times.find(from.code); known != frame->event_times.end()) {
       // Spark accepts only one column with a watermark in a stateful operation.
@@ -99,9 +108,7 @@ StatusOr<Value> event_time(const Value& from, const TimeOptions& options, Frame*
       return column_value(frame->event_times.begin()->second, Type::kTime);
     }
   }
-  std::vector<std::string>& notes = frame->stages.notes;
-  if (frame->phase == Frame::Phase::kFinite && options.delay_micros && std::ranges::count(notes, kNoLateRows) == 0)
-    notes.emplace_back(kNoLateRows);
+  if (frame->phase == Frame::Phase::kFinite && options.delay_micros) add_note(kNoLateRows, frame);
   RS_ASSIGN_OR_RETURN(converted, as_dated_time(from));
   const Value time = frame->add_column(
       "event_time", call(Type::kTime, "required_time", {converted.code, python_str(from.name)}), true);
