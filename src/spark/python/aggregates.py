@@ -1,31 +1,38 @@
 """Aggregates of numbers and other values that are kept as text."""
 from __future__ import annotations
 
+from decimal import Decimal
 from typing import Callable
 
 from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
 from instants import duration_text, to_duration
-from numerals import canonical, fixed_text, float_text, is_numeral, is_plain_number, no_number, places_of, scaled
+from numerals import canonical, fixed_text, float_text, is_numeral, no_number, places_of, scaled
 from numerals import digits_after_point, ungrouped, unscaled
 from values import MISSING_TEXT, Operand, fail, is_long, once, subject_of, text_of
 
 
 def summands(value: Operand, text: Column, decimal: str) -> list[Column]:
-    """Returns a number rounded to nine places, the rest, and the number as a DOUBLE if these cannot hold it.
+    """Splits a number into parts that Spark adds exactly. The last item is its number of places.
 
-    The last item is the number of places. Only the first branch of each item is evaluated for a plain number."""
-    plain, valid, n = is_plain_number(text, decimal), is_numeral(text, decimal), ungrouped(text, decimal)
+    A small number is counted in millionths, whose high and low bits are added separately so that no BIGINT overflows.
+    Another becomes two DECIMALs, its first nine places and the rest, or a DOUBLE if these cannot hold it."""
+    small = text.rlike(r"^-?\d{1,9}\z" if decimal in ("comma", "auto") else r"^-?\d{1,9}(?:\.\d{1,6})?\z")
+    millionths = F.coalesce(F.when(small, F.rint(text.cast("double") * 1e6).cast("long")), F.lit(0))
+    valid, n = is_numeral(text, decimal), ungrouped(text, decimal)
     places = places_of(n)
     fits = F.abs(n.cast("double")) < F.when(places <= 9, 1e28).when(places <= 18, 1e18).when(places <= 27, 1e10).otherwise(0)
-    head, too_long = n.cast("decimal(38,9)"), fail("overflow", subject_of(value), text, " has too many digits for a sum on Spark")
+    head = n.cast("decimal(38,9)")
     rest = F.coalesce(*((n.try_cast(wide) - head.try_cast(wide)).cast("decimal(38,27)")
                         for wide in ("decimal(37,27)", "decimal(37,18)")))
-    return [F.when(plain, text.cast("decimal(38,9)")).when(valid & fits, head),
-            F.when(plain, None).when(valid & fits, rest),
-            F.when(plain, None).when(valid & ~fits, F.when(n.rlike(r"^[-+]?\d{29}"), too_long).otherwise(n.cast("double"))),
-            F.when(plain, digits_after_point(text)).when(valid, places).otherwise(no_number(value, text, decimal))]
+    too_long = fail("overflow", subject_of(value), text, " has too many digits for a sum on Spark")
+    skip_small = F.when(small, None)
+    return [F.shiftright(millionths, 25), millionths.bitwiseAND(2**25 - 1),
+            skip_small.when(valid & fits, head),
+            skip_small.when(valid & (places > 9) & fits, rest),
+            skip_small.when(valid & ~fits, F.when(n.rlike(r"^[-+]?\d{29}"), too_long).otherwise(n.cast("double"))),
+            F.when(small, digits_after_point(text)).when(valid, places).otherwise(no_number(value, text, decimal))]
 
 
 def exact_sum(value: Operand, decimal: str = "plain") -> Column:
@@ -34,16 +41,21 @@ def exact_sum(value: Operand, decimal: str = "plain") -> Column:
         sums = [F.when(places <= scale, head.try_cast(f"decimal(37,{scale})") + rest.cast(f"decimal(37,{scale})")).cast("string")
                 for scale in (18, 27)]
         exact = fixed_text(F.coalesce(F.when(places <= 9, head.cast("string")), *sums), places)
-        inexact = F.coalesce(head.cast("double"), F.lit(0)) + F.coalesce(real, rest.cast("double"))
-        return F.coalesce(F.when(real.isNull(), exact), float_text(inexact))
+        inexact = float_text(head.cast("double") + rest.cast("double") + F.ifnull(real, F.lit(0)))
+        return F.when(places.isNotNull(), F.coalesce(F.when(real.isNull(), exact), inexact))
+
+    def added(part: Column, data_type: str) -> Column:
+        return F.ifnull(F.sum(part).cast(data_type), F.lit(0).cast(data_type))
 
     text = text_of(value)
     if is_long(text):
-        parts = once(lambda text: F.struct(*(part.alias(f"p{i}") for i, part in enumerate(summands(value, text, decimal)))), text)
-        head, rest, real, places = (parts[f"p{i}"] for i in range(4))
+        bound = once(lambda text: F.struct(*summands(value, text, decimal)), text)
+        high, low, head, rest, real, places = (bound[f"col{i + 1}"] for i in range(6))
     else:
-        head, rest, real, places = summands(value, text, decimal)
-    return once(total, F.sum(head), F.sum(rest), F.sum(real), F.max(places))
+        high, low, head, rest, real, places = summands(value, text, decimal)
+    small = (added(high, "decimal(19,0)") * 2**25 + added(low, "decimal(19,0)")) * Decimal("0.000001")
+    head = small.cast("decimal(37,9)") + added(head, "decimal(37,9)")
+    return once(total, head, added(rest, "decimal(38,27)"), F.sum(real), F.max(places))
 
 
 def count_present(value: Operand) -> Column:

@@ -27,7 +27,7 @@ def is_plain_number(text: Column, decimal: str) -> Column:
 
 def is_numeral(text: Column, decimal: str = "plain") -> Column:
     """True for any spelling of a number. Spark's casts would also accept 5d and 0x1p3."""
-    marks = {"comma": [",."], "auto": [".,", ",."]}.get(decimal, [".,"])
+    marks = {"comma": [(",", ".")], "auto": [(".", ","), (",", ".")]}.get(decimal, [(".", ",")])
     forms = [rf"(?:\d+|[1-9]\d{{0,2}}(?:[{group}{THOUSANDS}]\d{{3}})+)(?:[{mark}]\d*)?|[{mark}]\d+" for mark, group in marks]
     if decimal == "text":
         forms = [r"\d+\.?\d*|\.\d+"]

@@ -4,6 +4,7 @@ An argument of the type Operand is the name of a column, a Column, or a number.
 """
 from __future__ import annotations
 
+import json
 from decimal import Decimal
 from typing import Callable, Union
 
@@ -11,14 +12,21 @@ from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
 Operand = Union[str, Column, int, float, Decimal]
+ERROR_DETAILS = {"stage": "source"}
 MISSING_TEXT = r"^\s*(?:|-|NA|N/A|n/a|NULL|null|None|\\N|#N/A|<NA>)\s*$"
 JSON_NUMBER_TEXT = r"^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?\z"
+
+
+def begin_stage(text: str) -> None:
+    """Names the stage in the errors of the Columns that are built from now on."""
+    ERROR_DETAILS["stage"] = text
 
 
 def fail(kind: str, *parts: str | Column) -> Column:
     """Stops the job if a row evaluates it. The parts make up the message, and a Column among them is quoted."""
     texts = [F.lit(part) if isinstance(part, str) else F.format_string('"%.200s"', part.cast("string")) for part in parts]
-    return F.raise_error(F.concat(F.lit("JobError: "), F.to_json(F.array(F.lit(kind), F.concat(*texts)))))
+    message = F.to_json(F.concat(*texts).cast("variant"))
+    return F.raise_error(F.concat(F.lit(f'JobError: ["{kind}", '), message, F.lit(f", {json.dumps(ERROR_DETAILS)}]")))
 
 
 def subject_of(value: Operand) -> str:

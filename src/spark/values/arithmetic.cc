@@ -26,6 +26,7 @@ Value checked_divisor(const Value& value) {
 }
 
 Value divided_floats(const Value& a, const Value& b) {
+  RS_CHECK(a.type == Type::kFloat && b.type == Type::kFloat, "Spark would divide decimals as decimals");
   if (is_nonzero_constant(b)) return operation(Type::kFloat, a, "/", b);
   return call(Type::kFloat, "divide", {a.code, b.code});
 }
@@ -75,6 +76,7 @@ StatusOr<Value> as_likely_time(const Value& value) {
 }
 
 StatusOr<Value> shifted_time(const Value& value, std::string_view sign, const Value& duration) {
+  RS_CHECK(duration.type == Type::kDuration, "the caller has converted the duration");
   RS_ASSIGN_OR_RETURN(time, as_likely_time(value));
   Value shifted = operation(Type::kTime, time, sign, duration);
   shifted.may_lack_year = time.may_lack_year;
@@ -108,6 +110,7 @@ StatusOr<Value> add_or_subtract(std::string_view sign, const Value& a, const Val
 }
 
 StatusOr<Value> scale_duration(std::string_view sign, const Value& a, const Value& b) {
+  RS_CHECK(sign != "+" && sign != "-", "sums and differences have their own rules");
   const auto micros = [](const Value& duration) { return call(Type::kInteger, "microseconds_in", {duration.code}); };
   if (sign == "*" && a.type != Type::kDuration && b.type == Type::kDuration) return scale_duration(sign, b, a);
   RS_ASSIGN_OR_RETURN(first, as_duration(a));

@@ -19,6 +19,7 @@ using ReadingKind = rows::Reading::Kind;
 bool tests_equality(std::string_view sign) { return sign == "=" || sign == "!="; }
 
 std::string_view mirrored(std::string_view sign) {
+  RS_CHECK(!sign.empty() && sign.size() <= 2, "the sign is that of a comparison");
   if (tests_equality(sign)) return sign;
   if (sign.starts_with('<')) return sign == "<" ? ">" : ">=";
   return sign == ">" ? "<" : "<=";
@@ -144,6 +145,7 @@ bool fits_wide_decimal(const rows::Value& number) {
 
 // Words are looked up in one list and numbers in another, so that a long list stays a small expression.
 StatusOr<Value> test_membership(Arguments arguments) {
+  RS_CHECK(arguments.size() >= 2, "`in` has a value and a list");
   const Value& value = arguments[0];
   std::vector<std::string> words, numbers, terms;
   for (const Value& item : arguments.subspan(1)) {
@@ -184,6 +186,7 @@ StatusOr<Value> test_null(Arguments arguments) {
 }
 
 StatusOr<Value> test_distinct(Arguments arguments) {
+  RS_CHECK(arguments.size() == 2, "the test is binary");
   const Value &a = arguments[0], &b = arguments[1];
   if (a.type == b.type && a.type < Type::kText)
     return negated_if(true, method(Type::kBoolean, a, "eqNullSafe(" + b.code + ")"));

@@ -93,6 +93,7 @@ StatusOr<Value> translate_case(Arguments arguments) {
 }
 
 StatusOr<Value> translate_coalesce(Arguments arguments) {
+  RS_CHECK(!arguments.empty(), "coalesce() has an argument");
   std::vector<Value> present;
   for (const Value& argument : arguments) present.push_back(without_missing(argument));
   RS_ASSIGN_OR_RETURN(choices, unified(present));

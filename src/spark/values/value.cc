@@ -34,6 +34,7 @@ std::string python_number(const rows::Value& number) {
 }
 
 Value time_literal(const rows::Value& time) {
+  RS_CHECK(time.type == rows::Type::kTime, "the caller has checked the type");
   rows::Arena arena;
   const std::string text(rows::to_text(rows::without_spelling(time), &arena));
   constexpr size_t kDateBytes = std::string_view("2026-03-01").size();

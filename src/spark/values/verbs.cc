@@ -43,6 +43,7 @@ StatusOr<Value> short_equality(const Value& value, const std::string& word) {
 }
 
 StatusOr<Value> short_order(const Value& value, const std::string& sign, const std::string& word) {
+  RS_CHECK(sign.starts_with('<') || sign.starts_with('>'), "the other signs do not order");
   const rows::Reading reading = rows::read_value(rows::Value::of_text(word));
   const bool is_quoted_number = reading.kind == rows::Reading::Kind::kNumber && reading.unit.empty() &&
                                 reading.value.type != rows::Type::kFloat && absl::ascii_isdigit(word.back());
