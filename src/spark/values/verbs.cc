@@ -35,7 +35,7 @@ StatusOr<Value> short_equality(const Value& value, const std::string& word) {
   if (word == "true" || word == "false")
     return operation(Type::kBoolean, call(Type::kText, "F.lower", {text.argument()}), "==", constant);
   if (word.empty()) return operation(Type::kBoolean, text_or_empty(value), "==", constant);
-  if (word == "null" && (value.type != Type::kCell || value.is_member))
+  if (word == "null")
     return operation(Type::kBoolean, call(Type::kText, "F.coalesce", {text.argument(), constant.code}), "==", constant);
   const rows::Reading reading = rows::read_value(rows::Value::of_text(word));
   const bool by_bytes = !rows::may_equal_other_text(reading) || reading.kind == rows::Reading::Kind::kNumber;
