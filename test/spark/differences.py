@@ -1,4 +1,4 @@
-"""The ways in which Spark may differ from the embedded engine. docs/using/spark.md states each of them."""
+"""The ways in which Spark may differ from the embedded engine. docs/using/spark-differences.md states each of them."""
 from __future__ import annotations
 
 import json
@@ -8,13 +8,16 @@ from decimal import Context, Decimal
 
 # Words of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
-            "each row's fate depends", "in a zone with summer time"]
+            "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
+            "the order of a finite input", "the function typeof", "round cannot run", "the comparison with"]
 # Messages of a job that stops at a value which the embedded engine can process.
-VALUE_ERRORS = ["more than 38 digits", "cannot compare", "too many digits for a sum on Spark"]
+VALUE_ERRORS = ["too many digits for a sum on Spark", "Spark reads one object from each line", "has no order on Spark",
+                "a form that Spark does not read"]
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.
-         "a clock, random numbers", "2-16x is refused", "the windows at the ends of the calendar are cut"]
+         "a clock, random numbers", "2-16x is refused", "the windows at the ends of the calendar are cut",
+         "the elements of a long array"]  # On Spark, each element carries its whole record.
 # The relative errors of estimates, and of sums of floats, which depend on the order of their terms.
 ESTIMATES = {"approx_distinct": 0.05, "quantile": 0.0101, "median": 0.0101}
 FLOAT_ERROR = 1e-9
