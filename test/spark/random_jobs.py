@@ -97,7 +97,8 @@ class Dice(Random):
         if self.random() < 0.4:
             return "\n \n".join(records), "file:in | " + self.one("count json:.a.b", "where json:.l[1]!=null")
         text = self.one("\r\n".join(records), "[\n" + ",\n".join(records) + "]", "\n".join(records).replace("{", "{\n"))
-        return text, "json:in | " + self.one("identity" if text[0] != "[" else "count", "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
+        whole = "count" if text[0] == "[" else "identity"  # Spark drops the blanks before the objects of an array.
+        return text, "json:in | " + self.one(whole, "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
 
 
 def write_rows_case(seed: int, folder: Path) -> str:
