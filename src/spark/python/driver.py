@@ -34,6 +34,7 @@ class Run:
         self.context = self.spark.sparkContext
         for name, value in SESSION.items():
             self.spark.conf.set(name, value)
+            self.context.setLocalProperty(name, value)  # The tasks of a DataFrame's RDD do not get the session's settings.
         if self.spark.conf.get("spark.sql.shuffle.partitions", None) is None:
             tasks = 2 * self.context.defaultParallelism
             self.spark.conf.set("spark.sql.shuffle.partitions", tasks if self.is_local else max(tasks, 8))

@@ -42,8 +42,8 @@ std::string member_map(const Datum& datum) {
   std::string map = maps.empty() ? "json_map(F.lit(None))" : maps[0];
   if (maps.size() > 1) map = call(Type::kNull, "F.map_concat", maps).code;
   for (size_t i = 0; i < datum.parts.size(); ++i)
-    map = absl::StrCat("with_member(", map, ", ", python_str(datum.names[i]), ", ",
-                       as_json_text(value_of(datum.parts[i])).code, ")");
+    map = absl::StrCat("with_member(", map, ", name=", python_str(datum.names[i]),
+                       ", text=", as_json_text(value_of(datum.parts[i])).code, ")");
   return map;
 }
 

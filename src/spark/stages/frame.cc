@@ -1,5 +1,6 @@
 #include "spark/stages/frame.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -12,6 +13,19 @@
 namespace rs::spark {
 namespace {
 constexpr size_t kLongestColumnName = 32;
+
+bool is_word_character(char c) { return c == '_' || absl::ascii_isalnum(static_cast<unsigned char>(c)); }
+
+// True if the code may refer to the column. The argument `name` of with_member() is no reference.
+bool mentions(std::string_view code, std::string_view column) {
+  for (size_t at = code.find(column); at != code.npos; at = code.find(column, at + 1)) {
+    const std::string_view before = code.substr(0, at), after = code.substr(at + column.size());
+    const bool is_word =
+        (before.empty() || !is_word_character(before.back())) && (after.empty() || !is_word_character(after[0]));
+    if (is_word && !before.ends_with("name=\"")) return true;
+  }
+  return false;
+}
 }  // namespace
 
 std::string frame_name(size_t input) {
@@ -103,6 +117,17 @@ void Frame::add_columns(std::vector<Value>* values, bool once) {
     value.name = std::move(shown);
   }
   if (once) assign("evaluated", arguments);
+}
+
+void Frame::drop_unused_columns(const std::vector<std::string>& order) {
+  std::string code = absl::StrCat(absl::StrJoin(order, " "), " ", cells.value_or(""));
+  for_each_value(&line, [&code](const Value& value) { absl::StrAppend(&code, " ", value.code, " ", value.places); });
+  std::vector<std::string> unused;
+  for (const std::string& name : columns_) {
+    const bool is_plain = std::ranges::all_of(name, is_word_character);
+    if (is_plain && !mentions(code, name)) unused.push_back(python_str(name));
+  }
+  if (!unused.empty()) apply("drop", unused);
 }
 
 void Frame::depend_on_order() {

@@ -73,6 +73,8 @@ class Frame {
   Value add_column(std::string_view wish, const Value& value, bool once = false);
   void add_columns(std::vector<Value>* values, bool once);  // The same for several, which are named by Value::name.
 
+  // A sort stores all columns, so this drops those that neither `line` nor the order mentions.
+  void drop_unused_columns(const std::vector<std::string>& order);
   void depend_on_order();  // The next statement does.
   void sort(const std::vector<std::string>& order);
   void shuffle();  // The next statement loses the order of the rows.

@@ -212,7 +212,7 @@ class ParseTranslator {
     const bool has_index = std::ranges::any_of(parse_.columns, [](const rows::ParsedColumn& column) {
       return !column.path.empty() && column.path[0].index >= 0;
     });
-    const bool parses = !is_read && (!types.empty() || (!has_index && !is_record));
+    const bool parses = !is_read && (!types.empty() || (!has_index && !is_record && from_.kind == Datum::Kind::kValue));
     const std::string prefix =
         parses ? put_members(text, types, keeps_spelling && (options_.on_fields || !members.fractions.empty())) : "";
 
@@ -225,7 +225,6 @@ class ParseTranslator {
       const bool is_element = path[0].index >= 0;
       Value value = is_element ? call(Type::kJson, "F.parse_json", {text.argument()})
                                : column_value(prefix + path[0].name, types.at(path[0].name));
-      value.is_member = value.type == Type::kCell;
       if (value.type == Type::kJson) value = value_at(value, path, is_element ? 0 : 1);
       if (const std::string dotted = dotted_name(path); !dotted.empty())
         value = call(Type::kJson, "F.coalesce",

@@ -290,6 +290,7 @@ class StageTranslator {
     frame.line = slots[parts.back()->slot];
     if (parts.back()->slot != rows::kLineSlot) frame.forget_records();
     order.push_back(line_of(frame.line).argument());
+    frame.drop_unused_columns(order);
     frame.sort(order);
     return Ok();
   }

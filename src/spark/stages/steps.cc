@@ -108,7 +108,22 @@ class StepTranslator {
     return Ok();
   }
 
+  // Each element replaces the array in its record. Parsing the array again for each would take quadratic time.
+  void remove_from_record(const rows::Unnest& unnest) {
+    for (const rows::Step& step : program_.steps) {
+      const auto* const parse = std::get_if<rows::Parse>(&step);
+      if (parse == nullptr || parse->format.kind != rows::InputFormat::Kind::kJson) continue;
+      const auto record = std::ranges::find(parse->columns, JsonPath(), &rows::ParsedColumn::path);
+      const bool has_array = std::ranges::count(parse->columns, unnest.array, &rows::ParsedColumn::slot) > 0;
+      if (!has_array || record == parse->columns.end() || unnest.name.find('[') != std::string::npos) continue;
+      Datum& object = slots_[record->slot];
+      if (object.has_known_members()) continue;
+      object = Datum::of(frame_.add_column("record", value_of(edited_object({object}, {unnest.name}, {{}})), true));
+    }
+  }
+
   Status put(const rows::Unnest& unnest) {
+    remove_from_record(unnest);
     RS_ASSIGN_OR_RETURN(array, as_json(value_of(slots_[unnest.array])));
     const Value elements = call(Type::kJson, "elements_of", {array.code, python_str(unnest.name)});
     const Value element = frame_.add_column(unnest.name, call(Type::kJson, "F.explode", {elements.code}));

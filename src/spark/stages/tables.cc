@@ -56,6 +56,7 @@ class ResultTranslator {
                                                          !job_.sink.path.ends_with('/'));
     if (frame_.pending_order.empty() || !is_one_output) return;
     if (frame_.phase == Frame::Phase::kStream) frame_.phase = Frame::Phase::kMicroBatch;
+    if (frame_.phase == Frame::Phase::kFinite) frame_.drop_unused_columns(frame_.pending_order);
     frame_.depend_on_order();
   }
 

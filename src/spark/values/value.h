@@ -40,7 +40,6 @@ struct Value {
   // It may be a time of syslog, which has no year. A kTime then lies in the year 2000, and is printed without it.
   bool may_lack_year = false;
   bool may_be_duration = false;  // Of kCell: it is a difference, which is a duration if the operands were times.
-  bool is_member = false;        // Of kCell: it is a number of JSON, so its null is no empty cell.
   // What the planner's check of an aggregate's argument lets through. See checks_argument().
   enum class Accepts : uint8_t { kAnything, kQuantities, kNumbers } accepts = Accepts::kAnything;
 
