@@ -231,8 +231,8 @@ tail: needs pyarrow, and its logs may only grow: a rotation stops the job.
 
 Not supported: hydfs:, stream:, postgres:, tail:s3:, --rate, --on-error
 quarantine, --fresh, --plan, --profile, --ui, --update, --retry-for, operators
-and limits for programs. See docs/spark.md for the full list, and for when to
-use which engine.
+and limits for programs. docs/using/spark-differences.md has the full list, and
+docs/spark.md says when to use which engine.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:s3://shop/sales/ | by city | count'
