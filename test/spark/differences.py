@@ -16,8 +16,7 @@ VALUE_ERRORS = ["too many digits for a sum on Spark", "Spark reads one object fr
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.
-         "a clock, random numbers", "2-16x is refused", "the windows at the ends of the calendar are cut",
-         "the elements of a long array"]  # On Spark, each element carries its whole record.
+         "a clock, random numbers", "2-16x is refused", "the windows at the ends of the calendar are cut"]
 # The relative errors of estimates, and of sums of floats, which depend on the order of their terms.
 ESTIMATES = {"approx_distinct": 0.05, "quantile": 0.0101, "median": 0.0101}
 FLOAT_ERROR = 1e-9

@@ -97,9 +97,9 @@ def compare_boolean(value: Operand, sign: str, other: Column) -> Column:
         SIGNS[sign](to_boolean(text, strict=False), other), F.lit(sign == "!="))), text_of(value), other)
 
 
-def compare_word(value: Operand, sign: str, word: Column, error: str) -> Column:
+def compare_word(value: Operand, sign: str, word: Column, error: str, decimal: str = "plain") -> Column:
     """Orders a cell and a word by bytes. A number or a date has no order with a word."""
-    return once(lambda text: F.when(is_numeral(text) | text.rlike(f"{ISO_TIME}|{AMBIGUOUS_DATE}"), fail(
+    return once(lambda text: F.when(is_numeral(text, decimal) | text.rlike(f"{ISO_TIME}|{AMBIGUOUS_DATE}"), fail(
         error, subject_of(value), text, " cannot be compared with the text ", word))
         .otherwise(SIGNS[sign](text, word)), text_of(value))
 

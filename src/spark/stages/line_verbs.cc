@@ -13,6 +13,7 @@
 #include "spark/stages/groups.h"
 #include "spark/stages/programs.h"
 #include "spark/stages/steps.h"
+#include "spark/values/expression.h"
 
 namespace rs::spark {
 namespace {
@@ -154,8 +155,9 @@ class LineStageTranslator {
                                      : call(Type::kText, "text_after_last_tab", {line_of(line).argument()});
     if (!follows_aggregate) {
       number = frame_.add_column("the text after the last tab", number, true);
-      RS_ASSIGN_OR_RETURN(exact, as_exact(number));
-      number = std::move(exact);
+      const rows::Expression check = rows::call_expression("number", {rows::column_expression(0, number.name)});
+      RS_ASSIGN_OR_RETURN(checked, translate_expression(check, [&number](rows::Slot) { return number; }));
+      number = std::move(checked);
     }
     const std::vector<Datum> slots = {line, Datum::of(number)};
     spec.ranks = {{.slot = 1}};

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "format/text/python_text.h"
 #include "spark/functions/line_formats.h"
@@ -17,6 +16,21 @@ namespace rs::spark {
 namespace {
 using FormatKind = rows::InputFormat::Kind;
 
+// Returns the outermost objects that are complete, whether they span lines, share one, or form an array.
+std::vector<std::string_view> records_of(std::string_view sample) {
+  std::vector<std::string_view> records;
+  for (size_t at = 0, begin = 0, depth = 0; at < sample.size(); ++at) {
+    if (sample[at] == '"' && depth > 0) {
+      for (++at; at < sample.size() && sample[at] != '"';) at += sample[at] == '\\' ? 2 : 1;
+    } else if (sample[at] == '{' && depth++ == 0) {
+      begin = at;
+    } else if (sample[at] == '}' && depth > 0 && --depth == 0) {
+      records.push_back(sample.substr(begin, at + 1 - begin));
+    }
+  }
+  return records;
+}
+
 // The kinds of value that the records of a sample have at a path.
 struct SampledKinds {
   bool text = false, integer = false, fraction = false, boolean = false, nested = false;
@@ -24,9 +38,9 @@ struct SampledKinds {
   SampledKinds(const JsonPath& path, std::string_view sample) {
     rows::JsonReader reader(path);
     rows::Arena arena;
-    for (const absl::string_view line : absl::StrSplit(absl::string_view(sample.data(), sample.size()), '\n')) {
+    for (const std::string_view record : records_of(sample)) {
       rows::Value member;
-      if (!reader.member(rows::Value::of_json({line.data(), line.size()}), &arena, &member)) continue;
+      if (!reader.member(rows::Value::of_json(record), &arena, &member)) continue;
       text |= member.type == rows::Type::kText;
       integer |= member.type == rows::Type::kInteger;
       fraction |= member.is_number() && member.type != rows::Type::kInteger;

@@ -116,7 +116,7 @@ StatusOr<Value> compare_with_text(const Value& value, std::string_view sign, con
   if (reading.kind == ReadingKind::kVersion)
     return call(Type::kBoolean, "compare_values", {value.argument(), python_str(sign), word.code});
   if (value.type != Type::kCell || text.empty()) return native(as_text(value), sign, word);
-  return call(Type::kBoolean, "compare_word", {value.argument(), python_str(sign), word.code, python_str(error)});
+  return call_with_mark(Type::kBoolean, "compare_word", value, {python_str(sign), word.code, python_str(error)});
 }
 
 Value compare_texts(const Value& a, std::string_view sign, const Value& b) {
