@@ -71,7 +71,7 @@ TEST(SparkProgram, WritesToAUrlOnlyBelowASlash) {
   EXPECT_EQ(error_id(exported("file:a > hdfs://nn:8020/out").status()), ErrorId::kBadSink);
 }
 
-TEST(PythonText, StaysInItsLiteralOrComment) {
+TEST(PythonText, StaysInItsLiteral) {
   EXPECT_EQ(python_bytes("\"\\\n\xff"), R"(b"\"\\\n\xff")");
   EXPECT_EQ(python_str("ä\r\xff\u2028\xed\xa0\x80"), R"("ä\r\udcff\U00002028\udced\udca0\udc80")");
 }

@@ -76,7 +76,8 @@ def csv_records(frame: DataFrame, names: list[str], separator: str = ",", quote:
                 ragged: bool = False, comment: str = "") -> DataFrame:
     """Adds the column `cells`, and drops blank rows, repeated headers and comments."""
     def row_of(cells: list[str]) -> str:
-        return "\\A" + re.escape(separator).join(f" *{quote and quote + '?'}{cell}{quote and quote + '?'} *" for cell in cells) + "\\z"
+        mark = quote and quote + "?"
+        return "\\A" + re.escape(separator).join(f" *{mark}{cell}{mark} *" for cell in cells) + "\\z"
 
     line, cells, first = F.col("line"), F.col("cells"), csv_cell("cells", 0, quote)
     width, spelled = len(names), [re.escape(name.replace(quote, quote * 2)) for name in names]

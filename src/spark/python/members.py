@@ -41,10 +41,11 @@ def json_members(frame: DataFrame, schema: str, text: str | Column = "line", pre
     """Adds a column for each member that the schema lists. With `exact`, numbers keep their spelling."""
     record = text_of(text)
     options = {"allowSingleQuotes": "false", "columnNameOfCorruptRecord": "_not_an_object"}
-    parsed = F.from_json(quoted_fractions(record) if exact else record, ", ".join(filter(None, [schema, "_not_an_object STRING"])),
-                         options)
+    fields = ", ".join(filter(None, [schema, "_not_an_object STRING"]))
+    parsed = F.from_json(quoted_fractions(record) if exact else record, fields, options)
     frame, members = evaluated(frame, parsed.alias("_parsed_object")), F.col("_parsed_object")
-    frame = frame.where(F.when(members["_not_an_object"].isNotNull(), fail("json", record, " is not a JSON object")).otherwise(True))
+    malformed = fail("json", record, " is not a JSON object")
+    frame = frame.where(F.when(members["_not_an_object"].isNotNull(), malformed).otherwise(True))
     names = frame.schema["_parsed_object"].dataType.names[:-1]
     return frame.select("*", *(members[name].alias(prefix + name) for name in names)).drop("_parsed_object")
 
