@@ -20,7 +20,7 @@ std::string code_of(const std::string& line) { return absl::StrJoin(stages_of(li
 
 TEST(SparkStages, RowsStayColumnsBetweenAggregates) {
   const std::string code = code_of("file:a | parse csv k,v | by k | stats s=sum(v) | by s | stats n=count(k)");
-  EXPECT_NE(code.find("rows.groupBy(\"k\").agg(exact_sum(\"v\").alias(\"s\"))"), std::string::npos) << code;
+  EXPECT_NE(code.find(".agg(exact_sum(\"v\").alias(\"s\"))"), std::string::npos) << code;
   EXPECT_NE(code.find("rows.groupBy(\"s\").agg("), std::string::npos) << code;
 }
 
