@@ -26,7 +26,7 @@ def fail(kind: str, *parts: str | Column) -> Column:
     """Stops the job if a row evaluates it. The parts make up the message, and a Column among them is quoted."""
     texts = [F.lit(part) if isinstance(part, str) else F.format_string('"%.200s"', part.cast("string")) for part in parts]
     message = F.to_json(F.concat(*texts).cast("variant"))
-    return F.raise_error(F.concat(F.lit(f'JobError: ["{kind}", '), message, F.lit(f", {json.dumps(ERROR_DETAILS)}]")))
+    return F.raise_error(F.concat(F.lit(f'JobError: ["{kind}", '), message, F.lit(", " + json.dumps(ERROR_DETAILS) + "]")))
 
 
 def subject_of(value: Operand) -> str:
