@@ -128,7 +128,24 @@ def write_text_case(seed: int, folder: Path) -> str:
     return job
 
 
+def write_chain_case(seed: int, folder: Path) -> str:
+    """Simple verbs in any order, on input that all of them accept. It shows which key and columns each leaves to the next."""
+    dice = Dice(seed)
+    rows = [[str(dice.randint(1, 4)) for _ in "abc"] for _ in range(20)]
+    source, lines = dice.choice([("file", map(" ".join, rows)), ("file", map("\t".join, rows)),
+                                 ("csv", map(",".join, ["abc", *rows])),
+                                 ("json", ('{"a":%s,"b":%s,"c":"%s"}' % tuple(row) for row in rows))])
+    (folder / "in").write_text("\n".join(lines) + "\n")
+
+    def stage() -> str:
+        one, other = dice.sample("ab" if source == "json" else "12", 2)
+        return dice.one(f"by {one}", f"by {one}", f"by {one},{other}", "count", f"count {one}", "distinct", f"distinct {one}",
+                        f"{dice.one(*FOLDS)} {one}", f"sum {one}", f"where '{one}>1'", "grep -v 3", "replace 1 2", "words",
+                        "identity", "cat", "sort", f"select {other},{one}", "stats n=count()", f"top 2 {one}", "cut -f1")
+    return " | ".join([source + ":in", *(stage() for _ in range(dice.randint(2, 4)))])
+
+
 def random_case(seed: int, home: Path) -> Case:
     folder = Path(tempfile.mkdtemp(dir=home))
-    write = [write_text_case, write_rows_case, write_text_case, write_events_case][seed % 4]
+    write = [write_text_case, write_rows_case, write_text_case, write_events_case, write_chain_case][seed % 5]
     return Case(f"seed {seed}", [write(seed, folder)], folder)

@@ -119,15 +119,15 @@ class LineStageTranslator {
       for (const rows::Slot key : keys) frame_.keys.push_back(slots[key]);
       return Ok();
     }
-    // Without a key or a field, `count` and `distinct` take the line as their key.
-    const bool counts = verb.name == "count" || verb.name == "distinct";
-    if (counts && stage_.argv.size() == 1) rows.set_keys(rows.columns());
+    // The field of `count` and `distinct` is their key. Otherwise the key is that of an earlier stage, or the line.
+    const bool names_key = (verb.name == "count" || verb.name == "distinct") && stage_.argv.size() > 1;
+    if (!names_key) rows.set_keys(rows.columns());
     RS_ASSIGN_OR_RETURN(planned, verb.plan_rows(call, &rows));
     const auto* const planned_spec = options_of<StatsSpec>(*planned);
     RS_CHECK(planned_spec != nullptr, "a simple aggregate with a key or a number is planned as stats");
     StatsSpec spec = *planned_spec;
     RS_ASSIGN_OR_RETURN(slots, run(spec.program));
-    if (!frame_.keys.empty() && (!counts || stage_.argv.size() == 1)) {
+    if (!frame_.keys.empty() && !names_key) {
       spec.keys.clear();
       for (Datum& key : frame_.keys) {
         spec.keys.push_back(static_cast<rows::Slot>(slots.size()));
