@@ -41,6 +41,7 @@ constexpr std::pair<std::string_view, ErrorId> kErrorKinds[] = {{"number", Error
                                                                 {"data loss", ErrorId::kDataLoss},
                                                                 {"output exists", ErrorId::kOutputExists},
                                                                 {"output", ErrorId::kOutputPath},
+                                                                {"checkpoint", ErrorId::kOutputPath},
                                                                 {"output denied", ErrorId::kOutputDenied},
                                                                 {"partition", ErrorId::kPartitionName},
                                                                 {"parquet type", ErrorId::kParquetType},
@@ -81,9 +82,9 @@ void remove_temporary(const std::string& path, io::Directory& directory) {
 std::string scratch_name(uint64_t nonce) { return absl::StrCat("rainstorm-spark-", absl::Hex(nonce)); }
 }  // namespace
 
-Driver::Driver(const RunOptions& options, const std::string& master, const RunWatch& watch, io::Directory* directory)
+Driver::Driver(const RunOptions& options, std::string master, const RunWatch& watch, io::Directory* directory)
     : options_(options),
-      master_(master),
+      master_(std::move(master)),
       watch_(watch),
       directory_(*directory),
       clock_(io::real_clock()),
@@ -167,6 +168,14 @@ Status Driver::run(const SparkProgram& program) {
   return outcome();
 }
 
+Status Driver::rerun_locally(const SparkProgram& program) {
+  RS_CHECK(!failure_.ok(), "the last program has failed");
+  child_.reset();
+  failure_ = Ok();
+  master_ = kLocalMaster;
+  return run(program);
+}
+
 StatusOr<std::vector<std::string>> Driver::probe(const SparkProgram& program) {
   RS_RETURN_IF_ERROR(open());
   RS_RETURN_IF_ERROR(run(program));
@@ -239,6 +248,7 @@ Status Driver::take(const std::string& message) {
   if (fields[0] == "error") {
     for (size_t i = 2; i < fields.size(); ++i) fields[i] = redact(fields[i], secrets_);
     failure_ = reported_error(fields);
+    lacks_shared_checkpoint_ = fields[1] == "checkpoint";
   }
   if (fields[0] != "progress") return Ok();
   size_t next = 1;

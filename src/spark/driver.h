@@ -11,10 +11,12 @@
 #include "spark/program.h"
 
 namespace rs::spark {
+constexpr char kLocalMaster[] = "local[*]";
+
 class Driver {
  public:
-  // The arguments outlive the driver.
-  Driver(const RunOptions& options, const std::string& master, const RunWatch& watch, io::Directory* directory);
+  // The options, the watch and the directory outlive the driver.
+  Driver(const RunOptions& options, std::string master, const RunWatch& watch, io::Directory* directory);
   ~Driver() { close(); }
 
   Status open();  // Creates the scratch directory and forks the guardian.
@@ -23,12 +25,15 @@ class Driver {
 
   // Runs a program to its end, or until a signal stops it. That is no error, and report() then shows it.
   Status run(const SparkProgram& program);
+  Status rerun_locally(const SparkProgram& program);  // After run() has failed on a cluster.
   // The process stays, so that the next program need not wait for Spark to start. A signal yields kCancelled.
   StatusOr<std::vector<std::string>> probe(const SparkProgram& program);
 
   const std::string& scratch() const { return scratch_; }
   uint64_t nonce() const { return nonce_; }
   bool is_done() const { return done_; }  // The program has finished its work.
+  // The program has failed because an executor does not see the directory of its checkpoint.
+  bool lacks_shared_checkpoint() const { return lacks_shared_checkpoint_; }
   RunReport report() const;
 
  private:
@@ -44,7 +49,7 @@ class Driver {
   void show_progress();
 
   const RunOptions& options_;
-  const std::string& master_;
+  std::string master_;
   const RunWatch& watch_;
   io::Directory& directory_;
   const std::unique_ptr<io::Clock> clock_;
@@ -59,7 +64,7 @@ class Driver {
   std::string log_;                                 // The end of what spark-submit wrote to its standard output.
   uint64_t received_ = 0, tasks_done_ = 0, tasks_ = 0;
   int64_t shown_ns_ = 0, deadline_ns_ = 0;
-  bool has_started_ = false, done_ = false;
+  bool has_started_ = false, done_ = false, lacks_shared_checkpoint_ = false;
   std::vector<std::string> answer_;  // Of a probe. It is never empty once it has arrived.
   Status failure_;
   RunReport report_;

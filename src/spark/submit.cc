@@ -94,7 +94,15 @@ class SparkRun {
     if (options_.state)
       note("the checkpoint is in " +
            (spark::has_remote_checkpoint(options_) ? options_.state_name + ".spark" : launch.checkpoint));
-    return driver_.run(program);
+    Status status = driver_.run(program);
+    // Earlier releases kept the totals of tail: on the driver, so such a job has to work without a shared checkpoint.
+    const bool follows_logs = options_.job.inputs() == 1 && options_.job.source.scheme == "tail";
+    if (status.ok() || !driver_.lacks_shared_checkpoint() || !follows_logs) return status;
+    if (watch_.warn)
+      watch_.warn(
+          "the executors do not see the checkpoint, so the job runs on this machine alone; "
+          "to use the cluster, give --state a path in a shared directory");
+    return driver_.rerun_locally(program);
   }
 
   const RunOptions& options_;
@@ -119,9 +127,8 @@ StatusOr<RunReport> run_on_spark(const RunOptions& options, const std::string& m
 }
 
 StatusOr<SparkProgram> export_for_spark(const RunOptions& options, io::Directory& files) {
-  const std::string master = "local[*]";
   const RunWatch watch;
-  spark::Driver driver(options, master, watch, &files);
+  spark::Driver driver(options, spark::kLocalMaster, watch, &files);
   StatusOr<SparkProgram> program =
       spark_program(options, files, {.probe = [&](const SparkProgram& probe) { return driver.probe(probe); }});
   return program.ok() ? std::move(program) : with_error_code(program.status());

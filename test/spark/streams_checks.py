@@ -197,6 +197,18 @@ def check_a_join_on_the_cluster_from_and_to_kafka(site: Testbed) -> None:
     assert set(topics.values(pairs)) == {'{"ad":1,"page":"a"}', '{"ad":2,"page":"b"}'}
 
 
+def check_totals_of_a_log_need_no_shared_checkpoint(site: Testbed) -> None:
+    folder, log = site.folder(), site.shared_folder() / "log"
+    log.write_text("a\na\n")
+    job = site.start("--state", "./s", f"tail:{log} | count > file:out", cwd=folder, where="cluster-submit")
+    wait_until(lambda: lines_of(folder / "out"), job)
+    append(log, "a\n")
+    wait_until(lambda: len(lines_of(folder / "out")) > 1, job)
+    job.terminate()
+    assert b"runs on this machine alone" in job.communicate(timeout=PATIENCE_S)[1]
+    assert lines_of(folder / "out") == ["a\t2", "a\t3"]
+
+
 def check_executors_read_the_drivers_log(site: Testbed) -> None:
     folder, edge = site.folder(), "line\n" * 1000
     (folder / "log").write_text(edge + "mine\n" + edge)

@@ -14,10 +14,11 @@ constexpr char kProgramForm[] = R"("""A PySpark job. Run it with: spark-submit [
 job() says what it does; the functions below it say how.
 """
 $2
-$3
 
 def job(run: Run) -> None:
 $4
+
+$3
 
 $5if __name__ == "__main__":
     $6

@@ -180,6 +180,7 @@ Status put_live_sink(const EndContext& context, const Stages& stages, JobCode* c
   if (writes.front().empty()) writes.erase(writes.begin());
   for (const std::string& statement : writes) code->put(statement.empty() ? "" : "    " + statement);
   code->put("");
+  if (stages.aggregates_updates) code->put("allow_aggregates_of_updates(run)");
   code->put("follow(run, rows, write, checkpoint" + options + ")");
   return Ok();
 }

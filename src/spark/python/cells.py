@@ -32,26 +32,40 @@ def has_text(text: str | Column) -> Column:
     return ~text_of(text).rlike(BLANK_LINE)
 
 
+def text_before(text: Column, character: str) -> Column:
+    """Unlike contains() and substring_index(), split() searches many bytes at once. It replaces those that are not UTF-8."""
+    return F.split(text, re.escape(character), 2)[0]
+
+
+def is_plain_line(frame: DataFrame, quote: str = "") -> Column:
+    """A quick test that is true only if the line is UTF-8 and, if the table's quote is given, lacks that.
+
+    The reader of local CSV has already made this test for whole blocks, and its column `_plain` has the result."""
+    is_plain = text_before(F.col("line"), quote or "\n") == F.col("line")
+    return F.col("_plain") | is_plain if "_plain" in frame.columns else is_plain
+
+
 def decoded(frame: DataFrame, encoding: str = "") -> DataFrame:
     """Removes CRs and byte-order marks. Unless the encoding is given, a line that is not UTF-8 is Windows-1252."""
     line, high = F.col("line"), bytes(range(0x80, 0xa0))
     letters = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte) for byte in high)
     converted = F.translate(F.decode(line.cast("binary"), "ISO-8859-1"), high.decode("latin-1"), letters)
-    is_utf8 = F.lit(encoding == "utf-8") if encoding else F.is_valid_utf8(line)
+    is_utf8 = F.lit(encoding == "utf-8") if encoding else is_plain_line(frame) | F.is_valid_utf8(line)
     clean = (F.when(~is_utf8, F.regexp_replace(converted, "^\xef\xbb\xbf|\r+\\z", ""))
              .when(line.startswith("\ufeff"), F.regexp_replace(line, "^\ufeff|\r+\\z", ""))
              .when(line.endswith("\r"), F.rtrim(line, F.lit("\r"))).otherwise(line))
     return evaluated(frame, clean.alias("decoded")).drop("line").withColumnRenamed("decoded", "line")
 
 
-def split_csv(text: Column, separator: str, quote: str) -> Column:
+def split_csv(text: Column, separator: str, quote: str, is_plain: Column | bool = False) -> Column:
     """Returns the cells with their quotes and spaces. If a quote is broken, the last one ends with the separator."""
     plain = F.split(text, re.escape(separator))
     if not quote:
         return plain
     cell = ' *+(?:"[^"]*+(?:""[^"]*+)*+" *+|(?!")[^,]*+)'
     pattern = f"(?s)\\G({cell}(?=,)|.+),?".translate({ord('"'): quote, ord(","): re.escape(separator)})
-    return F.when(text.contains(quote), F.regexp_extract_all(F.concat(text, F.lit(separator)), F.lit(pattern))).otherwise(plain)
+    quoted = F.regexp_extract_all(F.concat(text, F.lit(separator)), F.lit(pattern))
+    return F.when(~F.lit(is_plain) & text.contains(quote), quoted).otherwise(plain)
 
 
 def csv_cell(cells: str, position: int, quote: str = '"') -> Column:
@@ -93,7 +107,10 @@ def csv_records(frame: DataFrame, names: list[str], separator: str = ",", quote:
             "width", line, f" starts like the comments, but has the cells of a row; add comment={comment} or comment=none")))
     is_whole = is_whole_row(line, cells, 0 if ragged else width, separator)
     is_ordinary = (first > " ") & ~first.isin(names) & (~line.startswith(comment) if comment else F.lit(True))
-    frame = evaluated(frame, split_csv(line, separator, quote).alias("cells"))
+    if not any(text[:1].isdigit() for text in [*names, comment, separator]):
+        is_ordinary = (line >= "0") & (line < ":") | is_ordinary  # A digit at the start is the cheapest sign of data.
+    is_plain = is_plain_line(frame, quote) if quote else False
+    frame = evaluated(frame, split_csv(line, separator, quote, is_plain).alias("cells")).drop("_plain")
     return frame.where(F.when(is_ordinary, is_whole).otherwise(is_data.otherwise(is_whole)))
 
 

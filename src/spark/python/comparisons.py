@@ -11,7 +11,7 @@ from pyspark.sql import functions as F  # type: ignore
 from instants import ISO_TIME, OTHER_TIME, likely_time, microseconds_in, no_duration, time_text
 from instants import try_microseconds, try_timestamp
 from numerals import AMOUNT_TEXT, is_numeral, no_number, ungrouped
-from values import MISSING_TEXT, Operand, fail, for_each, once, subject_of, text_of, to_boolean
+from values import MISSING_TEXT, Operand, fail, for_each, interpreted, once, subject_of, text_of, to_boolean
 
 SIGNS = {"=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 AMBIGUOUS_DATE = r"^\d\d?(?:[-/]\d\d?[-/]\d\d(?:\d\d)?|\.\d\d?\.\d{4})(?:$|[ ,T])"
@@ -35,13 +35,16 @@ def compare_number(value: Operand, sign: str, other: int | float | Decimal, deci
         if exact.is_finite() and abs(exact.adjusted()) < 37:
             wide = f"decimal(38,{min(36 - exact.adjusted(), 38) if exact else 38})"
             slow = F.when(n.cast("double") == float(other), holds(n.cast(wide), F.lit(str(exact)).cast(wide))).otherwise(slow)
-        is_short = is_short_number(text, decimal) if len(exact.as_tuple().digits) <= 15 else F.lit(False)
-        result = F.when(is_short, holds(text.cast("double"), float(other))).when(is_numeral(text, decimal), slow)
+        result = F.when(is_numeral(text, decimal), slow)
         if sign in ("=", "!="):
             is_word = ~text.rlike(MISSING_TEXT + r"|^\s*[-+]?\d*[.,][\d.,]+\s*$") | text.rlike(VERSION_TEXT)
             result = result.when(is_word, sign == "!=")
         return result.otherwise(no_number(value, text, decimal, error))
-    return once(test, text_of(value))
+
+    def test_short_first(text: Column) -> Column:
+        real = F.when(text.contains("."), text.cast("double")).otherwise(text.cast("long"))  # The second cast is faster.
+        return F.when(is_short_number(text, decimal), holds(real, float(other))).otherwise(interpreted(test, text))
+    return once(test_short_first if len(exact.as_tuple().digits) <= 15 else test, text_of(value))
 
 
 def where_number(value: Operand, sign: str, other: int | float | Decimal, decimal: str = "plain") -> Column:
@@ -144,11 +147,13 @@ def sort_key(value: Operand, decimal: str = "plain", is_cell: bool = True, words
                 .when(~text.rlike(r"\d"), word)
                 .when(text.isNotNull(), once(other, F.unix_micros(try_timestamp(text, yearless=True)), try_microseconds(text))))
 
+    def general(text: Column) -> Column:
+        return once(lambda found: F.when(found.isNotNull(), ranked(found["rank"], number_key(found["size"]), found["word"])),
+                    read(text))
+
     def convert(text: Column) -> Column:
-        general = once(lambda found: F.when(found.isNotNull(), ranked(found["rank"], number_key(found["size"]), found["word"])),
-                       read(text))
         short = F.struct(text.cast("double").alias("real"), F.lit(0.0).alias("rest"))
-        return F.when(is_short_number(text, decimal), ranked(1, short)).otherwise(general)
+        return F.when(is_short_number(text, decimal), ranked(1, short)).otherwise(interpreted(general, text))
     return once(convert, text_of(value))
 
 

@@ -9,6 +9,7 @@ import uuid
 from typing import Any, Callable, Iterable, Iterator
 
 from pyspark import SparkConf, SparkContext  # type: ignore
+from pyspark import __version__ as spark_version  # type: ignore
 from pyspark.sql import Column, DataFrame, Observation, SparkSession  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
@@ -30,17 +31,23 @@ class Run:
         if self.is_local:
             conf.setIfMissing("spark.driver.bindAddress", "127.0.0.1").setIfMissing("spark.driver.host", "127.0.0.1")
             conf.setIfMissing("spark.ui.enabled", "false").setIfMissing("spark.log.level", "WARN")
+        if int(spark_version.split(".")[0]) < 4:
+            raise JobError("package", f"this job needs Spark 4 or later, but found Spark {spark_version}",
+                           {"next": "pip install --upgrade pyspark, or set SPARK_HOME"})
         self.spark = SparkSession.builder.config(conf=conf).getOrCreate()
         self.context = self.spark.sparkContext
         for name, value in SESSION.items():
             self.spark.conf.set(name, value)
             self.context.setLocalProperty(name, value)  # The tasks of a DataFrame's RDD do not get the session's settings.
+        if self.spark.conf.get("spark.sql.codegen.hugeMethodLimit", None) is None:
+            self.spark.conf.set("spark.sql.codegen.hugeMethodLimit", 8000)  # Java only interprets a method of more bytes.
         if self.spark.conf.get("spark.sql.shuffle.partitions", None) is None:
             tasks = 2 * self.context.defaultParallelism
             self.spark.conf.set("spark.sql.shuffle.partitions", tasks if self.is_local else max(tasks, 8))
             merged = "spark.sql.adaptive.coalescePartitions.initialPartitionNum"  # Spark merges those that are small.
             if not self.is_local and self.spark.conf.get(merged, None) is None:
                 self.spark.conf.set(merged, max(tasks, 200))
+        cache_function_lookups(self.context._jvm)
         self.id = uuid.uuid4().hex
         self.stdout: Any = sys.stdout.buffer
         self.is_careful = False  # See with_proofs().
@@ -80,6 +87,16 @@ class Run:
         """Has a local directory removed when the job ends. Its name must end with self.id."""
         self.temporaries.append(path)
         return path
+
+
+def cache_function_lookups(jvm: Any) -> None:
+    """PySpark looks up the Java class and the method again for each call of F, which takes longer than the call."""
+    class Functions:
+        def __getattr__(self, name: str) -> Any:
+            return vars(self).setdefault(name, getattr(functions, name))
+
+    functions = jvm.org.apache.spark.sql.functions
+    vars(jvm).update(dict.fromkeys(["functions", "org.apache.spark.sql.functions"], Functions()))
 
 
 def observed(observation: Observation) -> dict:

@@ -7,7 +7,7 @@ from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
 from numerals import is_numeral, numeral, subtract, ungrouped
-from values import MISSING_TEXT, Operand, fail, for_each, once, subject_of, text_of
+from values import MISSING_TEXT, Operand, fail, for_each, interpreted, once, subject_of, text_of
 
 ISO_TIME = (r"^ *\[?\d{4}(?:-\d\d|[-/]\d\d?[-/]\d\d?(?:[T ]\d\d?(?::\d\d(?::\d\d(?:[.,]\d+)?)?)?"
             r" *(?:Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?)?)\]? *\z")
@@ -54,9 +54,13 @@ def to_time(value: Operand, strict: bool = True, yearless: bool = False, error: 
         other = F.when(text.rlike(OTHER_TIME) & ~text.rlike(ISO_TIME), unread_time(value, text))
         if strict:
             other = other.when(~text.rlike(MISSING_TEXT), fail(error, subject_of(value), text, " is not a time"))
-        return F.when(text.rlike(r"^[1-9]\d{11,13}\z"), F.timestamp_millis(text.cast("long"))).otherwise(F.coalesce(
-            try_timestamp(text, yearless), F.when(is_numeral(text), unix_time(ungrouped(text))), other))
-    return once(convert, text_of(value))
+        return F.coalesce(try_timestamp(text, yearless), F.when(is_numeral(text), unix_time(ungrouped(text))), other)
+
+    def usual(text: Column) -> Column:
+        return (F.when(text.rlike(r"^[1-9]\d{11,13}\z"), F.timestamp_millis(text.cast("long")))
+                .when(text.rlike(r"^[1-9]\d{9}\z"), F.timestamp_seconds(text.cast("long")))
+                .when(text.rlike(r"^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?Z?)?\z"), text.try_cast("timestamp")))
+    return once(lambda text: F.coalesce(usual(text), interpreted(convert, text)), text_of(value))
 
 
 def likely_time(value: Operand, yearless: bool = False, error: str = "value") -> Column:

@@ -13,8 +13,9 @@ from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 from pyspark.sql.datasource import DataSource, DataSourceStreamReader, InputPartition  # type: ignore
 from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD
-from sources import SPLIT_BYTES
 from streaming import count_stream
+
+SPLIT_BYTES = 16 << 20
 
 
 def read_logs(run: Run, checkpoint: Any, names: Callable) -> DataFrame:

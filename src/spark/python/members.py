@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import json
 
-from cells import evaluated, has_text
+from cells import evaluated, has_text, text_before
 from driver import Run
 from pyspark.sql import Column, DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
@@ -16,7 +16,7 @@ def is_one_object(text: Column) -> Column:
     """Is true, or stops the job. from_json() would ignore all objects of a line but the first."""
     objects = F.from_json(F.concat(F.lit("["), text, F.lit("]")), "ARRAY<STRING>")
     has_several = text.rlike(r"\}[\s,]*\{") & F.coalesce(F.size(objects) != 1, F.lit(True))
-    has_one_brace = F.octet_length(F.substring_index(text, "}", 1)) + 1 == F.octet_length(text)
+    has_one_brace = F.concat(text_before(text, "}"), F.lit("}")) == text
     several = fail("json", "Spark reads one object from each line, but got ", text)
     return F.when(has_one_brace, True).when(has_several, several).otherwise(True)
 

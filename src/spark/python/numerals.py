@@ -7,12 +7,15 @@ It is "text" outside a table, where numbers have no thousands separators.
 """
 from __future__ import annotations
 
+import operator
+from decimal import Decimal
 from typing import Callable
 
 from pyspark.sql import Column  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
-from values import JSON_NUMBER_TEXT, MISSING_TEXT, Operand, fail, json_cell, json_string, once, subject_of, text_of
+from values import JSON_NUMBER_TEXT, MISSING_TEXT, Operand, bound, fail, interpreted, json_cell, json_string, once
+from values import subject_of, text_of
 
 THOUSANDS = " '\u00a0\u202f\u2009\u2019"
 AMBIGUOUS_NUMBER = {"plain": r"\s*[-+]?[1-9]\d{0,2},\d{3}\s*$", "auto": r"\s*[-+]?[1-9]\d{0,2}[.,]\d{3}\s*$"}
@@ -52,9 +55,9 @@ def no_number(value: Operand, text: Column, decimal: str, kind: str = "number") 
 def numeral(value: Operand, decimal: str = "plain", error: str | None = "number") -> Column:
     """Returns a number as text that Spark can cast. Other text is an error of the given kind, or else null."""
     def convert(text: Column) -> Column:
-        spelled = F.when(is_plain_number(text, decimal), text).when(is_numeral(text, decimal), ungrouped(text, decimal))
+        spelled = F.when(is_numeral(text, decimal), ungrouped(text, decimal))
         return spelled.otherwise(no_number(value, text, decimal, error)) if error else spelled
-    return once(convert, text_of(value))
+    return once(lambda text: F.when(is_plain_number(text, decimal), text).otherwise(interpreted(convert, text)), text_of(value))
 
 
 def with_point(value: Operand, decimal: str) -> Column:
@@ -88,7 +91,7 @@ def exponent_of(n: Column) -> Column:
 
 
 def digits_after_point(text: Column) -> Column:
-    return F.when(text.contains("."), F.octet_length(F.substring_index(text, ".", -1))).otherwise(0)
+    return F.when(text.contains("."), F.octet_length(text) - F.instr(text, ".")).otherwise(0)
 
 
 def places_of(n: Column) -> Column:
@@ -150,15 +153,31 @@ def marked_json_cell(value: Operand, decimal: str) -> Column:
     return once(convert, text_of(value))
 
 
-def calculated(a: Operand, b: Operand, exact: Callable, inexact: Callable, small: Callable | None = None) -> Column:
+def calculated(a: Operand, b: Operand, exact: Callable, inexact: Callable, small: Callable | None = None,
+               places: Callable | None = None) -> Column:
     """Applies an operator to two numerals. The result is a float if 38 digits do not hold it.
 
-    `small` is a shortcut for whole numbers of up to nine digits; by default it is `inexact`."""
+    `small` is a shortcut for whole numbers of up to nine digits; by default it is `inexact`. `places` gives the places of
+    the result from those of the operands, and allows the shortcut result_via_double()."""
+    def general(a: Column, b: Column) -> Column:
+        return F.coalesce(exact(a, b), float_text(inexact(a.cast("double"), b.cast("double"))))
+
     def apply(a: Column, b: Column) -> Column:
-        return F.when(a.rlike(r"^-?\d{1,9}$") & b.rlike(r"^-?\d{1,9}$"),
-                      (small or inexact)(a.cast("long"), b.cast("long")).cast("string")).otherwise(
-            F.coalesce(exact(a, b), float_text(inexact(a.cast("double"), b.cast("double")))))
+        result = F.when(a.rlike(r"^-?\d{1,9}$") & b.rlike(r"^-?\d{1,9}$"),
+                        (small or inexact)(a.cast("long"), b.cast("long")).cast("string")).otherwise(interpreted(general, a, b))
+        return F.coalesce(result_via_double(a, b, inexact, places), result) if places else result
     return once(apply, text_of(a), text_of(b))
+
+
+def result_via_double(a: Column, b: Column, operation: Callable, places: Callable) -> Column:
+    """Below 10^8, the error of a DOUBLE cannot reach the sixth place. It is null unless the result has one to six places."""
+    def spell(x: Column, y: Column, kept: Column) -> Column:
+        exact = F.rint(operation(x, y) * 1e6).cast("long").cast("decimal(15,0)") * Decimal("0.000001")
+        return F.when(F.abs(x) + F.abs(y) + F.abs(operation(x, y)) < 1e8,
+                      bound(lambda text: F.left(text, F.octet_length(text) - 6 + kept), exact.cast("string")))
+    return bound(lambda kept: F.when(kept.between(1, 6) & ~a.contains("e") & ~b.contains("e"),
+                                     bound(spell, a.cast("double"), b.cast("double"), kept)),
+                 places(digits_after_point(a), digits_after_point(b)))
 
 
 def aligned(operation: Callable) -> Callable:
@@ -166,17 +185,17 @@ def aligned(operation: Callable) -> Callable:
 
 
 def add(a: Operand, b: Operand) -> Column:
-    return calculated(a, b, aligned(F.try_add), lambda x, y: x + y)
+    return calculated(a, b, aligned(F.try_add), operator.add, places=F.greatest)
 
 
 def subtract(a: Operand, b: Operand) -> Column:
-    return calculated(a, b, aligned(F.try_subtract), lambda x, y: x - y)
+    return calculated(a, b, aligned(F.try_subtract), operator.sub, places=F.greatest)
 
 
 def multiply(a: Operand, b: Operand) -> Column:
     def exact(a: Column, b: Column) -> Column:
         return once(lambda p, q: unscaled(F.try_multiply(scaled(a, p), scaled(b, q)), p + q), places_of(a), places_of(b))
-    return calculated(a, b, exact, lambda x, y: x * y)
+    return calculated(a, b, exact, operator.mul, places=operator.add)
 
 
 def negated(value: Operand) -> Column:

@@ -47,9 +47,12 @@ class CsvRecords:
         self.closed = compiled(cell + b"(?:S" + cell + b")*")
         self.closed_cells = compiled(rb"[^Q]*(?:(?<![^SQ\n])Q[^Q\n]*Q[^Q]*)*")
 
+    def is_plain(self, block: bytes) -> bool:
+        return not self.quote or self.quote not in block
+
     def is_simple(self, block: bytes) -> bool:
         """A quick test that is true only if no line of the block ends within quotes."""
-        if not self.quote or self.quote not in block:
+        if self.is_plain(block):
             return True
         if self.comment and (block.startswith(self.comment) or b"\n" + self.comment in block):
             return False

@@ -15,7 +15,6 @@ from pyspark.sql import functions as F  # type: ignore
 from records import BOM, GZIP, NOT_TEXT, UTF16, ZSTD, first_bytes, whole_lines
 from storage import json_reader, parse_json_lines, scan_files
 
-SPLIT_BYTES = 16 << 20
 SHARE_INPUT = "put the input in a directory that all machines mount at the same path, or use s3:// or hdfs://"
 
 
@@ -45,10 +44,13 @@ def read_json(run: Run, names: list[str], members: str, exact: bool = False, dec
               ship: bool = False) -> DataFrame:
     """Returns some members of JSON Lines. Spark's own reader is faster, but only a local master is sure of its files."""
     paths = [os.path.realpath(name) for name in names]
-    if run.is_local and len(set(paths)) == len(paths) and all(map(is_plain_json, paths)):
+    with ThreadPoolExecutor(1) as thread:  # Spark takes a while to make its first reader.
+        are_plain = thread.submit(lambda: run.is_local and len(set(paths)) == len(paths) and all(map(is_plain_json, paths)))
+        reader = json_reader(run, members)
+    if are_plain.result():
         sizes = {path: os.path.getsize(path) for path in paths}
         run.checks.append(lambda: check_not_truncated(sizes))
-        return scan_files(run, json_reader(run, members), ["file:" + path for path in paths], ordered)
+        return scan_files(run, reader, ["file:" + path for path in paths], ordered)
     return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members, exact)
 
 
@@ -81,8 +83,7 @@ def read_text_files(run: Run, files: list[TextFile], numbered: bool = False, shi
     run.inputs.update("file:" + as_text(path) for path in paths)
     is_packed = [re.match(b"|".join([GZIP, ZSTD, UTF16]), file_start(path, 4)) for path in paths]
     sizes = [os.path.getsize(path) for path in paths]
-    most = run.spark._jsparkSession.sessionState().conf().filesMaxPartitionBytes()
-    step = min(max(sum(sizes) // run.context.defaultParallelism + 1, 4 << 20), most)
+    step = bytes_per_task(run, sum(sizes))
     ranges = []
     for number, (file, path, size) in enumerate(zip(files, paths, sizes)):
         if is_packed[number] and not file.decode:
@@ -95,6 +96,13 @@ def read_text_files(run: Run, files: list[TextFile], numbered: bool = False, shi
                    for start, end in zip([0] + starts, starts + [size])]
     frame = lines_of_ranges(run, ranges, step, ship)
     return frame if numbered else frame.drop("file")
+
+
+def bytes_per_task(run: Run, total: int) -> int:
+    """Gives each core the same number of equal tasks, none of which exceeds spark.sql.files.maxPartitionBytes."""
+    most, cores = run.spark._jsparkSession.sessionState().conf().filesMaxPartitionBytes(), run.context.defaultParallelism
+    tasks = (total // (most * cores) + 1) * cores
+    return min(max(total // tasks + 1, 4 << 20), most)
 
 
 class CountsByRange(AccumulatorParam):
@@ -142,21 +150,32 @@ def record_starts(run: Run, rows: ByteRange, starts: list[int], ship: bool) -> l
 
 
 def lines_of_ranges(run: Run, ranges: list[ByteRange], step: int, ship: bool) -> DataFrame:
+    """Python passes on whole blocks, which Spark splits. CSV also gets the column `_plain`; see is_plain_line()."""
     def read(part: ByteRange, proof: Any) -> Iterator[tuple]:
         lines = 0
         for block in record_blocks(part, verified_bytes(part, proof)):
-            records = block.split(b"\n")[:-1]
-            lines += len(records)
-            yield part.number, records
+            lines += len(block) - len(block.replace(b"\n", b""))  # This is several times as fast as count().
+            if is_utf8(block):
+                yield part.number, block[:-1], None, is_csv and bool(part.file.records) and part.file.records.is_plain(block)
+            else:  # Spark's split() would replace some bytes.
+                yield part.number, None, block[:-1].split(b"\n"), False
         counts.add({(part.number, part.start): (part.end - part.start, lines)})
 
+    is_csv = any(hasattr(part.file.records, "is_plain") for part in ranges)  # Only CsvRecords has that method.
     counts = run.context.accumulator({}, CountsByRange())
     run.readers[str(len(run.readers))] = lambda: tuple(map(sum, zip((0, 0), *list(counts.value.values()))))
     tasks = min(len(ranges), -(-sum(part.end - part.start for part in ranges) // step))
     blocks = run.context.parallelize(with_proofs(run, ranges, ship), max(tasks, 1)).flatMap(lambda pair: read(*pair))
-    frame = run.spark.createDataFrame(blocks, "file int, lines array<binary>", verifySchema=False)
-    frame = frame.select("file", F.explode("lines").alias("line"))
-    return frame.select(F.col("line").cast("string"), "file")
+    frame = run.spark.createDataFrame(blocks, "file int, text binary, lines array<binary>, _plain boolean", verifySchema=False)
+    lines = F.coalesce(F.split(F.col("text").cast("string"), "\n"), F.col("lines").cast("array<string>"))
+    return frame.select(F.explode(lines).alias("line"), "file", *["_plain"] * is_csv)
+
+
+def is_utf8(block: bytes) -> bool:
+    try:
+        return block.isascii() or bool(block.decode())
+    except UnicodeDecodeError:
+        return False
 
 
 def record_blocks(part: ByteRange, blocks: Iterator[bytes]) -> Iterator[bytes]:

@@ -23,15 +23,17 @@ def follow(run: Run, rows: DataFrame, write: Callable, checkpoint: Any, mode: st
         """An executor that does not share the checkpoint would keep the state on its own disk."""
         executors = run.context._jsc.sc().getExecutorMemoryStatus().keys().mkString(" ").split()
         if checkpoint.url.startswith("file:") and not checked.issuperset(executors):
-            require_shared(run, checkpoint.url[5:], "the checkpoint; move it, and name its place with --state")
+            require_shared(run, checkpoint.url[5:], "the checkpoint; move it, and name its place with --state", "checkpoint")
             checked.update(executors)
 
     def process(rows: DataFrame, batch: int) -> None:
         if batch > checkpoint.facts["batch"] + 1:
             raise JobError("data loss", checkpoint.url + " has lost the record of its output")
         if has_state:  # Each batch has to update the state completely, and only once.
-            rows.persist().count()
-            check_executors()
+            try:
+                rows.persist().count()
+            finally:  # A new executor may be the cause of a failure, or may have stored its state in the wrong place.
+                check_executors()
         if batch > checkpoint.facts["batch"]:
             write(rows, batch)
         rows.unpersist()
@@ -56,6 +58,13 @@ def use_state_store(run: Run) -> None:
     for name, value in defaults.items():
         if run.spark.conf.get(name, None) is None:
             run.spark.conf.set(name, value)
+
+
+def allow_aggregates_of_updates(run: Run) -> None:
+    """Spark refuses them because a new total does not retract the old one. In this job, each is meant to be a row.
+
+    This turns off all of Spark's checks for unsupported streaming operations, so be careful when you add stages."""
+    run.spark.conf.set("spark.sql.streaming.unsupportedOperationCheck", "false")
 
 
 def count_stream(rows: DataFrame) -> DataFrame:

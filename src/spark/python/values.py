@@ -39,18 +39,28 @@ def text_of(value: Operand) -> Column:
     return F.lit(str(value).lower())
 
 
-def is_long(value: Column) -> bool:
-    return len(str(value)) > 120
+def bound(body: Callable, *values: Column, each: Callable = F.transform) -> Column:
+    """Returns body(*values), where the values are variables of a lambda. Spark would otherwise compute them for each use."""
+    if len(values) == 1:
+        return each(F.array(*values), lambda value: body(value))[0]
+    fields = F.struct(*(value.alias(f"v{i}") for i, value in enumerate(values)))
+    return each(F.array(fields), lambda row: body(*(row[f"v{i}"] for i in range(len(values)))))[0]
 
 
 def once(body: Callable, *values: Column) -> Column:
-    """Returns body(*values). Spark would copy a long expression for each use, so it becomes a lambda's variable."""
-    long = {f"v{i}": value for i, value in enumerate(values) if is_long(value)}
-    if not long:
-        return body(*values)
-    fields = F.struct(*(value.alias(name) for name, value in long.items()))
-    return F.transform(F.array(fields), lambda bound: body(
-        *(bound[f"v{i}"] if f"v{i}" in long else value for i, value in enumerate(values))))[0]
+    """Like bound(), but short expressions such as columns and constants are used as they are."""
+    def with_variables(*variables: Column) -> Column:
+        return body(*(variables[long.index(i)] if i in long else value for i, value in enumerate(values)))
+
+    long = [i for i, value in enumerate(values) if len(str(value)) > 120]
+    return bound(with_variables, *(values[i] for i in long)) if long else body(*values)
+
+
+def interpreted(body: Callable, *values: Column) -> Column:
+    """Like bound(), for a long body that few rows reach. Spark generates no code for the lambda of zip_with().
+
+    That code would take long to compile, and could make the method for the usual rows too large for Java to optimize."""
+    return bound(body, *values, each=lambda items, apply: F.zip_with(items, F.array(), lambda item, _: apply(item)))
 
 
 def for_each(convert: Callable, body: Callable, *values: Column) -> Column:

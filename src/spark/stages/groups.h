@@ -27,8 +27,9 @@ void add_sort_order(const Value& value, bool descending, std::vector<std::string
 
 // These are shared by stats.cc and ranking.cc.
 Value group_key(const Datum& key);  // Keys are compared as text.
-// Fails unless the next statement can keep state from one micro-batch to the next.
-Status keep_state(Frame* frame);
+// Fails unless the next statement can keep state from one micro-batch to the next. With `accepts_updates`, it
+// can follow running totals, and takes each total that a batch emits as a new row.
+Status keep_state(Frame* frame, bool accepts_updates = false);
 // Gives each row its time, and for fixed windows also those. Returns nullopt if the verb has no window of its own.
 StatusOr<std::optional<Value>> put_time(const GroupContext& context, Frame* frame);
 bool has_timing(const GroupContext& context, Timing::Kind kind);

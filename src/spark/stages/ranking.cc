@@ -85,7 +85,7 @@ class RankingTranslator {
     if (spec.keep_last)
       return cannot_translate("a streaming query cannot tell which row of a key is the last",
                               "use a window, or: by KEY | stats arg_max(COLUMN, TIME)");
-    if (frame_.phase != Frame::Phase::kFinite) RS_RETURN_IF_ERROR(keep_state(&frame_));
+    if (frame_.phase != Frame::Phase::kFinite) RS_RETURN_IF_ERROR(keep_state(&frame_, true));
     for (Value& key : keys_)
       if (!key.column) key = frame_.add_column("key", key);
     frame_.apply("dropDuplicates", {"[" + absl::StrJoin(key_arguments(), ", ") + "]"});

@@ -53,6 +53,7 @@ struct Stages {
   std::vector<std::string> batch_statements;
   std::vector<std::string> constants;  // Long top-level assignments, which belong after the functions.
   bool updates = false;                // The output mode of a live job is "update" instead of "append".
+  bool aggregates_updates = false;     // A stateful stage follows running totals.
   bool has_state = false;              // A live job uses Spark's state store.
 
   ResultForm form = ResultForm::kLines;

@@ -20,7 +20,7 @@ std::string code_of(const std::string& line) { return absl::StrJoin(stages_of(li
 
 TEST(SparkStages, RowsStayColumnsBetweenAggregates) {
   const std::string code = code_of("file:a | parse csv k,v | by k | stats s=sum(v) | by s | stats n=count(k)");
-  EXPECT_NE(code.find(".agg(exact_sum(\"v\").alias(\"s\"))"), std::string::npos) << code;
+  EXPECT_NE(code.find(".agg(exact_sum(\"v_digits\").alias(\"s\"))"), std::string::npos) << code;
   EXPECT_NE(code.find("rows.groupBy(\"s\").agg("), std::string::npos) << code;
 }
 
@@ -35,6 +35,8 @@ TEST(SparkStages, SaysWhenTheOrderOfTheInputMatters) {
 TEST(SparkStages, ChoosesTheOutputModeOfALiveJob) {
   const Stages totals = stages_of("tail:a | by 1 | sum 2", true).value();
   EXPECT_TRUE(totals.updates && totals.has_state);
+  EXPECT_FALSE(totals.aggregates_updates);
+  EXPECT_TRUE(stages_of("tail:a | count | sum 2", true).value().aggregates_updates);
   const Stages ranked = stages_of("tail:a | window 1m on 1 | by 2 | count | top 1", true).value();
   EXPECT_TRUE(!ranked.updates && ranked.has_state);
   EXPECT_NE(absl::StrJoin(ranked.batch_statements, "").find("row_number"), std::string::npos);

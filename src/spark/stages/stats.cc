@@ -1,5 +1,6 @@
 // Translates stats and the simple aggregates into groupBy() and agg().
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,11 +25,12 @@ class StatsTranslator {
     if (inherits && is_streaming() && !frame_.window && frame_.has_closed_windows)
       frame_.phase = Frame::Phase::kMicroBatch;
     if (frame_.phase == Frame::Phase::kStream || (frame_.phase == Frame::Phase::kMicroBatch && !inherits))
-      RS_RETURN_IF_ERROR(keep_state(&frame_));
+      RS_RETURN_IF_ERROR(keep_state(&frame_, context_.timed == nullptr));
     const bool has_window = time || (inherits && is_streaming() && frame_.window);
     if (is_streaming() && !has_window && spec_.aggregations.empty()) return put_distinct();
     if (is_streaming() && !has_window) RS_RETURN_IF_ERROR(emit_updates());
 
+    RS_ASSIGN_OR_RETURN(aggregates, translate_aggregates());
     const std::string window = frame_.window.value_or("");
     frame_.shuffle();
     frame_.forget_columns();
@@ -39,7 +41,7 @@ class StatsTranslator {
     }
     for (const rows::Slot key : spec_.keys) add_key(context_.slots[key]);
     const size_t keys = results_.size();
-    for (const Aggregation& aggregation : spec_.aggregations) RS_RETURN_IF_ERROR(add_aggregate(aggregation));
+    for (size_t i = 0; i < aggregates.size(); ++i) add_aggregate(spec_.aggregations[i], aggregates[i]);
     put_aggregation();
     frame_.has_closed_windows = inherits || (has_window && !has_timing(context_, Timing::Kind::kSessions));
     if (time || inherits) order_by_window(keys, time.has_value());
@@ -120,29 +122,49 @@ class StatsTranslator {
     results_.push_back(Datum::of(std::move(result)));
   }
 
-  Status add_aggregate(const Aggregation& aggregation) {
+  Value argument_of(const Aggregation& aggregation) const {
+    return aggregation.kind == Aggregation::Kind::kCountRows ? Value() : value_of(context_.slots[aggregation.argument]);
+  }
+
+  // Aggregates that need the same new column, as sum(x) and avg(x) do, share it.
+  StatusOr<std::vector<Value>> translate_aggregates() {
+    std::map<std::string, Value> added;
+    const AddColumn add_column = [&](const Value& value) {
+      if (!added.contains(value.code)) added[value.code] = frame_.add_column(value.name, value);
+      return added[value.code];
+    };
+    std::vector<Value> aggregates;
+    for (const Aggregation& aggregation : spec_.aggregations) {
+      const bool has_order =
+          aggregation.kind == Aggregation::Kind::kArgMin || aggregation.kind == Aggregation::Kind::kArgMax;
+      const Value order = has_order ? value_of(context_.slots[aggregation.order]) : Value();
+      RS_ASSIGN_OR_RETURN(
+          aggregate, translate_aggregate(aggregation, argument_of(aggregation), order, is_streaming(), add_column));
+      aggregates.push_back(std::move(aggregate));
+    }
+    return aggregates;
+  }
+
+  void add_aggregate(const Aggregation& aggregation, const Value& aggregate) {
     const bool counts_rows = aggregation.kind == Aggregation::Kind::kCountRows;
-    const Value argument = counts_rows ? Value() : value_of(context_.slots[aggregation.argument]);
-    const bool has_order =
-        aggregation.kind == Aggregation::Kind::kArgMin || aggregation.kind == Aggregation::Kind::kArgMax;
-    const Value order = has_order ? value_of(context_.slots[aggregation.order]) : Value();
-    RS_ASSIGN_OR_RETURN(aggregate, translate_aggregate(aggregation, argument, order, is_streaming()));
     const std::string shown = next_name(counts_rows ? "count" : "result"), name = frame_.new_column(shown);
     aggregates_.push_back(aliased(aggregate, name));
     results_.push_back(Datum::of(stored_in(aggregate, name)));
     results_.back().value.name = shown;
-    if (!spec_.simple_verb || counts_rows || frame_.phase != Frame::Phase::kFinite) return Ok();
+    if (!spec_.simple_verb || counts_rows || frame_.phase != Frame::Phase::kFinite) return;
     missing_ = frame_.new_column("missing");
     frame_.counts_missing = true;
-    aggregates_.push_back(
-        absl::StrCat("count_missing_numbers(", as_text(argument).argument(), ").alias(", python_str(missing_), ")"));
-    return Ok();
+    aggregates_.push_back(absl::StrCat("count_missing_numbers(", as_text(argument_of(aggregation)).argument(),
+                                       ").alias(", python_str(missing_), ")"));
   }
 
   void put_aggregation() {
     RS_CHECK(!groups_.empty() || !aggregates_.empty(), "the verb has a key or an aggregate");
     // Only an aggregation merges sessions, and waits for the end of a window.
     if (aggregates_.empty() && context_.timed != nullptr) aggregates_.emplace_back("F.count(F.lit(1))");
+    // Without a key, Spark would repeat the total in a batch that adds nothing to it.
+    if (groups_.empty() && is_streaming())
+      groups_.push_back("F.lit(True).alias(" + python_str(frame_.new_column("all")) + ")");
     if (aggregates_.empty())
       frame_.assign(absl::StrCat(frame_.variable, ".select(", absl::StrJoin(groups_, ", "), ").distinct"), {});
     else if (groups_.empty())
@@ -180,14 +202,15 @@ bool has_timing(const GroupContext& context, Timing::Kind kind) {
   return context.timed != nullptr && context.timed->timing.kind == kind;
 }
 
-Status keep_state(Frame* frame) {
+Status keep_state(Frame* frame, bool accepts_updates) {
   RS_CHECK(frame->phase != Frame::Phase::kFinite, "the input is live");
-  if (frame->stages.updates)
-    return cannot_translate("a streaming query cannot aggregate or join running totals",
+  if (frame->stages.updates && !accepts_updates)
+    return cannot_translate("a streaming query cannot join running totals or divide them into windows",
                             "write the totals to a topic or a log, and read that in a second job");
   if (frame->phase == Frame::Phase::kMicroBatch)
     return cannot_translate("a streaming query cannot keep state after `top` or `dedup` in windows",
                             "write those results to a topic or a log, and read that in a second job");
+  frame->stages.aggregates_updates |= frame->stages.updates;
   frame->stages.has_state = true;
   return Ok();
 }

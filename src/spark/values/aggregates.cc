@@ -1,4 +1,4 @@
-// The aggregates of `stats` and of the simple verbs. Those of text are in python/aggregates.py.
+// The aggregates of `stats` and of the simple verbs. Those of text are in python/aggregates.py and sums.py.
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "rows/value/convert.h"
@@ -46,23 +46,29 @@ Value of_durations(const Aggregation& aggregation, const std::string& duration) 
   return call(Type::kDuration, "duration_of", {micros.code});
 }
 
-StatusOr<Value> of_numbers(const Aggregation& aggregation, const Value& value) {
+StatusOr<Value> of_numbers(const Aggregation& aggregation, const Value& value, const AddColumn& add_column) {
   const bool is_variance =
       aggregation.kind == AggregateKind::kVariance || aggregation.kind == AggregateKind::kPopulationVariance;
   if (value.type == Type::kDuration && !is_variance) return of_durations(aggregation, value.code);
   if (value.may_be_duration && !is_variance) {
-    RS_ASSIGN_OR_RETURN(numbers, of_numbers(aggregation, computed(Type::kNumber, "n")));
-    return call(Type::kCell, "of_numbers_or_durations",
-                {value.code, "lambda n: " + as_text(numbers).code, "lambda d: " + of_durations(aggregation, "d").code});
+    RS_ASSIGN_OR_RETURN(numbers,
+                        of_numbers(aggregation, call(Type::kNumber, "unless_duration", {value.code}), add_column));
+    const Value durations = of_durations(aggregation, "only_duration(" + value.code + ")");
+    return call(Type::kCell, "F.coalesce", {as_text(durations).code, as_text(numbers).code});
   }
   RS_ASSIGN_OR_RETURN(real, as_float(value));
   if (value.type == Type::kFloat || value.type == Type::kNull) return of_reals(aggregation, real);
   if (aggregation.kind == AggregateKind::kSum && (value.type == Type::kInteger || value.type == Type::kDecimal))
     return of_reals(aggregation, value);
-  if (aggregation.kind == AggregateKind::kSum) return call_on_number(Type::kNumber, "exact_sum", value);
-  if (aggregation.kind == AggregateKind::kDecimalAverage) return call_on_number(Type::kNumber, "exact_mean", value);
+  const auto of_summands = [&](Type type, const char* function) {
+    Value summand = call_on_number(Type::kText, "summand", value);  // A struct, which only `function` reads.
+    summand.name = value.name + " digits";
+    return call(type, function, {add_column(summand).argument()});
+  };
+  if (aggregation.kind == AggregateKind::kSum) return of_summands(Type::kNumber, "exact_sum");
+  if (aggregation.kind == AggregateKind::kDecimalAverage) return of_summands(Type::kNumber, "exact_mean");
   if (aggregation.kind == AggregateKind::kAverage && value.type != Type::kInteger)
-    return call_on_number(Type::kFloat, "float_mean", value);
+    return of_summands(Type::kFloat, "float_mean");
   return of_reals(aggregation, real);
 }
 
@@ -97,7 +103,7 @@ Value count_distinct(const Value& value, bool live) {
 }  // namespace
 
 StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
-                                    bool live) {
+                                    bool live, const AddColumn& add_column) {
   const Value value = storable(argument);
   switch (aggregation.kind) {
     case AggregateKind::kCountRows:
@@ -122,7 +128,7 @@ StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value&
                             call(value.type, "extreme_by", {choose, value.code, order_key(storable(order)).code}));
     }
     default:
-      return of_numbers(aggregation, value);
+      return of_numbers(aggregation, value, add_column);
   }
 }
 }  // namespace rs::spark

@@ -15,10 +15,13 @@ using ValueOfSlot = std::function<StatusOr<Value>(rows::Slot)>;
 // Errors: kNotInSpark, which names the function.
 StatusOr<Value> translate_expression(const rows::Expression& expression, const ValueOfSlot& value_of);
 
+// Adds a column to the rows before they are grouped, and returns a reference to it.
+using AddColumn = std::function<Value(const Value&)>;
+
 // Returns a storable Column for agg(). `argument` and `order` are what translate_expression() made of those slots.
 // On a `live` DataFrame, Spark allows no DISTINCT in an aggregate.
 StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
-                                    bool live);
+                                    bool live, const AddColumn& add_column);
 
 // True for the functions by which the planner checks the argument of an aggregate, such as "summand" and "sortable".
 // Their translation leaves the conversion to translate_aggregate() and order_key().
