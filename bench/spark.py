@@ -63,7 +63,8 @@ def upload(place: Place, path: str, servers: ExitStack) -> str:
     """Starts the test S3 server with a copy of the file, points both engines at it, and returns the URL of the copy."""
     server = servers.enter_context(importlib.import_module("s3_server").S3Server())
     server.create_bucket("bench")
-    server.client().upload_file(place.path(path), "bench", path)
+    with open(place.path(path), "rb") as file:  # SeaweedFS would compress text, and spend the cores on each read.
+        server.client().put_object(Bucket="bench", Key=path, Body=file, ContentType="image/jpeg")
     variables = server.environment()
     settings = {"endpoint": server.endpoint, "endpoint.region": variables["AWS_REGION"], "path.style.access": "true",
                 "aws.credentials.provider": "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider",
