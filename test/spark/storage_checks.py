@@ -170,6 +170,8 @@ def check_parquet_keeps_its_types(site: Testbed) -> None:
     job = "parquet:in.parquet | where user.id = 1 | select small, ratio, price, day, local, utc > csv:-"
     assert answer(site.run(job, cwd=folder, where="local")).splitlines()[1] == (
         b"1,0.1,12.50,2026-03-01,2026-03-01T10:00:00.500,2026-03-01T10:00:00.500Z")
+    (folder / "in.parquet").write_bytes(parquet_bytes({"at": pyarrow.array([moment], "timestamp[ns]")}))
+    stops(site.run("parquet:in.parquet", cwd=folder, where="local"), "RS1500", "NANOS", "microseconds")
 
 
 def check_parquet_types_come_from_the_values(site: Testbed) -> None:

@@ -187,7 +187,8 @@ def check_a_join_on_the_cluster_from_and_to_kafka(site: Testbed) -> None:
     job = f"json:tail:{log} | join json:{site.kafka.url(views)} on ad within 10s of t | select ad, page"
     job += " > json:" + site.kafka.url(pairs)
     options = {"cwd": site.folder(), "where": "cluster"}
-    assert "does not see the driver's directory for the checkpoint" in error_of(site, "--at-least-once", job, **options)
+    errors = error_of(site, "--at-least-once", job, **options)
+    assert "does not see the driver's directory for the checkpoint" in errors, errors
     words = "--at-least-once", "--state", site.hdfs.url("/" + pairs), job
     with running(site, *words, **options) as wait:
         wait(lambda: topics.values(pairs))

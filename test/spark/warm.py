@@ -7,7 +7,8 @@ serves until its standard input ends. HOME then works as SPARK_HOME: HOME/bin/sp
 is forked from the server, with the caller's directory, environment and standard streams, and a SparkSession of its own.
 
 What a real spark-submit would not share: the JVM's directory, environment, standard error (HOME/log), Hadoop configuration,
-added files and cached DataFrames. Of the options, only `--conf spark.sql.*` has an effect.
+added files and cached DataFrames. Of the options, only `--conf spark.sql.*` has an effect. What the program itself
+prints to System.err goes to the caller.
 """
 from __future__ import annotations
 
@@ -22,7 +23,9 @@ import subprocess
 import sys
 import traceback
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, Callable, Iterator
 
 CLIENT = """#!{python} -IS
@@ -113,6 +116,7 @@ def run_program(request: list, streams: list[int], address_pipe: int) -> None:
     spark = SparkSession(context, session)
     SparkContext.stop = SparkSession.stop = SparkContext.setLogLevel = lambda *_: None
     SparkContext.cancelAllJobs = lambda self: self.cancelJobsWithTag(tag)
+    gateway.jvm.System = SimpleNamespace(out=gateway.jvm.System.out, err=SimpleNamespace(println=partial(print, file=sys.stderr)))
     words = shlex.split(environment.get("WARM_SPARK_OPTIONS", "")) + words
     while words[0].startswith("--"):
         option, value, *words = words

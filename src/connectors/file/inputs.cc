@@ -107,8 +107,8 @@ Status Expansion::file(const std::string& path) {
   if (!stat.ok()) return unread(stat.status(), path);
   if (stat->type == Type::kDirectory) {
     const std::string all = quote_word(path) + (path.ends_with('/') ? "*" : "/*");
-    const std::string next =
-        follows_ ? "use tail:" + all : "use dir:" + quote_word(path) + "; for tables, csv:" + all + " or json:" + all;
+    const std::string tables = "for tables, csv:" + all + " or json:" + all + "; " + all + "* includes subdirectories";
+    const std::string next = follows_ ? "use tail:" + all : "use dir:" + quote_word(path) + "; " + tables;
     return make_error(ErrorId::kInputKind, quote_word(path) + " is a directory", {{"next", next}});
   }
   return add(path, *stat);

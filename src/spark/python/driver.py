@@ -5,7 +5,9 @@ import json
 import re
 import shutil
 import sys
+import traceback
 import uuid
+from contextlib import suppress
 from typing import Any, Callable, Iterable, Iterator
 
 from pyspark import SparkConf, SparkContext  # type: ignore
@@ -17,7 +19,8 @@ from pyspark.sql import functions as F  # type: ignore
 SESSION = {"spark.sql.session.timeZone": "UTC", "spark.sql.caseSensitive": "true", "spark.sql.ansi.enabled": "true",
            "spark.sql.mapKeyDedupPolicy": "LAST_WIN", "spark.sql.parquet.outputTimestampType": "TIMESTAMP_MICROS",
            "spark.sql.files.ignoreMissingFiles": "false", "spark.sql.files.ignoreCorruptFiles": "false",
-           "spark.sql.files.maxRecordsPerFile": "0", "spark.sql.variant.allowDuplicateKeys": "true"}
+           "spark.sql.files.maxRecordsPerFile": "0", "spark.sql.variant.allowDuplicateKeys": "true",
+           "spark.sql.lateralColumnAlias.enableImplicitResolution": "false"}
 
 
 class Run:
@@ -66,6 +69,8 @@ class Run:
 
     def count_missing(self, frame: DataFrame, count: Column) -> DataFrame:
         """Adds the sum of a column to the number of lines that aggregates have left out."""
+        self.spark.conf.set("spark.sql.adaptive.optimizer.excludedRules",  # It would drop the count of an empty result.
+                            "org.apache.spark.sql.execution.adaptive.AQEPropagateEmptyRelation")
         self.missing.append(Observation())
         return frame.observe(self.missing[-1], F.sum(count).alias("lines"))
 
@@ -123,12 +128,30 @@ def perform(run: Run, work: Callable) -> None:
 
 
 def submit(work: Callable) -> None:
+    """spark-submit would mix Python's stderr into the output, and it ignores a failure to write that output."""
     run = Run()
-    perform(run, work)
-    _, lines_in, lines_out, missing, late = run.counters()
-    summary = f"{lines_in} lines in, {lines_out} out, {missing} without a number" + (f", {late} late" if late else "")
-    run.context._jvm.System.err.println(summary)  # spark-submit would mix Python's stderr into the output.
-    run.spark.stop()
+    system = run.context._jvm.System
+    try:
+        perform(run, work)
+        _, lines_in, lines_out, missing, late = run.counters()
+        run.spark.stop()
+        if system.out.checkError():
+            raise JobError("output", "could not write to standard output")
+    except Exception as error:
+        found = job_error_in(error)
+        details = "".join(f"\n{name}: {value}" for name, value in dict(*found[2:]).items())
+        report = f"error: {found[1]}{details}" if found else traceback.format_exc()
+        system.err.println(report.encode(errors="backslashreplace").decode())
+        sys.exit(1)
+    system.err.println(f"{lines_in} lines in, {lines_out} out, {missing} without a number" + (f", {late} late" if late else ""))
+
+
+def job_error_in(error: Exception) -> list:
+    """Returns the arguments of the JobError that caused it, if any. Spark passes on an executor's exception only as text."""
+    for text in f"{type(error).__name__}: {error}".split(JobError.__name__ + ": ")[1:]:
+        with suppress(ValueError):  # An error that quotes its plan has the unfinished messages of fail().
+            return json.JSONDecoder().raw_decode(text)[0]
+    return []
 
 
 def require_class(run: Run, name: str, package: str) -> None:

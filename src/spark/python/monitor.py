@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import base64
-import json
 import os
 import re
 import runpy
@@ -11,7 +10,7 @@ import threading
 import time
 from typing import Any, Callable, Iterable
 
-from driver import JobError, Run, as_bytes, perform
+from driver import Run, as_bytes, job_error_in, perform
 from sources import SHARE_INPUT
 
 # The kinds of error that Spark and its libraries report in their own words. The first match counts.
@@ -76,11 +75,10 @@ class MonitoredRun(Run):
 
 
 def error_fields(error: Exception, links: dict[str, str]) -> list[str]:
-    """Spark hands on an executor's exception only as the text of its traceback."""
+    """Returns the kind of error, its message, and the names and values of its details."""
     text = f"{type(error).__name__}: {error}"
-    found = re.search(JobError.__name__ + r': (\[".*)', text)
-    if found:
-        kind, message, *details = json.JSONDecoder().raw_decode(found[1])[0]
+    if found := job_error_in(error):
+        kind, message, *details = found
         return [kind, message, *(word for pair in dict(*details).items() for word in pair)]
     if links:
         text = re.sub(r"file:/*(/\S*/\d+\.parquet)", lambda link: links.get(link[1], link[0]), text)

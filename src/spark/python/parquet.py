@@ -73,9 +73,17 @@ def describe_parquet(run: Run, urls: list[str]) -> list[bytes]:
 
 def parquet_schema(run: Run, urls: list[str]) -> str:
     if not urls:
-        raise JobError("table", "the Parquet files are empty, so their columns are unknown")
+        raise JobError("table", "there is no Parquet file with any content, so the columns are unknown",
+                       {"next": "to read files in subdirectories, use parquet:DIRECTORY/**/*.parquet"})
     reader = run.spark.read.options(mergeSchema=True, recursiveFileLookup=True)
-    return reader.parquet(*literal_paths(urls)).schema.toDDL()
+    try:
+        return reader.parquet(*literal_paths(urls)).schema.toDDL()
+    except Exception as error:
+        if kind := re.search(r"Illegal Parquet type: (.*?)\. ", str(error)):
+            raise JobError("unsupported", f"Spark cannot read a Parquet column of the type {kind[1]}",
+                           {"next": "write the file with another type, such as microseconds for nanoseconds, "
+                                    "or use the embedded engine"}) from None
+        raise
 
 
 def read_parquet_files(run: Run, names: list[str], schema: str, ordered: bool = True, check: bool = True) -> DataFrame:

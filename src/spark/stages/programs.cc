@@ -80,7 +80,7 @@ class FolderArguments {
  private:
   void add_notes(JobCode* code) const {
     if (!problem_.empty())
-      return code->notes.push_back("the executors must share the working directory, because " + problem_);
+      return code->notes.push_back(problem_ + "; no files are sent, so the executors must share the working directory");
     constexpr std::string_view kPrefix = "note: ";
     for (const std::string& note : bundle_.notes()) {
       RS_CHECK(note.starts_with(kPrefix) && note.ends_with('\n'), "a note of a bundle is a finished line");
