@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares exported table jobs with the same queries in Spark SQL, and with the embedded engine (about 25 minutes)."""
+"""Compares exported table jobs with the same queries in Spark SQL, and with the embedded engine (about 30 minutes)."""
 from __future__ import annotations
 
 import argparse
