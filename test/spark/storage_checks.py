@@ -101,6 +101,7 @@ def check_a_shared_log_that_grows_is_read_once(site: Testbed) -> None:
 def check_standard_input_is_shipped(site: Testbed) -> None:
     assert answer(site.run("csv:- | by city | sum amount | sort > csv:-", input=SALES, cwd=site.folder())) == answer(
         site.run("csv:- | by city | sum amount | sort > csv:-", input=SALES, cwd=site.folder(), where="embedded"))
+    site.end_cluster_application()  # A later executor would try to fetch the copy, which the job has removed.
 
 
 def check_line_breaks_in_cells_across_tasks(site: Testbed) -> None:

@@ -84,10 +84,13 @@ class Testbed(ExitStack):
     def master(self, where: str) -> str:
         return self.cluster.url if where.startswith("cluster") else "local[2]"
 
+    def end_cluster_application(self) -> None:
+        self.cluster_application.close()
+        self.warm.pop("cluster", None)
+
     def spark_environment(self, where: str) -> dict[str, str]:
         if where == "cluster-submit":  # It needs the cores that the warm application holds.
-            self.cluster_application.close()
-            self.warm.pop("cluster", None)
+            self.end_cluster_application()
         if where in self.warm:
             return self.warm[where]
         settings = self.cluster.environment() if where.startswith("cluster") else configure(self.home / "conf", self.connectors)
