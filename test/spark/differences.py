@@ -11,8 +11,7 @@ REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with"]
 # Messages of a job that stops at a value which the embedded engine can process.
-VALUE_ERRORS = ["too many digits for a sum on Spark", "Spark reads one object from each line", "has no order on Spark",
-                "a form that Spark does not read"]
+VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read"]
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.
