@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <mutex>
-#include <vector>
 
 #include "base/check.h"
 #include "io/real/host.h"
@@ -12,7 +11,7 @@
 
 namespace rs::io {
 namespace {
-constexpr int64_t kHeadStartMs = 250;
+constexpr std::chrono::milliseconds kHeadStart{250};
 
 struct KnownAddresses {
   std::mutex mutex;  // Guards by_name.
@@ -24,22 +23,6 @@ KnownAddresses& known_addresses() {
   return known;
 }
 
-StatusOr<std::vector<Endpoint>> addresses_to_dial(const Endpoint& to) {
-  if (KnownAddresses& known = known_addresses(); to.is_name()) {
-    const std::lock_guard lock(known.mutex);
-    if (const auto found = known.by_name.find(to); found != known.by_name.end()) return found->second;
-  }
-  return resolve(to);
-}
-
-void remember_winner(const Endpoint& to, std::vector<Endpoint> addresses, size_t winner) {
-  RS_CHECK(winner < addresses.size(), "the winner is one of the addresses");
-  if (!to.is_name()) return;
-  std::swap(addresses[0], addresses[winner]);
-  const std::lock_guard lock(known_addresses().mutex);
-  known_addresses().by_name[to] = std::move(addresses);
-}
-
 Status outcome_of_connect(int fd, const Endpoint& to) {
   int error = 0;
   socklen_t size = sizeof error;
@@ -48,37 +31,52 @@ Status outcome_of_connect(int fd, const Endpoint& to) {
 }
 }  // namespace
 
-StatusOr<Descriptor> dial(const Endpoint& to, const AwaitSockets& await) {
-  RS_ASSIGN_OR_RETURN(addresses, addresses_to_dial(to));
-  std::vector<Descriptor> sockets;  // One for each address tried so far.
-  std::vector<pollfd> attempts;     // Likewise. poll() ignores the negative descriptors of those that have failed.
-  Status first_failure;
-  const auto in_progress = [&] {
-    return std::ranges::any_of(attempts, [](const pollfd& each) { return each.fd >= 0; });
-  };
-  while (sockets.size() < addresses.size() || in_progress()) {
-    if (sockets.size() < addresses.size()) {
-      StatusOr<Descriptor> socket = dialled_socket(addresses[sockets.size()]);
-      const bool started = socket.ok();
-      first_failure.Update(socket.status());
-      sockets.push_back(started ? *std::move(socket) : Descriptor());
-      attempts.push_back({sockets.back().get(), POLLOUT, 0});
-      if (!started) continue;
+Dialer::Dialer(std::vector<Endpoint> addresses) : addresses_(std::move(addresses)) {
+  RS_CHECK(!addresses_.empty(), "a server has an address");
+}
+
+void Dialer::start_attempt() {
+  StatusOr<Descriptor> socket = dialled_socket(addresses_[sockets_.size()]);
+  if (socket.ok()) next_attempt_ = Time::clock::now() + kHeadStart;
+  first_failure_.Update(socket.status());
+  sockets_.push_back(std::move(socket).value_or(Descriptor()));
+  attempts_.push_back({sockets_.back().get(), POLLOUT, 0});
+}
+
+StatusOr<Descriptor> Dialer::advance() {
+  while (next_attempt() <= Time::clock::now()) start_attempt();
+  const int ready = ::poll(attempts_.data(), attempts_.size(), 0);
+  for (size_t i = 0; ready > 0 && i < attempts_.size(); ++i) {
+    if (attempts_[i].revents == 0) continue;
+    const Status outcome = outcome_of_connect(attempts_[i].fd, addresses_[i]);
+    if (outcome.ok()) {
+      winner_ = i;
+      return std::move(std::exchange(sockets_, {})[i]);  // This closes the other attempts.
     }
-    RS_RETURN_IF_ERROR(await(attempts, sockets.size() < addresses.size() ? kHeadStartMs : 0));
-    for (size_t i = 0; i < attempts.size(); ++i) {
-      if (attempts[i].fd < 0 || attempts[i].revents == 0) continue;
-      const Status outcome = outcome_of_connect(attempts[i].fd, addresses[i]);
-      if (outcome.ok()) {
-        remember_winner(to, addresses, i);
-        return std::move(sockets[i]);
-      }
-      first_failure.Update(outcome);
-      attempts[i].fd = -1;
-    }
+    first_failure_.Update(outcome);
+    attempts_[i].fd = -1;
+    next_attempt_ = {};
   }
-  RS_CHECK(!first_failure.ok(), "every address has failed, and there was at least one");
-  return first_failure;
+  const bool in_progress = std::ranges::any_of(attempts_, [](const pollfd& each) { return each.fd >= 0; });
+  if (in_progress || attempts_.size() < addresses_.size()) return Descriptor();
+  RS_CHECK(!first_failure_.ok(), "every address has failed");
+  return first_failure_;
+}
+
+StatusOr<std::vector<Endpoint>> addresses_to_dial(const Endpoint& to) {
+  if (KnownAddresses& known = known_addresses(); to.is_name()) {
+    const std::lock_guard lock(known.mutex);
+    if (const auto found = known.by_name.find(to); found != known.by_name.end()) return found->second;
+  }
+  return resolve(to);
+}
+
+void remember_addresses(const Endpoint& to, const Dialer& dialer) {
+  if (!to.is_name()) return;
+  std::vector<Endpoint> addresses = dialer.addresses();
+  std::swap(addresses[0], addresses[dialer.winner()]);
+  const std::lock_guard lock(known_addresses().mutex);
+  known_addresses().by_name[to] = std::move(addresses);
 }
 
 void forget_addresses(const Endpoint& to) {

@@ -10,6 +10,8 @@
 #include <mutex>
 #include <thread>
 
+#include "io/http_caller.h"
+#include "io/real/dial.h"
 #include "io/real/scratch_folder.h"
 #include "io/real/sockets.h"
 
@@ -426,6 +428,71 @@ TEST_F(HttpServerTest, TheClientSaysWhatWentWrong) {
   EXPECT_EQ(said(""), absl::StatusCode::kUnavailable);
   EXPECT_EQ(said("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nabcdef"), absl::StatusCode::kDataLoss);
   EXPECT_EQ(said("HTTP/1.1 200 OK\r\n\r\nabc"), absl::StatusCode::kOk);
+}
+
+// Returns the only event that is due. The test ends by its time limit if none comes.
+HttpHeard next_heard(HttpCaller* caller) {
+  std::vector<HttpHeard> heard = caller->take();
+  for (; heard.empty(); heard = caller->take()) std::this_thread::yield();
+  EXPECT_EQ(heard.size(), 1U);
+  return heard[0];
+}
+
+TEST_F(HttpServerTest, TheCallerRunsCallsSideBySide) {
+  serve(options());
+  const std::unique_ptr<HttpCaller> caller = real_http_caller([] {});
+  const HttpCallId watch = caller->call(local_, {.target = "/watch"}, HttpForm::kStreamed);
+  const ExchangeId stream = next_request().id;
+  server_->begin(stream, {.body = "first"});
+  HttpHeard heard = next_heard(caller.get());
+  EXPECT_EQ(std::tie(heard.id, heard.status, heard.body, heard.last), std::tuple(watch, 200, "first", false));
+
+  const HttpCallId post = caller->call(tcp_, {.method = "POST", .target = "/", .body = "question"}, HttpForm::kWhole);
+  const Asked asked = next_request();
+  server_->answer(asked.id, {.status = 404, .body = asked.request.body});
+  heard = next_heard(caller.get());
+  EXPECT_EQ(std::tie(heard.id, heard.status, heard.body, heard.last), std::tuple(post, 404, "question", true));
+
+  caller->hang_up(watch);
+  EXPECT_EQ(std::get<Gone>(next()).id, stream);
+  caller->call(local_, {.target = "/", .answer_ms = 20}, HttpForm::kWhole);
+  EXPECT_TRUE(absl::IsDeadlineExceeded(next_heard(caller.get()).trouble));
+  caller->call({Endpoint::Kind::kUnix, folder_ / "nobody.sock", 0}, {.target = "/"}, HttpForm::kWhole);
+  EXPECT_TRUE(absl::IsUnavailable(next_heard(caller.get()).trouble));
+}
+
+TEST_F(HttpServerTest, TheCallerStopsReadingUntilItsOwnerTakes) {
+  const BoundSocket listener = listening_socket({Endpoint::Kind::kUnix, folder_ / "raw.sock", 0}).value();
+  const std::unique_ptr<HttpCaller> caller = real_http_caller([] {});
+  caller->call(listener.at, {.target = "/"}, HttpForm::kStreamed);
+  pollfd ready = {listener.descriptor.get(), POLLIN, 0};
+  ASSERT_EQ(::poll(&ready, 1, -1), 1);
+  Descriptor socket(::accept(ready.fd, nullptr, nullptr));
+  until(socket, "\r\n\r\n");
+  put(socket, "HTTP/1.1 200 OK\r\n\r\n");
+  const std::string block(16 << 10, 'x');
+  size_t sent = 0, received = 0;
+  for (ready = {socket.get(), POLLOUT, 0}; ::poll(&ready, 1, sent < (4U << 20) ? -1 : 100) == 1; sent += block.size()) {
+    ASSERT_LT(sent, 8U << 20);
+    put(socket, block);
+  }
+  socket.reset();
+  for (bool ended = false; !ended; std::this_thread::yield()) {
+    for (const HttpHeard& heard : caller->take()) {
+      EXPECT_TRUE(heard.trouble.ok()) << heard.trouble;
+      received += heard.body.size();
+      ended = heard.last;
+    }
+  }
+  EXPECT_EQ(received, sent);
+}
+
+TEST_F(HttpServerTest, TheDialerSkipsAddressesThatRefuse) {
+  serve(options());
+  const Endpoint closed = listening_socket({Endpoint::Kind::kIp4, "127.0.0.1", 0}).value().at;
+  Dialer dialer({{Endpoint::Kind::kUnix, folder_ / "nobody.sock", 0}, closed, tcp_});
+  while (!dialer.advance().value().valid()) std::this_thread::yield();
+  EXPECT_EQ(dialer.winner(), 2U);
 }
 
 TEST_F(HttpServerTest, ItsEndLeavesNothingBehind) {
