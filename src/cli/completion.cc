@@ -9,7 +9,6 @@
 #include "cli/client/options.h"
 #include "cli/connector_help.h"
 #include "cli/help.h"
-#include "cli/options.h"
 #include "operators/registry.h"
 
 namespace rs {
@@ -132,18 +131,19 @@ end
 std::vector<CommandNode> command_tree() {
   std::vector<CommandNode> tree;
   const auto add = [&](const std::string& words, List next, const std::string& command) {
-    tree.push_back({words, std::move(next), option_names(command)});
+    tree.push_back({words, std::move(next), option_names(CommandGroup::kLocal, command)});
   };
   CommandNode top{
       "", {"run", "check", "export", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
   std::vector<CommandNode> commands;  // with the actions of each
   for (const ClientForm& form : client_forms()) {
     const std::string command(form.command), action(form.action);
+    const List options = form.options();
     if (action.empty() && !commands.empty() && commands.back().words == command) {  // it has actions, and goes without
-      commands.back().options.insert(commands.back().options.end(), form.options.begin(), form.options.end());
+      commands.back().options.insert(commands.back().options.end(), options.begin(), options.end());
       continue;
     }
-    tree.push_back({action.empty() ? command : command + " " + action, {}, {form.options.begin(), form.options.end()}});
+    tree.push_back({form.name(), {}, options});
     if (std::ranges::count(top.next, command) == 0) top.next.push_back(command);
     if (action.empty()) continue;
     if (commands.empty() || commands.back().words != command) commands.push_back({command, {}, {"--help"}});

@@ -1,9 +1,7 @@
 #include "cli/options.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
-#include <map>
 #include <span>
 
 #include "absl/strings/numbers.h"
@@ -11,8 +9,8 @@
 #include "base/error.h"
 #include "base/suggest.h"
 #include "cli/client/classic.h"
-#include "cli/client/failure_options.h"
 #include "cli/local_programs.h"
+#include "cli/option_table.h"
 #include "cli/values.h"
 #include "embedded/check.h"
 #include "engine/place.h"
@@ -27,18 +25,6 @@ namespace rs {
 namespace {
 using Command = Invocation::Command;
 
-// What the option library fills in; the meaning of the values is ours.
-struct Raw : FailureOptions {
-  std::vector<std::string> words;  // positional
-  bool help = false, version = false, json = false, quiet = false;
-  bool plan = false, fresh = false, overwrite = false, no_chain = false, at_least_once = false;
-  std::string state, rate, emit, stdin_mode, grace, temp_folder, save, profile, engine, ui;
-  std::string config_file, folder, meta, run_cluster, run_node;
-  std::vector<std::string> shipped_files;
-  bool connect = false, detach = false, update = false, skip_missing = false;
-  std::map<std::string, std::string> settings;  // of a node, by their names; not given: empty
-};
-
 constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     "check",   "state",  "node",  "dev",
                                                         "status", "config",     "logs",    "grep",   "shell", "fs",
                                                         "help",   "completion", "explain", "version"};
@@ -48,27 +34,11 @@ constexpr std::array<std::string_view, 17> kJobCommands = {"dlq",    "submit", "
                                                            "update", "wait",   "why",   "tap",  "ui"};
 constexpr std::array<std::string_view, 4> kLaterCommands = {"test", "init", "demo", "op"};
 
-// The options of `run` that belong to a job, and not to one start of it: a job file may hold them.
-struct JobOptionRow {
-  std::string_view name;
-  std::string Raw::*text = nullptr;
-  bool Raw::*flag = nullptr;  // "true"
-};
-constexpr std::array<JobOptionRow, 15> kJobOptions = {{{"state", &Raw::state},
-                                                       {"rate", &Raw::rate},
-                                                       {"emit", &Raw::emit},
-                                                       {"stdin", &Raw::stdin_mode},
-                                                       {"on-error", &Raw::on_error},
-                                                       {"grace", &Raw::grace},
-                                                       {"memory", &Raw::memory},
-                                                       {"temp-dir", &Raw::temp_folder},
-                                                       {"max-line", &Raw::max_line},
-                                                       {"batch-timeout", &Raw::batch_timeout},
-                                                       {"program-memory", &Raw::program_memory},
-                                                       {"program-processes", &Raw::program_processes},
-                                                       {"retry-for", &Raw::retry_for},
-                                                       {"no-chain", nullptr, &Raw::no_chain},
-                                                       {"at-least-once", nullptr, &Raw::at_least_once}}};
+// These options of `run` belong to a job rather than to one start of it, so a job file may hold them.
+constexpr std::array<std::string_view, 15> kJobOptions = {
+    "state",     "rate",     "emit",         "stdin",         "on-error",       "grace",
+    "memory",    "temp-dir", "max-line",     "batch-timeout", "program-memory", "program-processes",
+    "retry-for", "no-chain", "at-least-once"};
 
 Status usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -78,94 +48,22 @@ Status not_yet(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kNotYet, message, {{"next", std::string(next)}});
 }
 
-void add_check_options(CLI::App* check, Raw* raw) {
-  check->add_flag("--connect", raw->connect);
-  check->add_option("--cluster", raw->run_cluster);
-  check->add_option("--node", raw->run_node);
+// The only local command of `node` is `node run`.
+std::string see_help(const std::string& command) {
+  return command.empty() ? "see rainstorm help" : "see rainstorm help " + (command == "node" ? "node-run" : command);
 }
 
-// These are also the options of `export`.
-void add_spark_options(CLI::App* app, Raw* raw) {
-  app->add_flag("--at-least-once", raw->at_least_once)->multi_option_policy(CLI::MultiOptionPolicy::Throw);
-  app->add_option("--file", raw->shipped_files)->allow_extra_args(false)->check([](const std::string& path) {
-    return path.empty() ? std::string("expected a file or a directory") : std::string();
-  });
-}
-
-void add_run_options(CLI::App* run, Raw* raw) {
-  // An unset variable, --state "$X", must not cost the promise.
-  run->add_option("--state", raw->state)->check([](const std::string& name) {
-    return name.empty() ? std::string("expected a name or a directory") : std::string();
-  });
-  run->add_option("--engine", raw->engine);
-  run->add_option("--rate", raw->rate);
-  run->add_option("--emit", raw->emit);
-  run->add_option("--stdin", raw->stdin_mode);
-  run->add_option("--on-error", raw->on_error);
-  run->add_option("--grace", raw->grace);
-  run->add_option("--memory", raw->memory);
-  run->add_option("--temp-dir", raw->temp_folder);
-  run->add_option("--max-line", raw->max_line);
-  run->add_option("--batch-timeout", raw->batch_timeout);
-  run->add_option("--program-memory", raw->program_memory);
-  run->add_option("--program-processes", raw->program_processes);
-  run->add_option("--retry-for", raw->retry_for);
-  run->add_option("--save", raw->save);
-  run->add_option("--cluster", raw->run_cluster);
-  run->add_option("--node", raw->run_node);
-  run->add_flag("--profile{-}", raw->profile);  // --profile, or --profile=FILE
-  run->add_flag("--ui{-}", raw->ui);
-  run->add_flag("-n,--plan", raw->plan);
-  run->add_flag("--fresh", raw->fresh);
-  run->add_flag("--update", raw->update);
-  run->add_flag("--skip-missing", raw->skip_missing);
-  run->add_flag("--overwrite", raw->overwrite);
-  run->add_flag("--no-chain", raw->no_chain);
-  for (CLI::Option* option : run->get_options()) option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
-  add_spark_options(run, raw);
-}
-
-void add_node_options(CLI::App* node, Raw* raw) {
-  node->add_option("--config", raw->config_file);
-  for (const SettingRow& row : setting_rows()) node->add_option(option_of(row), raw->settings[std::string(row.name)]);
-}
-
-void add_dev_options(CLI::App* dev, Raw* raw) {
-  dev->add_option("--dir", raw->folder);
-  dev->add_flag("--detach", raw->detach);
-  dev->add_option("--meta", raw->meta);
-}
-
-void add_common_options(CLI::App* app, Raw* raw) {
-  app->set_help_flag();
-  app->allow_extras();
-  app->add_flag("-h,--help", raw->help);
-  app->add_flag("--version", raw->version);
-  app->add_flag("--json", raw->json);
-  app->add_flag("-q,--quiet", raw->quiet);
-}
-
-// The option parser handles only `node run`; the client handles the other node commands.
-std::string see_help(const CLI::App& app) {
-  const std::string page = app.get_name() == "node" ? "node-run" : app.get_name();
-  return page.empty() ? "see rainstorm help" : "see rainstorm help " + page;
-}
-
-Status unknown_option(const std::string& given, const CLI::App& app) {
-  const std::string name = given.substr(0, given.find('='));
-  std::vector<std::string> known;
-  for (const CLI::Option* option : app.get_options())
-    for (const std::string& text : option->get_lnames()) known.push_back("--" + text);
-  const std::vector<std::string_view> views(known.begin(), known.end());
-  const std::string near(nearest(name, views));
+Status unknown_option(const std::string& name, const std::string& command) {
+  const std::vector<std::string> known = option_names(CommandGroup::kLocal, command);
+  const std::string near(nearest(name, std::vector<std::string_view>(known.begin(), known.end())));
   const std::string message = "unknown option " + name;
-  if (app.get_name() == "run" && name == "--name") return usage(message, "use --state NAME");
-  if (app.get_name() == "run" && (name == "--env" || name == "--requirements"))
+  if (command == "run" && name == "--name") return usage(message, "use --state NAME");
+  if (command == "run" && (name == "--env" || name == "--requirements"))
     return usage(message, "omit it: under run, programs use this machine's files, variables and packages");
   if (!near.empty()) return usage(message, "did you mean " + near + "?");
-  if (app.get_name() == "run" || app.get_name() == "export" || app.get_name() == "dev" || app.get_name() == "node")
-    return usage(message, see_help(app));
-  const bool named = app.get_name() == "state" || app.get_name() == "explain" || app.get_name() == "help";
+  if (command == "run" || command == "export" || command == "dev" || command == "node")
+    return usage(message, see_help(command));
+  const bool named = command == "state" || command == "explain" || command == "help";
   return usage(message, std::string("use only -h, -q or --json") +
                             (named ? "; put -- before a name that starts with a dash" : ""));
 }
@@ -185,17 +83,6 @@ Status unknown_command(const std::string& given) {
                job ? "rainstorm run 'JOB'" : "run `rainstorm help` to list the commands");
 }
 
-// The option library reports a mismatch if an option is repeated, or if the last argument is an option without a value.
-Status misused(const CLI::ParseError& error, const CLI::App& app, const std::string& last_argument) {
-  if (error.get_exit_code() != static_cast<int>(CLI::ExitCodes::ArgumentMismatch))
-    return usage(error.what(), see_help(app));
-  for (const CLI::Option* option : app.get_options()) {
-    const bool once = option->nonpositional() && option->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw;
-    if (once && option->count() > 1) return usage(option->get_name() + " is given more than once", see_help(app));
-  }
-  return usage(last_argument.substr(0, last_argument.find('=')) + " requires a value", see_help(app));
-}
-
 // The value of an option that may say one word only.
 Status only(std::string_view option, const std::string& given, std::string_view word) {
   if (given.empty() || given == word) return Ok();
@@ -203,7 +90,7 @@ Status only(std::string_view option, const std::string& given, std::string_view 
   return make_error(ErrorId::kBadValue, std::string(option) + " " + given + ": invalid value", {{"next", next}});
 }
 
-Status read_values(const Raw& raw, const Console& console, RunOptions* run) {
+Status read_values(const CommandOptions& raw, const Console& console, RunOptions* run) {
   RS_RETURN_IF_ERROR(only("--emit", raw.emit, "changes"));
   RS_RETURN_IF_ERROR(only("--stdin", raw.stdin_mode, "resend"));
   FailurePolicy policy;
@@ -249,7 +136,8 @@ Status check_state_name(const std::string& what, const std::string& name, const 
 }
 
 // Checks the options that name local files, whether they were typed or are in a job file.
-Status check_paths(const Raw& raw, const Console& console, io::Directory* files, const Invocation& invocation) {
+Status check_paths(const CommandOptions& raw, const Console& console, io::Directory* files,
+                   const Invocation& invocation) {
   const bool on_spark = !invocation.spark_master.empty() || invocation.command == Command::kExport;
   if (!on_spark || !spark::has_remote_checkpoint(invocation.run))
     RS_RETURN_IF_ERROR(check_state_name("--state", raw.state, console, files));
@@ -257,43 +145,41 @@ Status check_paths(const Raw& raw, const Console& console, io::Directory* files,
       io::check_local_path(raw.temp_folder.empty() ? "TMPDIR" : "--temp-dir", invocation.run.temp_folder, files));
   RS_RETURN_IF_ERROR(io::check_local_path("--save", raw.save, files));
   RS_RETURN_IF_ERROR(io::check_local_path("--profile", raw.profile, files));
-  RS_RETURN_IF_ERROR(io::check_local_path("--cluster", raw.run_cluster, files));
+  RS_RETURN_IF_ERROR(io::check_local_path("--cluster", raw.cluster, files));
   for (const std::string& path : raw.shipped_files) RS_RETURN_IF_ERROR(io::check_local_path("--file", path, files));
   const char* const connections = "RAINSTORM_CONNECTIONS";
   return io::check_local_path(connections, console.environment(connections).value_or(""), files);
 }
 
-// What stands in the file counts as typed, unless it was.
-Status take_option(const JobOption& given, const Console& console, Raw* raw) {
-  std::vector<std::string_view> names;
-  for (const JobOptionRow& row : kJobOptions) names.push_back(row.name);
-  const auto* row =
-      std::find_if(kJobOptions.begin(), kJobOptions.end(), [&](const auto& r) { return r.name == given.name; });
-  if (row == kJobOptions.end()) {
-    const std::string near(nearest(given.name, names));
+// Applies an option of a job file, unless the command line has given it.
+Status take_option(const JobOption& given, const Console& console, CommandOptions* raw) {
+  if (std::ranges::count(kJobOptions, given.name) == 0) {
+    const std::string near(nearest(given.name, kJobOptions));
     return make_error(ErrorId::kJobFile, given.place + ": unknown job option `" + given.name + "`",
                       {{"next", near.empty() ? "see rainstorm help job-file" : "did you mean `" + near + "`?"}});
   }
-  if (row->flag != nullptr) {
+  const OptionField field = option_field("--" + given.name);
+  if (const auto* flag = std::get_if<bool CommandOptions::*>(&field)) {
     if (given.value != "true" && given.value != "false")
       return make_error(ErrorId::kJobFile, given.place + ": `" + given.name + "` must be true or false", {});
-    raw->*row->flag |= given.value == "true";
+    raw->** flag |= given.value == "true";
     return Ok();
   }
-  RS_CHECK(row->text != nullptr, "an option is a flag or has a text");
-  Raw alone;
-  alone.*row->text = given.value;
+  const auto text = std::get<std::string CommandOptions::*>(field);
+  CommandOptions alone;
+  alone.*text = given.value;
   RunOptions unused;
   if (const Status wrong = read_values(alone, console, &unused); !wrong.ok()) {
     const ErrorReport report = report_of(wrong);
     return make_error(report.row->id, given.place + ": " + std::string(report.message), report.details);
   }
-  if ((raw->*row->text).empty()) raw->*row->text = given.value;
+  if ((raw->*text).empty()) raw->*text = given.value;
   return Ok();
 }
 
 // kNoInput, kInputUnread; what is wrong with the job is in `faults`.
-StatusOr<JobFile> read_job_file(const std::string& path, const Console& console, io::Directory* files, Raw* raw) {
+StatusOr<JobFile> read_job_file(const std::string& path, const Console& console, io::Directory* files,
+                                CommandOptions* raw) {
   constexpr size_t kMostBytes = 1u << 20;
   RS_RETURN_IF_ERROR(io::check_local_path("a job file", path, files));
   const StatusOr<std::string> text = io::read_whole(path, kMostBytes, files);
@@ -309,7 +195,7 @@ StatusOr<JobFile> read_job_file(const std::string& path, const Console& console,
   return file;
 }
 
-Status read_job(const Console& console, io::Directory* files, Raw* raw, RunOptions* run) {
+Status read_job(const Console& console, io::Directory* files, CommandOptions* raw, RunOptions* run) {
   run->line = raw->words[0];
   if (!names_job_file(run->line)) {
     auto job = parse_job(run->line);
@@ -334,12 +220,16 @@ Status check_whole(const RunOptions& run) {
   return plan_job(run.job, {}, {.state = run.state || needs_state, .emit_changes = run.emit_changes}).status();
 }
 
-Status read_save(const Raw& raw, Invocation* to) {
+Status read_save(const CommandOptions& raw, Invocation* to) {
   RS_RETURN_IF_ERROR(check_whole(to->run));
   std::vector<std::pair<std::string, std::string>> options;
-  for (const JobOptionRow& row : kJobOptions) {
-    const std::string value = row.flag != nullptr ? raw.*row.flag ? "true" : "" : raw.*row.text;
-    if (!value.empty()) options.emplace_back(row.name, value);
+  for (const std::string_view name : kJobOptions) {
+    const OptionField field = option_field("--" + std::string(name));
+    const auto* flag = std::get_if<bool CommandOptions::*>(&field);
+    const std::string value = flag == nullptr ? raw.*std::get<std::string CommandOptions::*>(field)
+                              : raw.**flag    ? "true"
+                                              : "";
+    if (!value.empty()) options.emplace_back(name, value);
   }
   if (raw.save != "-" && !names_job_file(raw.save))
     return make_error(ErrorId::kBadValue, "--save " + raw.save + ": the file name must end in .yaml or .yml",
@@ -352,7 +242,7 @@ Status read_save(const Raw& raw, Invocation* to) {
   return Ok();
 }
 
-Status read_engine(const Raw& raw, Invocation* to) {
+Status read_engine(const CommandOptions& raw, Invocation* to) {
   constexpr std::string_view kWithMaster = "spark=";
   if (raw.engine == "spark") to->spark_master = "local[*]";
   if (raw.engine.starts_with(kWithMaster)) to->spark_master = raw.engine.substr(kWithMaster.size());
@@ -375,7 +265,7 @@ Status read_engine(const Raw& raw, Invocation* to) {
                     {{"next", "remove one of them; to see what Spark would run, use rainstorm export spark 'JOB'"}});
 }
 
-Status read_ui(const Raw& raw, Invocation* to) {
+Status read_ui(const CommandOptions& raw, Invocation* to) {
   if (raw.ui.empty()) return Ok();
   if (raw.plan || !raw.save.empty())
     return make_error(ErrorId::kOptionClash, std::string(raw.plan ? "--plan" : "--save") + " cannot be used with --ui",
@@ -388,7 +278,7 @@ Status read_ui(const Raw& raw, Invocation* to) {
   return Ok();
 }
 
-Status read_run(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
+Status read_run(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
   RunOptions& run = to->run;
   if (raw.words.empty() && raw.state.find_first_of("|>:") != std::string::npos)
     return usage("--state requires a name before the job", "rainstorm run --state NAME 'JOB'");
@@ -425,12 +315,12 @@ Status read_run(Raw raw, const Console& console, io::Directory* files, Invocatio
   RS_RETURN_IF_ERROR(check_paths(raw, console, files, *to));
   RS_RETURN_IF_ERROR(read_ui(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
-  to->run_cluster = raw.run_cluster;
-  to->run_node = raw.run_node;
+  to->run_cluster = raw.cluster;
+  to->run_node = raw.node;
   return raw.save.empty() ? Ok() : read_save(raw, to);
 }
 
-Status read_export(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
+Status read_export(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
   if (raw.words.size() != 2 || raw.words[0] != "spark")
     return usage("export requires the target `spark` and one job", "rainstorm export spark 'JOB' > job.py");
   raw.words.erase(raw.words.begin());
@@ -438,7 +328,7 @@ Status read_export(Raw raw, const Console& console, io::Directory* files, Invoca
   return read_run(std::move(raw), console, files, to);
 }
 
-Status read_check(Raw raw, const Console& console, io::Directory* files, Invocation* to) {
+Status read_check(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
   if (raw.words.size() != 1) return usage("check requires exactly one job", "rainstorm check job.yaml");
   to->command = Command::kCheck;
   to->argument = raw.words[0];
@@ -463,14 +353,14 @@ Status read_check(Raw raw, const Console& console, io::Directory* files, Invocat
   run.stdin_resend = !raw.stdin_mode.empty();
   run.only_connects = raw.connect;
   run.working_directory = console.working_directory;
-  to->run_cluster = raw.run_cluster;
-  to->run_node = raw.run_node;
+  to->run_cluster = raw.cluster;
+  to->run_node = raw.node;
   const Status wrong = check_whole(run);
   if (!wrong.ok()) to->faults.push_back(names_job_file(to->argument) ? placed(wrong, to->argument) : wrong);
   return Ok();
 }
 
-Status read_state(const Raw& raw, const Console& console, io::Directory* files, Invocation* to) {
+Status read_state(const CommandOptions& raw, const Console& console, io::Directory* files, Invocation* to) {
   constexpr std::array<std::string_view, 3> kActions = {"ls", "show", "rm"};
   constexpr const char* kForms = "rainstorm state ls | show NAME | rm NAME";
   if (raw.words.empty()) return usage("state requires an action", kForms);
@@ -488,8 +378,8 @@ Status read_state(const Raw& raw, const Console& console, io::Directory* files, 
 }
 
 // The action behind `node` or `dev`.
-StatusOr<std::string> read_action(const std::string& command, const Raw& raw, std::span<const std::string_view> actions,
-                                  const std::string& forms) {
+StatusOr<std::string> read_action(const std::string& command, const CommandOptions& raw,
+                                  std::span<const std::string_view> actions, const std::string& forms) {
   if (raw.words.empty()) return usage(command + " requires an action", forms);
   const std::string& action = raw.words[0];
   if (std::find(actions.begin(), actions.end(), action) != actions.end()) return action;
@@ -497,7 +387,7 @@ StatusOr<std::string> read_action(const std::string& command, const Raw& raw, st
   return usage("unknown action `" + action + "`", near.empty() ? forms : "did you mean " + near + "?");
 }
 
-Status read_node(const Raw& raw, Invocation* to) {
+Status read_node(const CommandOptions& raw, Invocation* to) {
   constexpr std::array<std::string_view, 1> kActions = {"run"};
   const auto action = read_action("node", raw, kActions, "rainstorm node run");
   if (!action.ok()) return action.status();
@@ -505,12 +395,14 @@ Status read_node(const Raw& raw, Invocation* to) {
   to->command = Command::kNodeRun;
   RS_RETURN_IF_ERROR(io::check_local_path("--config", raw.config_file));
   to->config_file = raw.config_file;
-  for (const auto& [name, value] : raw.settings)
-    if (!value.empty()) to->settings[name] = value;
+  for (const SettingRow& row : setting_rows()) {
+    const auto given = raw.given.find(option_of(row));
+    if (given != raw.given.end() && !given->second.empty()) to->settings[std::string(row.name)] = given->second;
+  }
   return Ok();
 }
 
-Status read_dev(const Raw& raw, Invocation* to) {
+Status read_dev(const CommandOptions& raw, Invocation* to) {
   constexpr std::array<std::string_view, 6> kActions = {"cluster", "kill", "pause", "resume", "start", "stop"};
   constexpr const char* kForms = "rainstorm dev cluster N | kill NODE | pause NODE | resume NODE | start NODE | stop";
   const auto action = read_action("dev", raw, kActions, kForms);
@@ -542,7 +434,7 @@ std::string page_of(const std::string& command, const std::vector<std::string>& 
   return command == "node" && std::ranges::count(words, "run") > 0 ? "node-run" : command;
 }
 
-Status read_command(const std::string& name, const Raw& raw, const Console& console, io::Directory* files,
+Status read_command(const std::string& name, const CommandOptions& raw, const Console& console, io::Directory* files,
                     Invocation* to) {
   if (raw.help || (name == "help" && raw.words.size() == 2)) {
     to->argument = page_of(raw.help ? name : raw.words[0], raw.words);
@@ -581,33 +473,24 @@ std::string take_command(std::vector<std::string>* arguments) {
   return name;
 }
 
-void add_options(const std::string& command, CLI::App* app, Raw* raw) {
-  add_common_options(app, raw);
-  if (command == "run") add_run_options(app, raw);
-  if (command == "export") add_spark_options(app, raw);
-  if (command == "check") add_check_options(app, raw);
-  if (command == "node") add_node_options(app, raw);
-  if (command == "dev") add_dev_options(app, raw);
+// Words such as -5, ---x and "- x" begin with a dash, but are arguments.
+bool is_unknown_option(const std::string& word) {
+  const bool is_long = word.starts_with("--");
+  return word.starts_with('-') && word.find_first_not_of(is_long ? "-! \n" : "-! \n0123456789") == (is_long ? 2 : 1);
 }
 
 Status parse(std::vector<std::string> arguments, const Console& console, io::Directory* files, Invocation* to) {
-  Raw raw;
+  CommandOptions raw;
   const std::string name = take_command(&arguments);
   const bool known = name.empty() || std::find(kCommands.begin(), kCommands.end(), name) != kCommands.end() ||
                      std::find(kJobCommands.begin(), kJobCommands.end(), name) != kJobCommands.end();
   if (!known) return unknown_command(name);
-  CLI::App app("", name);
-  add_options(name, &app, &raw);
-  app.add_option("word", raw.words);
-  const std::string last_argument = arguments.empty() ? "" : arguments.back();
-  std::reverse(arguments.begin(), arguments.end());  // the library takes them from the back
-  try {
-    app.parse(arguments);
-  } catch (const CLI::ParseError& error) {
-    return misused(error, app, last_argument);
-  }
-  for (const std::string& rest : app.remaining())
-    if (is_option(rest) && rest != "--" && !raw.help) return unknown_option(rest, app);
+  RS_ASSIGN_OR_RETURN(rest, parse_command_options(CommandGroup::kLocal, name, arguments, see_help(name), &raw));
+  raw.words = std::move(rest);
+  const auto stop = std::ranges::find(raw.words, "--");
+  const auto unknown = std::find_if(raw.words.begin(), stop, is_unknown_option);
+  if (unknown != stop && !raw.help) return unknown_option(typed_name(*unknown, arguments), name);
+  if (stop != raw.words.end()) raw.words.erase(stop);
   RS_CHECK(to->command == Command::kHelp, "help is what remains");
   to->json |= raw.json;
   to->quiet |= raw.quiet;
@@ -618,18 +501,8 @@ Status parse(std::vector<std::string> arguments, const Console& console, io::Dir
 bool names_job_file(std::string_view word) { return word.ends_with(".yaml") || word.ends_with(".yml"); }
 
 StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files) {
-  Raw unused;
+  CommandOptions unused;
   return read_job_file(path, console, files, &unused);
-}
-
-std::vector<std::string> option_names(const std::string& command) {
-  Raw raw;
-  CLI::App app("", command);
-  add_options(command, &app, &raw);
-  std::vector<std::string> names;
-  for (const CLI::Option* option : app.get_options())
-    for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
-  return names;
 }
 
 Status parse_command_line(const std::vector<std::string>& arguments, const Console& console, io::Directory* files,

@@ -1,4 +1,4 @@
-// From argv to what is wanted. The option library is used in options.cc alone.
+// Turns the command line of a local command, one that works without a cluster, into an Invocation.
 #pragma once
 #include <map>
 #include <optional>
@@ -56,7 +56,4 @@ Status parse_command_line(const std::vector<std::string>& arguments, const Conso
 bool names_job_file(std::string_view word);
 // Reads a job file and validates its options. Errors in the file's content are in `faults`.
 StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files);
-
-// The options of a command that speaks to no node, by their long names with the dashes.
-std::vector<std::string> option_names(const std::string& command);
 }  // namespace rs

@@ -4,10 +4,10 @@
 #include <cstdio>
 #include <map>
 
-#include "CLI/CLI.hpp"
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "base/variants.h"
+#include "io/options/option_parser.h"
 #include "io/real/real.h"
 #include "sim/library.h"
 #include "sim/model/command.h"
@@ -168,22 +168,23 @@ int run(const Options& options) {
 
 int simulate(int argc, char** argv) {
   if (argc > 1 && std::string_view(argv[1]) == "model") return model::check_model(argc - 1, argv + 1);
-  CLI::App app(
+  constexpr const char* kDescription =
       "Runs jobs, file systems and whole clusters in virtual time under faults and checks what must hold after every "
-      "event.");
+      "event.";
   Options options;
-  app.add_option("--seeds", options.seeds, "how many seeds");
-  app.add_option("--from", options.from, "the first one");
-  app.add_option("--workload", options.workloads, "names; all of the folder if none is given");
-  app.add_option("--folder", options.folder, "the folder of workloads/, clusters/ and the other kinds of workloads");
-  app.add_option("--variant", options.variant, "break a rule on purpose (base/variants.def)");
-  app.add_option("--caught", options.caught, "replay a table of seeds that must fail");
-  app.add_flag("--trace", options.trace, "print every event");
-  app.add_flag("--list", options.list, "name the workloads");
-  app.add_flag("--until-caught", options.until_caught, "stop at the first breach; it is an error if there is none");
-  app.add_flag("--twice", options.twice, "run each seed twice: the traces must be the same");
-  app.add_flag("--quiet", options.quiet, "no counts at the end");
-  CLI11_PARSE(app, argc, argv);
+  const io::ToolOption table[] = {
+      {"--seeds", &options.seeds, "how many seeds"},
+      {"--from", &options.from, "the first one"},
+      {"--workload", &options.workloads, "names; all of the folder if none is given"},
+      {"--folder", &options.folder, "the folder of workloads/, clusters/ and the other kinds of workloads"},
+      {"--variant", &options.variant, "break a rule on purpose (base/variants.def)"},
+      {"--caught", &options.caught, "replay a table of seeds that must fail"},
+      {"--trace", &options.trace, "print every event"},
+      {"--list", &options.list, "name the workloads"},
+      {"--until-caught", &options.until_caught, "stop at the first breach; it is an error if there is none"},
+      {"--twice", &options.twice, "run each seed twice: the traces must be the same"},
+      {"--quiet", &options.quiet, "no counts at the end"}};
+  if (const std::optional<int> code = io::parse_tool_options(kDescription, table, argc, argv)) return *code;
   set_log_level(LogLevel::kOff);
   return run(options);
 }

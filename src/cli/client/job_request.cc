@@ -28,7 +28,7 @@ std::string* text_option(const std::string& name, ClientCommand* command) {
   if (name == "rate") return &command->rate;
   if (name == "emit") return &command->emit;
   for (const auto& [option, field] : kFailureOptions)
-    if (option.substr(2) == name) return &(command->failure.*field);
+    if (option.substr(2) == name) return &(command->*field);
   return nullptr;
 }
 
@@ -67,10 +67,10 @@ Status add_marks(const std::string& text, Json* body) {
 
 Status add_policy(const ClientCommand& command, Json* body) {
   FailurePolicy policy;
-  RS_RETURN_IF_ERROR(read_failure_options(command.failure, &policy));
+  RS_RETURN_IF_ERROR(read_failure_options(command, &policy));
   if (!policy.quarantine_file.empty())
     return make_error(ErrorId::kBadValue,
-                      "--on-error " + command.failure.on_error + ": a cluster job does not accept a quarantine file",
+                      "--on-error " + command.on_error + ": a cluster job does not accept a quarantine file",
                       {{"next", "use --on-error quarantine, and list the lines with rainstorm dlq ls JOB"}});
   if (command.kind != Kind::kSubmit && command.given.contains("--on-error") && !policy.quarantines)
     return make_error(ErrorId::kBadValue, "--on-error fail: a job that has a quarantine keeps it",

@@ -48,7 +48,7 @@ struct Completer {
     for (const ClientForm& form : client_forms()) {
       if (form.command != plain[0]) continue;
       const bool named = form.action.empty() || (plain.size() > 1 && form.action == plain[1]);
-      if (named && begun.starts_with('-')) return {form.options.begin(), form.options.end()};
+      if (named && begun.starts_with('-')) return form.options();
       if (!named && plain.size() == 1) offered.emplace_back(form.action);
     }
     if (expects_job(plain)) std::ranges::copy(jobs(), std::back_inserter(offered));

@@ -188,7 +188,7 @@ class Submission {
       return added;
     }
     const bool needs_new_node = require_time_release(job_, &body_) || !command_.name.empty() ||
-                                !command_.keep_state.empty() || !command_.failure.retry_for.empty() ||
+                                !command_.keep_state.empty() || !command_.retry_for.empty() ||
                                 !command_.shipped_files.empty() || !command_.env.empty() ||
                                 !command_.requirements.empty() || std::ranges::any_of(job_.stages, &StageSpec::framed);
     client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.

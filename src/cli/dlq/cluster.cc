@@ -173,9 +173,12 @@ class ClusterDlq final : public DlqStore {
 
  private:
   ClientCommand submission_of(const JobSpec& job) const {
-    ClientCommand submit{.kind = ClientCommand::Kind::kSubmit, .words = {one_line(job)}, .quiet = true};
-    submit.failure = command_.failure;
-    submit.failure.max_line = "16MiB";
+    ClientCommand submit;
+    static_cast<FailureOptions&>(submit) = command_;
+    submit.kind = ClientCommand::Kind::kSubmit;
+    submit.words = {one_line(job)};
+    submit.quiet = true;
+    submit.max_line = "16MiB";
     return submit;
   }
 

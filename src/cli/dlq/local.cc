@@ -134,7 +134,7 @@ class LocalDlq final : public DlqStore {
 
   Status run_to_end(const JobSpec& job, std::optional<std::string> state) {
     FailurePolicy policy;
-    RS_RETURN_IF_ERROR(read_failure_options(command_.failure, &policy));
+    RS_RETURN_IF_ERROR(read_failure_options(command_, &policy));
     const RunOptions options{.job = job,
                              .line = one_line(job),
                              .state = std::move(state),

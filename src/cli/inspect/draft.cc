@@ -59,9 +59,10 @@ class Draft {
  public:
   explicit Draft(const InspectorContext& context)
       : context_(context), order_(context.start.order), call_(storage_calls(context.client)) {
-    command_ = {.kind = ClientCommand::Kind::kSubmit, .json = true, .detach = true};
+    command_.kind = ClientCommand::Kind::kSubmit;
+    command_.json = command_.detach = true;
     command_.name = order_.name;
-    if (order_.quarantine) command_.failure.on_error = "quarantine";
+    if (order_.quarantine) command_.on_error = "quarantine";
     if (order_.rate > 0) command_.rate = absl::StrFormat("%f/s", order_.rate);
     parse();
   }
@@ -146,7 +147,7 @@ class Draft {
     add(read_job_definition(command.words[0], context_.console, context_.files, &command).status());
     add(option_fields(command).status());
     emits_changes_ = !command.emit.empty();
-    quarantines_ = !command.failure.on_error.empty() && command.failure.on_error != "fail";
+    quarantines_ = !command.on_error.empty() && command.on_error != "fail";
   }
 
   void refuse_local_files() {

@@ -83,7 +83,9 @@ int run_inspector(const Console& console, const ClientBackend& backend) {
                        .out_fault = [] { return std::error_code(); },
                        .environment = [](const std::string&) { return std::optional<std::string>(); },
                        .working_directory = "/"};
-  const ClientCommand command{.cluster = start->cluster, .node = start->node};
+  ClientCommand command;
+  command.cluster = start->cluster;
+  command.node = start->node;
   ApiClient client(command, silent, confined);
   const StatusOr<Json> response =
       carry_out({*start, silent, confined, &files, &client, [&](const Json& object) { return output.send(object); }});

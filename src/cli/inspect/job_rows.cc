@@ -110,8 +110,11 @@ StatusOr<Json> inspect_logs(const InspectorContext& context) {
   Json lines = Json::array(), warnings = Json::array();
   Console console = context.console;
   console.out = [&lines](std::string_view line) { lines.push_back(log_entry(read_json(line))); };
-  const ClientCommand command{
-      .kind = ClientCommand::Kind::kLogs, .words = {order.job}, .json = true, .lines = std::to_string(order.rows)};
+  ClientCommand command;
+  command.kind = ClientCommand::Kind::kLogs;
+  command.words = {order.job};
+  command.json = true;
+  command.lines = std::to_string(order.rows);
   RS_ASSIGN_OR_RETURN(code, run_notable_job_logs(command, console, context.client));
   RS_CHECK(lines.size() <= order.rows, "only the newest lines are printed");
   if (code == static_cast<int>(Exit::kPartial))

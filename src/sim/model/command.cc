@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "CLI/CLI.hpp"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "io/options/option_parser.h"
 #include "io/real/real.h"
 #include "sim/model/search.h"
 
@@ -93,19 +93,21 @@ int dispatch(Options options) {
 }  // namespace
 
 int check_model(int argc, char** argv) {
-  CLI::App app("Takes every step of a small group of replicas in every order, with the code that the nodes run.");
+  constexpr const char* kDescription =
+      "Takes every step of a small group of replicas in every order, with the code that the nodes run.";
   Options options;
-  app.add_option("--config", options.configuration, "one configuration; core if none is given");
-  app.add_option("--variant", options.variant, "break a rule: it is an error if no promise breaks");
-  app.add_flag("--all", options.all, "every configuration, and every broken variant with its own");
-  app.add_flag("--short", options.fast, "the same with the small configurations only");
-  app.add_flag("--list", options.list, "name configurations and variants");
-  app.add_option("--deeper", options.bounds.deeper, "add to the bounds on views and log");
-  app.add_option("--states", options.bounds.states, "give up behind so many");
-  app.add_option("--walk", options.walk, "random walks for so many seconds instead of a search");
-  app.add_option("--seed", options.seed, "of the walks");
-  app.add_flag("--safety", options.safety, "do not try from each state whether the group comes back");
-  CLI11_PARSE(app, argc, argv);
+  const io::ToolOption table[] = {
+      {"--config", &options.configuration, "one configuration; core if none is given"},
+      {"--variant", &options.variant, "break a rule: it is an error if no promise breaks"},
+      {"--all", &options.all, "every configuration, and every broken variant with its own"},
+      {"--short", &options.fast, "the same with the small configurations only"},
+      {"--list", &options.list, "name configurations and variants"},
+      {"--deeper", &options.bounds.deeper, "add to the bounds on views and log"},
+      {"--states", &options.bounds.states, "give up behind so many"},
+      {"--walk", &options.walk, "random walks for so many seconds instead of a search"},
+      {"--seed", &options.seed, "of the walks"},
+      {"--safety", &options.safety, "do not try from each state whether the group comes back"}};
+  if (const std::optional<int> code = io::parse_tool_options(kDescription, table, argc, argv)) return *code;
   options.bounds.liveness = !options.safety;
   return dispatch(options);
 }
