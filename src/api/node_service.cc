@@ -20,5 +20,4 @@ std::string_view state_name(NodeState state) {
 }
 
 std::string_view mode_name(MemberMode mode) { return mode == MemberMode::kGossip ? "gossip" : "ping"; }
-std::string_view suspicion_name(bool suspicion) { return suspicion ? "suspect" : "nosuspect"; }
 }  // namespace rs

@@ -184,5 +184,4 @@ struct NodeService {
 std::string node_id(const NodeInfo& node);  // address, port and generation: "127.0.0.1:7001#3"
 std::string_view state_name(NodeState state);
 std::string_view mode_name(MemberMode mode);
-std::string_view suspicion_name(bool suspicion);  // "suspect", "nosuspect"
 }  // namespace rs

@@ -21,7 +21,7 @@ constexpr std::string_view kLine =
 SubmittedJob submitted_job() {
   auto job = parse_job(kLine);
   RS_CHECK(job.ok(), "the line is right");
-  use_former_tables(&*job, true);  // Its verbs then have the released forms.
+  job->former_tables = true;  // Its verbs then have the released forms.
   auto plan = plan_cluster_job(*job, {{.path = "a", .at_start = {.size = 7}}}, {.tasks = 2, .output = "out"});
   RS_CHECK(plan.ok(), "and can be planned");
   return {.id = "j1",

@@ -74,8 +74,7 @@ struct JobSpec {
   // The stages of a join's second input stand right before that join. Without stages, the source is copied.
   std::vector<StageSpec> stages;
   SinkSpec sink;
-  // The job is planned exactly as the releases before rows planned it, and what they lack is refused. Set it with
-  // use_former_tables().
+  // The job is planned exactly as the releases before rows planned it, and what they lack is refused.
   bool former_tables = false;
   // The job began under release 0.3.0 or earlier. It keeps that release's names of partitions and its reading and
   // writing of CSV, and its Parquet types are not checked row by row, so that its replays give the same lines.
@@ -107,8 +106,6 @@ bool needs_rows(const JobSpec& job);
 // A few verbs have names that earlier releases did not reserve. Turns each such stage into a program if `in_path` is
 // true for its name, and adds a note. The client calls this once; one_line() then writes `exec` before the program.
 void prefer_programs(JobSpec* job, const std::function<bool(const std::string& name)>& in_path);
-// Sets JobSpec::former_tables. With `released_text`, a release wrote the job, so those names are always programs.
-void use_former_tables(JobSpec* job, bool released_text);
 
 // What follows the task count and `exec` or `operator` when a stage is written down: in a one-liner, and in a job file.
 std::string stage_line(const StageSpec& stage);

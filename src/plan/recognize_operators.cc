@@ -100,8 +100,6 @@ bool uses_row_operator(std::string_view source) {
   return RE2::PartialMatch(text, kUse) && !RE2::PartialMatch(text, kOwn);
 }
 
-bool is_python_operator(Command argv, io::Directory* files) { return imports_rainstorm(python_source(argv, files)); }
-
 void recognize_operators(JobSpec* job, io::Directory* files) {
   for (StageSpec& stage : job->stages) {
     if (stage.kind != StageSpec::Kind::kProgram || stage.framed) continue;

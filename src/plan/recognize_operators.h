@@ -15,11 +15,8 @@ bool imports_rainstorm(std::string_view source);
 // True if the Python source applies the package's `row_operator`, as a decorator or in a call.
 bool uses_row_operator(std::string_view source);
 
-// True if the command runs a local Python script that imports rainstorm, as in `./x.py`, `python3 -u x.py` or
-// `env A=b venv/bin/python x.py`.
-bool is_python_operator(std::span<const std::string> argv, io::Directory* files);
-
-// Sets StageSpec::framed and StageSpec::rows for each such stage, unless the job says what it is.
+// Sets StageSpec::framed and StageSpec::rows for each stage that runs a local Python script that imports rainstorm, as
+// in `./x.py`, `python3 -u x.py` or `env A=b venv/bin/python x.py`, unless the job says what the stage is.
 void recognize_operators(JobSpec* job, io::Directory* files);
 
 // In the classic command, an operator whose last argument is a field such as csv:7 has that field as its key, as

@@ -132,12 +132,6 @@ void prefer_programs(JobSpec* job, const std::function<bool(const std::string& n
   }
 }
 
-void use_former_tables(JobSpec* job, bool released_text) {
-  job->former_tables = true;
-  for (StageSpec& stage : job->stages)
-    if (released_text && may_be_program(stage)) make_program(&stage);
-}
-
 std::string stage_line(const StageSpec& stage) {
   std::string line = stage.builtin ? "builtin " : stage.rows ? "--rows " : "";
   for (const std::string& word : stage.time.words()) absl::StrAppend(&line, quote_word(word), " ");
