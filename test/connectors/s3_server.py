@@ -29,7 +29,27 @@ def find_weed():
     return program
 
 
+class Master(servers.Server):
+    """SeaweedFS's directory of volumes, which holds no objects and which no S3 client talks to.
+
+    A master refuses writes for 15 s after it starts, and has no option to shorten that. It therefore runs in its own process, and
+    outlives the faults of the S3 server.
+    """
+    name = "s3-master"
+
+    def __init__(self, port, grpc_port):
+        super().__init__()
+        self.port, self.grpc_port = port, grpc_port
+        self.address = f"127.0.0.1:{port}.{grpc_port}"
+
+    def command(self):
+        return ["env", "WEED_MASTER_VOLUME_GROWTH_COPY_1=1", find_weed(), "master", "-mdir=.", "-ip=127.0.0.1",
+                "-ip.bind=127.0.0.1", f"-port={self.port}", f"-port.grpc={self.grpc_port}", "-telemetry=false", "-peers=none",
+                "-volumeSizeLimitMB=1024"]
+
+
 class S3Server(servers.Server):
+    """One process with the S3 gateway, the names of the objects and their contents."""
     name = "s3"
 
     def __init__(self):
@@ -37,13 +57,15 @@ class S3Server(servers.Server):
         self.ports = servers.free_ports(9)
         self.address = f"127.0.0.1:{self.ports[0]}"
         self.endpoint = f"http://{self.address}"
-        self.tls_endpoint = f"https://127.0.0.1:{self.ports[8]}"
+        self.tls_endpoint = f"https://127.0.0.1:{self.ports[6]}"
+        self.master = Master(*self.ports[7:])
         self.certificate = self.folder / "certificate.pem"
         self.weed = None
         self.clients = {}
 
     def prepare(self):
         self.weed = find_weed()
+        self.master.launch()
         (self.folder / "data").mkdir()
         users = {ACCESS_KEY: ["Admin", "Read", "Write", "List"], READER_KEY: ["Read", "List"]}
         identities = [{"name": key, "credentials": [{"accessKey": key, "secretKey": SECRET_KEY}], "actions": actions}
@@ -54,15 +76,14 @@ class S3Server(servers.Server):
                         "-out", self.certificate], check=True, capture_output=True)
 
     def command(self):
-        names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
+        names = [f"{part}.port{kind}" for part in ("s3", "volume", "filer") for kind in ("", ".grpc")]
         ports = [f"-{name}={port}" for name, port in zip([*names, "s3.port.https"], self.ports)]
-        return ["env", "AWS_EC2_METADATA_DISABLED=true", "WEED_MASTER_VOLUME_GROWTH_COPY_1=1",
-                self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
+        return ["env", "AWS_EC2_METADATA_DISABLED=true", self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
                 "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.ip.bind=127.0.0.1", *ports, "-s3.port.iceberg=0",
                 f"-s3.cert.file={self.certificate}", f"-s3.key.file={self.folder}/key.pem",
                 f"-s3.localSocket={self.folder}/s3.sock", f"-filer.localSocket={self.folder}/filer.sock",
-                "-master.telemetry=false", "-master.peers=none",
-                "-master.volumeSizeLimitMB=1024", "-volume.max=1000", "-volume.minFreeSpace=0"]
+                "-master=false", "-master.telemetry=false", f"-master.peers={self.master.address}",
+                "-volume.max=1000", "-volume.minFreeSpace=0"]
 
     def is_ready(self):
         """The gateway answers before the volumes have registered, so this writes an object and reads it back."""
@@ -79,6 +100,7 @@ class S3Server(servers.Server):
     def remove(self):
         """SeaweedFS also listens on Unix sockets that are named after its ports, and a killed server leaves them behind."""
         super().remove()
+        self.master.remove()
         for port in self.ports:
             for path in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
                 path.unlink(missing_ok=True)
