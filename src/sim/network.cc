@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "worker/redial_pause.h"
 
 namespace rs::sim {
 namespace {
@@ -137,12 +138,19 @@ void SimNetwork::break_now(const Key& key) {
   Connection& connection = known->second;
   connection.broken = true;
   world_.trace.add("break", key.second);
-  inform(connection.ends[0], key, connection.ends[1]);
-  inform(connection.ends[1], key, connection.ends[0]);
+  inform(connection.ends[0], key, connection.ends[1], redial_pause_ns(connection.ends[0], key.first));
+  inform(connection.ends[1], key, connection.ends[0], 0);
 }
 
-void SimNetwork::inform(const Endpoint& end, const Key& key, const Endpoint& other) {
-  int64_t at = world_.clock.now_ns() + way_ns();
+int64_t SimNetwork::redial_pause_ns(const Endpoint& dialler, ChannelId channel) {
+  if (exchange_.is_current(dialler)) return 0;
+  int64_t& pause_ns = redial_pauses_ns_[{dialler, channel}];
+  pause_ns = next_redial_pause_ns(pause_ns);
+  return pause_ns;
+}
+
+void SimNetwork::inform(const Endpoint& end, const Key& key, const Endpoint& other, int64_t pause_ns) {
+  int64_t at = world_.clock.now_ns() + way_ns() + pause_ns;
   world_.scheduler.post(at, [this, end, key, other, life = life_] {
     Task* task = life == life_ ? exchange_.find(end) : nullptr;
     if (!task) return;

@@ -6,6 +6,10 @@
 // or not up yet, breaks its connection (so a dial is answered by Broken and tried again). When an end dies its
 // connections break. Acknowledgements come late and more than once. A message of control has a way of its own.
 // Whoever is dead sends nothing and gets nothing. Nothing is ever changed on the way (frames have checksums).
+//
+// On a cluster, a task hears of a failed dial only after a growing pause (worker/redial_pause.h). Here that pause
+// applies to zombies, which may never learn that their peer was replaced. Current tasks learn it within milliseconds,
+// and dial again at once, so that their dials race with the peer's recovery.
 #pragma once
 #include <functional>
 #include <map>
@@ -60,7 +64,8 @@ class SimNetwork : public Transport {
   };
   void deliver(const Key& key, size_t to, const Message& message);
   void break_now(const Key& key);
-  void inform(const Endpoint& end, const Key& key, const Endpoint& other);
+  void inform(const Endpoint& end, const Key& key, const Endpoint& other, int64_t pause_ns);
+  int64_t redial_pause_ns(const Endpoint& dialler, ChannelId channel);
   int64_t way_ns() { return static_cast<int64_t>(random_.below(static_cast<uint64_t>(options_.delay_ns) + 1)); }
 
   io::SimWorld& world_;
@@ -72,6 +77,7 @@ class SimNetwork : public Transport {
   uint64_t breaks_left_ = 0;
   uint64_t life_ = 0;  // of the process: what was on the way died with it
   std::map<Key, Connection> connections_;
+  std::map<std::pair<Endpoint, ChannelId>, int64_t> redial_pauses_ns_;  // The last pause of each zombie.
   NetworkCounts counts_;
 };
 }  // namespace rs::sim

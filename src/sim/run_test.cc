@@ -81,6 +81,36 @@ TEST(Run, WithoutAStateEachStartBeginsAnew) {
   EXPECT_GT(happened(straight("stream", "fault process_crash = 2\n"), "fault process_crash"), 0u);
 }
 
+// With this seed, a zombie of g keeps dialling a source that is dead, while a sink waits for its server.
+TEST(Run, AZombiePausesBetweenItsDials) {
+  const Workload workload = *parse_workload("kafka_sink", R"(
+stage s = source identity x2
+stage f = fold changes
+stage k = sink kafka
+stage g = lines grep
+stage l = sink kafka
+edge = s f
+edge = f k
+edge = s g
+edge = g l
+knob epoch_bytes = 8 60
+knob window_epochs = 1 4
+knob horizon_ms = 20 200
+fault task_crash = 0 6
+fault zombie = 0 8
+fault process_crash = 0 2
+fault power_loss = 0 1
+fault break = 0 3
+fault pause = 0 3
+fault server_crash = 0 2
+fault server_break = 0 6
+)");
+  Outcome outcome = run_seed(workload, 2860);
+  EXPECT_TRUE(outcome.finished);
+  EXPECT_GT(outcome.counts["zombies"], 0u);
+  EXPECT_LT(outcome.counts["dials in vain"], 1'000u);
+}
+
 TEST(Run, ABrokenRuleIsSeen) {
   Workload workload = chain("fault process_crash = 2\nfault task_crash = 3\n");
   broken_variant = Variant::kTrimBeforeAck;

@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/time.h"
+#include "worker/redial_pause.h"
 
 namespace rs {
 namespace {
-constexpr int64_t kFirstPauseNs = 5 * kMillisecond, kLongestPauseNs = 500 * kMillisecond;
 constexpr int64_t kProvenNs = kSecond;  // a connection that stood so long was a good one
 }  // namespace
 
@@ -180,7 +180,7 @@ void Channels::end(Lines::iterator at) {
   Effort& effort = efforts_.at({dial.channel, dial.dialler});
   if (line.up_ns == 0) effort.in_vain_ns = std::min(effort.in_vain_ns, now_ns);
   if (line.up_ns != 0 && now_ns - line.up_ns >= kProvenNs) effort.pause_ns = 0;
-  effort.pause_ns = std::clamp(2 * effort.pause_ns, kFirstPauseNs, kLongestPauseNs);
+  effort.pause_ns = next_redial_pause_ns(effort.pause_ns);
   at->second = {.local = line.local, .remote = line.remote, .peer = line.peer, .tell_ns = now_ns + effort.pause_ns};
 }
 
