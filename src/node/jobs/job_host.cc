@@ -16,6 +16,7 @@
 #include "node/jobs/job_families.h"
 #include "node/jobs/job_log_files.h"
 #include "node/jobs/job_scaling.h"
+#include "node/jobs/plan_sweep.h"
 
 namespace rs {
 namespace {
@@ -359,6 +360,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   if (!leadership_.leads()) {
     cleanup_.stop();
     scaling_.reset();
+    sweep_.reset();
     if (leader_) monitors_ = {};
     return leader_.reset();
   }
@@ -366,11 +368,13 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   if (!leader_ || leader_->term() != term) {
     leader_.emplace(term);
     scaling_ = std::make_unique<JobScaling>(this, &monitors_);
+    sweep_ = std::make_unique<PlanSweep>(this);
     lead_ns_ = 0;
     leader_->hear(options_.node, worker_.report(known_), now_ns);
     log_event(LogLevel::kInfo, "node leads", {{"term", term.value}});
   }
   next_ns_ = std::min(next_ns_, monitors_.step(known_, *leader_, now_ns, deps_.clock.wall_ns(), now_ns >= lead_ns_));
+  sweep_->step();
   if (now_ns < lead_ns_) {
     next_ns_ = std::min(next_ns_, lead_ns_);
     return;

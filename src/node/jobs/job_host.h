@@ -32,6 +32,7 @@
 namespace rs {
 class JobScaling;
 class MetricSheet;
+class PlanSweep;
 
 struct JobHostOptions {
   Uuid node;
@@ -198,7 +199,9 @@ class JobHost {
   std::vector<Unsent> unsent_;
   int64_t next_ns_ = 0;
   bool has_news_ = false;
-  std::unique_ptr<JobScaling> scaling_;  // while it leads. Last: requests that are under way use all the others
+  // These exist while this node leads. They are destroyed first, because their requests use the other members.
+  std::unique_ptr<JobScaling> scaling_;
+  std::unique_ptr<PlanSweep> sweep_;
 };
 
 // True if a transaction was refused because a key had changed. Errors of other origins have an ErrorId.

@@ -346,9 +346,7 @@ void JobOwner::look_for_files() {
                     if (!reply.ok()) return;
                     for (const storage::FileChange& file : std::get<storage::FileChanges>(*reply).files) {
                       last_answer_ = file.name + " stays";
-                      // An update that loses the race with the job's end can store its plan after the cleanup.
-                      const bool is_late_plan = file.name.find("/spec.") != std::string::npos && !actions_.empty();
-                      if (file.name != quarantine_name(record_->id) && !is_late_plan) return;
+                      if (file.name != quarantine_name(record_->id)) return;
                     }
                     phase_ = Phase::kDone;
                   });

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "control/job_life.h"
+#include "node/jobs/plan_amendment.h"
+#include "node/jobs/plan_sweep.h"
 #include "sim/nodes/test_nodes.h"
 
 namespace rs::sim {
@@ -93,6 +95,25 @@ class JobLifeCycleTest : public NodesTest {
     return names;
   }
 
+  // Stores a plan that no record names, like an update that is abandoned halfway. Returns the name of its file.
+  std::string store_stray_plan(const std::string& job, uint32_t layout = 2) {
+    const Uuid id = derived_uuid(job);
+    std::string name = spec_name(job, layout, id);
+    std::optional<SpecWriter> writer;
+    std::optional<Status> stored;
+    EXPECT_TRUE(eventually(0, [&](NodeCore& core) {
+      if (!writer) writer.emplace(core.file_deps(), name, id, SubmittedJob{}, [&](const Status& s) { stored = s; });
+      if (stored) writer.reset();
+      return stored.has_value();
+    }));
+    EXPECT_EQ(stored, Ok());
+    return name;
+  }
+  void pass_a_sweep() {
+    pass(kPlanSweepIntervalNs);
+    pass(5 * kSecond);
+  }
+
   JobRequest request{.text = "hydfs:in | 1x consult > hydfs:out", .rate = 100};
   std::string input, bad_line;
   bool outage = false;
@@ -113,6 +134,25 @@ TEST_F(JobLifeCycleTest, ANamedSubmissionAttachesResumesAndReports) {
   EXPECT_EQ(done({}).jobs.size(), 1U);
   request.text = "hydfs:in | grep 1 > hydfs:out";
   EXPECT_EQ(refusal(submit()), ErrorId::kNameTaken);
+}
+
+TEST_F(JobLifeCycleTest, ALatePlanIsDeletedOnceItsJobIsFinal) {
+  start_and_stop();
+  const std::string plan = store_stray_plan("j1");
+  const std::string submitted = store_stray_plan("j9", 1);
+  store_stray_plan("j8");
+  pass_a_sweep();
+  EXPECT_EQ(files_at(plan).size(), 1U) << "an update of a resumable job may still name it";
+  EXPECT_EQ(files_at(submitted).size(), 1U) << "a submission writes its record after its plan";
+  EXPECT_TRUE(files_at(".jobs/j8/").empty()) << "this job has no record any more";
+
+  done({.kind = Kind::kResume, .job = "j1"});
+  expect_exact_end();
+  pass(2 * kSecond);
+  ASSERT_TRUE(files_at(".jobs/j1/").empty());
+  store_stray_plan("j1");
+  pass_a_sweep();
+  EXPECT_TRUE(files_at(".jobs/j1/").empty());
 }
 
 TEST_F(JobLifeCycleTest, ThreeNodesStartOneJobForOneName) {
