@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "control/job_life.h"
 #include "node/file_api.h"
 #include "sim/compare.h"
 #include "sim/jobs/job_owner.h"
@@ -71,6 +72,7 @@ bool JobClients::stop(const std::string& job, bool drain) {
   const auto reader = readers_.find(job);
   if (reader == readers_.end() || reader->second.ended) return false;
   reader->second.stopped = true;
+  reader->second.drained |= drain && reader->second.submitted->feed == nullptr;
   request({.kind = JobOrder::Kind::kStop, .job = job, .drain = drain});
   return true;
 }
@@ -143,11 +145,11 @@ void JobClients::submit(size_t number, NodeCore& core) {
 // A job that never ends is drained once its output is complete. Its last input line changes the output, so it has
 // then read everything, unless its stages drop all lines.
 void JobClients::drain_if_complete(Reader* reader) {
-  const RandomJob& job = *reader->expected;
+  const RandomJob& job = *reader->submitted;
   if (reader->ended || job.feed == nullptr || !job.feed->is_done() || world_.clock.now_ns() < reader->drain_ns) return;
-  reader->stopped |= job.expected.lines.empty();
+  reader->stopped |= job.expected.output.lines.empty();
   reader->drain_ns = world_.clock.now_ns() + kAgainNs;
-  if (wrong_whole(job.expected, reader->content).empty())
+  if (wrong_whole(job.expected.output, reader->content).empty())
     request({.kind = JobOrder::Kind::kStop, .job = reader->id, .drain = true});
 }
 
@@ -171,12 +173,12 @@ void JobClients::see(const JobRecord& record) {
     reader.output = record.output;
     reader.in_stream = record.sink == "stream";
     reader.begin = record.output_begin;
-    reader.expected = &submissions_[number].job;
+    reader.submitted = &submissions_[number].job;
     reader.node = some_node();
   }
   if (!has_ended(record.state) || std::exchange(reader.ended, true)) return;
   reader.resumable = record.state != JobState::kFinished;
-  if (reader.expected->lies && names_nondeterminism(record.reason)) {
+  if (reader.submitted->lies && names_nondeterminism(record.reason)) {
     reader.stopped = true;
     ++lies_found_;
   } else if (may_be_overtaken(record.text) && record.reason.find("retention deleted lines") != std::string::npos) {
@@ -185,14 +187,29 @@ void JobClients::see(const JobRecord& record) {
   } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {
     verdict_.breach(Invariant::kReason, absl::StrCat(record.id, ": ", record.text, ": ", record.reason));
   }
-  if (!reader.stopped && record.totals.tuples_in != reader.expected->input_lines)
-    verdict_.breach(Invariant::kTuplesIn,
-                    absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", reader.expected->input_lines));
+  reader.complete = record.state == JobState::kFinished && (!reader.stopped || reader.submitted->feed == nullptr);
+  if (reader.complete) check_input(record, reader);
   reader.seen = std::exchange(reader.content, {});
   reader.download.reset();
   reader.again_ns = 0;
   reader.node = some_node();
   wake(reader.node);
+}
+
+// A drain ends the input where the job has got to. Windows close and totals are written for exactly that part.
+JobResult JobClients::expected_of(const Reader& reader) const {
+  const RandomJob& job = *reader.submitted;
+  return reader.drained ? job.result_of(input_watch_.read_by(reader.id, job.inputs)) : job.expected;
+}
+
+void JobClients::check_input(const JobRecord& record, const Reader& reader) {
+  const uint64_t lines = expected_of(reader).input_lines;
+  if (record.totals.tuples_in != lines)
+    verdict_.breach(Invariant::kTuplesIn, absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", lines));
+  if (lines == reader.submitted->expected.input_lines) return;
+  ++drained_early_;
+  if (!is_partial(record))
+    verdict_.breach(Invariant::kResult, absl::StrCat(reader.job, ": its result is not called partial"));
 }
 
 void JobClients::read(Reader* reader, NodeCore& core) {
@@ -210,12 +227,11 @@ void JobClients::read(Reader* reader, NodeCore& core) {
   }
 }
 
-// A count that drains writes what it has counted: no part of what the whole input gives.
 void JobClients::take(Reader* reader, const DownloadPiece& piece) {
   reader->content += piece.bytes;
   if (piece.kind == DownloadPiece::Kind::kEnd) return end_of_file(reader, piece.status);
-  if (reader->ended || piece.bytes.empty() || (reader->stopped && reader->expected->totals)) return;
-  const std::string wrong = wrong_part(reader->expected->expected, reader->content);
+  if (reader->ended || piece.bytes.empty()) return;
+  const std::string wrong = wrong_part(expected_of(*reader).output, reader->content);
   if (!wrong.empty()) verdict_.breach(Invariant::kOutput, absl::StrCat(reader->job, ": ", wrong));
 }
 
@@ -228,7 +244,7 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
   if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ": ", wrong));
   if (!reader->content.starts_with(reader->seen))
     verdict_.breach(Invariant::kSeen, absl::StrCat(reader->job, ": a reader saw ", shown(reader->seen)));
-  reader->whole = !reader->expected->request.quarantine && !reader->expected->has_late_rows;
+  reader->whole = !reader->submitted->request.quarantine && !reader->submitted->has_late_rows;
   reader->output = quarantine_name(reader->id);
   reader->in_stream = false;
   reader->begin = 0;
@@ -237,24 +253,22 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
 
 void JobClients::end_of_quarantine(Reader* reader) {
   const std::string wrong =
-      (reader->stopped ? wrong_part : wrong_whole)(reader->expected->quarantined, reader->content);
+      (reader->complete ? wrong_whole : wrong_part)(expected_of(*reader).quarantine, reader->content);
   if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ", its quarantine: ", wrong));
   quarantined_ += lines_of(reader->content).size();
   reader->whole = true;
 }
 
-// Who stops a job gets a part of it.
+// A job that was canceled or has failed leaves a part of its result.
 std::string JobClients::wrong_end(const Reader& reader) const {
-  const RandomJob& job = *reader.expected;
-  if (job.lies) {  // Whatever key a line got, it is counted once.
-    const uint64_t counted = sum_of_last_counts(lines_of(reader.content)),
-                   lines = sum_of_last_counts(job.expected.lines);
-    return counted == lines || (reader.stopped && counted < lines)
+  const Expected expected = expected_of(reader).output;
+  if (reader.submitted->lies) {  // Whatever key a line got, it is counted once.
+    const uint64_t counted = sum_of_last_counts(lines_of(reader.content)), lines = sum_of_last_counts(expected.lines);
+    return counted == lines || (!reader.complete && counted < lines)
                ? ""
                : absl::StrCat(counted, " lines of ", lines, " are counted");
   }
-  if (!reader.stopped) return wrong_whole(job.expected, reader.content);
-  return job.totals ? "" : wrong_part(job.expected, reader.content);
+  return (reader.complete ? wrong_whole : wrong_part)(expected, reader.content);
 }
 
 void JobClients::look_for_files(Reader* reader, NodeCore& core) {

@@ -12,14 +12,19 @@
 
 #include "node/jobs/job_api.h"
 #include "sim/invariants.h"
+#include "sim/jobs/input_watch.h"
 #include "sim/jobs/random_job.h"
 #include "sim/nodes/node_cluster.h"
 
 namespace rs::sim {
 class JobClients {
  public:
-  JobClients(NodeCluster* cluster, io::SimWorld* world, Verdict* verdict)
-      : cluster_(*cluster), world_(*world), verdict_(*verdict), random_(world->seed, "job clients") {}
+  JobClients(NodeCluster* cluster, io::SimWorld* world, const InputWatch& input_watch, Verdict* verdict)
+      : cluster_(*cluster),
+        world_(*world),
+        input_watch_(input_watch),
+        verdict_(*verdict),
+        random_(world->seed, "job clients") {}
 
   void store(const InputText& input) { inputs_.push_back({input}); }
   bool stored() const;
@@ -33,9 +38,10 @@ class JobClients {
   void dies(size_t node);
   void look();  // at the records, between two events
   uint64_t submitted() const { return readers_.size(); }
-  uint64_t lies_found() const { return lies_found_; }    // jobs that rightly failed with NONDETERMINISM
-  uint64_t overtaken() const { return overtaken_; }      // Jobs that rightly failed because of retention.
-  uint64_t quarantined() const { return quarantined_; }  // lines, of all jobs
+  uint64_t lies_found() const { return lies_found_; }        // jobs that rightly failed with NONDETERMINISM
+  uint64_t overtaken() const { return overtaken_; }          // Jobs that rightly failed because of retention.
+  uint64_t quarantined() const { return quarantined_; }      // lines, of all jobs
+  uint64_t drained_early() const { return drained_early_; }  // Jobs that finished with a part of their input.
 
  private:
   struct Input {
@@ -55,12 +61,14 @@ class JobClients {
     std::string id, job;  // the second is for people
     std::string output;   // what it reads now: the job's output, and then its quarantine
     uint64_t begin = 0;
-    const RandomJob* expected = nullptr;
+    const RandomJob* submitted = nullptr;
     size_t node = 0;
     bool stopped = false, ended = false, whole = false, done = false;  // whole: the output was read to its end
     std::unique_ptr<FileDownload> download;
     std::unique_ptr<FileOperation> listing;  // of what the job keeps
     bool keeps = false, in_stream = false;
+    bool drained = false;       // Somebody asked to drain it, which may cut its finite input short.
+    bool complete = false;      // It has ended, and its output must be all of expected_of().
     bool resumable = false;     // The job keeps its state until it is removed.
     std::string seen, content;  // while the job ran; by the present download
     int64_t again_ns = 0, drain_ns = 0;
@@ -77,6 +85,8 @@ class JobClients {
   void take(Reader* reader, const DownloadPiece& piece);
   void end_of_file(Reader* reader, const Status& status);
   void end_of_quarantine(Reader* reader);
+  JobResult expected_of(const Reader& reader) const;
+  void check_input(const JobRecord& record, const Reader& reader);
   std::string wrong_end(const Reader& reader) const;
   void look_for_files(Reader* reader, NodeCore& core);
   void see(const JobRecord& record);
@@ -87,6 +97,7 @@ class JobClients {
 
   NodeCluster& cluster_;
   io::SimWorld& world_;
+  const InputWatch& input_watch_;
   Verdict& verdict_;
   io::SimRandom random_;
   std::vector<Input> inputs_;
@@ -94,6 +105,6 @@ class JobClients {
   std::map<std::string, Reader> readers_;  // by job
   std::list<Request> requests_;
   io::Revision looked_;
-  uint64_t lies_found_ = 0, overtaken_ = 0, quarantined_ = 0;
+  uint64_t lies_found_ = 0, overtaken_ = 0, quarantined_ = 0, drained_early_ = 0;
 };
 }  // namespace rs::sim

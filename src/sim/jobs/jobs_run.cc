@@ -20,6 +20,15 @@ constexpr int64_t kEndsNs = 120 * kSecond;  // from the end of all faults on
 constexpr int64_t kLongestFaultsNs = 900 * kSecond;
 constexpr int64_t kLookNs = 20 * kMillisecond;
 
+// `read` holds the first lines of each partition of the query, in the order of its inputs.
+JobResult timed_result(TimedQuery query, const std::vector<InputText>& read) {
+  size_t file = 0;
+  for (std::vector<TimedPartition>& input : query.inputs)
+    for (TimedPartition& partition : input) partition.resize(lines_of(read.at(file++).content).size());
+  const std::set<int64_t> late = query.late_ids();
+  return {query.result(late), query.late_rows(late), query.rows()};
+}
+
 class JobsRun {
  public:
   JobsRun(const Weather& workload, uint64_t seed, const TraceLine& trace)
@@ -28,7 +37,7 @@ class JobsRun {
         knobs_(seed, "knobs"),
         cluster_(&world_),
         watch_(cluster_.meta(), &verdict_),
-        clients_(&cluster_, &world_, &verdict_),
+        clients_(&cluster_, &world_, input_watch_, &verdict_),
         faults_(workload_, &world_, &cluster_, &clients_) {
     if (trace) world_.trace.print_to(trace);
   }
@@ -69,6 +78,7 @@ class JobsRun {
     out.counts["jobs that failed for a lying stage"] = clients_.lies_found();
     out.counts["jobs that never end"] = feeds_.size();
     out.counts["jobs that retention overtook"] = clients_.overtaken();
+    out.counts["jobs that were drained early"] = clients_.drained_early();
     out.counts["lines quarantined"] = clients_.quarantined();
     if (owner_) out.counts.insert(owner_->counts().begin(), owner_->counts().end());
     return out;
@@ -83,7 +93,7 @@ class JobsRun {
     world_.children.add("fragile", make_fragile_program());
     cluster_.serve = [this](size_t node, NodeCore& core) { clients_.serve(node, core); };
     cluster_.dies = [this](size_t node) { clients_.dies(node); };
-    cluster_.tasks().observers = {&watch_, &faults_.steps(), &faults_};
+    cluster_.tasks().observers = {&watch_, &input_watch_, &faults_.steps(), &faults_};
     cluster_.tasks().most_signal_ns = static_cast<int64_t>(knob("signal_ms")) * kMillisecond;
     const uint64_t epoch_bytes = knob("epoch_bytes");
     const auto window_epochs = static_cast<uint32_t>(knob("window_epochs"));
@@ -174,20 +184,21 @@ class JobsRun {
   RandomJob timed_job(uint64_t number) {
     const std::string name = knobs_.pick(timed_query_names());
     const TimedQuery query = draw_timed_query(name, workload_.knob("inputs").high, knob("lines"), false, &knobs_);
+    RandomJob job{.has_late_rows = query.has_delay};
     std::vector<std::string> sources;
     for (const std::vector<TimedPartition>& input : query.inputs) {
       const std::string folder = absl::StrCat("in/", number, "/", sources.size(), "/");
-      for (size_t i = 0; i < input.size(); ++i) clients_.store({absl::StrCat(folder, i), text_of_partition(input[i])});
+      for (size_t i = 0; i < input.size(); ++i)
+        job.inputs.push_back({absl::StrCat(folder, i), text_of_partition(input[i])});
       sources.push_back("hydfs:" + folder);
     }
-    const std::set<int64_t> late = query.late_ids();
-    RandomJob job{.expected = query.result(late), .quarantined = query.late_rows(late), .input_lines = query.rows()};
-    job.has_late_rows = query.has_delay;
-    job.totals = true;  // A drain closes windows early, so its result is no part of the whole one.
+    for (const InputText& input : job.inputs) clients_.store(input);
+    job.result_of = [query](const std::vector<InputText>& read) { return timed_result(query, read); };
+    job.expected = job.result_of(job.inputs);
     job.request.text = query.text(sources, knobs_.between(1, 3)) + " > hydfs:out/";
     job.request.exactly_once = true;
     const uint64_t seconds = knobs_.below(4) == 0 ? 0 : knob("seconds");
-    job.request.rate = seconds == 0 ? 0 : static_cast<double>(job.input_lines) / static_cast<double>(seconds);
+    job.request.rate = seconds == 0 ? 0 : static_cast<double>(query.rows()) / static_cast<double>(seconds);
     return job;
   }
 
@@ -236,6 +247,7 @@ class JobsRun {
   Verdict verdict_;
   NodeCluster cluster_;
   JobWatch watch_;
+  InputWatch input_watch_;
   JobClients clients_;
   JobFaults faults_;
   std::vector<RandomJob> jobs_;

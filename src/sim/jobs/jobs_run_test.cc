@@ -63,6 +63,11 @@ TEST(JobsRun, RetentionOvertakesSomeJobsThatNeverEnd) {
   expect_survived(small("knob live = 100\nfault hang = 3\n"), "jobs that retention overtook", &seed);
 }
 
+TEST(JobsRun, AWindowedJobThatIsDrainedEarlyHasTheResultOfWhatItRead) {
+  uint64_t seed = 1;
+  expect_survived(small("knob timed = 1\nfault drain = 2\n"), "jobs that were drained early", &seed);
+}
+
 TEST(JobsRun, StormsMeetOtherChangesSeveralSourcesAndTheEndOfTheInput) {
   const Weather storms =
       parse_jobs_workload("storms",

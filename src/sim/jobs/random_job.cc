@@ -32,6 +32,13 @@ std::string as_typed(const std::string& what) {
   return what == "changes" ? "count" : what;
 }
 
+std::vector<Expected> reference_of(const Workload& workload, const std::vector<InputText>& inputs) {
+  std::vector<std::string> contents;
+  contents.reserve(inputs.size());
+  for (const InputText& input : inputs) contents.push_back(input.content);
+  return compute_reference(workload, contents);
+}
+
 // A change of the layout may spread any of these stages, so the order of the result is not compared.
 RandomJob row_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
                   io::SimRandom* random) {
@@ -43,16 +50,16 @@ RandomJob row_job(const std::string& source, const std::vector<InputText>& input
   job.request.rate = habits.rate;
   job.request.text = absl::StrCat(source, " | ", tasks_before, "x ", as_typed(before.what), " | ",
                                   row_fold_text(what, tasks), " > hydfs:out/");
-  job.totals = what != "first";
   const Workload as_reference{
       .stages = {{.kind = Kind::kSource, .what = "identity"}, before, {.kind = Kind::kFold, .what = what, .tasks = 2}},
       .edges = {{0, 1}, {1, 2}}};
-  std::vector<std::string> contents;
-  for (const InputText& input : inputs) contents.push_back(input.content);
-  const std::vector<Expected> reference = compute_reference(as_reference, contents);
-  RS_CHECK(reference.back().compare == Compare::kMultiset, "several tasks keep no order");
-  job.input_lines = reference.front().lines.size();
-  job.expected = reference.back();
+  job.inputs = inputs;
+  job.result_of = [as_reference](const std::vector<InputText>& read) {
+    const std::vector<Expected> reference = reference_of(as_reference, read);
+    RS_CHECK(reference.back().compare == Compare::kMultiset, "several tasks keep no order");
+    return JobResult{reference.back(), {}, reference.front().lines.size()};
+  };
+  job.expected = job.result_of(inputs);
   return job;
 }
 }  // namespace
@@ -108,7 +115,6 @@ RandomJob random_job(const std::string& source, const std::vector<InputText>& in
     const bool counted = stage == stages && counts;
     if (counted) job.request.emit_changes = !job.request.classic && (habits.endless || random->coin());
     const bool running = job.request.classic || job.request.emit_changes;
-    job.totals = counted && !running;
     as_reference.stages.push_back(counted ? StageSpec{.kind = Kind::kFold, .what = running ? "changes" : "count"}
                                           : line_stage(stage + counts == stages, habits, random));
     as_reference.edges.push_back({stage - 1, stage});
@@ -117,18 +123,19 @@ RandomJob random_job(const std::string& source, const std::vector<InputText>& in
   }
   absl::StrAppend(&job.request.text, habits.endless && random->below(4) > 0 ? " > stream:out-" : " > hydfs:out/");
 
-  std::vector<std::string> contents;
-  for (const InputText& input : inputs) contents.push_back(input.content);
   as_reference.stages.push_back({.kind = Kind::kSink, .what = "refused"});
   as_reference.edges.push_back({stages - counts, stages + 1});
-  const std::vector<Expected> reference = compute_reference(as_reference, contents);
-  job.input_lines = reference.front().lines.size();
-  job.expected = reference[stages];
-  job.quarantined = reference.back();
-  if (job.request.classic && job.expected.compare == Compare::kSequence) {  // it spreads lines between its tasks
-    job.expected.compare = Compare::kMultiset;
-    std::sort(job.expected.lines.begin(), job.expected.lines.end());
-  }
+  job.inputs = inputs;
+  job.result_of = [as_reference, stages, classic = job.request.classic](const std::vector<InputText>& read) {
+    const std::vector<Expected> reference = reference_of(as_reference, read);
+    JobResult result{reference[stages], reference.back(), reference.front().lines.size()};
+    if (classic && result.output.compare == Compare::kSequence) {  // A classic job spreads lines between its tasks.
+      result.output.compare = Compare::kMultiset;
+      std::ranges::sort(result.output.lines);
+    }
+    return result;
+  };
+  job.expected = job.result_of(inputs);
   return job;
 }
 }  // namespace rs::sim

@@ -1,5 +1,6 @@
 // Jobs for the cluster that a seed draws: as a person types them, with what must come out.
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,11 +24,17 @@ enum class Oddity {
   kPoisoned,          // a program crashes on one line in six, and the job quarantines those
 };
 
+struct JobResult {
+  Expected output, quarantine;
+  uint64_t input_lines = 0;
+};
+
 struct RandomJob {
   JobRequest request;  // its text ends before the name of the output
-  Expected expected, quarantined;
-  uint64_t input_lines = 0;
-  bool totals = false;  // which are there at the end alone
+  std::vector<InputText> inputs;
+  // Computes the reference for `inputs`, or for the first lines of each of them.
+  std::function<JobResult(const std::vector<InputText>&)> result_of;
+  JobResult expected;  // For the whole input.
   bool lies = false;
   bool has_late_rows = false;  // They go to its quarantine, although it has not asked for one.
   Feed* feed = nullptr;        // Of a job that never ends. It begins when the job has been submitted.
