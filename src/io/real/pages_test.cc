@@ -1,9 +1,11 @@
 #include "io/pages.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdint>
 #include <cstring>
+#include <fstream>
 
 namespace rs::io {
 namespace {
@@ -25,8 +27,18 @@ TEST(Pages, StandOnHugePageBordersWhenTheyAreBig) {
   release_pages(pages, 2 * kMiB + 1);
 }
 
+size_t mapped_bytes() {
+  size_t pages = 0;
+  std::ifstream("/proc/self/statm") >> pages;
+  return pages * static_cast<size_t>(getpagesize());
+}
+
+// Each allocation maps another 2 MiB for its alignment, which must be returned too.
 TEST(Pages, ComeAndGoWithoutEnd) {
+  const size_t before = mapped_bytes();
+  ASSERT_GT(before, 0u);
   for (int i = 0; i < 2000; ++i) release_pages(allocate_pages(64 * kMiB), 64 * kMiB);
+  EXPECT_LT(mapped_bytes(), before + 64 * kMiB);
 }
 }  // namespace
 }  // namespace rs::io

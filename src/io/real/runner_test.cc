@@ -120,16 +120,21 @@ TEST_F(RunnerTest, APastDeadlineIsNow) {
 
 TEST_F(RunnerTest, AWakeEndsALongNap) {
   std::atomic<bool> napping{false}, waked{false};
+  const int64_t nap_end_ns = clock_->now_ns() + int64_t{30} * 1'000'000'000;
+  int steps = 0;
   FunctionLoop loop([&] {
+    ++steps;
     if (waked) return kDone;
     napping = true;
-    return Wake{Wake::Kind::kAt, clock_->now_ns() + int64_t{3600} * 1'000'000'000};
+    return Wake{Wake::Kind::kAt, nap_end_ns};
   });
   runner_->start(&loop, "napper");
   while (!napping) std::this_thread::yield();
   waked = true;
   runner_->wake(&loop);
   runner_->join();
+  EXPECT_LT(clock_->now_ns(), nap_end_ns);
+  EXPECT_EQ(steps, 2) << "one step before the nap, and one after the wake";
 }
 
 TEST_F(RunnerTest, ALoopStartsAnotherThatJoinWaitsFor) {
