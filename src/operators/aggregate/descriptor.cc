@@ -122,6 +122,11 @@ StatusOr<VerbPtr> parse_top_columns(const VerbCall& call, TableColumns* table) {
   return std::get<VerbPtr>(top);
 }
 
+// True if something follows the number of `top`. A saved job file has both in one word, as in [top, "3 price"].
+bool names_column(VerbWords argv, std::string_view) {
+  return argv.size() > 2 || (argv.size() == 2 && argv[1].find_first_of(" \t\n") != std::string::npos);
+}
+
 VerbPtr read_aggregate_by_value(StructReader& in) {
   AggregateSpec spec;
   in(spec);
@@ -148,7 +153,7 @@ OperatorDescriptor describe_aggregate() {
                      .parse_columns = parse_top_columns,
                      .plan_rows = plan_top,
                      .reads_text = true,
-                     .is_new_spelling = [](VerbWords argv, std::string_view) { return argv.size() > 2; }}},
+                     .is_new_spelling = names_column}},
           .help = {{"count", "the number of lines for each key"},
                    {"distinct", "each key once"},
                    {"sum|avg|min|max [F]",
