@@ -3,15 +3,19 @@ from __future__ import annotations
 
 import os
 import re
-import runpy
 import shlex
 import shutil
+import sys
 import tempfile
 from pathlib import Path
 from typing import Any, Iterator
 
 from comparison import Case
 from differences import TESTS
+
+sys.path.append(str(Path(__file__).parents[1] / "jobs"))
+import job_player  # noqa: E402
+import job_tests  # noqa: E402
 
 RECORDER = r"""#!/bin/bash
 [[ $1 == run ]] || exec {binary} "$@"
@@ -25,7 +29,6 @@ exec {binary} "$@" < "$case/stdin"
 WITHOUT_ANSWER = re.compile(r"[^&]& |&$|&-|\b(yes \||tail:|timeout |ulimit |script |mount |unshare |mkfifo |sleep )|FAILPOINT")
 # A test that calls for Spark itself is played as it is written, and its own expectations are checked.
 NAMES_SPARK = re.compile(r"--engine[ =]['\"]?spark|export spark|spark-submit")
-PLAYER = runpy.run_path(str(Path(__file__).parents[1] / "jobs/run"))
 
 
 def plain_arguments(arguments: list[str]) -> list[str]:
@@ -40,7 +43,7 @@ def plain_arguments(arguments: list[str]) -> list[str]:
 
 
 def tests_in(paths: list[Path], only: str) -> list[Any]:
-    return [test for path in paths for test in PLAYER["parse"](path) if re.search(only, f"{test.where} {test.name}")]
+    return [test for path in paths for test in job_tests.parse(path) if re.search(only, f"{test.where} {test.name}")]
 
 
 def script_of(test: Any) -> str:
@@ -52,7 +55,7 @@ def names_spark(test: Any) -> bool:
 
 
 def play(test: Any, binary: str) -> str:
-    verdict, why = PLAYER["play"](test, binary)
+    verdict, why = job_player.play(test, binary)
     if why:
         print(verdict.upper(), why, flush=True)
     return verdict
@@ -71,6 +74,7 @@ def recorded_cases(test: Any, binary: str, folder: Path) -> Iterator[Case]:
     test.steps = [step for step in test.steps if step.word in ("$", "file", "program", "needs")]
     for step in test.steps:
         step.rest += "\ntrue" * (step.word == "$")  # The embedded engine is the judge here, and not what the test expects.
+        step.exit_code = 0
     assert play(test, str(recorder)) != "failed"
     seen = set()
     for case in sorted(cases.iterdir(), key=os.path.getmtime):
