@@ -7,6 +7,7 @@
 namespace rs {
 namespace {
 constexpr int64_t kLagCheckNs = 500 * kMillisecond;
+constexpr int64_t kLastCommitNs = 5 * kSecond, kLastCommitPauseNs = 200 * kMillisecond;
 }  // namespace
 
 KafkaLagMonitor::KafkaLagMonitor(const SourceContext& context, const Url& url, const ExternalAccess& access,
@@ -17,12 +18,12 @@ KafkaLagMonitor::KafkaLagMonitor(const SourceContext& context, const Url& url, c
       backoff_(context.clock, std::move(waits)),
       queue_(access.threads, "kafka-lag", std::make_unique<KafkaCluster>(url, access), context.woken) {}
 
-void KafkaLagMonitor::check(const KafkaOffsets& acknowledged) {
+void KafkaLagMonitor::check(const KafkaOffsets& acknowledged, int64_t pause_ns) {
   RS_CHECK(!checking_, "one check at a time");
   const bool commits = !group_.empty() && acknowledged != committed_;
   committed_ = acknowledged;
   asked_ns_ = clock_.now_ns();
-  checking_ = queue_.call([acknowledged, commits, group = group_](KafkaCluster& cluster) {
+  auto ask = [acknowledged, commits, group = group_](KafkaCluster& cluster) {
     std::vector<uint32_t> partitions;
     for (const auto& [partition, offset] : acknowledged) partitions.push_back(partition);
     if (partitions.empty()) return Checked{KafkaOffsets(), Ok()};
@@ -30,14 +31,16 @@ void KafkaLagMonitor::check(const KafkaOffsets& acknowledged) {
     if (commits && checked.ends.ok())
       checked.committed = cluster.ask(&KafkaAdmin::commit_offsets, group, cluster.topic(), acknowledged);
     return checked;
-  });
+  };
+  checking_ = queue_.call(std::move(ask), pause_ns);
 }
 
 std::optional<KafkaLagMonitor::Ends> KafkaLagMonitor::take() {
   std::optional<Checked> checked = checking_.take();
   if (!checked) return std::nullopt;
   next_ns_ = asked_ns_ + kLagCheckNs;
-  if (!checked->ends.ok() || is_outage(checked->committed))
+  lacks_coordinator_ = is_outage(checked->committed);
+  if (!checked->ends.ok() || lacks_coordinator_)
     committed_.clear();
   else if (!checked->committed.ok() && !std::exchange(warned_, true))
     note_("Kafka's tools cannot show this job's lag: " + report_of(checked->committed).message);
@@ -51,7 +54,13 @@ std::optional<KafkaLagMonitor::Ends> KafkaLagMonitor::take() {
 
 bool KafkaLagMonitor::finish(const KafkaOffsets& acknowledged) {
   if (group_.empty()) return true;
-  if (!checking_ && !std::exchange(finishing_, true) && acknowledged != committed_) check(acknowledged);
+  if (checking_ || acknowledged == committed_) return !checking_;
+  if (!finish_by_ns_) {
+    finish_by_ns_ = clock_.now_ns() + kLastCommitNs;
+    check(acknowledged);
+  } else if (lacks_coordinator_ && clock_.now_ns() < *finish_by_ns_) {
+    check(acknowledged, kLastCommitPauseNs);
+  }
   return !checking_;
 }
 }  // namespace rs

@@ -23,8 +23,9 @@ class KafkaLagMonitor {
 
   std::optional<Ends> take();
   int64_t next_ns() const { return checking_ ? kNever : next_ns_; }  // When check() should be called.
-  void check(const KafkaOffsets& acknowledged);
-  // Makes one attempt to commit the last offsets at once. Returns true when that is over.
+  void check(const KafkaOffsets& acknowledged, int64_t pause_ns = 0);
+  // Commits the last offsets at once, and returns true when that is over. It tries again, for a few seconds, only while
+  // the brokers answer but the group has no coordinator, as happens with a cluster's first group.
   bool finish(const KafkaOffsets& acknowledged);
 
  private:
@@ -41,6 +42,7 @@ class KafkaLagMonitor {
   Pending<Checked> checking_;
   KafkaOffsets committed_;  // Or on their way.
   int64_t asked_ns_ = 0, next_ns_ = 0;
-  bool warned_ = false, finishing_ = false;
+  std::optional<int64_t> finish_by_ns_;
+  bool warned_ = false, lacks_coordinator_ = false;
 };
 }  // namespace rs
