@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -85,6 +86,15 @@ bool is_free(int type, uint16_t port) {
   at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   at.sin_port = htons(port);
   return socket.valid() && ::bind(socket.get(), reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
+}
+
+// Returns a socket that holds an abstract name for the port, or an invalid descriptor if another socket holds that name.
+Descriptor reserve_port(uint16_t port) {
+  Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_un name{.sun_family = AF_UNIX};
+  ("rainstorm-port-" + std::to_string(port)).copy(name.sun_path + 1, sizeof name.sun_path - 1);
+  if (socket.valid() && ::bind(socket.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) != 0) socket.reset();
+  return socket;
 }
 
 bool has_file_open(int64_t pid, const std::string& path) {
@@ -166,12 +176,17 @@ StatusOr<std::string> own_program() { return follow_links("/proc/self/exe"); }
 StatusOr<std::vector<uint16_t>> free_ports(size_t count, uint64_t seed) {
   constexpr uint64_t kFirst = 20'000, kPorts = 10'000;
   std::vector<uint16_t> ports;
+  std::vector<Descriptor> reservations;
   for (uint64_t i = 0; i < kPorts && ports.size() < count; ++i) {
     const auto port = static_cast<uint16_t>(kFirst + (seed + i) % kPorts);
-    if (is_free(SOCK_STREAM, port) && is_free(SOCK_DGRAM, port)) ports.push_back(port);
+    Descriptor reservation = reserve_port(port);
+    if (!reservation.valid() || !is_free(SOCK_STREAM, port) || !is_free(SOCK_DGRAM, port)) continue;
+    ports.push_back(port);
+    reservations.push_back(std::move(reservation));
   }
   if (ports.size() < count) return absl::ResourceExhaustedError("no free port on this machine");
   RS_CHECK(ports.size() == count, "no more than asked for");
+  for (Descriptor& reservation : reservations) reservation.release();
   return ports;
 }
 }  // namespace rs::io

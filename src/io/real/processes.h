@@ -25,6 +25,7 @@ StatusOr<std::function<bool()>> start_detached(const std::vector<std::string>& a
 
 StatusOr<std::string> own_program();  // the path of the binary that runs
 
-// Ports of 127.0.0.1 that nobody listens on now, for TCP and UDP both, beyond those that the system deals out.
+// Returns ports of 127.0.0.1 that are free for TCP and UDP, below the kernel's ephemeral range. While this process
+// lives, no other call returns them, so one development cluster cannot take the port of another's stopped node.
 StatusOr<std::vector<uint16_t>> free_ports(size_t count, uint64_t seed);
 }  // namespace rs::io

@@ -49,7 +49,7 @@ class Holder {
   pid_t pid_;
 };
 
-class Processes : public testing::Test {
+class RealProcesses : public testing::Test {
  protected:
   bool holds(const Holder& holder) {
     return eventually([&] { return lock_holder(lock_).value_or(-2) == holder.pid(); });
@@ -58,14 +58,14 @@ class Processes : public testing::Test {
   const std::string lock_ = folder_ / "lock";
 };
 
-TEST_F(Processes, NobodyHoldsWhatIsNotThereOrFree) {
+TEST_F(RealProcesses, NobodyHoldsWhatIsNotThereOrFree) {
   EXPECT_EQ(lock_holder(lock_).value(), 0);
   ScratchFolder::write(lock_, "pid 1\n");
   EXPECT_EQ(lock_holder(lock_).value(), 0) << "what a dead holder wrote means nothing";
   EXPECT_EQ(order_holder(lock_, ProcessOrder::kKill).code(), absl::StatusCode::kNotFound);
 }
 
-TEST_F(Processes, TheHolderIsEndedAndKilled) {
+TEST_F(RealProcesses, TheHolderIsEndedAndKilled) {
   for (const auto& [order, signal] : {std::pair(ProcessOrder::kEnd, SIGTERM), {ProcessOrder::kKill, SIGKILL}}) {
     Holder holder(lock_);
     ASSERT_TRUE(holds(holder));
@@ -75,7 +75,7 @@ TEST_F(Processes, TheHolderIsEndedAndKilled) {
   }
 }
 
-TEST_F(Processes, APausedHolderHearsThatItShallEnd) {
+TEST_F(RealProcesses, APausedHolderHearsThatItShallEnd) {
   Holder holder(lock_);
   ASSERT_TRUE(holds(holder));
   ASSERT_TRUE(order_holder(lock_, ProcessOrder::kPause).ok());
@@ -90,7 +90,7 @@ TEST_F(Processes, APausedHolderHearsThatItShallEnd) {
   EXPECT_EQ(WTERMSIG(holder.end()), SIGTERM);
 }
 
-TEST_F(Processes, ADetachedProgramRunsInASessionOfItsOwn) {
+TEST_F(RealProcesses, ADetachedProgramRunsInASessionOfItsOwn) {
   const std::string out = folder_ / "out", err = folder_ / "err";
   ASSERT_EQ(::mkfifo((folder_ / "go").c_str(), 0600), 0);
   const std::string script = "ps -o sid= -p $$ | tr -d ' ' >" + out + ".new; echo $$ >>" + out + ".new; mv " + out +
@@ -109,7 +109,7 @@ TEST_F(Processes, ADetachedProgramRunsInASessionOfItsOwn) {
   EXPECT_TRUE(eventually([&] { return (*ended)(); }));
 }
 
-TEST_F(Processes, WhatCannotBeStartedIsSaid) {
+TEST_F(RealProcesses, WhatCannotBeStartedIsSaid) {
   EXPECT_EQ(start_detached({folder_ / "none"}, folder_ / "err").status().code(), absl::StatusCode::kNotFound);
   ScratchFolder::write(folder_ / "text", "no program");
   EXPECT_EQ(start_detached({folder_ / "text"}, folder_ / "err").status().code(), absl::StatusCode::kPermissionDenied);
@@ -120,6 +120,7 @@ TEST(FreePorts, AreDistinctAndOutsideOfWhatTheSystemDeals) {
   const auto ports = free_ports(20, 77).value();
   EXPECT_EQ(std::set<uint16_t>(ports.begin(), ports.end()).size(), 20u);
   for (const uint16_t port : ports) EXPECT_TRUE(port >= 20'000 && port < 30'000) << port;
+  EXPECT_GT(free_ports(1, 77).value().front(), ports.back());
   EXPECT_EQ(free_ports(20'000, 0).status().code(), absl::StatusCode::kResourceExhausted);
 }
 
