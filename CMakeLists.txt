@@ -7,7 +7,8 @@ enable_testing()
 
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
 rs_module(base     LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
-rs_module(io       USES base LIBS ssl crypto yaml-cpp edit)
+include(cmake/error_ids.cmake)
+rs_module(io       UNITS /real/ /sim/ /options/ USES base LIBS ssl crypto yaml-cpp edit)
 rs_embed(io python_package.inc NAMED ../../python/rainstorm/*.py ../../python/rainstorm/py.typed)
 rs_module(storage  USES base)
 rs_module(meta     USES io)
@@ -19,9 +20,9 @@ target_link_libraries(format_test PRIVATE simdjson)  # The oracle for the JSON s
 rs_module(engine   USES format)
 rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
 rs_module(converter USES rows)
-rs_module(operators ONE_UNIT_EXCEPT aggregate stats table USES engine rows)
+rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" USES engine rows)
 include(cmake/connectors.cmake)
-rs_module(connectors WITHOUT ${omitted_connector_sources} ONE_UNIT_EXCEPT file tail kafka postgres s3
+rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" "/(kafka|postgres|s3)/"
           USES engine rows storage LIBS connector_libraries)
 rs_module(plan     USES operators connectors)
 rs_module(embedded USES plan)
@@ -47,10 +48,23 @@ if(RS_SANITIZE)  # These take longest to optimize, and the sanitized tests spend
   endforeach()
 endif()
 
+foreach(module api control embedded node sim)
+  target_compile_options(${module} PRIVATE ${RS_OPTIMIZE_SOME})
+endforeach()
+foreach(module cli plan spark)
+  target_compile_options(${module} PRIVATE ${RS_OPTIMIZE_LITTLE})
+endforeach()
+# Of the copies of an inline function, the linker keeps the first. A program that links this target first therefore gets
+# the fully optimized copies.
+add_library(optimized_first INTERFACE)
+foreach(module engine format rows operators hydfs streams worker)
+  target_sources(optimized_first INTERFACE $<TARGET_OBJECTS:${module}>)
+endforeach()
+
 add_executable(rainstorm src/main/main.cc)
-target_link_libraries(rainstorm PRIVATE cli)
+target_link_libraries(rainstorm PRIVATE optimized_first cli)
 add_executable(rainstorm_sim src/main/sim_main.cc)
-target_link_libraries(rainstorm_sim PRIVATE sim)
+target_link_libraries(rainstorm_sim PRIVATE optimized_first sim)
 
 include(cmake/install.cmake)
 include(cmake/parquet.cmake)

@@ -22,11 +22,11 @@ target_link_libraries(bench_nodes PRIVATE sim)
 
 # A client of HyDFS, driven by bench/hydfs.py.
 add_executable(bench_hydfs hydfs.cc)
-target_link_libraries(bench_hydfs PRIVATE node)
+target_link_libraries(bench_hydfs PRIVATE optimized_first node)
 
 # RainStorm without the logs of tasks, measured by bench/failures.py.
 add_executable(bench_unlogged unlogged.cc ${CMAKE_SOURCE_DIR}/src/main/main.cc)
-target_link_libraries(bench_unlogged PRIVATE cli)
+target_link_libraries(bench_unlogged PRIVATE optimized_first cli)
 
 # All contestants on small inputs: only that they run and agree, never how fast.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
@@ -54,7 +54,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_rows_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rows.py --short --binary $<TARGET_FILE:rainstorm>
           --simdjson $<TARGET_FILE:micro_json> --folder ${CMAKE_BINARY_DIR}/bench)
-  rs_test(bench_short TIMEOUT 300 LABEL bench ALONE
+  rs_test(bench_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/run --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_queries_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/queries.py --short --binary $<TARGET_FILE:rainstorm>

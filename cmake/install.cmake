@@ -32,7 +32,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_custom_command(OUTPUT ${static}/lib/libisal.a DEPENDS packaging/static-library packaging/libraries.lock
                      COMMAND ${CMAKE_SOURCE_DIR}/packaging/static-library isal ${static})
   add_executable(rainstorm_static EXCLUDE_FROM_ALL src/main/main.cc ${static}/lib/libisal.a)
-  target_link_libraries(rainstorm_static PRIVATE cli)
+  target_link_libraries(rainstorm_static PRIVATE optimized_first cli)
   target_link_directories(rainstorm_static PRIVATE ${static}/lib)
   set_property(TARGET rainstorm_static PROPERTY POSITION_INDEPENDENT_CODE)  # Set either way, it undoes -static-pie.
   target_compile_options(rainstorm_static PRIVATE -fPIE)

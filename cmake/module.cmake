@@ -1,40 +1,33 @@
-# Each folder is compiled as one unit. Most of the time of a small source goes into the headers and templates that its
-# neighbours need too: file by file, a clean build takes seven times as long. So names in the anonymous namespaces of a
-# folder's sources differ, and so do those of its tests. A unit includes its sources by their names in the module, never
-# by a path of this checkout, so that ccache finds it again in every other one.
-# With ARGN, only the folders that it names are units of their own, and the rest of the module is one.
+# Compiles the sources of a target as one unit. Most of a source's compile time goes into headers and templates that its
+# neighbours need too. Names in the anonymous namespaces of a module must therefore differ, and so must those of its tests.
+# Each further argument is a regular expression, and the sources that it is the first to match form a unit of their own.
+# A unit names its sources relative to src/, so that ccache finds it again in another checkout.
 function(rs_units target)
   get_target_property(sources ${target} SOURCES)
-  set(units)
-  foreach(source ${sources})
-    file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/src ${source})
-    cmake_path(GET path PARENT_PATH unit)
-    string(REGEX MATCH "^([^/]+)/?([^/]*)" ignored ${unit})
-    if(ARGN AND NOT "${CMAKE_MATCH_2}" IN_LIST ARGN)
-      set(unit ${CMAKE_MATCH_1})
-    endif()
-    string(REPLACE / _ unit ${unit})
-    list(APPEND units ${unit})
-    string(APPEND content_${unit} "#include \"${path}\"\n")
-  endforeach()
-  list(REMOVE_DUPLICATES units)
   set(files)
-  foreach(unit ${units})
-    set(file ${CMAKE_BINARY_DIR}/units/${target}/${unit}.cc)
-    file(CONFIGURE OUTPUT ${file} CONTENT "${content_${unit}}" @ONLY)
+  foreach(pattern ${ARGN} .)
+    string(REPLACE "${CMAKE_SOURCE_DIR}/src/" "" members "${sources}")
+    list(FILTER members INCLUDE REGEX "${pattern}")
+    if(NOT members)
+      continue()
+    endif()
+    string(REGEX MATCH "[a-z]+" name "${pattern} main")
+    list(JOIN members "\"\n#include \"" content)
+    set(file ${CMAKE_BINARY_DIR}/units/${target}/${name}.cc)
+    file(CONFIGURE OUTPUT ${file} CONTENT "#include \"${content}\"\n" @ONLY)
     list(APPEND files ${file})
+    list(TRANSFORM members PREPEND ${CMAKE_SOURCE_DIR}/src/)
+    list(REMOVE_ITEM sources ${members})
   endforeach()
   set_target_properties(${target} PROPERTIES SOURCES "${files}")
 endfunction()
 
-# rs_module(NAME [USES module...] [LIBS library...]): the library NAME of src/NAME/**.cc, its unit tests
-# NAME_test of src/NAME/**_test.cc, and a check that each header compiles alone. The include root of a module is a
-# folder that holds nothing but a link to its sources, so an arrow that is not declared does not compile. What is
-# generated of src/NAME/**.proto is seen by the sources of NAME alone. A module of many small folders says
-# ONE_UNIT_EXCEPT folder... before USES: each unit costs seconds before any of its own code is compiled. WITHOUT
-# is a regular expression for sources that this build omits.
+# rs_module(NAME [USES module...] [LIBS library...] [UNITS regex...] [WITHOUT regex]) defines the library NAME of
+# src/NAME/**.cc, its unit tests NAME_test of src/NAME/**_test.cc, and a check that each header compiles alone.
+# A module's include root holds nothing but a link to its sources, so an undeclared dependency does not compile. The code
+# generated from src/NAME/**.proto is visible to NAME alone. UNITS is passed to rs_units. WITHOUT matches omitted sources.
 function(rs_module name)
-  cmake_parse_arguments(M "" "WITHOUT" "ONE_UNIT_EXCEPT;USES;LIBS" ${ARGN})
+  cmake_parse_arguments(M "" "WITHOUT" "UNITS;USES;LIBS" ${ARGN})
   set(dir ${CMAKE_SOURCE_DIR}/src/${name})
   set(root ${CMAKE_BINARY_DIR}/include/${name})
   file(MAKE_DIRECTORY ${root})
@@ -72,7 +65,7 @@ function(rs_module name)
 
   if(sources)
     add_library(${name} STATIC ${sources})
-    rs_units(${name} ${M_ONE_UNIT_EXCEPT})
+    rs_units(${name} ${M_UNITS})
     target_sources(${name} PRIVATE ${generated})
     target_include_directories(${name} PUBLIC ${root})
     target_link_libraries(${name} PUBLIC ${M_USES} ${M_LIBS} Threads::Threads)
@@ -94,12 +87,15 @@ function(rs_module name)
   endif()
   if(tests)
     add_executable(${name}_test ${tests})
-    rs_units(${name}_test ${M_ONE_UNIT_EXCEPT})
-    # Built more often than they run; clang takes half of its time to optimize what it has instrumented.
-    target_compile_options(${name}_test PRIVATE $<$<CONFIG:Release>:-O1> $<$<CXX_COMPILER_ID:Clang>:-O0>)
+    rs_units(${name}_test)
+    # Tests take longer to compile than to run. Clang spends half of its time optimizing what it has instrumented.
+    target_compile_options(${name}_test PRIVATE ${RS_OPTIMIZE_LITTLE} $<$<CXX_COMPILER_ID:Clang>:-O0>)
+    if(NOT name MATCHES "^(api|plan|sim)$")  # These tests use yaml-cpp or the simulator, which throw exceptions.
+      target_compile_options(${name}_test PRIVATE -fno-exceptions)
+    endif()
     target_link_libraries(${name}_test PRIVATE ${name} GTest::gtest GTest::gtest_main)
     add_test(NAME ${name}_test COMMAND ${name}_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    set_tests_properties(${name}_test PROPERTIES LABELS "unit;quick" TIMEOUT 900 COST 500)
+    set_tests_properties(${name}_test PROPERTIES LABELS "unit;quick" TIMEOUT 900 COST 500 PROCESSORS 2)
   endif()
 endfunction()
 

@@ -5,6 +5,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(RS_SANITIZE "" CACHE STRING "address | thread | empty")
+option(RS_WERROR "Treat warnings as errors, as development and CI do" OFF)
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -21,8 +22,10 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   include(cmake/static.cmake)
 endif()
 
-add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers -fno-omit-frame-pointer
+add_compile_options(-Wall -Wextra $<$<BOOL:${RS_WERROR}>:-Werror> -Wno-missing-field-initializers -fno-omit-frame-pointer
                     -fstack-protector-strong)
+# GCC saves about a tenth of its time if it collects garbage only above 1 GiB.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   add_compile_options(-fcf-protection)
 elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
@@ -34,6 +37,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_compile_options(-O2)
   add_compile_definitions(_FORTIFY_SOURCE=2 _GLIBCXX_ASSERTIONS)
   set(CMAKE_CXX_FLAGS_RELEASE "")
+  # These options are for code that no row passes through. At -Og, GCC's warnings about control flow are mostly false.
+  set(RS_OPTIMIZE_SOME -O1)
+  set(RS_OPTIMIZE_LITTLE -Og -Wno-maybe-uninitialized -Wno-return-type)
 endif()
 # Without optimization GCC does not see that RS_CHECK(false) ends a function that has destructors to run.
 add_compile_options($<$<CONFIG:Debug>:-Wno-return-type>)

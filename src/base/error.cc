@@ -39,10 +39,9 @@ bool decode(std::string_view bytes, ErrorReport* report) {
 }  // namespace
 
 const ErrorRow& error_row(ErrorId id) {
-  const auto index = static_cast<size_t>(id);
-  RS_CHECK(index < std::size(kRows), "an id outside errors.def");
-  RS_CHECK(kRows[index].id == id, "rows stand in the order of their ids");
-  return kRows[index];
+  const ErrorRow* const row = find_error(static_cast<int>(id));
+  RS_CHECK(row != nullptr, "errors.def has a row for each id");
+  return *row;
 }
 
 const ErrorRow* find_error(int number) {

@@ -10,10 +10,9 @@
 #include "base/status.h"
 
 namespace rs {
+// Each value is the number of its code. cmake/error_ids.cmake generates the list.
 enum class ErrorId {
-#define RS_ERROR(id, number, exit_code, absl_code, title, text) id,
-#include "base/errors.def"
-#undef RS_ERROR
+#include "base/error_ids.inc"
 };
 
 struct ErrorRow {

@@ -88,9 +88,9 @@ class SimulatedHalf final : public Half {
   uint32_t hosts_ = 0;
 };
 
-enum class Kind { kTcp, kUnix, kSimulated };
+enum class Transport { kTcp, kUnix, kSimulated };
 
-class NetworkContract : public testing::TestWithParam<Kind> {
+class NetworkContract : public testing::TestWithParam<Transport> {
  protected:
   struct Node {
     std::unique_ptr<Network> network;
@@ -156,17 +156,18 @@ class NetworkContract : public testing::TestWithParam<Kind> {
     return closed.why;
   }
 
-  std::unique_ptr<Half> half_ = GetParam() == Kind::kSimulated
+  std::unique_ptr<Half> half_ = GetParam() == Transport::kSimulated
                                     ? std::unique_ptr<Half>(std::make_unique<SimulatedHalf>())
-                                    : std::make_unique<RealHalf>(GetParam() == Kind::kTcp);
+                                    : std::make_unique<RealHalf>(GetParam() == Transport::kTcp);
   std::deque<Node> nodes_;
 };
 
-std::string name_of(const testing::TestParamInfo<Kind>& kind) {
+std::string name_of(const testing::TestParamInfo<Transport>& kind) {
   constexpr const char* kNames[] = {"Tcp", "Unix", "Simulated"};
   return kNames[static_cast<int>(kind.param)];
 }
-INSTANTIATE_TEST_SUITE_P(, NetworkContract, testing::Values(Kind::kTcp, Kind::kUnix, Kind::kSimulated), name_of);
+INSTANTIATE_TEST_SUITE_P(, NetworkContract, testing::Values(Transport::kTcp, Transport::kUnix, Transport::kSimulated),
+                         name_of);
 
 TEST_P(NetworkContract, BothEndsLearnWhoTheOtherIs) {
   Node &n1 = start("n1"), &n2 = start("n2");
@@ -355,7 +356,7 @@ TEST_P(NetworkContract, DatagramsThatNobodyTakesAreDropped) {
   n2.takes = false;
   for (int i = 0; i < 5; ++i) n1.network->send_datagram(to, "d");
   while (n2.network->metrics().datagrams_dropped < 3) {
-    if (GetParam() == Kind::kSimulated) half_->wait();  // the real one does not ring for what it drops
+    if (GetParam() == Transport::kSimulated) half_->wait();  // the real one does not ring for what it drops
   }
   EXPECT_EQ(n2.network->take().size(), 2u);
   EXPECT_EQ(n2.network->metrics().datagrams_in, 5u);

@@ -10,7 +10,7 @@ namespace {
 using absl::StatusCode;
 constexpr uint16_t kNote = kFirstFrameType;
 
-NetworkOptions options(const std::string& name, uint64_t number) {
+NetworkOptions session_options(const std::string& name, uint64_t number) {
   NetworkOptions options;
   options.self = {"demo", {1, number}, name, "node"};
   options.cluster_key = "key";
@@ -41,7 +41,7 @@ class SessionTest : public testing::Test {
   }
 
   SimRandom random_{1, "session"};
-  const SessionRules rules1_{options("n1", 1)}, rules2_{options("n2", 2)};
+  const SessionRules rules1_{session_options("n1", 1)}, rules2_{session_options("n2", 2)};
   Session n1_{Session::Side::kDialler, &rules1_, &random_, 0};
   Session n2_{Session::Side::kAcceptor, &rules2_, &random_, 0};
 };

@@ -16,7 +16,7 @@
 
 namespace rs {
 namespace {
-constexpr int64_t kNapNs = 20'000'000;
+constexpr int64_t kDevClusterNapNs = 20'000'000;
 constexpr int64_t kReadyNs = 60 * kSecond, kEndNs = 5 * kSecond;
 constexpr size_t kSeeds = 3;
 constexpr int kLastWordsNaps = 50;
@@ -147,14 +147,14 @@ Status DevCluster::await_ready(Running* node) {
     if (io::caught_signals() > 0) return absl::CancelledError("interrupted");
     const bool over = !got.ok() || got->kind == io::ReadResult::Kind::kEof || clock_->now_ns() > end_ns;
     if (over) {
-      for (int i = 0; i < kLastWordsNaps && !node->child->exit().exited; ++i) io::nap_ns(kNapNs);
+      for (int i = 0; i < kLastWordsNaps && !node->child->exit().exited; ++i) io::nap_ns(kDevClusterNapNs);
       const std::string words = error_as_text(node->child->stderr_tail());
       node->child.reset();
       return make_error(
           ErrorId::kDevStart, absl::StrCat("node ", node->node.name, " did not start"),
           {{"stderr", words}, {"next", "fix the error above; for details, see " + cluster_.node(node->node.name).log}});
     }
-    io::nap_ns(kNapNs / 10);
+    io::nap_ns(kDevClusterNapNs / 10);
   }
   return Ok();
 }
@@ -166,7 +166,7 @@ void DevCluster::supervise(const std::function<void()>& each) {
     if (etcd_) etcd_->tend();
     heed_requests();
     each();
-    io::nap_ns(kNapNs);
+    io::nap_ns(kDevClusterNapNs);
   }
   end_all();
   RS_CHECK(nodes_.empty() && children_ == nullptr, "nothing of it is left");
@@ -206,7 +206,7 @@ void DevCluster::end_all() {
   const auto runs = [](const auto& each) { return each.second.child != nullptr; };
   while (clock_->now_ns() < end_ns && std::any_of(nodes_.begin(), nodes_.end(), runs)) {
     reap();
-    io::nap_ns(kNapNs);
+    io::nap_ns(kDevClusterNapNs);
   }
   nodes_.clear();
   etcd_.reset();

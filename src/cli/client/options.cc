@@ -87,7 +87,7 @@ constexpr Form kClientForms[] = {
 constexpr std::array<std::string_view, 9> kOtherCommands = {"run",     "check", "state",   "dev", "completion",
                                                             "explain", "help",  "version", "demo"};
 
-Status usage(std::string_view message, std::string_view next) {
+Status client_usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
 }
 
@@ -134,27 +134,28 @@ const char* missing_arguments(const Form& form) {
 
 Status unknown_client_option(const Form& form, const std::string& name) {
   if (form.kind == Kind::kSubmit && name == "--state")
-    return usage("unknown option " + name,
-                 "omit --state: the cluster keeps the job's state, and --name NAME makes the command safe to repeat");
+    return client_usage(
+        "unknown option " + name,
+        "omit --state: the cluster keeps the job's state, and --name NAME makes the command safe to repeat");
   const Words known = option_names(CommandGroup::kClient, form.name());
   const std::string near(nearest(name, std::vector<std::string_view>(known.begin(), known.end())));
-  return usage("unknown option " + name, near.empty() ? synopsis(form) : "did you mean " + near + "?");
+  return client_usage("unknown option " + name, near.empty() ? synopsis(form) : "did you mean " + near + "?");
 }
 
 Status check_arguments(const Form& form, const Words& words) {
   constexpr std::array kNeedJob = {Kind::kResume, Kind::kUpdate, Kind::kWait, Kind::kRemoveJobs, Kind::kTap};
   if (!words.empty() && words[0].empty() && std::ranges::count(kNeedJob, form.kind) > 0)
-    return usage(form.name() + " needs a job, but the argument is empty", synopsis(form));
-  if (words.size() < form.least) return usage(form.name() + " needs " + missing_arguments(form), synopsis(form));
+    return client_usage(form.name() + " needs a job, but the argument is empty", synopsis(form));
+  if (words.size() < form.least) return client_usage(form.name() + " needs " + missing_arguments(form), synopsis(form));
   if (words.size() <= form.most) return Ok();
   const std::string unexpected = "unexpected argument `" + words[form.most] + "`";
   if (form.kind == Kind::kSubmit)
-    return usage(unexpected + ": submit accepts one job",
-                 "put the whole job in single quotes: rainstorm submit 'SOURCE | STAGE > SINK'");
+    return client_usage(unexpected + ": submit accepts one job",
+                        "put the whole job in single quotes: rainstorm submit 'SOURCE | STAGE > SINK'");
   if (form.kind == Kind::kUpdate)
-    return usage(unexpected + ": update accepts one new job",
-                 "put the whole job in single quotes: rainstorm update JOB 'SOURCE | STAGE > SINK'");
-  return usage(unexpected, synopsis(form));
+    return client_usage(unexpected + ": update accepts one new job",
+                        "put the whole job in single quotes: rainstorm update JOB 'SOURCE | STAGE > SINK'");
+  return client_usage(unexpected, synopsis(form));
 }
 
 // `arguments` are those of the command line without the command and its action.
@@ -170,9 +171,9 @@ Status read_form(const Form& form, const Words& arguments, ClientCommand* to) {
   }
   RS_RETURN_IF_ERROR(check_arguments(form, to->words));
   if (!to->plot.empty() && (to->follow || !to->lines.empty()))
-    return usage("--plot cannot be combined with --follow or --lines", synopsis(form));
+    return client_usage("--plot cannot be combined with --follow or --lines", synopsis(form));
   if (to->no_clobber && to->overwrite)
-    return usage("--no-clobber and --overwrite are mutually exclusive", synopsis(form));
+    return client_usage("--no-clobber and --overwrite are mutually exclusive", synopsis(form));
   for (const auto& [option, value] : to->given) {
     if (option == "--via") to->via = split_list(value);
     if (option == "--nodes") to->nodes = split_list(value);
@@ -193,9 +194,10 @@ StatusOr<const Form*> find_form(std::string_view command, std::string_view actio
     all += (all.empty() ? "rainstorm " : " | ") + std::string(form.usage.substr(all.empty() ? 0 : command.size() + 1));
   }
   RS_CHECK(!actions.empty(), "the command is one of ours");
-  if (action.empty()) return usage(std::string(command) + " needs an action", all);
+  if (action.empty()) return client_usage(std::string(command) + " needs an action", all);
   const std::string near(nearest(action, actions));
-  return usage("unknown action `" + std::string(action) + "`", near.empty() ? all : "did you mean " + near + "?");
+  return client_usage("unknown action `" + std::string(action) + "`",
+                      near.empty() ? all : "did you mean " + near + "?");
 }
 
 // Removes and returns the action: the first word from `at` on that is neither an option nor its value. If the command

@@ -14,9 +14,9 @@
 
 namespace rs {
 namespace {
-constexpr std::string_view kPositionMark = "HYT1";  // Names the format. Complete or not is the byte after it.
-constexpr uint64_t kTurnBytes = 8u << 20;           // After so many bytes of one file, the others get their turn.
-constexpr size_t kFewFiles = 64;                    // Below this number, removed files are not searched for.
+constexpr std::string_view kTailPositionMark = "HYT1";  // Names the format. Complete or not is the byte after it.
+constexpr uint64_t kTurnBytes = 8u << 20;               // After so many bytes of one file, the others get their turn.
+constexpr size_t kFewTailedFiles = 64;                  // Below this number, removed files are not searched for.
 }  // namespace
 
 template <class Fields>
@@ -29,12 +29,12 @@ void fields_of(HydfsTailPosition& position, Fields& f) {
 }
 
 std::string encode_position(const HydfsTailPosition& position) {
-  return std::string(kPositionMark) + write_fields(position);
+  return std::string(kTailPositionMark) + write_fields(position);
 }
 
 std::optional<HydfsTailPosition> decode_hydfs_tail_position(std::string_view bytes) {
   HydfsTailPosition position;
-  if (!bytes.starts_with(kPositionMark) || !read_fields(bytes.substr(kPositionMark.size()), &position))
+  if (!bytes.starts_with(kTailPositionMark) || !read_fields(bytes.substr(kTailPositionMark.size()), &position))
     return std::nullopt;
   return position;
 }
@@ -43,7 +43,7 @@ HydfsTail::HydfsTail(const SourceContext& context, StorageClient* client)
     : context_(context),
       client_(*client),
       multiline_(Multiline::of(context.graph.source.multiline)),
-      files_at_next_search_(kFewFiles) {
+      files_at_next_search_(kFewTailedFiles) {
   watch_.names = context.graph.source.names;
   watch_.watcher = derived_uuid(absl::StrCat(context.graph.source.config, context.incarnation.value));
 }
@@ -133,7 +133,7 @@ void HydfsTail::forget_removed() {
       holding_.erase(number);
       files_.erase(number);
     }
-    files_at_next_search_ = std::max(kFewFiles, 2 * files_.size());
+    files_at_next_search_ = std::max(kFewTailedFiles, 2 * files_.size());
     marks_until_complete_ = 0;
   }
   if (listing_ || files_.size() < files_at_next_search_) return;
@@ -247,7 +247,7 @@ std::string HydfsTail::position() {
 }
 
 bool HydfsTail::is_complete(std::string_view position) const {
-  return position.size() > kPositionMark.size() && position[kPositionMark.size()] != 0;
+  return position.size() > kTailPositionMark.size() && position[kTailPositionMark.size()] != 0;
 }
 
 // The engine may skip epochs when it acknowledges, so all splits up to this one count.

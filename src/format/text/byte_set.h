@@ -1,6 +1,7 @@
 // Sets of bytes, and their spelling in RE2's syntax.
 #pragma once
 #include <bitset>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -15,7 +15,7 @@ namespace rs::hydfs {
 namespace {
 constexpr uint64_t kCarriedBytes = uint64_t{512} << 10;  // with each turn, while a segment is being cleaned
 constexpr size_t kHeadBytes = 256;                       // what anything that waits takes, beside its payload
-constexpr int64_t kFullNs = 100'000'000;                 // until a disk without room is asked again
+constexpr int64_t kNoRoomRetryNs = 100'000'000;          // until a disk without room is asked again
 constexpr int64_t kMeasureNs = 1'000'000'000;            // an idle store looks how much room there is
 }  // namespace
 
@@ -51,7 +51,7 @@ class Store::Impl {
     if (busy_ || (queue_.waiting() && !full_)) return {io::Wake::Kind::kAgain};
     const int64_t now_ns = deps_.clock->now_ns();
     int64_t next_ns = scrubber_.is_on() ? scrubber_.next_ns() : INT64_MAX;
-    if (full_) next_ns = std::min(next_ns, now_ns + kFullNs);
+    if (full_) next_ns = std::min(next_ns, now_ns + kNoRoomRetryNs);
     if (deps_.space) next_ns = std::min(next_ns, now_ns + kMeasureNs);
     if (next_ns == INT64_MAX) return {io::Wake::Kind::kIdle};
     return {io::Wake::Kind::kAt, next_ns};

@@ -21,13 +21,13 @@
 namespace rs::io {
 namespace {
 using absl::StatusCode;
-constexpr uint16_t kText = kFirstFrameType;
+constexpr uint16_t kHostileText = kFirstFrameType;
 
 NetworkOptions options(const std::string& name, uint64_t number) {
   NetworkOptions options;
   options.self = {"demo", {1, number}, name, "node"};
   options.cluster_key = "a key of the cluster";
-  options.limits.frame_bytes = {{kText, 1 << 20}};
+  options.limits.frame_bytes = {{kHostileText, 1 << 20}};
   return options;
 }
 
@@ -177,7 +177,7 @@ TEST_F(HostileTest, HugeLengthsAndCountsAreRefusedAtTheirHeader) {
     return bytes;
   };
   for (const std::string& bytes : {with_length(transport::kHello, UINT32_MAX), with_length(transport::kHello, 4097),
-                                   with_length(kText, 1), with_length(transport::kAlive, 0)}) {
+                                   with_length(kHostileText, 1), with_length(transport::kAlive, 0)}) {
     Stranger stranger(at_);
     stranger.send(bytes);
     EXPECT_EQ(stranger.read_frame().value().type, transport::kEnd);
@@ -243,7 +243,7 @@ TEST_F(HostileTest, APeerThatTakesNothingIsCutOff) {
   Stranger peer(at_);
   log_in(&peer);
   const ConnectionId connection = node.next<Accepted>().connection;
-  while (node.network->send(connection, {kText, std::string(500'000, 'x')}).ok()) continue;
+  while (node.network->send(connection, {kHostileText, std::string(500'000, 'x')}).ok()) continue;
   EXPECT_EQ(node.next<Closed>().why.code(), StatusCode::kDeadlineExceeded);
 }
 
@@ -256,7 +256,8 @@ TEST_F(HostileTest, APeersFloodWaitsInItsOwnSocket) {
   node.next<Accepted>();
   peer.patience(SO_SNDTIMEO, std::chrono::milliseconds(100));
   size_t sent = 0;
-  while (peer.send(Frame{kText, std::string(5'000, 'x')})) ASSERT_LT(++sent, 20'000u) << "somebody holds all of it";
+  while (peer.send(Frame{kHostileText, std::string(5'000, 'x')}))
+    ASSERT_LT(++sent, 20'000u) << "somebody holds all of it";
   EXPECT_LT(node.network->metrics().stream_bytes_in, 100'000u) << "the bound, and one reading";
   for (size_t i = 0; i < sent; ++i) ASSERT_EQ(node.next<Received>().frame.body.size(), 5'000u);
 }

@@ -13,7 +13,7 @@ namespace rs::io {
 namespace {
 using absl::StatusCode;
 
-struct Outcome {
+struct SimOutcome {
   std::string out;
   std::string err;
   ChildExit exit;
@@ -21,8 +21,8 @@ struct Outcome {
 };
 
 // Pumps `input` through a child as a parent does: never blocking, napping 1 ms when neither side moves.
-Outcome pump(SimWorld* world, Child* child, std::string_view input) {
-  Outcome outcome;
+SimOutcome pump(SimWorld* world, Child* child, std::string_view input) {
+  SimOutcome outcome;
   bool closed = false;
   char piece[4096];
   for (int naps = 0; naps < 5000;) {
@@ -57,7 +57,7 @@ class ChildrenTest : public testing::Test {
     EXPECT_TRUE(child.ok()) << child.status();
     return std::move(*child);
   }
-  Outcome run(std::vector<std::string> argv, std::string_view input) {
+  SimOutcome run(std::vector<std::string> argv, std::string_view input) {
     auto child = start(std::move(argv));
     return pump(&world, child.get(), input);
   }
@@ -78,7 +78,7 @@ TEST_F(ChildrenTest, ProgramsDoTheirWork) {
   EXPECT_EQ(run({"upper"}, "aB\nc").out, "AB\nC");
   EXPECT_EQ(run({"sort"}, "b\na\nc").out, "a\nb\nc\n");
   EXPECT_EQ(run({"count"}, lines).out, "20000\n");
-  const Outcome outcome = run({"exit", "7"}, "x\n");
+  const SimOutcome outcome = run({"exit", "7"}, "x\n");
   EXPECT_TRUE(outcome.exit.exited);
   EXPECT_EQ(outcome.exit.code, 7);
   EXPECT_EQ(world.children.counts().started, 6u);
@@ -86,14 +86,14 @@ TEST_F(ChildrenTest, ProgramsDoTheirWork) {
 }
 
 TEST_F(ChildrenTest, AProgramMayStopReading) {
-  const Outcome outcome = run({"head", "2"}, many_lines());
+  const SimOutcome outcome = run({"head", "2"}, many_lines());
   EXPECT_EQ(outcome.out, "line number 0\nline number 1\n");
   EXPECT_TRUE(outcome.input_refused);
   EXPECT_EQ(outcome.exit.code, 0);
 }
 
 TEST_F(ChildrenTest, AFailingProgramTellsWhy) {
-  const Outcome outcome = run({"fail-on", "bad"}, "good\nbad\nlater\n");
+  const SimOutcome outcome = run({"fail-on", "bad"}, "good\nbad\nlater\n");
   EXPECT_EQ(outcome.out, "good\n");
   EXPECT_EQ(outcome.exit.code, 1);
   EXPECT_EQ(outcome.err, "fail-on: met bad\n");
@@ -131,14 +131,14 @@ TEST_F(ChildrenTest, OutputNeedsTime) {
 }
 
 TEST_F(ChildrenTest, ACrashLeavesItsOutputAndASignal) {
-  const Outcome outcome = run({"crash", "100"}, many_lines());
+  const SimOutcome outcome = run({"crash", "100"}, many_lines());
   EXPECT_EQ(outcome.out, many_lines().substr(0, 100));
   EXPECT_EQ(outcome.exit.signal, SIGSEGV);
 }
 
 TEST_F(ChildrenTest, AHangLastsUntilItIsKilled) {
   auto child = start({"hang", "100"});
-  Outcome outcome = pump(&world, child.get(), many_lines());
+  SimOutcome outcome = pump(&world, child.get(), many_lines());
   EXPECT_EQ(outcome.out, many_lines().substr(0, 100));
   EXPECT_FALSE(outcome.exit.exited);
   EXPECT_EQ(world.children.counts().hangs, 1u);
@@ -156,7 +156,7 @@ TEST_F(ChildrenTest, CrashesAndHangsByChanceHitSomePrefix) {
   world.children.faults().crash = 0.02;
   world.children.faults().hang = 0.02;
   for (int i = 0; i < 50; ++i) {
-    const Outcome outcome = run({"cat"}, lines);
+    const SimOutcome outcome = run({"cat"}, lines);
     ASSERT_EQ(outcome.out, lines.substr(0, outcome.out.size()));
     const bool ended_well = outcome.exit.exited && outcome.exit.signal == 0;
     ASSERT_TRUE(!ended_well || outcome.out.size() == lines.size());
@@ -214,7 +214,7 @@ TEST(ChildrenDeterminism, ASeedIsOneRunAndSeedsDiffer) {
     SimProcess process = world.boot();
     world.children.faults().crash = 0.02;
     auto child = *process.children->start({.argv = {"nondeterministic"}});
-    const Outcome outcome = pump(&world, child.get(), many_lines());
+    const SimOutcome outcome = pump(&world, child.get(), many_lines());
     return std::pair(outcome.out, world.trace.hash());
   };
   std::set<uint64_t> hashes;

@@ -12,17 +12,17 @@
 namespace rs::io {
 namespace {
 using absl::StatusCode;
-constexpr uint16_t kText = kFirstFrameType;
+constexpr uint16_t kSimText = kFirstFrameType;
 
 // A node whose loop keeps what it takes.
-class Node final : public Loop {
+class SimNode final : public Loop {
  public:
-  Node(SimWorld* world, SimWire* wire, uint32_t number)
+  SimNode(SimWorld* world, SimWire* wire, uint32_t number)
       : host(number), process(world->boot()), random_(world->seed, absl::StrCat("node ", number)) {
     NetworkOptions options;
     options.self = {"demo", {1, number}, absl::StrCat("n", number), "node"};
     options.cluster_key = "key";
-    options.limits.frame_bytes = {{kText, 1 << 20}};
+    options.limits.frame_bytes = {{kSimText, 1 << 20}};
     options.wake = [this] { process.runner->wake(this); };
     network = wire->attach(host, process.id, options, &random_);
     at = network->listen(parse_endpoint("127.0.0.1:0").value()).value();
@@ -69,7 +69,7 @@ class Cluster {
 
   SimWorld world;
   SimWire wire{&world};
-  Node n1{&world, &wire, 1}, n2{&world, &wire, 2};
+  SimNode n1{&world, &wire, 1}, n2{&world, &wire, 2};
 };
 
 TEST(SimNetwork, DatagramsAreLostRepeatedAndOvertaken) {
@@ -124,7 +124,7 @@ TEST(SimNetwork, AConnectionOutlivesAShortBlockAndNotALongOne) {
   Cluster cluster(4);
   const auto [n1_end, n2_end] = cluster.call();
   cluster.wire.split({cluster.n1.host});
-  ASSERT_TRUE(cluster.n1.network->send(n1_end, {kText, "late"}).ok());
+  ASSERT_TRUE(cluster.n1.network->send(n1_end, {kSimText, "late"}).ok());
   cluster.run_for(5 * kSecond);
   EXPECT_TRUE(cluster.n2.all<Received>().empty());
   cluster.wire.heal();
@@ -144,7 +144,8 @@ TEST(SimNetwork, ABreakAtAnyByteLosesATail) {
     const auto [n1_end, n2_end] = cluster.call();
     cluster.wire.faults(cluster.n1.host, cluster.n2.host).breaks = 0.05;
     size_t sent = 0;
-    while (sent < 100 && cluster.n1.network->send(n1_end, {kText, std::string(1000, static_cast<char>(sent))}).ok()) {
+    while (sent < 100 &&
+           cluster.n1.network->send(n1_end, {kSimText, std::string(1000, static_cast<char>(sent))}).ok()) {
       ++sent;
       cluster.run_for(100'000);
     }
@@ -198,7 +199,7 @@ TEST(SimNetwork, LossDelaysAStreamAndLosesNothing) {
   Cluster cluster(8);
   const auto [n1_end, n2_end] = cluster.call();
   cluster.wire.faults(cluster.n1.host, cluster.n2.host).loss = 0.3;
-  for (int i = 0; i < 50; ++i) ASSERT_TRUE(cluster.n1.network->send(n1_end, {kText, absl::StrCat(i)}).ok());
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(cluster.n1.network->send(n1_end, {kSimText, absl::StrCat(i)}).ok());
   cluster.run_for(30 * kSecond);
   const std::vector<Received> got = cluster.n2.all<Received>();
   ASSERT_EQ(got.size(), 50u);

@@ -39,7 +39,7 @@ Status explained_outcome(const Status& outcome) {
   return outcome;
 }
 
-ClusterNode::State state_of(membership::State state) {
+ClusterNode::State cluster_state_of(membership::State state) {
   if (membership::final(state)) return ClusterNode::State::kLost;
   return state == membership::State::kSuspect ? ClusterNode::State::kSuspect : ClusterNode::State::kAlive;
 }
@@ -195,7 +195,7 @@ void JobHost::see_members() {
   lead_ns_ = 0;
   nodes_.clear();
   for (const membership::ListedMember& listed : view->members) {
-    const ClusterNode node{listed.member.id.node, listed.member.name, state_of(listed.member.standing.state),
+    const ClusterNode node{listed.member.id.node, listed.member.name, cluster_state_of(listed.member.standing.state),
                            listed.member.id.generation.value, listed.updated_ns};
     const auto known =
         std::find_if(nodes_.begin(), nodes_.end(), [&](const ClusterNode& other) { return other.node == node.node; });

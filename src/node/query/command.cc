@@ -80,17 +80,17 @@ constexpr Option kOptions[] = {
     {'.', "label", Takes::kValue, kLabel},
 };
 
-Status refused(const std::string& what) { return absl::InvalidArgumentError(absl::StrCat("grep: ", what)); }
+Status refused_option(const std::string& what) { return absl::InvalidArgumentError(absl::StrCat("grep: ", what)); }
 
-Status refused(const std::string& option, const char* why) {
-  return refused(absl::StrCat("option ", option, " is not for a log query: ", why));
+Status refused_option(const std::string& option, const char* why) {
+  return refused_option(absl::StrCat("option ", option, " is not for a log query: ", why));
 }
 
 StatusOr<Option> find_letter(char letter) {
   if (letter >= '0' && letter <= '9') return Option{'C', ""};  // -3 is -C 3
   const auto* found = std::find_if(std::begin(kOptions), std::end(kOptions),
                                    [&](const Option& option) { return option.letter == letter && letter != '.'; });
-  if (found == std::end(kOptions)) return refused(std::string("unknown option -") + letter);
+  if (found == std::end(kOptions)) return refused_option(std::string("unknown option -") + letter);
   return *found;
 }
 
@@ -103,10 +103,10 @@ StatusOr<Option> find_name(const std::string& name) {
     if (!whole.starts_with(name) || whole.empty()) continue;
     const bool same = found && found->letter == option.letter && found->takes == option.takes && !option.refusal;
     if (found && !same)
-      return refused(absl::StrCat("option --", name, " could be --", found->name, " or --", option.name));
+      return refused_option(absl::StrCat("option --", name, " could be --", found->name, " or --", option.name));
     found = option;
   }
-  if (!found) return refused(absl::StrCat("unknown option --", name));
+  if (!found) return refused_option(absl::StrCat("unknown option --", name));
   return *found;
 }
 
@@ -174,11 +174,11 @@ Status Judge::long_option(std::string_view word) {
   const bool has_value = equals != std::string_view::npos;
   const StatusOr<Option> option = find_name(std::string(word.substr(2, has_value ? equals - 2 : equals)));
   if (!option.ok()) return option.status();
-  if (option->refusal) return refused(absl::StrCat("--", option->name), option->refusal);
+  if (option->refusal) return refused_option(absl::StrCat("--", option->name), option->refusal);
   if (option->takes == Takes::kNothing && has_value)
-    return refused(absl::StrCat("--", option->name, " takes no value"));
+    return refused_option(absl::StrCat("--", option->name, " takes no value"));
   if (option->takes == Takes::kValue && !has_value) {
-    if (rest_.empty()) return refused(absl::StrCat("--", option->name, " needs a value"));
+    if (rest_.empty()) return refused_option(absl::StrCat("--", option->name, " needs a value"));
     command_.words.push_back(rest_.front());
     rest_ = rest_.subspan(1);
   }
@@ -191,11 +191,11 @@ Status Judge::letters(std::string_view word) {
   for (size_t i = 1; i < word.size(); ++i) {
     const StatusOr<Option> option = find_letter(word[i]);
     if (!option.ok()) return option.status();
-    if (option->refusal) return refused(absl::StrCat("-", std::string(1, word[i])), option->refusal);
+    if (option->refusal) return refused_option(absl::StrCat("-", std::string(1, word[i])), option->refusal);
     note(option->letter);
     if (option->takes != Takes::kValue) continue;
     if (i + 1 == word.size()) {
-      if (rest_.empty()) return refused(absl::StrCat("-", std::string(1, word[i]), " needs a value"));
+      if (rest_.empty()) return refused_option(absl::StrCat("-", std::string(1, word[i]), " needs a value"));
       command_.words.push_back(rest_.front());
       rest_ = rest_.subspan(1);
     }
@@ -209,10 +209,10 @@ StatusOr<GrepCommand> Judge::judge(std::span<const std::string> words) {
   for (const std::string& word : words) {
     bytes += word.size();
     if (word.find('\0') != std::string::npos) {
-      return refused("a NUL byte cannot stand in the words of a program; with -P, \\x00 means one");
+      return refused_option("a NUL byte cannot stand in the words of a program; with -P, \\x00 means one");
     }
   }
-  if (words.size() > kMaxGrepArguments || bytes > kMaxGrepBytes) return refused("the patterns are too long");
+  if (words.size() > kMaxGrepArguments || bytes > kMaxGrepBytes) return refused_option("the patterns are too long");
   bool options = true;
   for (rest_ = words; !rest_.empty();) {
     const std::string& word = rest_.front();
@@ -226,13 +226,13 @@ StatusOr<GrepCommand> Judge::judge(std::span<const std::string> words) {
       operands_.push_back(word);
     }
   }
-  if (!has_pattern_ && operands_.empty()) return refused("there is no pattern");
+  if (!has_pattern_ && operands_.empty()) return refused_option("there is no pattern");
   if (!has_pattern_) {
     command_.words.insert(command_.words.end(), {"-e", operands_.front()});
     operands_.erase(operands_.begin());
   }
   if (!operands_.empty()) {
-    return refused(absl::StrCat("\"", operands_.front(), "\" would be a file; files are named with --files"));
+    return refused_option(absl::StrCat("\"", operands_.front(), "\" would be a file; files are named with --files"));
   }
   using Shows = GrepCommand::Shows;
   command_.shows = quiet_ ? Shows::kNothing : names_ ? Shows::kNames : counts_ ? Shows::kCounts : Shows::kLines;

@@ -16,7 +16,7 @@
 namespace rs {
 namespace {
 using namespace std::string_literals;
-using Kind = LocalGrep::Piece::Kind;
+using PieceKind = LocalGrep::Piece::Kind;
 using Words = std::vector<std::string>;
 using io::ScratchFolder;
 
@@ -41,7 +41,7 @@ class RealGrepTest : public testing::Test {
     Answer answer;
     for (;;) {
       LocalGrep::Piece piece = grep.next(clock_->now_ns());
-      if (piece.kind == Kind::kEnd) break;
+      if (piece.kind == PieceKind::kEnd) break;
       answer.text += piece.lines.text;
       answer.matches += piece.lines.matches;
     }
@@ -137,7 +137,7 @@ TEST_F(RealGrepTest, AFileThatCannotBeReadIsNamedAndTheOthersAreSearched) {
   const auto logs = io::real_subtree(folder_ / "log").value();
   LocalGrep grep(judge_grep({"x"}).value(), "n1", {"a", "b", "c", "gone"}, {logs.get(), children_.get()}, 0);
   uint64_t matches = 0;
-  for (auto piece = grep.next(0); piece.kind != Kind::kEnd; piece = grep.next(0)) matches += piece.lines.matches;
+  for (auto piece = grep.next(0); piece.kind != PieceKind::kEnd; piece = grep.next(0)) matches += piece.lines.matches;
   EXPECT_EQ(matches, 2u);
   EXPECT_EQ(grep.result().exit, 2);
   EXPECT_EQ(grep.result().problem, "open b: symbolic links are not followed");
@@ -152,7 +152,7 @@ TEST_F(RealGrepTest, ALogThatIsRotatedMeanwhileIsReadOnce) {
     std::filesystem::rename(folder_ / absl::StrCat("log/log.", i), folder_ / absl::StrCat("log/log.", i + 1));
   }
   std::string text;
-  for (auto piece = grep.next(0); piece.kind != Kind::kEnd; piece = grep.next(0)) text += piece.lines.text;
+  for (auto piece = grep.next(0); piece.kind != PieceKind::kEnd; piece = grep.next(0)) text += piece.lines.text;
   EXPECT_EQ(text, "n1:x0\nn1:x1\nn1:x2\nn1:x3\nn1:x4\n");
 }
 
@@ -287,7 +287,7 @@ class SimGrepTest : public testing::Test {
   LocalGrep::Piece next(LocalGrep* grep) {
     for (;;) {
       LocalGrep::Piece piece = grep->next(now());
-      if (piece.kind != Kind::kNothing) return piece;
+      if (piece.kind != PieceKind::kNothing) return piece;
       world_.clock.spend(1'000'000);
     }
   }
@@ -310,7 +310,7 @@ TEST_F(SimGrepTest, AGrepThatHangsIsKilledAndNamed) {
   LocalGrep grep = this->grep();
   EXPECT_EQ(next(&grep).lines.text, "n1:a:x\n");
   const int64_t since = now();
-  EXPECT_EQ(next(&grep).kind, Kind::kEnd);
+  EXPECT_EQ(next(&grep).kind, PieceKind::kEnd);
   EXPECT_GE(now() - since, 10'000'000'000);
   EXPECT_LE(now() - since, 10'100'000'000);
   EXPECT_EQ(grep.result().exit, kPartialExit);
@@ -322,11 +322,11 @@ TEST_F(SimGrepTest, SilenceCountsOnlyWhileSomebodyWantsMore) {
   program([](const io::ProgramIo&) { return io::ProgramStep{io::ProgramState::kHangs}; });
   LocalGrep grep = this->grep();
   for (int i = 0; i < 100; ++i) {
-    EXPECT_EQ(grep.next(now()).kind, Kind::kNothing);
+    EXPECT_EQ(grep.next(now()).kind, PieceKind::kNothing);
     world_.clock.spend(1'000'000'000);
     grep.hold(now());
   }
-  EXPECT_EQ(next(&grep).kind, Kind::kEnd);
+  EXPECT_EQ(next(&grep).kind, PieceKind::kEnd);
 }
 
 TEST_F(SimGrepTest, AGrepThatReadsIsNotSilent) {
@@ -351,7 +351,7 @@ TEST_F(SimGrepTest, AGrepThatCrashesIsNamedAndTheOtherFilesAreSearched) {
   });
   LocalGrep grep = this->grep();
   uint64_t matches = 0;
-  for (auto piece = next(&grep); piece.kind != Kind::kEnd; piece = next(&grep)) matches += piece.lines.matches;
+  for (auto piece = next(&grep); piece.kind != PieceKind::kEnd; piece = next(&grep)) matches += piece.lines.matches;
   EXPECT_EQ(matches, 4u);
   EXPECT_EQ(grep.result().exit, kPartialExit);
   EXPECT_EQ(grep.result().problem, "its grep was killed by signal 11");
@@ -361,7 +361,7 @@ TEST_F(SimGrepTest, WithoutTheProgramNothingIsSearched) {
   world_.children.faults().start_error = 1;
   program(echo);
   LocalGrep grep = this->grep();
-  EXPECT_EQ(next(&grep).kind, Kind::kEnd);
+  EXPECT_EQ(next(&grep).kind, PieceKind::kEnd);
   EXPECT_EQ(grep.result().exit, kPartialExit);
   EXPECT_NE(grep.result().problem.find("fork"), std::string::npos);
 }

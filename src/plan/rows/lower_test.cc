@@ -112,7 +112,7 @@ std::string answer(std::string_view line, std::string_view input) {
   return answers[0];
 }
 
-std::string detail(const Status& error, std::string_view name) {
+std::string error_detail(const Status& error, std::string_view name) {
   for (const auto& [key, value] : report_of(error).details)
     if (key == name) return value;
   return "";
@@ -122,7 +122,7 @@ std::string detail(const Status& error, std::string_view name) {
 std::string from_caret(std::string_view line) {
   const Status error = plan_on_tables(line).status();
   RS_CHECK(!error.ok(), "the test's job is wrong");
-  const std::vector<std::string> picture = absl::StrSplit(detail(error, "where"), '\n');
+  const std::vector<std::string> picture = absl::StrSplit(error_detail(error, "where"), '\n');
   RS_CHECK(picture.size() == 3, "the error has a column, the text and a caret");
   return picture[1].substr(picture[2].find('^'));
 }
@@ -237,7 +237,7 @@ TEST(RowSyntax, OnlyASinkEndsAnExpression) {
             (std::vector<std::string>{"where", "a", ">", "-1"}));
   EXPECT_EQ(parse_job("csv:x | lookup csv:y on `a b`=c").value().stages[0].argv.back(), "a b=c");
   EXPECT_EQ(parse_job("csv:x | by a > \"file:a b\"").value().sink.path, "a b");
-  EXPECT_NE(detail(parse_job("csv:x | where a > 5 > out.txt").status(), "next").find("file:out.txt"),
+  EXPECT_NE(error_detail(parse_job("csv:x | where a > 5 > out.txt").status(), "next").find("file:out.txt"),
             std::string::npos);
 }
 
@@ -276,7 +276,7 @@ TEST(RowSyntax, MistakesGetACaretUnderTheJob) {
   EXPECT_EQ(from_caret("csv:x | by city,prodcut | count"), "prodcut | count");
   EXPECT_EQ(from_caret("csv:x | set a = lenght(city) | count"), "lenght(city) | count");
   EXPECT_EQ(from_caret("csv:x | where \"amount > 1 and ctiy = 'a'\""), "ctiy = 'a'\"");
-  EXPECT_EQ(detail(plan_on_tables("csv:x | by ctiy | count").status(), "next"), "did you mean city?");
+  EXPECT_EQ(error_detail(plan_on_tables("csv:x | by ctiy | count").status(), "next"), "did you mean city?");
   EXPECT_NE(notes("csv:x | where city = product").find("parentheses"), std::string::npos);
   EXPECT_EQ(notes("csv:x | where city = \"product\""), "");
 }
@@ -288,8 +288,9 @@ TEST(RowEffects, AKeyThatIsLostIsAnError) {
     job.former_tables = true;
     EXPECT_EQ(plan_job(job, {}, {}).value().notes.size(), 1U) << line;
   }
-  EXPECT_NE(detail(plan_on_tables("csv:x | by city | by product | count").status(), "next").find("by city,product"),
-            std::string::npos);
+  EXPECT_NE(
+      error_detail(plan_on_tables("csv:x | by city | by product | count").status(), "next").find("by city,product"),
+      std::string::npos);
 }
 
 TEST(RowEffects, AUselessStageGetsAWarning) {

@@ -35,7 +35,7 @@ Value lookup_value(const Value& value, Arena* arena) {
   return read && !read->is_null() && read->type != Type::kFloat ? *read : value;
 }
 
-void put_number_key(aggregate::Decimal number, std::string* out) {
+void put_decimal_key(aggregate::Decimal number, std::string* out) {
   for (; number.scale > 0 && number.mantissa % 10 == 0; --number.scale) number.mantissa /= 10;
   const auto low = static_cast<int64_t>(number.mantissa);
   const bool is_integer = number.scale == 0 && low == number.mantissa;
@@ -65,7 +65,7 @@ bool put_lookup_key(const Value& value, std::string* out) {
   Arena arena;  // Only computed floats, durations and booleans need it.
   const Value key = lookup_value(value, &arena);
   if (key.type == Type::kInteger || key.type == Type::kDecimal) {
-    put_number_key(key.type == Type::kInteger ? aggregate::Decimal{key.integer, 0} : key.decimal(), out);
+    put_decimal_key(key.type == Type::kInteger ? aggregate::Decimal{key.integer, 0} : key.decimal(), out);
   } else if (key.type == Type::kTime) {
     out->push_back('t');
     put_fixed(out, static_cast<uint64_t>(key.integer));

@@ -7,7 +7,7 @@
 
 namespace rs::sim {
 namespace {
-constexpr uint16_t kFirstPort = 7001;
+constexpr uint16_t kFirstFilePort = 7001;
 constexpr int64_t kRebootNs = 500'000'000;
 }  // namespace
 
@@ -27,7 +27,7 @@ size_t FileCluster::add() {
   const auto number = nodes_.size();
   auto node = std::make_unique<Node>();
   node->home.host = io::HostId(static_cast<uint32_t>(number + 1));
-  node->home.address = {io::Endpoint::Kind::kIp4, "127.0.0.1", static_cast<uint16_t>(kFirstPort + number)};
+  node->home.address = {io::Endpoint::Kind::kIp4, "127.0.0.1", static_cast<uint16_t>(kFirstFilePort + number)};
   node->home.name = absl::StrCat("n", number + 1);
   node->home.folder = absl::StrCat("/", node->home.name, ".", ++disks_);
   node->home.node = random_uuid(random_.next(), random_.next());

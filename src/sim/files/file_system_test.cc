@@ -15,8 +15,8 @@ namespace rs::sim {
 namespace {
 using hydfs::LogIndex;
 using hydfs::Reply;
-const std::string kName = "a/file";
-const hydfs::GroupId kGroup = hydfs::group_of(kName);
+const std::string kFileName = "a/file";
+const hydfs::GroupId kGroup = hydfs::group_of(kFileName);
 
 class FileSystemTest : public testing::Test {
  protected:
@@ -45,7 +45,7 @@ class FileSystemTest : public testing::Test {
   }
   // A file with one writer.
   void make_file() {
-    EXPECT_EQ(ask(0, propose_create(writer.file, kName))->kind, Reply::Kind::kDone);
+    EXPECT_EQ(ask(0, propose_create(writer.file, kFileName))->kind, Reply::Kind::kDone);
     EXPECT_EQ(ask(0, propose_open(writer))->kind, Reply::Kind::kDone);
   }
   StatusOr<Reply> append(size_t node, const std::string& bytes) {
@@ -120,7 +120,7 @@ TEST_F(FileSystemTest, ACallSaysWhatItWaitedFor) {
 TEST_F(FileSystemTest, ASilentMetaStoreIsNamed) {
   start(4);
   cluster->meta().down();
-  const Status status = ask(0, propose_create(writer.file, kName)).status();
+  const Status status = ask(0, propose_create(writer.file, kFileName)).status();
   EXPECT_EQ(error_id(status), ErrorId::kMetaAway);
   EXPECT_EQ(status.message().substr(0, 32), "the meta store has not responded");
 }
@@ -174,7 +174,7 @@ TEST_F(FileSystemTest, ADeadNodeIsNotWaitedFor) {
 
 TEST_F(FileSystemTest, AFileThatIsNotThereIsMissingAtOnce) {
   start(3);
-  const hydfs::LookAsk look{kName, true};
+  const hydfs::LookAsk look{kFileName, true};
   EXPECT_EQ(ask(1, look)->kind, Reply::Kind::kNoFile);
   EXPECT_EQ(ask(1, propose_remove(writer.file), {.patience_ns = kSecond})->kind, Reply::Kind::kRefused);
 }

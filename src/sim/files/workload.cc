@@ -2,7 +2,7 @@
 
 namespace rs::sim {
 namespace {
-const WeatherTable& table() {
+const WeatherTable& file_weather_table() {
   static const WeatherTable kTable = {
       {
           {"nodes", {3, 6}},
@@ -38,6 +38,6 @@ const WeatherTable& table() {
 }  // namespace
 
 StatusOr<FilesWorkload> parse_files_workload(const std::string& name, std::string_view text) {
-  return parse_weather(&table(), name, text);
+  return parse_weather(&file_weather_table(), name, text);
 }
 }  // namespace rs::sim

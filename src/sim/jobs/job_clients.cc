@@ -16,7 +16,7 @@
 
 namespace rs::sim {
 namespace {
-constexpr int64_t kAgainNs = 200 * kMillisecond;
+constexpr int64_t kJobRetryNs = 200 * kMillisecond;
 constexpr size_t kPieceBytes = 64u << 10;
 
 uint64_t sum_of_last_counts(const std::vector<std::string>& lines) {
@@ -139,7 +139,7 @@ void JobClients::submit(size_t number, NodeCore& core) {
   submission.done = answer->ok();
   if (submission.done && submission.job.feed != nullptr) submission.job.feed->begin();
   submission.node = (submission.node + 1) % cluster_.size();
-  submission.at_ns = world_.clock.now_ns() + kAgainNs;
+  submission.at_ns = world_.clock.now_ns() + kJobRetryNs;
 }
 
 // A job that never ends is drained once its output is complete. Its last input line changes the output, so it has
@@ -148,7 +148,7 @@ void JobClients::drain_if_complete(Reader* reader) {
   const RandomJob& job = *reader->submitted;
   if (reader->ended || job.feed == nullptr || !job.feed->is_done() || world_.clock.now_ns() < reader->drain_ns) return;
   reader->stopped |= job.expected.output.lines.empty();
-  reader->drain_ns = world_.clock.now_ns() + kAgainNs;
+  reader->drain_ns = world_.clock.now_ns() + kJobRetryNs;
   if (wrong_whole(job.expected.output, reader->content).empty())
     request({.kind = JobOrder::Kind::kStop, .job = reader->id, .drain = true});
 }
@@ -237,7 +237,7 @@ void JobClients::take(Reader* reader, const DownloadPiece& piece) {
 
 void JobClients::end_of_file(Reader* reader, const Status& status) {
   reader->download.reset();
-  reader->again_ns = world_.clock.now_ns() + kAgainNs;
+  reader->again_ns = world_.clock.now_ns() + kJobRetryNs;
   if (!reader->ended || !status.ok()) return;
   if (reader->output == quarantine_name(reader->id)) return end_of_quarantine(reader);
   const std::string wrong = wrong_end(*reader);
@@ -286,7 +286,7 @@ void JobClients::look_for_files(Reader* reader, NodeCore& core) {
     if (step.kind == FileStep::Kind::kEnd) break;
   }
   reader->listing.reset();
-  reader->again_ns = world_.clock.now_ns() + kAgainNs;
+  reader->again_ns = world_.clock.now_ns() + kJobRetryNs;
   reader->done = !reader->keeps;
   if (reader->keeps && reader->resumable)
     requests_.push_back({reader->node, {.kind = JobOrder::Kind::kRemove, .job = reader->id}, nullptr, nullptr});

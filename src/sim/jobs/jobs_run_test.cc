@@ -8,22 +8,22 @@
 
 namespace rs::sim {
 namespace {
-Weather small(const std::string& more) {
+Weather small_weather(const std::string& more) {
   return parse_jobs_workload("small", "knob jobs = 1\nknob weather_s = 3\nknob seconds = 3\nknob lines = 100\n" + more)
       .value();
 }
 
 TEST(JobsRun, TheSameSeedIsTheSameRun) {
-  const Weather workload = small("fault kill = 2\nfault crash = 1\nfault replace = 1\n");
+  const Weather workload = small_weather("fault kill = 2\nfault crash = 1\nfault replace = 1\n");
   EXPECT_EQ(run_jobs(workload, 7).trace_hash, run_jobs(workload, 7).trace_hash);
   EXPECT_NE(run_jobs(workload, 7).trace_hash, run_jobs(workload, 8).trace_hash);
 }
 
 TEST(JobsRun, EachFaultHappensAndTheJobEnds) {
-  for (const std::string& name : small("").table->faults) {
+  for (const std::string& name : small_weather("").table->faults) {
     uint64_t happened = 0;
     for (uint64_t seed = 1; seed <= 5 && happened == 0; ++seed) {
-      Outcome outcome = run_jobs(small(absl::StrCat("fault ", name, " = 2\n")), seed);
+      Outcome outcome = run_jobs(small_weather(absl::StrCat("fault ", name, " = 2\n")), seed);
       EXPECT_TRUE(outcome.finished) << name << ", seed " << seed << ": " << outcome.breach->detail;
       happened = outcome.counts["fault " + name];
     }
@@ -45,27 +45,27 @@ TEST(JobsRun, EachFaultHitsEachStepOfAChange) {
   uint64_t seed = 1;
   for (size_t step = 0; step < kChangeSteps.size(); ++step)
     for (size_t fault = 0; fault < kChangeFaults.size(); ++fault)
-      expect_survived(
-          small(absl::StrCat("fault in_change = 2\nknob change_step = ", step, "\nknob change_fault = ", fault, "\n")),
-          absl::StrCat("fault ", kChangeFaults[fault], " at ", kChangeSteps[step]), &seed);
+      expect_survived(small_weather(absl::StrCat("fault in_change = 2\nknob change_step = ", step,
+                                                 "\nknob change_fault = ", fault, "\n")),
+                      absl::StrCat("fault ", kChangeFaults[fault], " at ", kChangeSteps[step]), &seed);
 }
 
 TEST(JobsRun, TheLeaderDiesAndPausesAtEachStepOfAJob) {
   uint64_t seed = 1;
   for (size_t step = 0; step < kJobSteps.size(); ++step)
     for (const char* what : {"dies", "pauses"})
-      expect_survived(small(absl::StrCat("fault leader_at_step = 1\nknob job_step = ", step, "\n")),
+      expect_survived(small_weather(absl::StrCat("fault leader_at_step = 1\nknob job_step = ", step, "\n")),
                       absl::StrCat("fault leader ", what, " at ", kJobSteps[step]), &seed);
 }
 
 TEST(JobsRun, RetentionOvertakesSomeJobsThatNeverEnd) {
   uint64_t seed = 1;
-  expect_survived(small("knob live = 100\nfault hang = 3\n"), "jobs that retention overtook", &seed);
+  expect_survived(small_weather("knob live = 100\nfault hang = 3\n"), "jobs that retention overtook", &seed);
 }
 
 TEST(JobsRun, AWindowedJobThatIsDrainedEarlyHasTheResultOfWhatItRead) {
   uint64_t seed = 1;
-  expect_survived(small("knob timed = 1\nfault drain = 2\n"), "jobs that were drained early", &seed);
+  expect_survived(small_weather("knob timed = 1\nfault drain = 2\n"), "jobs that were drained early", &seed);
 }
 
 TEST(JobsRun, StormsMeetOtherChangesSeveralSourcesAndTheEndOfTheInput) {

@@ -3,7 +3,7 @@
 
 namespace rs::sim {
 namespace {
-const WeatherTable& table() {
+const WeatherTable& job_weather_table() {
   static const WeatherTable kTable = {
       {
           {"nodes", {3, 4}},
@@ -51,6 +51,6 @@ const WeatherTable& table() {
 }  // namespace
 
 StatusOr<Weather> parse_jobs_workload(const std::string& name, std::string_view text) {
-  return parse_weather(&table(), name, text);
+  return parse_weather(&job_weather_table(), name, text);
 }
 }  // namespace rs::sim

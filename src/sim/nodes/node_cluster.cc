@@ -6,7 +6,7 @@
 
 namespace rs::sim {
 namespace {
-constexpr uint16_t kFirstPort = 7001;
+constexpr uint16_t kFirstNodePort = 7001;
 }
 
 NodeCluster::NodeCluster(io::SimWorld* world) : world_(*world), wire_(world), meta_(world), tasks_(&wire_) {}
@@ -16,7 +16,7 @@ NodeCluster::~NodeCluster() { world_.processes.kill_all(); }
 size_t NodeCluster::add() {
   const size_t number = nodes_.size();
   const std::string name = absl::StrCat("n", number + 1);
-  const auto port = static_cast<uint16_t>(kFirstPort + number);
+  const auto port = static_cast<uint16_t>(kFirstNodePort + number);
   nodes_.push_back(
       {{io::HostId(static_cast<uint32_t>(number + 1)), {io::Endpoint::Kind::kIp4, "127.0.0.1", port}, name, "/" + name},
        nullptr,
