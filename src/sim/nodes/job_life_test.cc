@@ -97,12 +97,19 @@ class JobLifeCycleTest : public NodesTest {
 
   // Stores a plan that no record names, like an update that is abandoned halfway. Returns the name of its file.
   std::string store_stray_plan(const std::string& job, uint32_t layout = 2) {
-    const Uuid id = derived_uuid(job);
+    const Uuid id = derived_uuid(absl::StrCat("stray plan ", ++stray_plans));
     std::string name = spec_name(job, layout, id);
-    std::optional<SpecWriter> writer;
+    std::optional<hydfs::Writer> writer;
     std::optional<Status> stored;
     EXPECT_TRUE(eventually(0, [&](NodeCore& core) {
-      if (!writer) writer.emplace(core.file_deps(), name, id, SubmittedJob{}, [&](const Status& s) { stored = s; });
+      if (!writer) {
+        hydfs::WriterOptions options{.name = name, .file = id, .creates = true};
+        options.writer = derived_uuid(name);
+        writer.emplace(&core.file_deps().fs.caller(), options, [] {});
+        writer->append({std::make_shared<const std::string>("plan")}, "",
+                       [&](const StatusOr<hydfs::Written>& written) { stored = written.status(); });
+        core.file_deps().news();
+      }
       if (stored) writer.reset();
       return stored.has_value();
     }));
@@ -117,7 +124,7 @@ class JobLifeCycleTest : public NodesTest {
   JobRequest request{.text = "hydfs:in | 1x consult > hydfs:out", .rate = 100};
   std::string input, bad_line;
   bool outage = false;
-  size_t next_node = 0;
+  size_t next_node = 0, stray_plans = 0;
 };
 
 TEST_F(JobLifeCycleTest, ANamedSubmissionAttachesResumesAndReports) {
