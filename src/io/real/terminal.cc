@@ -94,6 +94,7 @@ class RealTerminal final : public Terminal {
 
   std::optional<std::string> read(int64_t most_ms) override {
     RS_CHECK(most_ms >= 0 && most_ms <= 60'000, "a screen that shows something is drawn again soon");
+    if (!screen_taken.load()) return std::nullopt;
     pollfd keys = {STDIN_FILENO, POLLIN, 0};
     const int ready = ::poll(&keys, 1, static_cast<int>(most_ms));
     if (!screen_taken.load()) return std::nullopt;
