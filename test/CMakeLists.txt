@@ -7,8 +7,8 @@ add_custom_target(header_check DEPENDS ${checks})
 # the root. QUICK tests and unit tests make up `./dev test`, and LONG tests `./dev test --long`. CI runs all but the LONG ones.
 #
 # ./dev gives ctest two slots for each core. An ordinary test computes, and takes two. An ALONE test takes the whole machine.
-# The others take one: a CLUSTER test mostly waits, and a BUILD test runs at low priority. A SERVERS test is a CLUSTER test
-# with a JVM, a database or a browser. At most one BUILD test and one SERVERS test run at a time.
+# The others take one: a unit test or a CLUSTER test often waits, and a BUILD test runs at low priority. A SERVERS test
+# is a CLUSTER test with a JVM, a database or a browser. At most one BUILD test and one SERVERS test run at a time.
 function(rs_test name)
   cmake_parse_arguments(T "QUICK;LONG;ALONE;CLUSTER;SERVERS;BUILD" "TIMEOUT;LABEL" "COMMAND" ${ARGN})
   if(T_BUILD)
@@ -34,12 +34,12 @@ endfunction()
 
 # Jobs, faults and floods against the binary of this build, whatever its flavour.
 if(TARGET rainstorm_sim)
+  rs_test(sim_sweeps TIMEOUT 900 LABEL sim COMMAND $<TARGET_FILE:sim_test> --gtest_filter=${sim_sweeps})
   rs_test(sim_short TIMEOUT 300 LABEL sim QUICK COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 200 --quiet)
   rs_test(sim TIMEOUT 1200 LABEL sim LONG COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 2500)
   rs_test(sim_replay TIMEOUT 600 LABEL sim LONG COMMAND $<TARGET_FILE:rainstorm_sim> --seeds 200 --twice --quiet)
   rs_test(sim_variants TIMEOUT 1200 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> --caught src/sim/caught.txt)
   rs_test(model TIMEOUT 900 LABEL sim COMMAND $<TARGET_FILE:rainstorm_sim> model --short)
-  set_tests_properties(model PROPERTIES COST 1000)  # one core for minutes: begins first, before the unit tests
 endif()
 
 if(NOT RS_SANITIZE STREQUAL "fuzzer")
@@ -143,6 +143,7 @@ endif()
 # What looks at the whole tree or makes a build of its own: once is enough.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(tidy TIMEOUT 300 LABEL style QUICK COMMAND ${CMAKE_SOURCE_DIR}/dev tidy)
+  set_tests_properties(tidy PROPERTIES COST 1000)  # The longest tests start first.
   # Debian's own interpreter is the one that has python3-pytest.
   rs_test(python_package TIMEOUT 120 LABEL unit QUICK
           COMMAND ${CMAKE_COMMAND} -E env PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest -q)

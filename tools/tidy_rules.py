@@ -43,7 +43,7 @@ def modules_of(tree):
     """{module: what it names as USES} from CMakeLists.txt."""
     text = next((s.text for s in tree if s.path == "CMakeLists.txt"), "")
     modules = {}
-    for m in re.finditer(r"^\s*rs_module\(([^)]*)\)", text, re.M):
+    for m in re.finditer(r'^\s*rs_module\(((?:"[^"]*"|[^)"])*)\)', text, re.M):
         name, *words = m.group(1).split()
         uses = words[words.index("USES") + 1:] if "USES" in words else []
         modules[name] = uses[:uses.index("LIBS")] if "LIBS" in uses else uses

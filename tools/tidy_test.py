@@ -10,7 +10,7 @@ sys.dont_write_bytecode = True
 TIDY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "tidy")
 MODULES = """rs_module(base LIBS absl::status)
 rs_module(io USES base)
-rs_module(engine USES io LIBS re2)
+rs_module(engine UNITS "/(a|b)/" USES io LIBS re2)
 rs_module(node USES engine)
 """
 MARK, NAP = "TO" + "DO", "sl" + "eep"  # tidy reads this file too

@@ -88,7 +88,7 @@ bool is_free(int type, uint16_t port) {
   return socket.valid() && ::bind(socket.get(), reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
 }
 
-// Returns a socket that holds an abstract name for the port, or an invalid descriptor if another socket holds that name.
+// Returns a socket that holds an abstract name for the port, or an invalid descriptor if the name is taken.
 Descriptor reserve_port(uint16_t port) {
   Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   sockaddr_un name{.sun_family = AF_UNIX};
