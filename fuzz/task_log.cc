@@ -41,9 +41,9 @@ std::string written(const rs::TaskHistory& history) {
   rs::SectionWriter writer(&log);
   for (const rs::LoggedEpoch& epoch : history.epochs) {
     writer.begin();
-    for (const std::string& state : epoch.states) writer.state(state);
+    for (const rs::StoredPtr& state : epoch.states) writer.state(*state->read().value());
     for (const auto& [out, chunk] : epoch.outputs) writer.output(out, chunk);
-    if (!epoch.bytes.empty()) writer.bytes(epoch.bytes);
+    for (const rs::StoredPtr& bytes : epoch.bytes) writer.bytes(*bytes->read().value());
     writer.commit(epoch.record);
   }
   for (const rs::LoggedSource& source : history.sources) writer.source(source.record);
