@@ -41,7 +41,7 @@ add_custom_target(commit BYPRODUCTS ${commit_source}
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 target_sources(cli PRIVATE ${commit_source})
 rs_module(sim      USES node embedded)
-# These tests simulate a fault at every step of a job. They are too slow for the quick tests, so the test sim_sweeps runs them.
+# These tests simulate long series of faults. They are too slow for the quick tests, so the test sim_sweeps runs them.
 set(sim_sweeps "JobsRun.EachFault*:JobsRun.TheLeaderDiesAndPauses*:FailureRuleTest.Submissions*")
 set_tests_properties(sim_test PROPERTIES ENVIRONMENT GTEST_FILTER=-${sim_sweeps})
 set_tests_properties(meta_test sim_test PROPERTIES COST 1000)  # The longest tests start first.
