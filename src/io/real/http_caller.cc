@@ -100,11 +100,11 @@ class RealHttpCaller final : public HttpCaller {
   bool advance(HttpCallId id, HttpTransfer* transfer, const std::vector<Resolved>& lookups) {
     const Endpoint& to = transfer->server();
     const std::optional<Dialer>& dialer = transfer->dialer();
-    Status status;
+    if (!dialer)
+      if (std::vector<Endpoint> known = book_.find(to); !known.empty()) transfer->dial(std::move(known));
+    Status status;  // A failed lookup ends only a call that has no address to dial.
     for (const Resolved& lookup : lookups)
       if (!dialer && lookup.name == to) status = lookup.addresses.status();
-    if (status.ok() && !dialer)
-      if (std::vector<Endpoint> known = book_.find(to); !known.empty()) transfer->dial(std::move(known));
     if (status.ok()) status = transfer->advance(buffer_);
     if (status.ok() && !transfer->done()) return false;
     const size_t failed = dialer ? dialer->winner() + !status.ok() : 0;
