@@ -142,7 +142,8 @@ const VerbDescriptor* Splitter::typed_verb() const {
 // token.
 void Splitter::typed_stage(const VerbDescriptor& verb) {
   const size_t begin = at_ + verb.name.size(), end = typed_stage_end(line_, begin, verb.compares);
-  tokens_.push_back({.begin = at_, .end = begin, .text = std::string(verb.name), .new_line = new_line_});
+  const std::string name(verb.name);
+  tokens_.push_back({.begin = at_, .end = begin, .text = name, .pattern = name, .new_line = new_line_});
   new_line_ = false;
   Splitter inner(line_.substr(0, end), begin);
   inner.compares_ = verb.compares;

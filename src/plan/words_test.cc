@@ -64,6 +64,8 @@ TEST(Words, PatternsActOutsideQuotesOnly) {
   }
 }
 
+TEST(Words, AVerbThatReadsItsStageAsTypedHasAPatternToo) { EXPECT_EQ(split_words("sort")->front().pattern, "sort"); }
+
 TEST(Words, LineBreaksAndQuotesAreRemembered) {
   const auto tokens = split_words("a\n'b' c|\nd");
   ASSERT_TRUE(tokens.ok());
