@@ -268,6 +268,8 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
   if (newest && (!newest->text() || newest->is_deleted())) {
     RS_ASSIGN_OR_RETURN(found, search().find(newest->mark));
     if (found) remember_folder(found->path);
+    // The compressor has deleted the open file. Its new name lets find_original() recognize it after later rotations.
+    if (found && found->packed && newest->text()) newest->mark.path = found->path;
     copy = std::move(found);
   }
   const auto is_newest = [&](const FoundFile& file) {

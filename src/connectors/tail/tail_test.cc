@@ -95,6 +95,21 @@ TEST_P(TailChange, CopiesAreFoundInFoldersNearby) {
   }
 }
 
+TEST(Tail, AShortFileThatWasCompressedWhileOpenIsReadOnce) {
+  TailRig rig("first\n");
+  EXPECT_EQ(rig.step(), "first\n");
+  rig.remove(rig.log);
+  rig.put("/d/app.log.1.gz", gzipped("first\n"));
+  rig.put(rig.log, "");
+  rig.look();
+  rig.disk.move("/d/app.log.1.gz", "/d/app.log.2.gz");
+  rig.put("/d/app.log.1.gz", gzipped("second\n"));
+  rig.rewrite("");
+  rig.look();
+  rig.rewrite("third\n");
+  EXPECT_EQ(rig.take(), "second\nthird\n");
+}
+
 TEST_P(TailChange, FilesThatBeginAlikeAreToldApartAndABackupIsNoRotation) {
   for (const std::string header : {"", "time,msg\n"}) {
     for (const bool backup : {false, true}) {
