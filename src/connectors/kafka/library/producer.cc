@@ -235,7 +235,8 @@ class RdProducer final : public KafkaProducer {
 
   // The first report of a lost message explains more than the state that it left the producer in.
   Status failure(rd_kafka_resp_err_t code, const std::string& action, const char* detail = nullptr) {
-    is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT;
+    // The library reports the same code if messages have waited for as long as the transaction may last.
+    is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT && delivery_error_ != RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
     if (began_ && !is_silent_ && !knows_cause()) rd_kafka_flush(handle_.get(), kAbortMs);  // Collects the reports.
     Status error = delivery_error_ == RD_KAFKA_RESP_ERR_NO_ERROR
                        ? handle_.error(code, action, detail)
