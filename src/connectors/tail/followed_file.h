@@ -48,13 +48,14 @@ class FollowedFile {
   const std::string& head() const { return head_; }  // Empty if this run has not seen it.
 
   TailMark mark;
-  int64_t changed_ns = 0;              // When it was last written to, or lost the log's name.
-  int64_t queued_ns = 0;               // When `queued` was set.
-  bool queued = false;                 // It has text, and all files before it are known. Only then it is read.
-  bool wanted = false;                 // It has to be searched for.
-  int matched = 0;                     // Above 0 while a pattern matches its name: once closed it would join anew.
-  bool finishing = false;              // Its unfinished last line is due.
-  std::optional<uint64_t> last_split;  // It is kept until this split is acknowledged.
+  int64_t changed_ns = 0;                  // When it was last written to, or lost the log's name.
+  int64_t queued_ns = 0;                   // When `queued` was set.
+  bool queued = false;                     // It has text, and all files before it are known. Only then it is read.
+  bool wanted = false;                     // It has to be searched for.
+  int matched = 0;                         // Above 0 while a pattern matches its name: once closed it would join anew.
+  bool finishing = false;                  // Its unfinished last line is due.
+  std::optional<uint64_t> last_split;      // It is kept until this split is acknowledged.
+  std::optional<io::FileStat> compressed;  // The compressed copy that has replaced it on the disk, once that was found.
 
  private:
   Status find_text();

@@ -252,7 +252,8 @@ StatusOr<bool> FollowedLog::is_copy_of_present(FollowedFile& other) {
 StatusOr<bool> FollowedLog::is_known(FollowedFile& other) {
   for (const FollowedFile& file : files_) {
     if (&file == present_ || file.is_blank()) continue;
-    const bool just_compressed = other.is_packed() && !file.queued && file.is_deleted();
+    const bool just_compressed =
+        other.is_packed() && (file.queued ? file.compressed && other.is(*file.compressed) : file.is_deleted());
     if (file.mark.head_bytes < kStartBytes && !just_compressed) continue;
     if (compare_with_mark(*other.text(), file.mark).value_or(Likeness::kOther) != Likeness::kSame) continue;
     RS_ASSIGN_OR_RETURN(same, file.text() ? contains_copy(*file.text(), *other.text(), file.mark.read) : false);
@@ -268,8 +269,7 @@ StatusOr<FollowedLog::Files> FollowedLog::find_missed(FollowedFile* newest) {
   if (newest && (!newest->text() || newest->is_deleted())) {
     RS_ASSIGN_OR_RETURN(found, search().find(newest->mark));
     if (found) remember_folder(found->path);
-    // The compressor has deleted the open file. Its new name lets find_original() recognize it after later rotations.
-    if (found && found->packed && newest->text()) newest->mark.path = found->path;
+    if (found && found->packed) newest->compressed = found->stat;
     copy = std::move(found);
   }
   const auto is_newest = [&](const FoundFile& file) {

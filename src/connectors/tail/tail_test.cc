@@ -110,6 +110,16 @@ TEST(Tail, AShortFileThatWasCompressedWhileOpenIsReadOnce) {
   EXPECT_EQ(rig.take(), "second\nthird\n");
 }
 
+TEST(Tail, ACompressedTwinOfAShortFileIsRead) {
+  TailRig rig("tick\n");
+  EXPECT_EQ(rig.step(), "tick\n");
+  rig.remove(rig.log);
+  rig.put("/d/app.log.1.gz", gzipped("tick\n"));
+  rig.put("/d/app.log.2.gz", gzipped("tick\n"));
+  rig.put(rig.log, "last\n");
+  EXPECT_EQ(rig.take(), "tick\nlast\n");
+}
+
 TEST_P(TailChange, FilesThatBeginAlikeAreToldApartAndABackupIsNoRotation) {
   for (const std::string header : {"", "time,msg\n"}) {
     for (const bool backup : {false, true}) {

@@ -74,6 +74,7 @@ class RdProducer final : public KafkaProducer {
       if (const RdError error{rd_kafka_begin_transaction(handle_.get())})
         return failure(rd_kafka_error_code(error.get()), "begin a transaction", rd_kafka_error_string(error.get()));
       began_.emplace();
+      last_delivery_ms_ = 0;
     }
     for (RdStopwatch silence; !messages.empty();) {
       rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -134,6 +135,7 @@ class RdProducer final : public KafkaProducer {
   static void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
     RdProducer& self = *static_cast<RdProducer*>(message->_private);
     ++self.deliveries_;
+    if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && self.began_) self.last_delivery_ms_ = self.began_->elapsed_ms();
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR || self.knows_cause()) return;
     self.delivery_error_ = message->err;
     self.failed_topic_ = rd_kafka_topic_name(message->rkt);
@@ -235,8 +237,13 @@ class RdProducer final : public KafkaProducer {
 
   // The first report of a lost message explains more than the state that it left the producer in.
   Status failure(rd_kafka_resp_err_t code, const std::string& action, const char* detail = nullptr) {
-    // The library reports the same code if messages have waited for as long as the transaction may last.
-    is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT && delivery_error_ != RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
+    int64_t timeout_ms = 0;
+    const bool has_timeout = absl::SimpleAtoi(handle_.property("transaction.timeout.ms"), &timeout_ms);
+    RS_CHECK(has_timeout, "the timeout is a number");
+    // Messages expire with their transaction. If others were still being delivered late in it, the brokers are only
+    // slow.
+    const bool is_slow = delivery_error_ == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && last_delivery_ms_ > timeout_ms / 2;
+    is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT && !is_slow;
     if (began_ && !is_silent_ && !knows_cause()) rd_kafka_flush(handle_.get(), kAbortMs);  // Collects the reports.
     Status error = delivery_error_ == RD_KAFKA_RESP_ERR_NO_ERROR
                        ? handle_.error(code, action, detail)
@@ -245,9 +252,6 @@ class RdProducer final : public KafkaProducer {
       return make_error(
           ErrorId::kKafkaRejected, report_of(error).message,
           {{"next", "if the topic is compacted, every message needs a key: add key=COLUMN after the sink"}});
-    int64_t timeout_ms = 0;
-    const bool has_timeout = absl::SimpleAtoi(handle_.property("transaction.timeout.ms"), &timeout_ms);
-    RS_CHECK(has_timeout, "the timeout is a number");
     if (error_id(error) != ErrorId::kServerAway || is_silent_ || !began_ || began_->elapsed_ms() < timeout_ms)
       return error;
     return make_error(ErrorId::kKafkaTransactionTime,
@@ -268,12 +272,13 @@ class RdProducer final : public KafkaProducer {
   uint64_t deliveries_ = 0;
   rd_kafka_resp_err_t delivery_error_ = RD_KAFKA_RESP_ERR_NO_ERROR;
   std::string failed_topic_;
-  bool has_sequence_gap_ = false;  // See try_produce().
+  bool has_sequence_gap_ = false;     // See try_produce().
+  std::optional<RdStopwatch> began_;  // Set while a transaction is open.
+  int64_t last_delivery_ms_ = 0;      // When its last message was delivered, counted from its beginning.
 
   RdHandle handle_;
   std::map<std::string, RdTopic> topics_;
-  std::optional<RdStopwatch> began_;  // Set while a transaction is open.
-  bool is_silent_ = false;            // The brokers have stopped answering.
+  bool is_silent_ = false;  // The brokers have stopped answering.
   uint64_t committed_deliveries_ = 0;
   double rest_ms_ = 3;
   std::vector<rd_kafka_message_t> batch_;
