@@ -1,7 +1,10 @@
 """The rules of tidy: each is a function that takes the tree and yields (path, line, message)."""
 import ast
 import re
+from collections.abc import Iterator
 from statistics import median
+
+from tidy_source import Source
 
 FILE_MEDIAN, FILE_95, FILE_HARD = 150, 600, 800
 FUNCTION_95, FUNCTION_HARD = 45, 70
@@ -26,6 +29,8 @@ SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:
 ENDINGS = re.compile(r"(?<![\w.>:])(?:std::|::)?(?:_?exit|_Exit|quick_exit|abort|terminate)\s*\((?!\s*\)\s*(?:=|const|override|\{))")
 ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
+VERB_DECLARATION = re.compile(r'(?:\.example = \{|describe_fold<\w+>\()"(\w+)"')
+STAGE_TYPES = re.compile(r"\b(?:JobSpec|StageSpec|StageIdentity|VerbDescriptor|LogicalNode)\b|\bstage_?(?:\.|->)argv\b")
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.}])/(?:home|root|work|Users|mnt|media)/\w")
 SLEEP = re.compile(r"\b(?:sleep_for|sleep_until|usleep|nanosleep|SleepFor)\b|(?<!\w)(?:time\.)?sleep\s*\(")
@@ -203,6 +208,20 @@ def names(tree):
                 yield source.path, block.first, f"the name {block.name} says nothing: which noun of the field is it?"
 
 
+def verb_names(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
+    """Code that handles stages asks for the type of a verb. Only operators/ may compare with its name, or list several.
+
+    The simulator computes the expected output of each verb independently, so it knows them by name.
+    """
+    verbs = [name for source in tree if source.module == "operators" for name in VERB_DECLARATION.findall(source.text)]
+    name = '"(?:' + "|".join(verbs) + ')"'
+    test = re.compile(rf"[=!]=\s*(?:[\w:<>]+\{{)?{name}|{name}\s*[=!]=|find_verb\({name}|{name},\s*{name}")
+    for source in tree if verbs else []:
+        if source.module not in ("", "operators", "sim") and not source.is_test and STAGE_TYPES.search(source.code):
+            for line, words in offences(source, source.without_comments, test):
+                yield source.path, line, f"{words}: use the verb's VerbType, or declare the property in its VerbDescriptor"
+
+
 def unfinished(tree):
     for source in tree:
         for line, word in offences(source, source.text, UNFINISHED):
@@ -252,5 +271,5 @@ def large_files(tree):
             yield source.path, 1, f"{source.size} bytes: no tracked file has more than {LARGEST_FILE}"
 
 
-RULES = (edges, halves, file_length, function_length, interfaces, constructors, door, sharing, endings, names, unfinished,
-         dead_code, machine_paths, sleeping_tests, assertions, large_files)
+RULES = (edges, halves, file_length, function_length, interfaces, constructors, door, sharing, endings, names, verb_names,
+         unfinished, dead_code, machine_paths, sleeping_tests, assertions, large_files)

@@ -11,6 +11,7 @@ TIDY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "tidy")
 MODULES = """rs_module(base LIBS absl::status)
 rs_module(io USES base)
 rs_module(engine UNITS "/(a|b)/" USES io LIBS re2)
+rs_module(operators USES engine)
 rs_module(node USES engine)
 """
 MARK, NAP = "TO" + "DO", "sl" + "eep"  # tidy reads this file too
@@ -42,6 +43,15 @@ class Tidy(unittest.TestCase):
 
     def keeps(self, files):
         self.assertEqual(self.run_tidy(files), ([], 0))
+
+    def test_verb_names(self):
+        verbs = {"src/operators/a.cc": 'auto a = {.example = {"top", "3"}};\nauto b = describe_fold<kSum>("sum");\n'}
+        for test in ('stage.argv[0] == "top"', '"sum" != verb.name', 'find_verb("top")', 'is_one_of(name, {"sum", "top"})',
+                     'stage.argv == std::vector<std::string>{"sum"}'):
+            text = f"bool f(const StageSpec& stage) {{ return {test}; }}\n"
+            self.breaks("verb_names", verbs | {"src/node/a.cc": text}, "src/node/a.cc:1")
+            self.keeps(verbs | {"src/operators/b.cc": text, "src/node/a_test.cc": text})
+        self.keeps(verbs | {"src/node/a.cc": 'bool f(Text command) { return command == "top"; }\n'})
 
     def test_edges(self):
         upward = '#include <vector>\n#include "engine/log.h"\n'

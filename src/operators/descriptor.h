@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "operators/verb.h"
+#include "operators/verb_type.h"
 
 namespace rs {
 namespace io {
@@ -45,6 +46,7 @@ enum class ColumnRule {
 
 struct VerbDescriptor {
   std::string_view name;
+  VerbType type = VerbType::kEdit;
   std::vector<std::string> example;  // The words of a valid stage, for the contract tests.
   OperatorTraits traits;             // Those that hold whatever its options are.
   // Parses a stage that gets plain lines. Wrong use is reported with wrong_use().
@@ -74,7 +76,11 @@ struct VerbDescriptor {
   bool reads_text = false;
   // Replaces row_use() in that decision if it depends on the quotes in `text`, from which the words were split.
   bool (*is_new_spelling)(VerbWords argv, std::string_view text) = nullptr;
+  // Earlier releases did not reserve its name, so a program of that name in PATH takes precedence.
+  bool yields_to_program = false;
+  bool arguments_are_key = false;  // It groups by its arguments if it has any, and otherwise by the key or the line.
 
+  bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }
   RowUse use_of_rows(VerbWords argv) const {
     if (row_use != nullptr) return row_use(argv);

@@ -21,6 +21,7 @@ struct StageIdentity {
   bool rows = false;    // That operator takes rows instead of lines.
   uint32_t input = 0;   // See StageSpec.
   bool operator==(const StageIdentity&) const = default;
+  std::optional<VerbType> type() const { return StageSpec{.kind = kind, .argv = {argv[0]}}.type(); }
 };
 
 struct JobIdentity {

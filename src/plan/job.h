@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "connectors/connector.h"
 #include "operators/join/join.h"
 #include "operators/table/time_use.h"
+#include "operators/verb_type.h"
 #include "plan/table/table.h"
 
 namespace rs {
@@ -67,6 +69,7 @@ struct StageSpec {
   uint32_t joins = 0;
   SecondInputSpan second = {};
   bool is_join() const { return joins != 0; }
+  std::optional<VerbType> type() const;  // Of its verb, even if a program stands in for that. Empty for a program.
 };
 
 struct JobSpec {

@@ -11,6 +11,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
+#include "operators/program_traits.h"
 #include "operators/rows/rows.h"
 #include "operators/stats/specs.h"
 #include "plan/rows/held_rows.h"
@@ -83,14 +84,15 @@ Stages stages_of(const Graph& graph) {
 bool holds_rows(const Stage& stage) {
   if (stage.sorts() || stage.form == TopSpec::kForm.name) return true;
   if (stage.form == DedupSpec::kForm.name) return options_of<DedupSpec>(*stage.head->fold)->keep_last;
-  const std::string& verb = stage.identity->argv[0];  // In a window, these hold their rows until it closes.
-  return !stage.form.empty() && stage.form != AggregateSpec::kForm.name && (verb == "top" || verb == "dedup");
+  const std::optional<VerbType> type = stage.identity->type();  // In a window, these hold their rows until it closes.
+  return !stage.form.empty() && stage.form != AggregateSpec::kForm.name &&
+         (type == VerbType::kTop || type == VerbType::kDedup);
 }
 
 // True for a `dedup` that names no columns.
 bool keys_whole_rows(const StageIdentity& stage) {
   const auto is_option = [](const std::string& word) { return word.starts_with("keep="); };
-  return stage.argv[0] == "dedup" && std::all_of(stage.argv.begin() + 1, stage.argv.end(), is_option);
+  return stage.type() == VerbType::kDedup && std::all_of(stage.argv.begin() + 1, stage.argv.end(), is_option);
 }
 
 // If the whole line is the key, a stage that selects or adds fields decides the key.
@@ -108,11 +110,10 @@ Stages stages_of(const ComparedJob& job) {
     if (on_rows && identity.key == "line" && !keys_whole_rows(identity)) stages[i].key = "no key";
     if (holds_rows(stages[i])) stages[i].rows = form_of_rows(job.identity, i);
     if (stages[i].stateful) fields.clear();
-    constexpr std::string_view kShapeFields[] = {"select", "set", "unnest", "lookup"};
-    const bool is_verb = identity.kind == StageSpec::Kind::kVerb;
-    if (is_verb && (identity.argv[0] == "window" || identity.argv[0] == "expire"))
-      time = "`" + absl::StrJoin(without_time_options(identity.argv), " ") + "`";
-    if (identity.argv[0] == "cut" || (is_verb && std::ranges::count(kShapeFields, identity.argv[0]) > 0))
+    const std::optional<VerbType> type = identity.type();
+    if (type && sets_time(*type)) time = "`" + absl::StrJoin(without_time_options(identity.argv), " ") + "`";
+    if (type == VerbType::kProject || type == VerbType::kUnnest || type == VerbType::kLookup ||
+        program_traits(identity.argv[0]).selects_fields)
       absl::StrAppend(&fields, " after `", absl::StrJoin(identity.argv, " "), "`");
   }
   return stages;

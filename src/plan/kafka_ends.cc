@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "connectors/kafka/stored.h"
+#include "operators/program_traits.h"
 #include "plan/table/columns.h"
 
 namespace rs {
@@ -15,9 +16,9 @@ bool has_kafka_setting(const Settings& settings, const std::string& name, std::s
 
 // True for a verb or a program that only selects or orders lines.
 bool only_selects_lines(const StageSpec& stage) {
-  constexpr std::string_view kNames[] = {"grep", "where", "dedup", "by",  "window", "expire", "identity",
-                                         "sort", "head",  "tail",  "tac", "shuf",   "cat"};
-  return !stage.framed && std::ranges::count(kNames, stage.argv[0]) > 0;
+  const std::optional<VerbType> type = stage.type();
+  if (!type) return !stage.framed && program_traits(stage.argv[0]).selects_lines;
+  return type == VerbType::kKey || (selects_rows(*type) && type != VerbType::kTop);
 }
 
 bool copies_topic(const JobSpec& job) {

@@ -232,7 +232,7 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory*
 }
 }  // namespace
 
-bool is_lookup(const StageSpec& stage) { return stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "lookup"; }
+bool is_lookup(const StageSpec& stage) { return stage.type() == VerbType::kLookup; }
 
 Status read_lookup_tables(io::Directory* files, JobSpec* job) {
   Status first_error;

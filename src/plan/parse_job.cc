@@ -131,7 +131,7 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
   if (!path_.empty()) stage.place = report_of(fail(ErrorId::kBadStage, words.front(), "", "")).message;
   RS_RETURN_IF_ERROR(named(words, forced, &stage));
   RS_CHECK(!stage.argv.empty(), "a stage has a name");
-  if (stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "join") RS_RETURN_IF_ERROR(join(words, &stage));
+  if (stage.type() == VerbType::kJoin) RS_RETURN_IF_ERROR(join(words, &stage));
   job_.stages.push_back(std::move(stage));
   return Ok();
 }
@@ -160,7 +160,7 @@ std::string JobParser::arguments(TokenSpan words) const {
                                {{"\\\n", "  "}});
   const std::string text =
       absl::StrJoin(words.subspan(1), " ", [](std::string* out, const Token& word) { out->append(word.text); });
-  return words[0].text == "parse" ? with_quoted_pattern(text) : text;
+  return find_verb(words[0].text)->type == VerbType::kParse ? with_quoted_pattern(text) : text;
 }
 
 // A verb on plain lines is tried at once, so that a mistake is shown at its place. Only the plan knows the columns of

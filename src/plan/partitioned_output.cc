@@ -61,7 +61,7 @@ std::string_view period_format(std::string_view name) {
 std::string window_zone(const JobSpec& job) {
   std::string zone;
   for (const StageSpec& stage : job.stages)
-    if (stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "window") zone = zone_of_window(stage);
+    if (stage.type() == VerbType::kWindow) zone = zone_of_window(stage);
   return zone;
 }
 

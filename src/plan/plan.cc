@@ -11,6 +11,7 @@
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
+#include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/words/words.h"
 #include "plan/beyond_line.h"
@@ -425,7 +426,8 @@ class Planner {
     if (own_key) spec = spec->with_key(pipeline().key);
     const std::string& name = stage.argv[0];
     if (spec->traits().needs_end && emits_changes()) {
-      const char* const live = name == "top" ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
+      const char* const live =
+          stage.type() == VerbType::kTop ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
       return make_error(ErrorId::kOptionClash, needs_end(name),
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
     }
@@ -436,7 +438,7 @@ class Planner {
       plan_.notes.push_back(absl::StrCat(
           "`", pipeline().updating->text, "` emits a row for each change, and `", stage.text,
           "` takes each of them as a new row; for a result over the final values, ", final_result_advice()));
-    if (emits_changes() && !traits.passes_rows && name != "distinct") pipeline().updating = &stage;
+    if (emits_changes() && !traits.passes_rows && stage.type() != VerbType::kDistinct) pipeline().updating = &stage;
     const bool written = stage.parallel != 0 && !stage.by_default;
     const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
     const uint32_t count = single ? 1 : keyed_task_count(stage);
@@ -514,7 +516,7 @@ class Planner {
     if (stand_in != nullptr) spec.env.push_back("LC_ALL=" + stand_in->locale);
     spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
-    if (name == "grep" || name == "egrep" || name == "fgrep" || name == "zgrep" || name == "rg") spec.ok_exits = {0, 1};
+    if (program_traits(argv[0]).is_grep) spec.ok_exits = {0, 1};
     const bool in_batches = options_.state || precedes_join();
     if (!in_batches && stage.parallel == 0) {
       planned().kind = "program, one process";
@@ -589,7 +591,9 @@ class Planner {
 
   // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
   std::string meant_instead(const std::vector<std::string>& argv) const {
-    if (argv[0] == "left" && argv.size() > 1 && argv[1] == "join") return "write join left, in this order";
+    const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
+    if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
+      return "write join left, in this order";
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
     const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
     return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";

@@ -59,7 +59,7 @@ void mark_own_keys(const VerbDescriptor& verb, const RowBuilder& rows, RowShape*
 // Only `set` and `select` compute a column anew under its name. `unnest` and verbs that edit lines may merge keys.
 void inherit_keys(const VerbDescriptor& verb, const RowShape& before, const RowBuilder& rows_before,
                   const RowBuilder& rows, RowShape* shape) {
-  const bool keeps_rows = verb.traits.keeps_lines || verb.name == "top" || verb.name == "sort";
+  const bool keeps_rows = selects_rows(verb.type);
   if (before.format == RowShape::Format::kTotals) {
     if (keeps_rows && shape->format == RowShape::Format::kLines) *shape = before;
     return;
@@ -68,9 +68,8 @@ void inherit_keys(const VerbDescriptor& verb, const RowShape& before, const RowB
     const auto column = std::ranges::find(builder.columns(), name, &RowColumn::name);
     return column == builder.columns().end() ? std::nullopt : std::optional(column->slot);
   };
-  const bool computes = verb.name == "set" || verb.name == "select";
-  shape->has_whole_key =
-      before.has_whole_key && (keeps_rows || computes || verb.name == "where" || verb.name == "lookup");
+  const bool computes = verb.type == VerbType::kProject;
+  shape->has_whole_key = before.has_whole_key && (keeps_rows || computes || verb.type == VerbType::kLookup);
   for (const std::string& key : before.keys) {
     const bool is_kept = std::ranges::count(shape->columns, key) > 0;
     if (is_kept) shape->keys.push_back(key);
@@ -87,7 +86,7 @@ std::vector<StageOutput> describe_outputs(const JobSpec& job, const std::vector<
     const StageSpec& stage = job.stages[i];
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr || stage.is_join()) continue;
-    if (verb->columns == ColumnRule::kComputes && verb->name != "top")
+    if (verb->type == VerbType::kAggregate)
       mark_own_keys(*verb, rows[i + 1], &outputs[i + 1].shape);
     else if (i > 0 && job.stages[i - 1].input == stage.input)
       inherit_keys(*verb, outputs[i].shape, rows[i], rows[i + 1], &outputs[i + 1].shape);

@@ -128,7 +128,10 @@ std::span<const Token> Splitter::stage_so_far() const {
 }
 
 // `lookup` takes ordinary words, but the name of a column may be in backticks there as in an expression.
-bool Splitter::in_lookup() const { return !stage_so_far().empty() && stage_so_far()[0].text == "lookup"; }
+bool Splitter::in_lookup() const {
+  const VerbDescriptor* verb = stage_so_far().empty() ? nullptr : find_verb(stage_so_far()[0].text);
+  return verb != nullptr && verb->type == VerbType::kLookup;
+}
 
 // The verb that begins here, if it reads its stage as typed.
 const VerbDescriptor* Splitter::typed_verb() const {

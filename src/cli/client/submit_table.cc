@@ -14,6 +14,7 @@
 #include "plan/external_plan.h"
 #include "plan/inputs.h"
 #include "plan/job_text.h"
+#include "plan/rows/spelling.h"
 #include "plan/table/ends.h"
 #include "plan/table/parquet_ends.h"
 
@@ -113,9 +114,9 @@ void plan_parquet_as_json(JobSpec* job) {
   for (auto stage = job->stages.begin(); stage != job->stages.end(); ++stage) {
     const VerbDescriptor* verb = stage->kind == StageSpec::Kind::kVerb ? find_verb(stage->argv[0]) : nullptr;
     if (stage->input != 0) continue;
-    if (follows_words && stage->argv == std::vector<std::string>{"count"})
+    if (follows_words && counts_lines(*stage))
       stage = job->stages.insert(stage, parse_job("by line").value().stages[0]) + 1;
-    if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) follows_words = stage->argv[0] == "words";
+    if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) follows_words = stage->type() == VerbType::kSplit;
   }
 }
 

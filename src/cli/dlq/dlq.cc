@@ -27,6 +27,7 @@
 #include "engine/quarantine_row.h"
 #include "format/text/utf8_bytes.h"
 #include "io/path.h"
+#include "operators/program_traits.h"
 #include "plan/identity.h"
 #include "plan/plan.h"
 #include "plan/recognize_operators.h"
@@ -368,7 +369,7 @@ class DlqCommand {
     // An operator on rows gets each row as a JSON object, so that is what was quarantined.
     const StageSpec& program = job_.stages[stage - 1];
     if (program.rows) rest.stages.insert(rest.stages.begin(), parse_job("builtin parse json").value().stages[0]);
-    rest.sink.json = job_.sink.json && program_column_rule(program.argv[0]) == ColumnRule::kLoses;
+    rest.sink.json = job_.sink.json && program_traits(program.argv[0]).columns == ColumnRule::kLoses;
     return rest;
   }
 
@@ -378,9 +379,9 @@ class DlqCommand {
     RS_CHECK(stage >= 1 && stage <= job_.stages.size(), "stages are numbered from 1");
     if (!job_.stages[stage - 1].framed) return nullptr;
     for (size_t i = stage - 1; i-- > 0 && job_.stages[i].kind == StageSpec::Kind::kVerb;) {
-      const std::string& verb = job_.stages[i].argv[0];
-      if (verb == "by" || verb == "words") return &job_.stages[i];
-      if (verb != "grep" && verb != "where" && verb != "identity") break;
+      const std::optional<VerbType> type = job_.stages[i].type();
+      if (type == VerbType::kKey || type == VerbType::kSplit) return &job_.stages[i];
+      if (type != VerbType::kFilter) break;
     }
     return nullptr;
   }

@@ -10,6 +10,7 @@
 #include "cli/format.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
+#include "plan/rows/spelling.h"
 
 namespace rs {
 namespace {
@@ -230,19 +231,18 @@ class LiveDisplay : public ResultDisplay {
 
 // True if the rows of the result come from closed windows, so that none replaces another.
 bool ends_with_windows(const std::vector<StageSpec>& stages) {
-  constexpr std::string_view kAggregates[] = {"stats", "count", "sum", "avg", "min", "max", "distinct"};
   const auto names_bound = [](const StageSpec& stage) {
     return stage.text.find("window_start") != stage.text.npos || stage.text.find("window_end") != stage.text.npos;
   };
   bool is_windowed = false, keeps_windows = false;  // The second one is about the next aggregate.
   for (const StageSpec& stage : stages) {
-    if (stage.kind != StageSpec::Kind::kVerb) continue;
-    const std::string& verb = stage.argv[0];
-    is_windowed |= verb == "window";
-    keeps_windows |=
-        verb == "window" || ((verb == "by" || verb == "count" || verb == "distinct") && names_bound(stage));
-    if (std::ranges::count(kAggregates, verb) > 0) is_windowed &= std::exchange(keeps_windows, false);
-    if (verb == "top" || verb == "dedup" || verb == "join") keeps_windows = false;
+    const VerbDescriptor* verb = verb_of_stage(stage);
+    if (verb == nullptr) continue;
+    is_windowed |= verb->type == VerbType::kWindow;
+    keeps_windows |= verb->type == VerbType::kWindow ||
+                     ((verb->type == VerbType::kKey || verb->arguments_are_key) && names_bound(stage));
+    if (groups_rows(verb->type)) is_windowed &= keeps_windows;
+    if (verb->traits.stateful) keeps_windows = false;
   }
   return is_windowed;
 }
@@ -254,7 +254,7 @@ std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Consol
   std::vector<StageSpec>& stages = job->stages;
   if (ends_with_windows(stages)) return std::make_unique<GrowingDisplay>(console, job->unbounded());
   const auto is_stats = [](const StageSpec& stage) {
-    return stage.kind == StageSpec::Kind::kVerb && stage.argv[0] == "stats";
+    return stage.type() == VerbType::kAggregate && is_new_stage(stage);
   };
   const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_stats).base();
   if (after_stats == stages.begin()) return nullptr;

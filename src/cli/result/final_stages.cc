@@ -1,7 +1,6 @@
 #include "cli/result/final_stages.h"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "format/text/scan.h"
 #include "plan/lookup_tables.h"
 #include "plan/plan.h"
+#include "plan/rows/spelling.h"
 
 namespace rs {
 namespace {
@@ -56,8 +56,11 @@ StatusOr<std::string> run_task_in_place(const TaskSpec& task, std::string_view l
 }  // namespace
 
 bool can_be_final_stage(const StageSpec& stage) {
-  constexpr std::array<std::string_view, 7> kVerbs = {"where", "set", "select", "lookup", "grep", "by", "top"};
-  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in && std::ranges::count(kVerbs, stage.argv[0]) > 0;
+  using enum VerbType;
+  const VerbDescriptor* verb = verb_of_stage(stage);
+  if (verb == nullptr) return false;
+  if (verb->type == kProject) return verb->plan_rows != nullptr;
+  return verb->type == kFilter || verb->type == kLookup || verb->type == kKey || verb->type == kTop;
 }
 
 StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns,

@@ -98,12 +98,14 @@ template <AggregateSpec::Fold kFold>
 VerbDescriptor describe_fold(const char* name) {
   return {
       .name = name,
+      .type = kFold == AggregateSpec::Fold::kDistinct ? VerbType::kDistinct : VerbType::kAggregate,
       .example = {name, "2"},
       .traits = AggregateSpec::kTraits,
       .parse = [](const VerbCall& call) { return parse_fold(kFold, call); },
       .columns = kFold == AggregateSpec::Fold::kDistinct ? ColumnRule::kNames : ColumnRule::kComputes,
       .parse_columns = [](const VerbCall& call, TableColumns* table) { return parse_fold_columns(kFold, call, table); },
-      .plan_rows = plan_simple_aggregate};
+      .plan_rows = plan_simple_aggregate,
+      .arguments_are_key = kFold == AggregateSpec::Fold::kCount || kFold == AggregateSpec::Fold::kDistinct};
 }
 
 StatusOr<ParsedVerb> parse_top(const VerbCall& call) {
@@ -146,6 +148,7 @@ OperatorDescriptor describe_aggregate() {
                     describe_fold<kMin>("min"),
                     describe_fold<kMax>("max"),
                     {.name = "top",
+                     .type = VerbType::kTop,
                      .example = {"top", "3"},
                      .traits = AggregateSpec::kTraits,
                      .parse = parse_top,

@@ -99,6 +99,7 @@ VerbPtr by_verb(const FieldSpec& key) { return make_verb<ByVerb>({key}); }
 
 OperatorDescriptor describe_by() {
   return {.verbs = {{.name = "by",
+                     .type = VerbType::kKey,
                      .example = {"by", "2"},
                      .traits = By::kTraits,
                      .parse = parse_by,

@@ -121,7 +121,11 @@ StatusOr<ParsedVerb> parse_cut(const VerbCall& call) {
 }  // namespace
 
 OperatorDescriptor describe_cut() {
-  return {.verbs = {{.name = "cut", .example = {"cut", "-d,", "-f2"}, .traits = Cut::kTraits, .parse = parse_cut}},
+  return {.verbs = {{.name = "cut",
+                     .type = VerbType::kProject,
+                     .example = {"cut", "-d,", "-f2"},
+                     .traits = Cut::kTraits,
+                     .parse = parse_cut}},
           .help = {{"cut OPTIONS", "like LC_ALL=C cut"}},
           .decoders = {decoder_of<CutVerb>()}};
 }

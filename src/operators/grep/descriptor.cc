@@ -151,6 +151,7 @@ StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
 
 OperatorDescriptor describe_grep() {
   return {.verbs = {{.name = "grep",
+                     .type = VerbType::kFilter,
                      .example = {"grep", "-i", "a"},
                      .traits = Grep::kTraits,
                      .parse = parse_grep,

@@ -33,6 +33,7 @@ VerbPtr identity_verb() { return make_verb<IdentityVerb>({}); }
 
 OperatorDescriptor describe_identity() {
   return {.verbs = {{.name = "identity",
+                     .type = VerbType::kFilter,
                      .example = {"identity"},
                      .traits = Identity::kTraits,
                      .parse = parse_identity_verb,

@@ -14,6 +14,7 @@ StatusOr<VerbPtr> refuse_join_without_input(const VerbCall&, RowBuilder*) {
 OperatorDescriptor describe_join() {
   return {
       .verbs = {{.name = "join",
+                 .type = VerbType::kJoin,
                  .example = {"join", "json:views.jsonl", "on", "ad"},
                  .traits = JoinSpec::kTraits,
                  .columns = ColumnRule::kNames,

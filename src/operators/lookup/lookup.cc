@@ -120,6 +120,7 @@ bool is_table_pin(std::string_view word) {
 
 OperatorDescriptor describe_lookup() {
   return {.verbs = {{.name = "lookup",
+                     .type = VerbType::kLookup,
                      .example = {"lookup", "csv:rates.csv", "on", "currency"},
                      .traits = {},
                      .columns = ColumnRule::kNames,

@@ -121,6 +121,7 @@ VerbPtr replace_verb(Replace replace) { return make_verb<ReplaceVerb>(std::move(
 
 OperatorDescriptor describe_replace() {
   return {.verbs = {{.name = "replace",
+                     .type = VerbType::kEdit,
                      .example = {"replace", "ab", "xyz"},
                      .traits = Replace::kTraits,
                      .parse = parse_replace,

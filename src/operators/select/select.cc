@@ -70,6 +70,7 @@ StatusOr<VerbPtr> plan_select(const VerbCall& call, RowBuilder* rows) {
 
 OperatorDescriptor describe_select() {
   return {.verbs = {{.name = "select",
+                     .type = VerbType::kProject,
                      .example = {"select", "2,1"},
                      .traits = Select::kTraits,
                      .parse = parse_select,

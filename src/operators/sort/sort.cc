@@ -92,6 +92,7 @@ VerbPtr remove_sort_keys() {
 
 OperatorDescriptor describe_sort() {
   return {.verbs = {{.name = "sort",
+                     .type = VerbType::kSort,
                      .example = {"sort", "-r"},
                      .traits = {.keys = KeyEffect::kDrops},
                      .parse = parse_sort,

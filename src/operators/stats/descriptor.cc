@@ -163,16 +163,20 @@ StatusOr<VerbPtr> plan_dedup(const VerbCall& call, RowBuilder* rows) {
 
 OperatorDescriptor describe_stats() {
   return {.verbs = {{.name = "stats",
+                     .type = VerbType::kAggregate,
                      .example = {"stats", "n = count()"},
                      .traits = StatsSpec::kTraits,
                      .columns = ColumnRule::kComputes,
                      .plan_rows = plan_stats,
-                     .reads_text = true},
+                     .reads_text = true,
+                     .yields_to_program = true},
                     {.name = "dedup",
+                     .type = VerbType::kDedup,
                      .example = {"dedup", "line"},
                      .traits = DedupSpec::kTraits,
                      .plan_rows = plan_dedup,
-                     .reads_text = true}},
+                     .reads_text = true,
+                     .yields_to_program = true}},
           .help = {{"top N a, b asc",
                     "the N rows with the greatest a, then the least b; of each\nkey after `by`. A final `ties` also "
                     "keeps equal rows"},

@@ -59,12 +59,24 @@ StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
 
 OperatorDescriptor describe_table() {
   return {
-      .verbs = {{.name = "parse", .example = {"parse", "csv a,b"}, .plan_rows = plan_parse, .reads_text = true},
-                {.name = "set", .example = {"set", "c = length(line)"}, .plan_rows = plan_set, .reads_text = true},
+      .verbs = {{.name = "parse",
+                 .type = VerbType::kParse,
+                 .example = {"parse", "csv a,b"},
+                 .plan_rows = plan_parse,
+                 .reads_text = true,
+                 .yields_to_program = true},
+                {.name = "set",
+                 .type = VerbType::kProject,
+                 .example = {"set", "c = length(line)"},
+                 .plan_rows = plan_set,
+                 .reads_text = true,
+                 .yields_to_program = true},
                 {.name = "unnest",
+                 .type = VerbType::kUnnest,
                  .example = {"unnest", "c = string_split(line, \" \")"},
                  .plan_rows = plan_unnest,
-                 .reads_text = true}},
+                 .reads_text = true,
+                 .yields_to_program = true}},
       .help = {{"parse FORMAT",
                 "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B or regex RE; `from COLUMN` parses one "
                 "column"},

@@ -108,6 +108,7 @@ StatusOr<ParsedVerb> parse_transform(const VerbCall& call) {
 
 OperatorDescriptor describe_transform() {
   return {.verbs = {{.name = "transform",
+                     .type = VerbType::kEdit,
                      .example = {"transform", "csv:2,1"},
                      .traits = Transform::kTraits,
                      .parse = parse_transform}},

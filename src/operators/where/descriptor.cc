@@ -107,6 +107,7 @@ VerbPtr read_where_by_value(StructReader& in) {
 
 OperatorDescriptor describe_where() {
   return {.verbs = {{.name = "where",
+                     .type = VerbType::kFilter,
                      .example = {"where", "1!=a"},
                      .traits = Where::kTraits,
                      .parse = parse_where,

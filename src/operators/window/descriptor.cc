@@ -215,17 +215,20 @@ StatusOr<VerbPtr> plan_expire(const VerbCall& call, RowBuilder* rows) {
 
 OperatorDescriptor describe_window() {
   return {.verbs = {{.name = "window",
+                     .type = VerbType::kWindow,
                      .example = {"window", "1m"},
                      .traits = {},
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = plan_window,
                      .reads_text = true},
                     {.name = "expire",
+                     .type = VerbType::kExpiry,
                      .example = {"expire", "1h"},
                      .traits = {},
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = plan_expire,
-                     .reads_text = true}},
+                     .reads_text = true,
+                     .yields_to_program = true}},
           .help = {{"window SIZE ...",
                     "the next aggregate has a result for each window, as in\nwindow 5m every 1m on time, or window "
                     "session 30m on\ntime; see `rainstorm help time`"},

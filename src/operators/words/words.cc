@@ -68,7 +68,11 @@ StatusOr<ParsedVerb> parse_words(const VerbCall& call) {
 VerbPtr words_verb() { return make_verb<WordsVerb>({}); }
 
 OperatorDescriptor describe_words() {
-  return {.verbs = {{.name = "words", .example = {"words"}, .traits = Words::kTraits, .parse = parse_words}},
+  return {.verbs = {{.name = "words",
+                     .type = VerbType::kSplit,
+                     .example = {"words"},
+                     .traits = Words::kTraits,
+                     .parse = parse_words}},
           .help = {{"words", "emits each word as a line, with the word as its key"}},
           .decoders = {decoder_of<WordsVerb>()}};
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "operators/program_traits.h"
 #include "plan/rows/spelling.h"
 #include "plan/table/columns.h"
 
@@ -20,7 +21,7 @@ std::string arguments_of(const StageSpec& stage) {
 
 // With -u, -c or a long option, sort may do more than order lines.
 bool only_orders(const StageSpec& stage) {
-  if (stage.kind != StageSpec::Kind::kVerb || stage.argv[0] != "sort") return false;
+  if (stage.type() != VerbType::kSort) return false;
   return stage.as_typed || std::ranges::none_of(stage.argv, [](const std::string& word) {
            return word.starts_with("--") || (word.starts_with('-') && word.find_first_of("ucC") != std::string::npos);
          });
@@ -43,26 +44,26 @@ class EffectChecker {
  private:
   Status follow(const StageSpec& stage) {
     const VerbDescriptor* verb = verb_of_stage(stage);
-    const std::string& name = stage.argv[0];
     if (only_orders(stage)) {
       if (sort_ != nullptr && stage.as_typed)
         notes_.push_back(absl::StrCat("`", sort_->text, "` has no effect, because `", stage.text,
                                       "` orders the rows anew; list all columns in one sort"));
       sort_ = &stage;
-    } else if (verb == nullptr || name == "dedup") {
+    } else if (verb == nullptr || verb->type == VerbType::kDedup) {
       sort_ = nullptr;
     }
     if (stage.framed || (verb != nullptr && verb->traits.stateful)) return use_key(stage);
-    if (verb != nullptr) return name == "by" || name == "words" ? replace_key(stage) : Ok();
+    if (verb != nullptr)
+      return verb->type == VerbType::kKey || verb->type == VerbType::kSplit ? replace_key(stage) : Ok();
     if (by_ != nullptr && dropped_at_ == nullptr) {
       dropped_at_ = &stage;
-      routes_ = (has_state_ || stage.parallel > 0) && name != "sort";
+      routes_ = (has_state_ || stage.parallel > 0) && !program_traits(stage.argv[0]).sorts;
     }
     return Ok();
   }
 
   Status replace_key(const StageSpec& stage) {
-    const bool is_by = stage.argv[0] == "by";
+    const bool is_by = stage.type() == VerbType::kKey;
     if (by_ != nullptr && dropped_at_ == nullptr) {
       RS_RETURN_IF_ERROR(ignored(absl::StrCat("`", stage.text, "` replaces its key"),
                                  is_by ? absl::StrCat("to group by both, write by ", arguments_of(*by_), ",",
@@ -93,10 +94,10 @@ class EffectChecker {
       status = ignored(absl::StrCat("its key is lost at `", dropped_at_->text, "`"),
                        absl::StrCat("move it after the program: ", dropped_at_->text, " | ", parse_again(), by_->text,
                                     " | ", stage.text));
-    } else if (!stage.framed && (name == "count" || name == "distinct") && stage.argv.size() > 1) {
+    } else if (!stage.framed && verb_of_stage(stage)->names_key(stage.argv)) {
       status = ignored(absl::StrCat("`", stage.text, "` names a key of its own"),
                        absl::StrCat("by ", arguments_of(*by_), ",", arguments_of(stage), " | ", name));
-    } else if (!stage.framed && name == "top" && job_.former_tables) {
+    } else if (stage.type() == VerbType::kTop && job_.former_tables) {
       status = ignored("`top` ranks all keys together in a job that an earlier release began or runs",
                        "start the job anew to get the top of each key");
     }
@@ -106,9 +107,9 @@ class EffectChecker {
 
   // The stage that gives the columns their names back, if the program is likely to keep the format of its input.
   std::string parse_again() const {
-    if (program_column_rule(dropped_at_->argv[0]) != ColumnRule::kLoses) return "";
+    if (program_traits(dropped_at_->argv[0]).columns != ColumnRule::kLoses) return "";
     for (const StageSpec* next = by_; next != job_.stages.data(); --next)
-      if (next[-1].kind == StageSpec::Kind::kVerb && next[-1].argv[0] == "parse") return next[-1].text + " | ";
+      if (next[-1].type() == VerbType::kParse) return next[-1].text + " | ";
     if (job_.source.format == TableFormat::kNone) return "";
     if (job_.source.format == TableFormat::kJson) return "parse json | ";
     return "parse csv " + (job_.source.table ? absl::StrJoin(job_.source.table->names, ",") : "NAME,NAME") + " | ";

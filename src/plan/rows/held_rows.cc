@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "plan/table/columns.h"
 #include "plan/time/time_change.h"
@@ -26,11 +27,10 @@ std::string listed_columns(const StageIdentity& stage, bool only_new) {
 
 // Empty if the stage leaves the columns as they are.
 std::string shape_after(const StageIdentity& stage, const VerbDescriptor& verb) {
-  const std::string& name = stage.argv[0];
-  if (name == "where" || name == "sort" || name == "top" || name == "dedup" || name == "window" || name == "expire")
-    return "";
-  if (name == "by") return listed_columns(stage, true);
-  if (name == "set" || name == "select" || name == "unnest") return name + listed_columns(stage, false);
+  if (selects_rows(verb.type)) return "";
+  if (verb.type == VerbType::kKey) return listed_columns(stage, true);
+  if (verb.type == VerbType::kProject || verb.type == VerbType::kUnnest)
+    return stage.argv[0] + listed_columns(stage, false);
   // The last word of `lookup` pins the content of its table, which may have other columns after a change.
   return verb.takes_columns() ? absl::StrJoin(without_time_options(stage.argv), " ") : "";
 }
@@ -47,12 +47,12 @@ std::string form_of_rows(const JobIdentity& job, size_t stage) {
       const std::string shape = shape_after(earlier, *verb);
       if (shape.empty()) continue;
       absl::StrAppend(&form, shape, "\n");
-      is_text = verb->name == "parse" && shape.find(" from ") == std::string::npos;
+      is_text = verb->type == VerbType::kParse && shape.find(" from ") == std::string::npos;
       continue;
     }
     if (!is_text) form += "written as lines\n";  // The columns so far become part of the record.
     is_text = true;
-    const ColumnRule rule = verb != nullptr ? verb->columns : program_column_rule(earlier.argv[0]);
+    const ColumnRule rule = verb != nullptr ? verb->columns : program_traits(earlier.argv[0]).columns;
     if (rule != ColumnRule::kLoses) continue;
     if (earlier.input == job.stages[stage].input) form.clear();
     form += earlier.framed ? "the output of an operator\n" : "lines\n";

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "operators/identity/identity.h"
 #include "operators/join/timed_line.h"
+#include "operators/program_traits.h"
 #include "operators/sort/sort.h"
 #include "operators/table/event_time.h"
 #include "operators/table/row_builder.h"
@@ -154,10 +155,11 @@ class RowLowering {
     for (const StageSpec* later : later_stages(job_, index_)) {
       const StageSpec& stage = *later;
       const VerbDescriptor* verb = verb_of_stage(stage);
-      if (verb == nullptr && (stage.framed || program_column_rule(stage.argv[0]) == ColumnRule::kLoses))
+      if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
         return takes_rows(stage);
       if (verb == nullptr) continue;
-      if (is_new_on_lines(stage) ? aggregated || verb->name != "where" : verb->name == "top" && !aggregated)
+      if (is_new_on_lines(stage) ? aggregated || verb->type != VerbType::kFilter
+                                 : verb->type == VerbType::kTop && !aggregated)
         return true;
       if (verb->traits.keys == KeyEffect::kSplits) return false;
       aggregated |= verb->traits.stateful;
@@ -174,7 +176,7 @@ class RowLowering {
     for (const StageSpec* stage : later_stages(job_, index_)) {
       const VerbDescriptor* verb = verb_of_stage(*stage);
       if (verb == nullptr) return takes_rows(*stage);
-      if (verb->traits.keys != KeyEffect::kKeeps) return named && verb->name == "count" && stage->argv.size() == 1;
+      if (verb->traits.keys != KeyEffect::kKeeps) return named && counts_lines(*stage);
       named |= sets_time(*stage);
     }
     return false;
@@ -185,26 +187,26 @@ class RowLowering {
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
     if (has_pending_time() || builder().inherited_window()) return true;
     const bool has_keys = !builder().keys().empty() || !inputs_[input_].batch_keys.empty();
-    if (verb.name == "distinct" && stage.argv.size() == 1 && !has_keys) return false;
+    if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys) return false;
     // The fields of a record end at its line breaks, which line verbs do not know.
-    const bool names_field = verb.name == "by" || verb.name == "where" ||
-                             ((verb.name == "count" || verb.name == "distinct") && stage.argv.size() > 1);
+    const bool names_field =
+        verb.type == VerbType::kKey || verb.type == VerbType::kFilter || verb.names_key(stage.argv);
     if (names_field && source().settings.contains("multiline")) return true;
-    return !builder().is_plain() || has_keys || is_new_on_lines(stage) || (verb.name == "by" && key_reaches_rows());
+    return !builder().is_plain() || has_keys || is_new_on_lines(stage) ||
+           (verb.type == VerbType::kKey && key_reaches_rows());
   }
 
   // `count` takes each plain line as its key, and a table needs that key and the count as two columns.
   bool counts_lines_for_table(const StageSpec& stage) {
     const bool has_keys = !builder().keys().empty() || !input().batch_keys.empty();
-    return sink_takes_rows() && stage.argv == std::vector<std::string>{"count"} && builder().is_plain() && !has_keys &&
-           !has_pending_time();
+    return sink_takes_rows() && counts_lines(stage) && builder().is_plain() && !has_keys && !has_pending_time();
   }
 
   Status follow(const StageSpec& stage) {
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb != nullptr && counts_lines_for_table(stage)) builder().set_keys(builder().columns());
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
-    if (!on_rows || verb->name == "sort" || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
+    if (!on_rows || verb->type == VerbType::kSort || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
     if (verb == nullptr) return program(stage);
     if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(job_, index_)))
       stages_.chained.insert(index_);
@@ -242,7 +244,7 @@ class RowLowering {
       read_unknown();
       return fused(stage);
     }
-    if (verb.name == "sort") return sort(stage);
+    if (verb.type == VerbType::kSort) return sort(stage);
     if (!verb.traits.stateful && begins_task(stage) && !stages_.chained.contains(index_)) {
       if (builder().has_work()) flush(builder().pack());
       note_first_reader(false);
@@ -274,7 +276,7 @@ class RowLowering {
 
   Status fused(const StageSpec& stage) {
     stages_.verbs.back() = identity_verb();
-    stages_.fused[index_] = stage.argv[0] == "parse" ? "yields " + builder().description() : "";
+    stages_.fused[index_] = stage.type() == VerbType::kParse ? "yields " + builder().description() : "";
     return Ok();
   }
 
@@ -299,7 +301,7 @@ class RowLowering {
     } else {
       flush(builder().line());
     }
-    read_output(stage, verb.name == "distinct" ? ColumnRule::kKeeps : verb.columns);
+    read_output(stage, verb.type == VerbType::kDistinct ? ColumnRule::kKeeps : verb.columns);
     if (verb.traits.keeps_lines && !verb.traits.stateful) restore_time_marks(before);
     if (verb.traits.keys == KeyEffect::kSplits && words_reach_rows()) builder().set_keys(builder().columns());
   }
@@ -350,7 +352,7 @@ class RowLowering {
     }
     if (!builder().is_plain() && (stage.text == "sed 1d" || stage.text == "tail -n +2"))
       builder().notes.push_back("the header has already been removed, so `" + stage.text + "` drops a row of data");
-    read_output(stage, program_column_rule(stage.argv[0]));
+    read_output(stage, program_traits(stage.argv[0]).columns);
     return Ok();
   }
 

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
+#include "operators/program_traits.h"
 #include "plan/rows/spelling.h"
 #include "plan/table/columns.h"
 #include "rows/expr/bind.h"
@@ -25,19 +26,17 @@ bool is_result_column(const RowBuilder& rows, const std::string& name) {
 }
 
 bool computes_one_row_per_key(const StageSpec& stage, const RowBuilder& before) {
-  constexpr std::string_view kAggregates[] = {"stats", "count", "sum", "avg", "min", "max"};
-  if (stage.argv[0] == "distinct") return stage.argv.size() > 1 || !before.keys().empty();
-  return std::ranges::count(kAggregates, stage.argv[0]) > 0;
+  if (stage.type() == VerbType::kDistinct) return stage.argv.size() > 1 || !before.keys().empty();
+  return stage.type() == VerbType::kAggregate;
 }
 
 // True for a stage that only filters or orders rows, or adds columns to them.
 bool keeps_result_key(const StageSpec& stage, const RowBuilder& before) {
-  constexpr std::string_view kVerbs[] = {"by", "where", "lookup", "sort", "window", "expire", "distinct"};
-  const std::string& name = stage.argv[0];
+  using enum VerbType;
   const VerbDescriptor* verb = verb_of_stage(stage);
-  if (verb == nullptr) return !stage.framed && program_column_rule(name) == ColumnRule::kKeeps;
-  if (name == "top") return !before.window();  // A new window replaces window_start and window_end.
-  return verb->traits.keeps_lines || std::ranges::count(kVerbs, name) > 0;
+  if (verb == nullptr) return !stage.framed && program_traits(stage.argv[0]).columns == ColumnRule::kKeeps;
+  if (verb->type == kTop) return !before.window();  // A new window replaces window_start and window_end.
+  return selects_rows(verb->type) || verb->type == kKey || verb->type == kLookup || verb->type == kDistinct;
 }
 
 ColumnType column_type_of(std::optional<rows::Type> type) {
@@ -67,16 +66,15 @@ ColumnType column_type_of(std::optional<rows::Type> type) {
 void ResultKey::follow(const StageSpec& stage, const RowBuilder& before, const RowBuilder& after) {
   RS_CHECK(stage.input == 0, "the stage is on the way from the first input to the sink");
   const VerbDescriptor* verb = verb_of_stage(stage);
-  const std::string& name = stage.argv[0];
   if (verb != nullptr && computes_one_row_per_key(stage, before)) {
     const size_t keys = after.is_plain() ? 0 : after.facts.keys;
     RS_CHECK(keys <= after.columns().size(), "the result of an aggregate begins with its key");
     names_.clear();
     lost_at_.clear();
     for (size_t i = 0; i < keys; ++i) names_.push_back(after.columns()[i].name);
-  } else if (verb != nullptr && name == "dedup") {
+  } else if (verb != nullptr && verb->type == VerbType::kDedup) {
     follow_dedup(stage, before);
-  } else if (verb != nullptr && (name == "select" || name == "set")) {
+  } else if (verb != nullptr && verb->type == VerbType::kProject && verb->plan_rows != nullptr) {
     follow_columns(stage, before, after);
   } else if (!keeps_result_key(stage, before)) {
     lose(stage);

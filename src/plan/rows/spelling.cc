@@ -1,7 +1,6 @@
 #include "plan/rows/spelling.h"
 
 #include <algorithm>
-#include <array>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,8 +16,6 @@
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 6> kUnreservedVerbs = {"parse", "set", "unnest", "stats", "dedup", "expire"};
-
 bool is_one_quoted_text(std::string_view text) {
   return (text.starts_with('"') || text.starts_with('\'')) && text.size() > 1 &&
          closing_quote(text, 0) == text.size() - 1;
@@ -76,7 +73,7 @@ std::string detail_of(const ErrorReport& report, std::string_view name) {
 void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_words, StageSpec* stage) {
   RS_CHECK(verb.reads_text && !stage->argv.empty(), "the stage is this verb's");
   const std::vector<std::string> words = stage->argv;
-  if (has_words && std::ranges::count(kUnreservedVerbs, verb.name) > 0) stage->program_argv = words;
+  if (has_words && verb.yields_to_program) stage->program_argv = words;
   stage->as_typed = !has_words || (verb.is_new_spelling != nullptr ? verb.is_new_spelling(words, text)
                                                                    : verb.use_of_rows(words) == RowUse::kAlways);
   if (verb.compares && has_words) {
@@ -90,6 +87,15 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
   stage->arguments = text;
   stage->argv.resize(1);
   if (!text.empty()) stage->argv.emplace_back(text);
+}
+
+std::optional<VerbType> StageSpec::type() const {
+  const VerbDescriptor* verb = kind == Kind::kVerb ? find_verb(argv[0]) : nullptr;
+  return verb != nullptr ? std::optional(verb->type) : std::nullopt;
+}
+
+bool counts_lines(const StageSpec& stage) {
+  return stage.type() == VerbType::kAggregate && find_verb(stage.argv[0])->arguments_are_key && stage.argv.size() == 1;
 }
 
 const VerbDescriptor* verb_of_stage(const StageSpec& stage) {

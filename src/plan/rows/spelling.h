@@ -15,6 +15,7 @@ const VerbDescriptor* verb_of_stage(const StageSpec& stage);  // Null if a progr
 VerbCall call_of(const StageSpec& stage);                     // It refers to the stage.
 bool is_new_stage(const StageSpec& stage);                    // No release accepts it, whatever its input is.
 bool is_new_on_lines(const StageSpec& stage);                 // No release accepts it after plain lines.
+bool counts_lines(const StageSpec& stage);  // It is an aggregate without arguments, whose key is the line by default.
 
 // Adds the job's text and a caret to an error of this stage. See VerbDescriptor::plan_rows for where it points.
 Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error);

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "format/table/cells.h"
 #include "operators/identity/identity.h"
+#include "operators/program_traits.h"
 #include "operators/rows/rows.h"
 #include "plan/rows/lower.h"
 #include "plan/rows/spelling.h"
@@ -62,7 +63,7 @@ class ColumnResolver {
       stages_.verbs.back() = std::move(resolved);
       return Ok();
     }
-    const ColumnRule rule = verb != nullptr ? verb->columns : program_column_rule(name);
+    const ColumnRule rule = verb != nullptr ? verb->columns : program_traits(name).columns;
     if (verb == nullptr) rows_.key_lost_at = stage.text;
     if (rule == ColumnRule::kEdits && !rows_.is_json) check_behind(stage);
     if (stage.text == "sed 1d" || stage.text == "tail -n +2")
@@ -124,7 +125,9 @@ StatusOr<TableStages> resolve_as_released(const JobSpec& job, bool former_text_r
 
 // A job file may name a column such as Price (EUR) without quotes, which also reads as an expression.
 bool names_one_column(const JobSpec& job, const StageSpec& stage) {
-  if (job.source.format == TableFormat::kNone || (stage.argv[0] != "by" && stage.argv[0] != "select")) return false;
+  const bool lists_columns = stage.type() == VerbType::kKey || stage.type() == VerbType::kProject;
+  if (job.source.format == TableFormat::kNone || !lists_columns || find_verb(stage.argv[0])->parse == nullptr)
+    return false;
   return !job.source.table || std::ranges::count(job.source.table->names, stage.arguments) > 0;
 }
 
@@ -142,10 +145,10 @@ Status refuse_new_features(const JobSpec& job) {
 // Adds the columns that an expression, or a list of them, reads. The names that it gives go to *given.
 void add_expression_names(const StageSpec& stage, std::vector<std::string>* names, std::vector<std::string>* given) {
   std::string_view text = stage.arguments;
-  if (stage.argv[0] == "top") text.remove_prefix(std::min(text.find(' '), text.size()));
+  if (stage.type() == VerbType::kTop) text.remove_prefix(std::min(text.find(' '), text.size()));
   const std::string condition = "(" + stage.arguments + ")";
   size_t end = 0;
-  const auto items = rows::parse_list(stage.argv[0] == "where" ? condition : text, &end);
+  const auto items = rows::parse_list(stage.type() == VerbType::kFilter ? condition : text, &end);
   for (const rows::ListItem& item : items.value_or(std::vector<rows::ListItem>())) {
     for (const rows::Syntax* column : rows::columns_in(item.value))
       if (std::ranges::count(*given, column->text) == 0) names->push_back(column->text);
@@ -153,16 +156,6 @@ void add_expression_names(const StageSpec& stage, std::vector<std::string>* name
   }
 }
 }  // namespace
-
-// A program has the rule of the verb with its name unless it is listed here.
-ColumnRule program_column_rule(const std::string& name) {
-  constexpr std::string_view kKeepColumns[] = {"head", "tail", "tac", "shuf"};
-  if (std::ranges::count(kKeepColumns, name) > 0) return ColumnRule::kKeeps;
-  if (name == "sed") return ColumnRule::kEdits;
-  if (name == "grep") return ColumnRule::kLoses;  // Options such as -o and -n change the rows.
-  const VerbDescriptor* verb = find_verb(name);
-  return verb != nullptr && !verb->takes_columns() ? verb->columns : ColumnRule::kLoses;
-}
 
 std::string csv_header(const std::vector<std::string>& names, char separator, bool guards_formulas) {
   RS_CHECK(!names.empty(), "the header has a column");
@@ -185,7 +178,7 @@ std::vector<std::string> names_in_job(const JobSpec& job) {
   for (const StageSpec& stage : job.stages) {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr) continue;
-    if (verb->name == "parse" || verb->name == "lookup" || verb->name == "join") break;
+    if (verb->type == VerbType::kParse || verb->type == VerbType::kLookup || verb->type == VerbType::kJoin) break;
     if (stage.as_typed) {
       add_expression_names(stage, &names, &given);
     } else if (verb->column_names != nullptr) {

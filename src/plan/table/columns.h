@@ -43,8 +43,6 @@ struct TableStages {
 // plan serves to check the rest of a job, and is never run.
 StatusOr<TableStages> resolve_columns(const JobSpec& job, bool former_text_rules = false, bool no_chain = false);
 
-// What a program, or a verb for which one stands in, does to the columns of a table.
-ColumnRule program_column_rule(const std::string& name);
 std::string csv_header(const std::vector<std::string>& names, char separator,
                        bool guards_formulas);  // With its line end.
 }  // namespace rs

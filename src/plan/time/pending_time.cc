@@ -9,9 +9,7 @@
 #include "plan/rows/spelling.h"
 
 namespace rs {
-bool sets_time(const StageSpec& stage) {
-  return stage.kind == StageSpec::Kind::kVerb && (stage.argv[0] == "window" || stage.argv[0] == "expire");
-}
+bool sets_time(const StageSpec& stage) { return stage.type() && sets_time(*stage.type()); }
 
 bool follows_arrival(const StageSpec& stage) {
   const auto has_word = [&](std::string_view wanted) {
@@ -19,10 +17,9 @@ bool follows_arrival(const StageSpec& stage) {
     while (!word.text.empty() && word.text != wanted) word = next_stage_word(stage.arguments, word.end());
     return !word.text.empty();
   };
-  if (stage.kind != StageSpec::Kind::kVerb) return false;
-  if (stage.argv[0] == "window") return !has_word("on");
+  if (stage.type() == VerbType::kWindow) return !has_word("on");
   const bool has_span =
-      stage.is_join() ? has_word("within") : stage.argv[0] == "dedup" && has_within_clause(stage.arguments);
+      stage.is_join() ? has_word("within") : stage.type() == VerbType::kDedup && has_within_clause(stage.arguments);
   return has_span && !has_word("of");
 }
 
@@ -31,7 +28,7 @@ void note_arrival_times(const JobSpec& job, std::vector<std::string>* notes) {
   for (const StageSpec& stage : job.stages)
     if (follows_arrival(stage))
       notes->push_back(absl::StrCat("`", stage.text, "` uses the time at which the job reads each row; for a time in ",
-                                    "the data, add `", stage.argv[0] == "window" ? "on" : "of", " COLUMN`"));
+                                    "the data, add `", stage.type() == VerbType::kWindow ? "on" : "of", " COLUMN`"));
 }
 
 bool needs_time_release(const JobSpec& job) {
@@ -46,8 +43,8 @@ bool leads_to_timed_stage(const JobSpec& job, size_t index) {
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb == nullptr) return !stage.time.column.empty();
     if (sets_time(stage) || stage.is_join()) return true;
-    if (verb->traits.stateful || verb->name == "sort")
-      return verb->name == "dedup" && has_within_clause(stage.arguments);
+    if (verb->traits.stateful || verb->type == VerbType::kSort)
+      return verb->type == VerbType::kDedup && has_within_clause(stage.arguments);
   }
   return false;
 }

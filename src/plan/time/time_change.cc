@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "operators/join/join.h"
+#include "operators/registry.h"
 #include "operators/table/event_time.h"
 #include "operators/window/timed_spec.h"
 #include "plan/job_change.h"
@@ -39,8 +40,8 @@ bool has_clock_on(const Graph& graph, size_t input) {
 }  // namespace
 
 std::vector<std::string> without_time_options(std::vector<std::string> argv) {
-  const bool has_options = argv[0] == "window" || argv[0] == "join" || argv[0] == "dedup";
-  if (!has_options || argv.size() != 2) return argv;
+  const VerbDescriptor* verb = find_verb(argv[0]);
+  if (verb == nullptr || !has_time_options(verb->type) || argv.size() != 2) return argv;
   const std::string text = std::move(argv[1]);
   argv[1].clear();
   for (StageWord word = next_stage_word(text, 0); !word.text.empty(); word = next_stage_word(text, word.end()))

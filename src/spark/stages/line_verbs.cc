@@ -23,7 +23,7 @@ class LineStageTranslator {
 
   Status translate() {
     const VerbDescriptor* const descriptor = verb_of_stage(stage_);
-    if (descriptor != nullptr && descriptor->plan_rows != nullptr && descriptor->name != "sort") {
+    if (descriptor != nullptr && descriptor->plan_rows != nullptr && descriptor->type != VerbType::kSort) {
       RS_RETURN_IF_ERROR(parse_verb(stage_.argv).status());
       return on_fields(*descriptor);
     }
@@ -87,7 +87,7 @@ class LineStageTranslator {
     select_line(false);
     SparkWriter writer(spark_stage());
     const bool is_whole = put_program(stage_, program, line_.batches, &writer);
-    const bool sorts = verb_of_stage(stage_) != nullptr && stage_.argv[0] == "sort";
+    const bool sorts = verb_of_stage(stage_) != nullptr && stage_.type() == VerbType::kSort;
     if (is_whole && program.spark.empty()) frame_.depend_on_order();
     if (is_whole || sorts) {
       const bool is_ordered = sorts || frame_.in_input_order || frame_.is_sorted;
@@ -102,7 +102,7 @@ class LineStageTranslator {
   }
 
   Status on_fields(const VerbDescriptor& verb) {
-    if (verb.name == "top") return top();
+    if (verb.type == VerbType::kTop) return top(verb);
     RowBuilder rows;
     VerbCall call = call_of(stage_);
     call.arguments = {};
@@ -120,7 +120,7 @@ class LineStageTranslator {
       return Ok();
     }
     // The field of `count` and `distinct` is their key. Otherwise the key is that of an earlier stage, or the line.
-    const bool names_key = (verb.name == "count" || verb.name == "distinct") && stage_.argv.size() > 1;
+    const bool names_key = verb.names_key(stage_.argv);
     if (!names_key) rows.set_keys(rows.columns());
     RS_ASSIGN_OR_RETURN(planned, verb.plan_rows(call, &rows));
     const auto* const planned_spec = options_of<StatsSpec>(*planned);
@@ -144,9 +144,9 @@ class LineStageTranslator {
   }
 
   // It ranks by the number after the last tab, and then by the text before it.
-  Status top() {
+  Status top(const VerbDescriptor& verb) {
     RowBuilder rows;
-    RS_ASSIGN_OR_RETURN(planned, find_verb("top")->plan_rows(call_of(stage_), &rows));
+    RS_ASSIGN_OR_RETURN(planned, verb.plan_rows(call_of(stage_), &rows));
     TopSpec spec = *options_of<TopSpec>(*planned);
     const Datum& line = frame_.line;
     const bool follows_aggregate = line.kind == Datum::Kind::kRow && line.parts.size() > 1 &&

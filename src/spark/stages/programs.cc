@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "format/text/python_text.h"
 #include "io/path.h"
+#include "operators/program_traits.h"
 #include "plan/beyond_line.h"
 #include "plan/scripts/bundle.h"
 #include "plan/scripts/shipped_path.h"
@@ -18,11 +19,6 @@ namespace {
 // The program that stands in for a verb reads a file only if an option names one.
 bool needs_folder(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kProgram || (stage.stands_in && !files_of_command(stage.argv).empty());
-}
-
-bool is_grep_program(const std::string& argv0) {
-  constexpr std::string_view kGreps[] = {"grep", "egrep", "fgrep", "zgrep", "rg"};
-  return std::ranges::count(kGreps, argv0.substr(argv0.rfind('/') + 1)) > 0;
 }
 
 bool programs_stay_here(const SparkLaunch& launch) {
@@ -124,7 +120,7 @@ bool put_program(const StageSpec& stage, const StandIn& program, bool batches, S
   spark->put(absl::Substitute("$0 = pipe($7, $1, $2$3$4$5$6)", frame, python_str(stage.text), python_strs(argv),
                               needs_folder(stage) ? ", workdir" : "", whole ? ", whole=True" : "",
                               is_verb ? absl::StrCat(", locale=", python_str(program.locale)) : "",
-                              is_grep_program(argv[0]) ? ", exits=(0, 1)" : "", spark->piped_frame()));
+                              program_traits(argv[0]).is_grep ? ", exits=(0, 1)" : "", spark->piped_frame()));
   return whole;
 }
 

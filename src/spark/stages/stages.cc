@@ -211,7 +211,7 @@ class StageTranslator {
 
   std::string window_zone(const Action& action) const {
     for (size_t index = action.index; index-- > 0;)
-      if (job_.stages[index].input == action.input && job_.stages[index].argv[0] == "window")
+      if (job_.stages[index].input == action.input && job_.stages[index].type() == VerbType::kWindow)
         return zone_of_window(job_.stages[index]);
     return "";
   }
@@ -219,7 +219,7 @@ class StageTranslator {
   bool key_is_used(size_t index) const {
     for (const StageSpec* stage : later_stages(job_, index)) {
       const VerbDescriptor* const verb = verb_of_stage(*stage);
-      if (verb == nullptr || verb->name == "sort") return false;
+      if (verb == nullptr || verb->type == VerbType::kSort) return false;
       if (verb->traits.stateful) return true;
     }
     return job_.sink.scheme == "kafka";
@@ -313,7 +313,7 @@ class StageTranslator {
                                .timed = options_of<TimedSpec>(*action.verb),
                                .zone = window_zone(action),
                                .names = result_names(number),
-                               .keeps_order = job_.stages[action.index].argv[0] != "distinct"};
+                               .keeps_order = job_.stages[action.index].type() != VerbType::kDistinct};
     const auto spec = [&]<class Spec>(const Spec*) {
       return context.timed != nullptr ? std::get_if<Spec>(&context.timed->inner) : options_of<Spec>(*action.verb);
     };
