@@ -7,11 +7,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/file/inputs.h"
-#include "plan/identity.h"
 #include "plan/job.h"
-#include "plan/job_file.h"
-#include "plan/job_text.h"
-#include "plan/words.h"
+#include "plan/syntax/job_file.h"
+#include "plan/syntax/job_text.h"
+#include "plan/syntax/words.h"
+#include "plan/update/identity.h"
 
 namespace {
 void try_line(std::string_view line) {

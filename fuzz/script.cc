@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "control/shipment.h"
-#include "plan/scripts/script_imports.h"
+#include "plan/programs/script_imports.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view source(reinterpret_cast<const char*>(data), size);

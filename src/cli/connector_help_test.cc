@@ -7,7 +7,7 @@
 
 #include "cli/help.h"
 #include "connectors/connector.h"
-#include "plan/job_file.h"
+#include "plan/syntax/job_file.h"
 
 namespace rs {
 namespace {

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "plan/recognize_operators.h"
+#include "plan/programs/recognize_operators.h"
 
 namespace rs {
 void resolve_local_programs(JobSpec* job, const Console& console, io::Directory* files) {

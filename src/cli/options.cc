@@ -16,9 +16,9 @@
 #include "engine/place.h"
 #include "io/local_path.h"
 #include "node/config.h"
-#include "plan/job_file.h"
-#include "plan/job_text.h"
 #include "plan/plan.h"
+#include "plan/syntax/job_file.h"
+#include "plan/syntax/job_text.h"
 #include "spark/ends/live.h"
 
 namespace rs {

@@ -9,7 +9,7 @@
 #include "cli/console.h"
 #include "embedded/run.h"
 #include "io/file.h"
-#include "plan/job_file.h"
+#include "plan/syntax/job_file.h"
 
 namespace rs {
 struct Invocation {

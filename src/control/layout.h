@@ -10,7 +10,7 @@
 #include "control/submitted_job.h"
 #include "engine/former_state.h"
 #include "plan/job.h"
-#include "plan/planned_stage.h"
+#include "plan/lowering/planned_stage.h"
 
 namespace rs {
 // Of the groups of tasks that do the same (begins_group), in their order.

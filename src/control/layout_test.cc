@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "plan/parse_job.h"
 #include "plan/plan.h"
+#include "plan/syntax/parse_job.h"
 
 namespace rs {
 namespace {

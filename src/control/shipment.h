@@ -8,8 +8,8 @@
 
 #include "control/submitted_job.h"
 #include "io/clock.h"
-#include "plan/lookup_tables.h"
-#include "plan/scripts/shipped_path.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/programs/shipped_path.h"
 
 namespace rs {
 // The limits of one job, after all resumes and updates.

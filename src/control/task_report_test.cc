@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/time.h"
-#include "plan/parse_job.h"
 #include "plan/plan.h"
+#include "plan/syntax/parse_job.h"
 
 namespace rs {
 namespace {

@@ -9,8 +9,8 @@
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/cluster_check.h"
-#include "plan/kafka_ends.h"
+#include "plan/bind/kafka_ends.h"
+#include "plan/lowering/cluster_check.h"
 
 namespace rs {
 namespace {

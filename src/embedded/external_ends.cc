@@ -9,9 +9,9 @@
 #include "io/real/credential_sources.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/external_plan.h"
-#include "plan/job_text.h"
-#include "plan/kafka_ends.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/kafka_ends.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

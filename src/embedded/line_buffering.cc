@@ -8,7 +8,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
-#include "plan/beyond_line.h"
+#include "plan/programs/beyond_line.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "io/durable_file.h"
 #include "operators/lookup/lookup.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/lookup_tables.h"
 
 namespace rs {
 namespace {

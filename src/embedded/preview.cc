@@ -12,7 +12,7 @@
 #include "io/memory_directory.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
-#include "plan/inputs.h"
+#include "plan/bind/inputs.h"
 #include "plan/table/recognize.h"
 
 namespace rs {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "plan/bind/stage_output.h"
 #include "plan/job.h"
-#include "plan/stage_output.h"
 
 namespace rs {
 constexpr int64_t kPreviewSeconds = 10;

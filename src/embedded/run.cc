@@ -33,13 +33,13 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
-#include "plan/external_plan.h"
-#include "plan/identity.h"
-#include "plan/job_text.h"
-#include "plan/partitioned_output.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/partitioned_output.h"
+#include "plan/bind/sink_table.h"
 #include "plan/plan.h"
-#include "plan/rows/sink_table.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/parquet_ends.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -10,9 +10,9 @@
 #include "base/status.h"
 #include "engine/metrics.h"
 #include "engine/program_limits.h"
+#include "plan/bind/result_shape.h"
 #include "plan/job.h"
-#include "plan/planned_stage.h"
-#include "plan/result_shape.h"
+#include "plan/lowering/planned_stage.h"
 #include "storage/protocol.h"
 
 namespace rs {

@@ -13,9 +13,9 @@
 #include "format/table/record_view.h"
 #include "io/real/real.h"
 #include "operators/registry.h"
-#include "plan/inputs.h"
-#include "plan/job_text.h"
-#include "plan/time/pending_time.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/pending_time.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)

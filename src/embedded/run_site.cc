@@ -13,10 +13,10 @@
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/lookup_tables.h"
-#include "plan/pattern_files.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
-#include "plan/recognize_operators.h"
+#include "plan/programs/recognize_operators.h"
 #include "plan/table/parquet_ends.h"
 
 namespace rs {

@@ -6,7 +6,7 @@
 #include "connectors/file/inputs.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/external_plan.h"
+#include "plan/bind/external_plan.h"
 #include "plan/table/ends.h"
 
 namespace rs {

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "plan/identity.h"
-#include "plan/job_change.h"
 #include "plan/plan.h"
+#include "plan/update/identity.h"
+#include "plan/update/job_change.h"
 
 namespace rs {
 // Rebuilds the job that a state was last run with from its identity and its typed line. `next` supplies the source and

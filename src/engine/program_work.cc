@@ -25,8 +25,8 @@ constexpr uint64_t kClusterOutputBytes = 1u << 30;  // of one batch; in `run` --
 constexpr int64_t kBackoffNs = 50'000'000;          // after the first failure; then twice as long each time
 constexpr uint64_t kTellingLines = 100;  // A check of a shorter batch is repeated once, on a batch of this length.
 
-// The planner knows every option with which these look beyond a line (plan/beyond_line.h), so they need no check.
-// cat qualifies only without arguments, since it would print a named file once for each batch.
+// The planner knows every option with which these look beyond a line (plan/programs/beyond_line.h), so they need no
+// check. cat qualifies only without arguments, since it would print a named file once for each batch.
 bool is_judged_by_planner(const std::vector<std::string>& argv) {
   return argv[0] == "cut" || argv[0] == "grep" || (argv[0] == "cat" && argv.size() == 1);
 }

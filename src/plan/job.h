@@ -58,7 +58,7 @@ struct StageSpec {
   // What follows a verb that reads its stage as typed. It is empty if `argv` alone says what the stage means.
   std::string arguments = {};
   bool as_typed = false;  // No release accepts this spelling, and `argv` is the verb and `arguments`.
-  std::shared_ptr<const LookupTable> table = {};  // Of `lookup`, once it has been read (plan/lookup_tables.h).
+  std::shared_ptr<const LookupTable> table = {};  // Of `lookup`, once it has been read (plan/bind/lookup_tables.h).
   std::vector<std::string> program_argv = {};     // What a release would have run instead of this verb, if anything.
   bool builtin = false;    // The word `builtin` asked for the verb, even if a program has its name.
   std::string place = {};  // In a job file: "PATH:LINE:COLUMN: ", for the messages of the planner.
@@ -86,7 +86,7 @@ struct JobSpec {
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.
   std::vector<SourceSpec> joined = {};  // The second inputs of its joins, in the order of the text.
-  bool describes_outputs = false;       // Its plan gets `outputs` (plan/stage_output.h). The tasks are the same.
+  bool describes_outputs = false;       // Its plan gets `outputs` (plan/bind/stage_output.h). The tasks are the same.
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceSpec& source_of(size_t input) const { return input == 0 ? source : joined[input - 1]; }

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "engine/graph.h"
+#include "plan/bind/result_shape.h"
+#include "plan/bind/stage_output.h"
 #include "plan/job.h"
-#include "plan/planned_stage.h"
-#include "plan/result_shape.h"
-#include "plan/stage_output.h"
+#include "plan/lowering/planned_stage.h"
 
 namespace rs {
 // What a further input of a job with joins was resolved to when the job first started.

@@ -8,7 +8,7 @@
 #include "format/packed_file.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/partitioned_output.h"
+#include "plan/bind/partitioned_output.h"
 #include "spark/driver.h"
 #include "spark/ends/live.h"
 

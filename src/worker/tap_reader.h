@@ -9,7 +9,7 @@
 
 #include "engine/chunk_router.h"
 #include "io/network.h"
-#include "plan/stage_output.h"
+#include "plan/bind/stage_output.h"
 #include "worker/tap_message.h"
 
 namespace rs {

@@ -14,8 +14,8 @@
 #include "control/job_decision.h"
 #include "control/layout.h"
 #include "io/sim/wire.h"
-#include "plan/parse_job.h"
 #include "plan/plan.h"
+#include "plan/syntax/parse_job.h"
 #include "worker/node_message.h"
 #include "worker/task_process.h"
 

@@ -9,7 +9,7 @@
 #include "cli/client/classic.h"
 #include "cli/client/options.h"
 #include "plan/job.h"
-#include "plan/words.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

@@ -9,9 +9,9 @@
 #include "cli/client/submit_table.h"
 #include "cli/notes.h"
 #include "connectors/file/inputs.h"
-#include "plan/external_plan.h"
-#include "plan/job_text.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

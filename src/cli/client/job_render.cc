@@ -9,8 +9,8 @@
 #include "cli/format.h"
 #include "cli/table.h"
 #include "plan/job.h"
-#include "plan/scripts/command_files.h"
-#include "plan/words.h"
+#include "plan/programs/command_files.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

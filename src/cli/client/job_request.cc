@@ -14,10 +14,10 @@
 #include "cli/local_programs.h"
 #include "cli/options.h"
 #include "cli/values.h"
-#include "plan/job_text.h"
-#include "plan/lookup_tables.h"
-#include "plan/recognize_operators.h"
-#include "plan/time/pending_time.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/bind/pending_time.h"
+#include "plan/programs/recognize_operators.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

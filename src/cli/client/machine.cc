@@ -11,7 +11,7 @@
 #include "io/path.h"
 #include "node/config.h"
 #include "node/machines/setup.h"
-#include "plan/identity.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include "cli/client/failover.h"
 #include "cli/client/job_request.h"
 #include "cli/client/jobs.h"
-#include "plan/external_plan.h"
+#include "plan/bind/external_plan.h"
 
 namespace rs {
 namespace {

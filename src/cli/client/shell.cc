@@ -13,7 +13,7 @@
 #include "cli/help.h"
 #include "cli/values.h"
 #include "io/path.h"
-#include "plan/words.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

@@ -11,7 +11,7 @@
 #include "cli/client/api_client.h"
 #include "cli/client/classic.h"
 #include "cli/client/fields.h"
-#include "plan/words.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

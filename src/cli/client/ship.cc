@@ -16,9 +16,9 @@
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
 #include "operators/lookup/lookup.h"
-#include "plan/job_text.h"
-#include "plan/lookup_tables.h"
-#include "plan/scripts/bundle.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/programs/bundle.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/parquet_ends.h"
 
 namespace rs {

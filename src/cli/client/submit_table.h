@@ -5,7 +5,7 @@
 
 #include "cli/client/api_client.h"
 #include "cli/client/local_file.h"
-#include "plan/cluster_check.h"
+#include "plan/lowering/cluster_check.h"
 #include "plan/table/cluster_table.h"
 
 namespace rs {

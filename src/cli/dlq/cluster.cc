@@ -18,7 +18,7 @@
 #include "control/submitted_job.h"
 #include "format/file_view.h"
 #include "format/text/scan.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

@@ -28,11 +28,11 @@
 #include "format/text/utf8_bytes.h"
 #include "io/path.h"
 #include "operators/program_traits.h"
-#include "plan/identity.h"
 #include "plan/plan.h"
-#include "plan/recognize_operators.h"
+#include "plan/programs/recognize_operators.h"
+#include "plan/syntax/words.h"
 #include "plan/table/columns.h"
-#include "plan/words.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -9,8 +9,8 @@
 #include "embedded/state.h"
 #include "engine/chunk.h"
 #include "io/path.h"
-#include "plan/job_text.h"
-#include "plan/words.h"
+#include "plan/syntax/job_text.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "cli/dlq/store.h"
 #include "connectors/postgres/rejections.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

@@ -23,9 +23,9 @@
 #include "format/packing.h"
 #include "io/surroundings.h"
 #include "node/client_machine.h"
-#include "plan/inputs.h"
-#include "plan/job_file.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/syntax/job_file.h"
 #include "plan/table/ends.h"
 
 namespace rs {

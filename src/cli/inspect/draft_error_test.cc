@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "plan/job_file.h"
-#include "plan/words.h"
+#include "plan/syntax/job_file.h"
+#include "plan/syntax/words.h"
 
 namespace rs {
 namespace {

@@ -13,7 +13,7 @@
 #include "cli/inspect/row_table.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
-#include "plan/inputs.h"
+#include "plan/bind/inputs.h"
 #include "storage/start.h"
 
 namespace rs {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "cli/client/fields.h"
-#include "plan/stage_output.h"
+#include "plan/bind/stage_output.h"
 
 namespace rs {
 constexpr size_t kMaxJsonColumns = 64;  // Further keys of JSON records are not shown.

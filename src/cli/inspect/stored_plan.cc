@@ -13,8 +13,8 @@
 #include "node/jobs/updated_plan.h"
 #include "operators/lookup/lookup.h"
 #include "operators/verb.h"
-#include "plan/inputs.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
 #include "plan/table/ends.h"
 

@@ -6,8 +6,8 @@
 
 #include "cli/inspect/inspector.h"
 #include "control/submitted_job.h"
+#include "plan/bind/stage_output.h"
 #include "plan/job.h"
-#include "plan/stage_output.h"
 #include "plan/table/cluster_table.h"
 
 namespace rs {

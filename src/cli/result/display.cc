@@ -10,7 +10,7 @@
 #include "cli/format.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
-#include "plan/rows/spelling.h"
+#include "plan/syntax/spelling.h"
 
 namespace rs {
 namespace {

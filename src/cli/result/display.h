@@ -9,8 +9,8 @@
 #include "cli/client/backend.h"
 #include "cli/console.h"
 #include "cli/progress.h"
+#include "plan/bind/result_shape.h"
 #include "plan/job.h"
-#include "plan/result_shape.h"
 
 namespace rs {
 class ResultDisplay {

@@ -7,9 +7,9 @@
 #include "base/check.h"
 #include "engine/chunk_router.h"
 #include "format/text/scan.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
-#include "plan/rows/spelling.h"
+#include "plan/syntax/spelling.h"
 
 namespace rs {
 namespace {

@@ -5,7 +5,7 @@
 #include "api/inspection_service.h"
 #include "cli/run_ui/local_job.h"
 #include "embedded/run_view.h"
-#include "plan/stage_output.h"
+#include "plan/bind/stage_output.h"
 
 namespace rs {
 class LocalResults final : public InspectionService {

@@ -7,7 +7,7 @@
 
 namespace rs::postgres {
 namespace {
-// The planner applies `key` and `mode` (plan/rows/sink_table.h).
+// The planner applies `key` and `mode` (plan/bind/sink_table.h).
 constexpr Setting kSettings[] = {
     {"key", "COLUMN,...", "replace rows by these columns (default: `by` and window)",
      [](std::string_view value) {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "node/jobs/job_answers.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "plan/external_plan.h"
-#include "plan/inputs.h"
-#include "plan/job_text.h"
-#include "plan/kafka_ends.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/kafka_ends.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {

@@ -15,9 +15,9 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
-#include "plan/external_plan.h"
-#include "plan/inputs.h"
-#include "plan/kafka_ends.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/kafka_ends.h"
 #include "plan/table/columns.h"
 
 namespace rs {

@@ -17,8 +17,8 @@
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "plan/job.h"
+#include "plan/lowering/planned_stage.h"
 #include "plan/plan.h"
-#include "plan/planned_stage.h"
 
 namespace rs {
 class Submission {

@@ -9,12 +9,12 @@
 #include "base/error.h"
 #include "control/layout.h"
 #include "operators/rows/rows.h"
-#include "plan/inputs.h"
-#include "plan/job_change.h"
-#include "plan/job_text.h"
+#include "plan/bind/inputs.h"
 #include "plan/plan.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
+#include "plan/update/job_change.h"
 
 namespace rs {
 namespace {

@@ -8,7 +8,7 @@
 #include "api/job_service.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
-#include "plan/lookup_tables.h"
+#include "plan/bind/lookup_tables.h"
 
 namespace rs {
 struct UpdatedPlan {

@@ -9,8 +9,8 @@
 #include "operators/identity/identity.h"
 #include "operators/program_traits.h"
 #include "operators/rows/rows.h"
-#include "plan/rows/lower.h"
-#include "plan/rows/spelling.h"
+#include "plan/bind/bind_rows.h"
+#include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
 #include "rows/expr/syntax.h"
 

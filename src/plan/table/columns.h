@@ -7,10 +7,10 @@
 
 #include "operators/registry.h"
 #include "operators/table_columns.h"
+#include "plan/bind/result_shape.h"
+#include "plan/bind/stage_output.h"
+#include "plan/bind/timed_stage.h"
 #include "plan/job.h"
-#include "plan/result_shape.h"
-#include "plan/stage_output.h"
-#include "plan/time/timed_stage.h"
 
 namespace rs {
 // The columns that the stages name before one computes others, without those that are named by number.

@@ -12,7 +12,7 @@
 #include "connectors/file/inputs.h"
 #include "connectors/partitioned/partitioning.h"
 #include "format/parquet/types.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
 #include "storage/start.h"
 

@@ -4,11 +4,11 @@
 #include "base/error.h"
 #include "engine/selection.h"
 #include "format/table/record_view.h"
-#include "plan/identity.h"
-#include "plan/job_file.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_file.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
 #include "plan/table/recognize.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -12,7 +12,7 @@
 #include "connectors/s3/settings.h"
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
-#include "plan/job_text.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/parquet_ends.h"
 #include "spark/ends/live_kafka.h"
 #include "spark/ends/live_table.h"

@@ -16,8 +16,8 @@
 #include "format/text/python_text.h"
 #include "io/real/real.h"
 #include "operators/spark_writer.h"
-#include "plan/external_plan.h"
-#include "plan/kafka_ends.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/kafka_ends.h"
 #include "spark/ends/live_kafka_client.h"
 #include "storage/start.h"
 

@@ -9,8 +9,8 @@
 #include "embedded/run_table.h"
 #include "io/path.h"
 #include "io/real/real.h"
-#include "plan/inputs.h"
-#include "plan/job_text.h"
+#include "plan/bind/inputs.h"
+#include "plan/syntax/job_text.h"
 #include "spark/ends/live.h"
 
 namespace rs::spark {

@@ -15,7 +15,7 @@
 #include "format/text/python_text.h"
 #include "format/text/utf8_bytes.h"
 #include "operators/spark_writer.h"
-#include "plan/inputs.h"
+#include "plan/bind/inputs.h"
 #include "plan/table/parquet_ends.h"
 #include "plan/table/recognize.h"
 #include "spark/ends/storage.h"

@@ -9,7 +9,7 @@
 #include "operators/registry.h"
 #include "operators/spark_writer.h"
 #include "operators/table/row_builder.h"
-#include "plan/rows/spelling.h"
+#include "plan/syntax/spelling.h"
 #include "spark/stages/groups.h"
 #include "spark/stages/programs.h"
 #include "spark/stages/steps.h"

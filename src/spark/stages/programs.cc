@@ -10,9 +10,9 @@
 #include "format/text/python_text.h"
 #include "io/path.h"
 #include "operators/program_traits.h"
-#include "plan/beyond_line.h"
-#include "plan/scripts/bundle.h"
-#include "plan/scripts/shipped_path.h"
+#include "plan/programs/beyond_line.h"
+#include "plan/programs/bundle.h"
+#include "plan/programs/shipped_path.h"
 
 namespace rs::spark {
 namespace {

@@ -1,0 +1,70 @@
+#include "plan/bind/kafka_ends.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "connectors/kafka/stored.h"
+#include "operators/program_traits.h"
+#include "plan/table/columns.h"
+
+namespace rs {
+namespace {
+bool has_kafka_setting(const Settings& settings, const std::string& name, std::string_view value) {
+  return settings.contains(name) && settings.at(name) == value;
+}
+
+// True for a verb or a program that only selects or orders lines.
+bool only_selects_lines(const StageSpec& stage) {
+  const std::optional<VerbType> type = stage.type();
+  if (!type) return !stage.framed && program_traits(stage.argv[0]).selects_lines;
+  return type == VerbType::kKey || (selects_rows(*type) && type != VerbType::kTop);
+}
+
+bool copies_topic(const JobSpec& job) {
+  if (job.source.scheme != "kafka" || job.sink.scheme != "kafka") return false;
+  if (has_kafka_setting(job.source.settings, "format", "envelope") ||
+      has_kafka_setting(job.sink.settings, "format", "envelope"))
+    return false;
+  return std::ranges::all_of(job.stages, only_selects_lines);
+}
+}  // namespace
+
+// CSV, and lines that are written as a table, are converted and not copied.
+SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
+  SourceSpec source = job.source_of(input);
+  const bool reads_json = source.format == TableFormat::kJson;
+  if (job.former_ends || !copies_topic(job) || source.format == TableFormat::kCsv || job.sink.csv ||
+      (job.sink.json && !reads_json))
+    return source;
+  source.settings[kKafkaCopy] = job.sink.json ? "json" : reads_json ? "records" : "lines";
+  if (job.stages.empty()) source.settings.emplace("newline", "refuse");
+  return source;
+}
+
+SinkAddress sink_to_resolve(const JobSpec& job) {
+  SinkAddress sink = job.sink;
+  if (job.former_ends || sink.scheme != "kafka" || !job.sink.csv) return sink;
+  if (const StatusOr<TableStages> stages = resolve_columns(job); stages.ok())
+    sink.settings[kKafkaSeparator] = std::string(1, stages->sink_separator);
+  return sink;
+}
+
+void note_kafka_copy(const JobSpec& job, std::vector<std::string>* notes) {
+  if (!copies_topic(job)) return;
+  std::vector<std::string> lost, accepted_by;
+  if (!has_kafka_setting(job.sink.settings, "key", "none")) {
+    lost.emplace_back("the keys and headers of the messages that it reads");
+    if (!job.sink.settings.contains("key")) accepted_by.emplace_back("key=none after the sink");
+  }
+  if (const Settings settings = source_to_resolve(job, 0).settings;
+      settings.contains(kKafkaCopy) && !settings.contains("newline")) {
+    lost.emplace_back("a line feed at the end of a text value");
+    accepted_by.emplace_back("newline=drop after the source");
+  }
+  if (lost.empty()) return;
+  notes->push_back(
+      absl::StrCat("this copy drops ", absl::StrJoin(lost, ", and "), "; format=envelope after both topics keeps them",
+                   accepted_by.empty() ? "" : ". To accept that, add ", absl::StrJoin(accepted_by, " and ")));
+}
+}  // namespace rs

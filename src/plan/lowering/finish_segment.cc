@@ -1,0 +1,193 @@
+#include "plan/lowering/finish_segment.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "engine/chunk.h"
+
+namespace rs {
+namespace {
+// In one process credit is memory that a receiver may owe while it waits for the disk, 40 ms at 0.8 GB/s. Of many
+// channels together it is at most an eighth of the memory.
+constexpr uint64_t kCreditBytes = 32u << 20;
+constexpr uint64_t kCreditShare = 8;
+constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
+constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
+// A join keeps the rows by which one input is ahead of the other, and a split of a sparse input spans a long time.
+constexpr uint64_t kTimedJoinSplitBytes = 256u << 10;
+
+// On a cluster a commit takes about a millisecond and several syncs, and what is on its way between two tasks has to
+// fit into a socket's queue.
+constexpr uint64_t kClusterCreditBytes = 4u << 20;
+constexpr uint64_t kClusterEpochBytes = 8u << 20;          // of each source, while the job is behind
+constexpr uint64_t kClusterCountedEpochBytes = 32u << 20;  // the same where keys are counted: fewer state changes
+// For each split a replica also reads the entries of the file around it, so long splits cost less; but it takes several
+// for each source to share the work out evenly.
+constexpr uint64_t kClusterSplitBytes = 4u << 20;  // at most
+constexpr uint64_t kClusterSplits = 8;             // for each source, if they are no shorter than kSplitBytes then
+constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
+// Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
+// more latency than this minimum age, which puts two watches into one epoch.
+constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
+// Messages arrive one by one. With shorter epochs, the window (E7) would be used up during one commit of a sink.
+constexpr int64_t kPartitionedLiveNs = 8'000'000;
+constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sync must not stop it
+
+class SegmentFinisher {
+ public:
+  SegmentFinisher(PlannedSegment segment, const ClusterOptions* cluster, JobPlan* plan)
+      : job_(segment.job),
+        options_(segment.options),
+        table_(segment.table),
+        traits_(segment.traits),
+        end_(std::move(segment.end)),
+        graph_(std::move(segment.graph)),
+        cluster_(cluster),
+        plan_(*plan) {
+    RS_CHECK(!end_.tasks.empty() && end_.input == 0, "all inputs have been joined into the first one");
+  }
+
+  void finish(const SinkSpecPhysical& sink) {
+    RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
+    if (!traits_.aggregates || graph_.has_watermarks)
+      graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
+    if (!graph_.joined.empty() && traits_.has_clock) graph_.policy.split_bytes = kTimedJoinSplitBytes;
+    if (plan_.segments.empty()) pace_followed_cluster();
+    add_quarantine();
+    link_groups(end_, add_group(TaskKind::kSink, 1, "sink", &graph_), {}, &graph_);
+    graph_.tasks.back().sink = sink;
+    const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
+    graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
+    fit_epochs_to_sink();
+    plan_.segments.push_back(std::move(graph_));
+  }
+
+  // Tasks of the last stage that need not wait for each other, or write files of their own, have a sink each, in their
+  // own process. Else one sink puts their lines in order.
+  std::vector<std::vector<TaskId>> finish_on_cluster() {
+    add_quarantine();
+    const bool to_folder = cluster_->output.ends_with('/');
+    const auto sink_of = [&](size_t number) {
+      const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
+      return token_sink(cluster_->output + part);
+    };
+    const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
+    const bool paired = cluster_->classic || to_folder || (end_.tasks.size() == 1 && !grows);
+    std::vector<std::vector<TaskId>> processes = add_cluster_sinks(end_, paired, sink_of, &graph_);
+    graph_.memory_bytes = cluster_->memory_bytes;
+    pace_on_cluster();
+    fit_epochs_to_sink();
+    plan_.segments.push_back(std::move(graph_));
+    return processes;
+  }
+
+  void finish_with_sink() {
+    if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
+    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
+    sink.partitioning = table_.partitioning;
+    sink.parquet = table_.parquet;
+    if (job_.sink.is_stdout() || options_.sink_is_stream) {
+      sink.mode = SinkMode::kStream;
+    } else if (!options_.state) {
+      sink.mode = SinkMode::kTemporary;
+    } else if (traits_.aggregates && !emits_changes() && sink.partitioning.empty()) {
+      sink.mode = SinkMode::kFinal;
+    } else {
+      const bool again = !traits_.aggregates && !traits_.batch_programs && !traits_.operators && !traits_.passes_rows &&
+                         job_.source.connector().repeatable;
+      sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
+    }
+    finish(sink);
+  }
+
+ private:
+  bool emits_changes() const { return options_.emit_changes || job_.unbounded(); }
+
+  // All tasks send there what they refuse, and the rows that are late. After a program that is one process, the next
+  // part of the job has a file of its own.
+  void add_quarantine() {
+    const bool only_late = options_.quarantine.empty();
+    const std::string& base = only_late ? options_.late_rows : options_.quarantine;
+    if (base.empty() || (only_late && !traits_.has_clock)) return;
+    const size_t part = plan_.segments.size() + 1;
+    const SinkMode stateless = only_late ? SinkMode::kStream : SinkMode::kTemporary;
+    const SinkMode local = options_.state ? SinkMode::kAppend : stateless;
+    const std::string path = part == 1 ? base : absl::StrCat(base, ".", part);
+    add_quarantine_sink({.mode = cluster_ ? SinkMode::kToken : local, .path = path}, &graph_);
+    if (traits_.has_clock) plan_.late_rows = path;
+    graph_.quarantines_only_late_rows = only_late;
+    RS_CHECK(options_.max_line_bytes <= kLargestLineLimitBytes, "what passes can be read");
+    if (!only_late) graph_.read_line_bytes = kLargestLineLimitBytes;
+  }
+
+  void fit_epochs_to_sink() {
+    const uint64_t of_each_source = job_.sink.connector().epoch_bytes / graph_.sources.size();
+    graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, of_each_source);
+  }
+
+  SinkSpecPhysical token_sink(std::string name) const {
+    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
+    sink.partitioning = table_.partitioning;
+    sink.table_shape = table_.table_shape;
+    sink.parquet = table_.parquet;
+    if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
+    sink.rejects_rows = job_.sink.connector().rejects_rows;
+    if (job_.sink.is_external() && !cluster_) sink.header = table_.header;  // An update must keep it.
+    return sink;
+  }
+
+  // A source that follows the cluster spaces its splits itself (connectors/watch_timer.h), so an epoch need not age.
+  void pace_followed_cluster() {
+    const auto is_paced = [](const SourceSpec& source) { return source.on_cluster() || !source.unbounded(); };
+    if (job_.unbounded() && is_paced(job_.source) && std::ranges::all_of(job_.joined, is_paced) && options_.rate == 0 &&
+        !traits_.batch_programs) {
+      const int64_t unspaced_ns = job_.source.connector().partitioned ? kPartitionedLiveNs : 0;
+      graph_.policy.live_min_ns = cluster_ && traits_.operators ? kClusterOperatorLiveNs : unspaced_ns;
+    }
+  }
+
+  void pace_on_cluster() {
+    graph_.credit_bytes = kClusterCreditBytes;
+    SourcePolicy& policy = graph_.policy;
+    const bool counted = traits_.aggregates ? !emits_changes() : graph_.has_watermarks && !job_.unbounded();
+    const uint64_t bytes = counted ? kClusterCountedEpochBytes : kClusterEpochBytes;
+    if (graph_.has_watermarks) policy.epoch_made_bytes = kClusterEpochBytes;
+    policy.epoch_bytes = std::min(policy.epoch_bytes, bytes);
+    uint64_t input = 0;
+    for (size_t i = 0; i < graph_.inputs(); ++i)
+      for (const InputFile& file : graph_.files_of(i)) input += file.at_start.size;
+    input = job_.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
+    policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes, kClusterSplitBytes);
+    policy.live_min_ns = std::max(policy.live_min_ns, kClusterLiveNs);
+    policy.live_max_ns = std::max(policy.live_max_ns, kClusterLiveMostNs);
+    if (policy.rate > 0) graph_.window_epochs = kClusterShortEpochs;
+    pace_followed_cluster();
+  }
+
+  const JobSpec& job_;
+  const PlanOptions& options_;
+  const TableStages& table_;
+  const SegmentTraits traits_;
+  const PipelineEnd end_;
+  Graph graph_;
+  const ClusterOptions* const cluster_;  // Null if the job runs in one process.
+  JobPlan& plan_;
+};
+}  // namespace
+
+void finish_before_program(PlannedSegment segment, JobPlan* plan) {
+  SegmentFinisher(std::move(segment), nullptr, plan).finish({.mode = SinkMode::kStream});
+}
+
+void finish_with_sink(PlannedSegment segment, JobPlan* plan) {
+  SegmentFinisher(std::move(segment), nullptr, plan).finish_with_sink();
+}
+
+std::vector<std::vector<TaskId>> finish_on_cluster(PlannedSegment segment, const ClusterOptions& cluster,
+                                                   JobPlan* plan) {
+  return SegmentFinisher(std::move(segment), &cluster, plan).finish_on_cluster();
+}
+}  // namespace rs

@@ -1,0 +1,678 @@
+#include "plan/plan.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/external/csv_layout.h"
+#include "connectors/external/external.h"
+#include "engine/chunk.h"
+#include "engine/framed/operator_process.h"
+#include "operators/by/by.h"
+#include "operators/program_traits.h"
+#include "operators/registry.h"
+#include "operators/words/words.h"
+#include "plan/bind/effects.h"
+#include "plan/bind/external_plan.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/kafka_ends.h"
+#include "plan/bind/multiline.h"
+#include "plan/bind/pending_time.h"
+#include "plan/lowering/finish_segment.h"
+#include "plan/lowering/task_graph.h"
+#include "plan/lowering/time_flow.h"
+#include "plan/programs/beyond_line.h"
+#include "plan/syntax/spelling.h"
+#include "plan/syntax/words.h"
+#include "plan/table/columns.h"
+#include "plan/table/ends.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a spawn, about 1 ms for a C program
+constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
+constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives timers and `expire` an epoch.
+constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
+constexpr uint64_t kClusterMemoryBytes = 1u << 30;   // Half of it is for `sort`, which spills into the job's directory.
+
+class Planner {
+ public:
+  Planner(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options,
+          const ClusterOptions* cluster = nullptr)
+      : job_(job), files_(files), options_(options), cluster_(cluster) {
+    RS_CHECK(options.cores > 0, "a machine has a core");
+  }
+
+  StatusOr<JobPlan> plan() {
+    plan_.notes = job_.notes;
+    if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
+    note_kafka_copy(job_, &plan_.notes);
+    if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
+    RS_ASSIGN_OR_RETURN(table, resolve_columns(job_, options_.former_text_rules, options_.no_chain));
+    table_ = std::move(table);
+    plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());
+    plan_.result = table_.result;
+    plan_.outputs = std::move(table_.outputs);
+    if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
+    RS_RETURN_IF_ERROR(start_inputs());
+    place_output(0);
+    for (index_ = 0; index_ < job_.stages.size(); ++index_) {
+      const StageSpec& spec = job_.stages[index_];
+      input_ = spec.input;
+      plan_.stages.push_back({.text = spec.text, .input = spec.input, .joins = spec.joins});
+      append_row_verbs();
+      const size_t segments = plan_.segments.size();
+      RS_RETURN_IF_ERROR(stage(spec));
+      if (table_.checks.contains(index_)) append(table_.checks.at(index_));
+      place_output(index_ + 1);
+      if (plan_.segments.size() > segments) continue;  // a program between two of them
+      for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
+      if (!graph_.joined.empty() && group() == graph_.sources)
+        graph_.source_stages.push_back(static_cast<uint32_t>(index_));
+    }
+    input_ = 0;
+    append_row_verbs();
+    if (table_.write) append(table_.write);
+    if (const VerbPtr writer = record_writer(job_); writer && table_.partitioning.empty()) append(writer);
+    if (cluster_) {
+      processes_ = finish_on_cluster(segment(), *cluster_, &plan_);
+    } else {
+      finish_with_sink(segment(), &plan_);
+    }
+    RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
+    return std::move(plan_);
+  }
+  std::vector<std::vector<TaskId>> processes() const { return processes_; }
+
+ private:
+  // The rows of one source, up to the join that takes them or up to the sink.
+  struct Pipeline {
+    PipelineEnd end;
+    TimeFlow time;
+    bool keyed = false;                   // Its batches bring keys of their own.
+    FieldSpec key = {};                   // Where the next aggregate finds its key.
+    bool sorted = false;                  // A program that gets the whole input has been planned.
+    const StageSpec* updating = nullptr;  // The last stage whose rows replace earlier ones.
+  };
+  Pipeline& pipeline() { return pipelines_[input_]; }
+  const Pipeline& pipeline() const { return pipelines_[input_]; }
+  const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
+
+  PlannedSegment segment() { return {job_, options_, table_, segment_, pipeline().end, std::move(graph_)}; }
+
+  // Records that this output, or what it is computed from, passes at the present end of the chain.
+  void place_output(size_t number) {
+    if (!job_.describes_outputs) return;
+    StageOutput& output = plan_.outputs[number];
+    output.task = group().front();
+    output.input = pipeline().end.input;
+    output.position = static_cast<uint32_t>(chain_of_input(task(output.task), output.input).size());
+  }
+
+  ResolvedInput resolved(size_t input) const {
+    if (input == 0) return {files_, options_.source_config, options_.packed};
+    return input <= options_.joined.size() ? options_.joined[input - 1] : ResolvedInput();
+  }
+
+  StatusOr<JoinedInput> bind_input(size_t input) const {
+    const SourceSpec& source = job_.source_of(input);
+    ResolvedInput found = resolved(input);
+    JoinedInput bound{.source = {.connector = source.scheme,
+                                 .config = std::move(found.config),
+                                 .packed = found.packed,
+                                 .endless = source.unbounded()},
+                      .files = std::move(found.files)};
+    if (source.is_external() || (source.on_cluster() && bound.files.empty()))
+      for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
+    RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
+    if (source.is_external() && source.format == TableFormat::kCsv && source.table && !job_.former_ends)
+      bound.source.config = with_csv_layout(std::move(bound.source.config), csv_layout(*source.table));
+    if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
+    RS_CHECK(bound.files.size() == source.table->files.size(), "each file of the table was looked at");
+    for (size_t i = 0; i < bound.files.size(); ++i) bound.files[i].records = source.table->files[i];
+    return bound;
+  }
+
+  Status start_inputs() {
+    for (size_t input = 0; input < job_.inputs(); ++input) pipelines_.push_back({{}, TimeFlow(job_.source_of(input))});
+    RS_ASSIGN_OR_RETURN(first, bind_input(0));
+    plan_.source_tasks = source_count();
+    start_segment(std::move(first.source), plan_.source_tasks);
+    graph_.files = std::move(first.files);
+    graph_.sink_keeps_logs =
+        job_.sink.connector().keeps_logs && job_.source.connector().names_logs && table_.timed.empty();
+    if (table_.read) append(table_.read);
+    for (const TaskId id : graph_.sources) task(id).joined_chains.resize(job_.joined.size());
+    for (input_ = 1; input_ < job_.inputs(); ++input_) {
+      RS_ASSIGN_OR_RETURN(joined, bind_input(input_));
+      graph_.joined.push_back(std::move(joined));
+      pipeline().end = {graph_.sources, input_};
+      if (const VerbPtr& read = table_.joined_reads[input_ - 1]) append(read);
+    }
+    input_ = 0;
+    return Ok();
+  }
+
+  // True if the source tasks keep a clock for each partition of this input.
+  bool has_source_clock(size_t input) const {
+    for (size_t i = 0; i < job_.stages.size(); ++i) {
+      const StageSpec& stage = job_.stages[i];
+      if (stage.input != input && !(stage.is_join() && stage.joins == input)) continue;
+      if (table_.timed.contains(i))
+        return pipelines_[input].time.needs_clock(table_.timed.at(i).uses.at(stage.input == input ? 0 : 1));
+      if (!is_stateless(stage)) break;
+    }
+    return false;
+  }
+
+  // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
+  // of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
+  // partitioned. They share a rate only with a state, whose rate may differ between starts.
+  uint32_t source_count() const {
+    if (options_.sources > 0) return options_.sources;
+    size_t most = 1, partitioned = 0;
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      const SourceSpec& source = job_.source_of(input);
+      const ResolvedInput found = resolved(input);
+      partitioned += source.connector().partitioned ? 1 : 0;
+      const bool file_on_stdin = source.is_stdin() && !found.files.empty();
+      const bool pinned = has_source_clock(input) && !source.connector().partitioned;
+      if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
+      const uint32_t partitions =
+          source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
+      most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
+    }
+    if (partitioned > 0 && (partitioned < job_.inputs() || (options_.rate > 0 && !options_.state))) return 1;
+    if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
+    const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
+                         job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
+    const uint32_t wanted = written && is_stateless(job_.stages[0]) ? job_.stages[0].parallel : options_.cores;
+    return static_cast<uint32_t>(std::min<size_t>(wanted, most));
+  }
+
+  StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
+    const auto index = static_cast<size_t>(&stage - job_.stages.data());
+    if (table_.stand_ins.contains(index)) return ParsedVerb(table_.stand_ins.at(index));
+    const VerbPtr& resolved = table_.verbs[index];
+    return resolved ? ParsedVerb(resolved) : parse_verb(stage.argv, options_.former_text_rules, job_.former_tables);
+  }
+
+  VerbPtr built_in(const StageSpec& stage) const {  // Null if a program does it.
+    if (stage.kind != StageSpec::Kind::kVerb) return nullptr;
+    const StatusOr<ParsedVerb> parsed = verb_of(stage);
+    return parsed.ok() && std::holds_alternative<VerbPtr>(*parsed) ? std::get<VerbPtr>(*parsed) : nullptr;
+  }
+
+  bool is_stateless(const StageSpec& stage) const {
+    const VerbPtr verb = built_in(stage);
+    return verb && !verb->traits().stateful;
+  }
+
+  PlannedStage& planned() { return plan_.stages.back(); }
+  TaskSpec& task(TaskId id) { return graph_.tasks[id.value]; }
+
+  void start_segment(SourceBinding source, uint32_t sources) {
+    graph_ = {};
+    graph_.former_text_rules = options_.former_text_rules;
+    graph_.job_id = options_.job_id;
+    graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
+    graph_.program_limits = options_.program_limits;
+    graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
+    graph_.source = std::move(source);
+    if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
+    pipeline().end = add_group(TaskKind::kSource, sources, "source", &graph_);
+    graph_.sources = group();
+    segment_ = {};
+    pipeline().keyed = false;
+    pipeline().key = {};
+  }
+
+  // Adds a group of tasks after the present one, and connects every task with every one.
+  void connect(TaskKind kind, uint32_t count, const OutputSpec& shape, const std::string& name) {
+    const PipelineEnd next = add_group(kind, count, name, &graph_);
+    link_groups(pipeline().end, next, shape, &graph_);
+    pipeline().end = next;
+  }
+
+  void tick_every(int64_t ns) {
+    int64_t& tick_ns = graph_.policy.tick_ns;
+    tick_ns = tick_ns == 0 ? ns : std::min(tick_ns, ns);
+  }
+
+  // Completes the output that feeds one input of the current stage. `side` is 1 for the right input of a join.
+  StatusOr<OutputSpec> feed(OutputSpec output, size_t side, bool prompt) {
+    const StageSpec& stage = job_.stages[index_];
+    Pipeline& from = pipelines_[side == 0 ? stage.input : stage.joins];
+    if (const auto timed = table_.timed.find(index_); timed != table_.timed.end()) {
+      if (from.updating != nullptr && !timed->second.takes_updates) return refuse_updates(*from.updating, stage);
+      const std::optional<TimeUse>& use = timed->second.uses.at(side);
+      const std::string note = from.time.enter_timed_stage(use, &output);
+      if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
+      if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
+        plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
+                              "`, because its watermark comes from an earlier stage");
+      graph_.has_watermarks = true;
+      segment_.has_clock |= output.clock.has_value();
+      const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
+      if (waits) tick_every(timed->second.takes_updates ? kTimerTickNs : kWindowTickNs);
+    }
+    from.time.pass_task(prompt);
+    return output;
+  }
+
+  Status refuse_updates(const StageSpec& updating, const StageSpec& stage) const {
+    const std::string message = absl::StrCat("`", updating.text, "` emits a row for each change, and `", stage.text,
+                                             "` would have to retract what it made of the earlier ones");
+    const std::string next = absl::StrCat("put a window before `", updating.text, "`, or ", final_result_advice());
+    return at_stage(job_, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
+  }
+
+  bool is_classic() const { return cluster_ && cluster_->classic; }
+
+  // One task of a stage that may grow gets its lines as several would.
+  Routing spread(const StageSpec& stage, uint32_t count) const {
+    if (count == 1 && stage.parallel_most == 0) return Routing::kOne;
+    return is_classic() ? pipeline().keyed ? Routing::kHash : Routing::kSpread : Routing::kRotate;
+  }
+
+  Status stage(const StageSpec& stage) {
+    if (stage.framed) return framed_operator(stage);
+    if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
+    StatusOr<ParsedVerb> parsed = verb_of(stage);
+    if (!parsed.ok()) return parsed.status();
+    if (const auto* stand_in = std::get_if<StandIn>(&*parsed)) {
+      planned().note = stand_in->why;
+      return program(stage, bounded(*stand_in), stand_in);
+    }
+    const VerbPtr& verb = std::get<VerbPtr>(*parsed);
+    planned().kind = "verb";
+    return verb->traits().stateful ? aggregate(stage, verb) : stateless(stage, verb);
+  }
+
+  bool spills(const StageSpec& stage) const {
+    if (stage.kind != StageSpec::Kind::kVerb) return false;
+    const StatusOr<ParsedVerb> parsed = verb_of(stage);
+    return parsed.ok() && std::holds_alternative<StandIn>(*parsed) &&
+           std::get<StandIn>(*parsed).spill_options != nullptr;
+  }
+
+  // The programs that spill to disk share half of the memory.
+  std::vector<std::string> bounded(const StandIn& program) const {
+    std::vector<std::string> argv = program.argv;
+    if (program.spill_options == nullptr) return argv;
+    const auto sharers = std::ranges::count_if(job_.stages, [this](const StageSpec& stage) { return spills(stage); });
+    RS_CHECK(sharers > 0, "one of the stages is this one");
+    const uint64_t share = options_.memory_bytes / 2 / static_cast<uint64_t>(sharers);
+    const std::vector<std::string> limits = program.spill_options(share, options_.temp_folder);
+    argv.insert(argv.begin() + 1, limits.begin(), limits.end());
+    return argv;
+  }
+
+  bool next_groups_by_key() const {
+    const size_t index = next_stage(job_, index_);
+    if (options_.no_chain || index == job_.stages.size()) return false;
+    const VerbPtr next = built_in(job_.stages[index]);
+    return next && next->traits().stateful && next->key();
+  }
+
+  bool is_operator(size_t index) const { return index < job_.stages.size() && job_.stages[index].framed; }
+
+  Status cannot_rescale(const StageSpec& stage) const {
+    return at_stage(
+        job_, stage,
+        make_error(ErrorId::kBadParallel, "a stage on the way to a window or a join has no tasks of its own",
+                   {{"next", "give the range of tasks to the aggregate or the join instead"}}));
+  }
+
+  Status stateless(const StageSpec& stage, const VerbPtr& verb) {
+    const auto present = static_cast<uint32_t>(group().size());
+    uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : present;
+    // The key that the classic command gives an operator is not one of its stages (add_classic_keys).
+    const bool keys_operator =
+        is_classic() && verb->key() && stage.parallel == 0 && is_operator(next_stage(job_, index_));
+    bool alone = (options_.no_chain && !keys_operator) || wanted != present || stage.parallel_most > 0;
+    if (table_.chained.contains(index_)) {
+      if (stage.parallel_most > 0 && !is_classic()) return cannot_rescale(stage);
+      if (wanted != present && !is_classic())
+        plan_.notes.push_back(absl::StrCat("`", stage.text, "` runs in the ", present,
+                                           present == 1 ? " task" : " tasks",
+                                           " before it, because a window or a join needs the rows in their order"));
+      alone = false;
+    }
+    if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
+    planned().tasks = static_cast<uint32_t>(group().size());
+    planned().chained = !alone;
+    if (table_.fused.contains(index_)) {
+      planned().kind = "verb, on rows";
+      planned().note = table_.fused.at(index_);
+      return Ok();
+    }
+    // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the
+    // batches bring keys of an earlier one.
+    if (const std::optional<FieldSpec> key = verb->key(); key && next_groups_by_key() && !pipeline().keyed) {
+      pipeline().key = *key;
+      if (job_.describes_outputs && key->kind == FieldSpec::Kind::kWords) plan_.outputs[index_ + 1].finish = {verb};
+      return Ok();
+    }
+    append(verb);
+    const KeyEffect keys = verb->traits().keys;
+    if (keys == KeyEffect::kSets) pipeline().keyed = true;
+    if (keys == KeyEffect::kDrops) pipeline().keyed = false;
+    // The word stays the key though its line is changed.
+    if (keys == KeyEffect::kSplits && !value_is_key()) append(by_verb({}));
+    return Ok();
+  }
+
+  // True if the lines need no separate keys: they reach the next aggregate unchanged, and no operator wants the keys.
+  bool value_is_key() {
+    pipeline().keyed = is_classic();  // there it is spread by key at once
+    if (pipeline().keyed) return false;
+    for (size_t i = next_stage(job_, index_); i < job_.stages.size(); i = next_stage(job_, i)) {
+      pipeline().keyed = is_operator(i);
+      if (pipeline().keyed) return false;
+      const VerbPtr verb = built_in(job_.stages[i]);
+      if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
+      pipeline().keyed = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
+      if (pipeline().keyed) return false;
+    }
+    return true;
+  }
+
+  void append(const VerbPtr& verb) { append_operator(pipeline().end, verb, &graph_); }
+
+  // Appends what ends or begins a program on rows between the previous stage and the current one.
+  void append_row_verbs() {
+    if (!table_.before.contains(index_)) return;
+    for (const VerbPtr& verb : table_.before.at(index_)) {
+      append(verb);
+      if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps)
+        pipeline().keyed = keys == KeyEffect::kSets;
+    }
+  }
+
+  uint32_t task_count(const StageSpec& stage) const { return stage.parallel != 0 ? stage.parallel : options_.cores; }
+
+  // True if the tasks of the current stage get a clock (T7).
+  bool gets_clock() const {
+    size_t from = index_, next = next_stage(job_, from);
+    for (; next < job_.stages.size() && is_stateless(job_.stages[next]); next = next_stage(job_, next)) from = next;
+    if (!table_.timed.contains(next)) return false;
+    const size_t side = job_.stages[from].input == job_.stages[next].input ? 0 : 1;
+    const std::optional<TimeUse>& use = table_.timed.at(next).uses.at(side);
+    const uint32_t right = job_.stages[index_].joins;
+    return pipeline().time.needs_clock(use) || (right != 0 && pipelines_[right].time.needs_clock(use));
+  }
+
+  // A task to which no key is hashed would have a clock without a watermark, and hold all windows open.
+  uint32_t keyed_task_count(const StageSpec& stage) {
+    if (!gets_clock()) return task_count(stage);
+    if (stage.parallel == 0 || stage.by_default) return 1;
+    if (std::max(stage.parallel, stage.parallel_most) > 1)
+      plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
+    return stage.parallel;
+  }
+
+  Status aggregate(const StageSpec& stage, VerbPtr spec) {
+    const std::optional<FieldSpec> own_key = spec->key();
+    if (own_key && own_key->kind != FieldSpec::Kind::kLine) {  // `count csv:3` is `by csv:3 | count`
+      if (pipeline().keyed) append(by_verb(*own_key));
+      if (pipeline().key.kind == FieldSpec::Kind::kWords)
+        append(words_verb());  // The combiner no longer splits the lines.
+      plan_.keys_of_words |= pipeline().key.kind == FieldSpec::Kind::kWords;
+      pipeline().key = *own_key;
+    }
+    if (own_key) spec = spec->with_key(pipeline().key);
+    const std::string& name = stage.argv[0];
+    if (spec->traits().needs_end && emits_changes()) {
+      const char* const live =
+          stage.type() == VerbType::kTop ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
+      return make_error(ErrorId::kOptionClash, needs_end(name),
+                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
+    }
+    const OperatorTraits traits = spec->traits();
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = spec}, 0, traits.passes_rows));
+    if (stage.is_join()) output.combine = join_input_verb(*spec, 0);
+    if (pipeline().updating != nullptr && !is_classic())
+      plan_.notes.push_back(absl::StrCat(
+          "`", pipeline().updating->text, "` emits a row for each change, and `", stage.text,
+          "` takes each of them as a new row; for a result over the final values, ", final_result_advice()));
+    if (emits_changes() && !traits.passes_rows && stage.type() != VerbType::kDistinct) pipeline().updating = &stage;
+    const bool written = stage.parallel != 0 && !stage.by_default;
+    const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
+    const uint32_t count = single ? 1 : keyed_task_count(stage);
+    connect(TaskKind::kDurable, count, output, name);
+    if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
+    for (TaskId id : group()) {
+      task(id).fold = spec;
+      task(id).emit_changes = emits_changes();
+    }
+    planned().tasks = count;
+    planned().shuffled = planned().durable = true;
+    (traits.passes_rows ? segment_.passes_rows : segment_.aggregates) = true;
+    pipeline().keyed = false;
+    pipeline().key = {};
+    return Ok();
+  }
+
+  Status connect_right_input(const StageSpec& stage, const Verb& join) {
+    Pipeline& right = pipelines_[stage.joins];
+    const JoinFacts facts = join_facts(join);
+    const bool right_ends = job_.unbounded() ? right.time.ends_before_job() : right.time.ends();
+    if (facts.is_left && facts.keeps_all_rows && !right_ends)
+      return at_stage(job_, stage,
+                      make_error(ErrorId::kNeedsRetractions,
+                                 "a left join would have to retract a row without a match when its match comes later",
+                                 {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = join_input_verb(join, 1)}, 1, true));
+    for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
+    link_groups(right.end, pipeline().end, output, &graph_);
+    if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
+    if (facts.keeps_all_rows && !pipeline().time.ends() && !right.time.ends())
+      plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
+    pipeline().time.join(right.time);
+    pipeline().sorted = false;
+    return Ok();
+  }
+
+  bool emits_changes() const { return options_.emit_changes || job_.unbounded(); }
+
+  // How to turn the job's unbounded source into one that ends.
+  const char* bounded_input_advice() const {
+    RS_CHECK(job_.unbounded(), "only an unbounded source needs this advice");
+    const SourceSpec& source =
+        job_.source.unbounded() ? job_.source : *std::ranges::find_if(job_.joined, &SourceSpec::unbounded);
+    if (source.scheme == "stream") return "read the stream's current contents with until=end";
+    return source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
+                               : "read the current contents with file: instead of tail:";
+  }
+
+  std::string needs_end(const std::string& name) const {
+    return name + " produces its result only at the end of the input, " +
+           (job_.unbounded() ? "but this source never ends" : "so it cannot emit changes");
+  }
+
+  const char* final_result_advice() const { return job_.unbounded() ? bounded_input_advice() : "omit --emit changes"; }
+
+  // The inputs of a join share their epochs, so no program before it can end one segment and begin another.
+  bool precedes_join() const {
+    return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::is_join);
+  }
+
+  // How to run a program that needs all of its input in one process.
+  std::string whole_input_advice(const std::string& program) const {
+    if (precedes_join()) return "move it after the last join, or run it first and join its output";
+    const std::string how =
+        cluster_
+            ? "pipe the result into the program: rainstorm submit '...' | " + program
+            : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
+    if (!job_.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
+    return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(), " and ", how);
+  }
+
+  Status program(const StageSpec& stage, const std::vector<std::string>& argv, const StandIn* stand_in) {
+    ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
+    if (stand_in != nullptr) spec.env.push_back("LC_ALL=" + stand_in->locale);
+    spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
+    std::string name = argv[0].substr(argv[0].rfind('/') + 1);
+    if (program_traits(argv[0]).is_grep) spec.ok_exits = {0, 1};
+    const bool in_batches = options_.state || precedes_join();
+    if (!in_batches && stage.parallel == 0) {
+      planned().kind = "program, one process";
+      finish_before_program(segment(), &plan_);
+      plan_.programs.push_back(spec);
+      start_segment({.connector = "stdin"}, 1);
+      graph_.stream = "the output of " + argv[0];
+      pipeline().time.pass_program();
+      return Ok();
+    }
+    const bool sorts = in_batches && !job_.former_tables && (spec.spills || pipeline().sorted);
+    const bool single = stage.parallel_most == 0 && (stage.parallel <= 1 || stage.by_default);
+    if (sorts && single && !emits_changes()) return whole_input_program(std::move(spec), name);
+    if (looks_beyond_a_line(argv)) {
+      std::string command;
+      for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
+      if (sorts && emits_changes())
+        return make_error(ErrorId::kBeyondLine, needs_end(name), {{"next", final_result_advice()}});
+      return make_error(ErrorId::kBeyondLine,
+                        absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
+                        {{"next", sorts ? "omit the task count" : whole_input_advice(command)}});
+    }
+    planned().kind = "program, one process for each epoch";
+    graph_.policy.live_min_ns = kProgramEpochNs;
+    graph_.policy.live_max_ns = std::max(graph_.policy.live_max_ns, 2 * kProgramEpochNs);
+    segment_.batch_programs = true;
+    return add_program_tasks(stage, spec, name);
+  }
+
+  // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
+  Status whole_input_program(ProgramSpec spec, const std::string& name) {
+    spec.whole_input = pipeline().sorted = segment_.aggregates = true;
+    connect(TaskKind::kDurable, 1, {}, name);
+    pipeline().time.pass_task(false);
+    task(group()[0]).program = std::move(spec);
+    planned().kind = "program, one process at the end of the input";
+    planned().durable = true;
+    pipeline().keyed = false;
+    return Ok();
+  }
+
+  // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).
+  Status framed_operator(const StageSpec& stage) {
+    RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
+    planned().kind = absl::StrCat(stage.rows ? "operator on rows, " : "operator, ",
+                                  pipeline().keyed ? "with state for each key" : "without keys or state");
+    if (pipeline().keyed) tick_every(kTimerTickNs);
+    segment_.operators = true;
+    const std::string& path = stage.argv[0];
+    ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
+    if (stage.rows) spec.env.emplace_back(framed::kRowsVariable);
+    if (!stage.time.column.empty()) spec.env.emplace_back(framed::kEventTimeVariable);
+    return add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
+  }
+
+  Status add_program_tasks(const StageSpec& stage, const ProgramSpec& spec, const std::string& name) {
+    const uint32_t count = pipeline().keyed ? keyed_task_count(stage) : task_count(stage);
+    RS_CHECK(pipeline().key.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
+    const bool has_timers = spec.framed && pipeline().keyed;
+    RS_ASSIGN_OR_RETURN(output,
+                        feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, !has_timers));
+    connect(TaskKind::kDurable, count, output, name);
+    for (TaskId id : group()) task(id).program = spec;
+    uint64_t bytes = std::max<uint64_t>(1, kProgramEpochBytes / graph_.sources.size());
+    graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, bytes);
+    planned().tasks = count;
+    planned().shuffled = pipeline().keyed;
+    planned().durable = true;
+    pipeline().keyed = false;
+    return Ok();
+  }
+
+  // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
+  std::string meant_instead(const std::vector<std::string>& argv) const {
+    const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
+    if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
+      return "write join left, in this order";
+    if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
+    const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
+    return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
+  }
+
+  const JobSpec& job_;
+  const std::vector<InputFile>& files_;
+  const PlanOptions& options_;
+  const ClusterOptions* const cluster_;  // null: all of it runs in one process
+  std::vector<std::vector<TaskId>> processes_;
+  TableStages table_;
+  JobPlan plan_;
+  Graph graph_;
+  std::vector<Pipeline> pipelines_;  // For each input.
+  uint32_t input_ = 0;               // That of the current stage.
+  SegmentTraits segment_;
+  size_t index_ = 0;
+};
+}  // namespace
+
+std::vector<std::string> JobPlan::quarantines() const {
+  std::vector<std::string> paths;
+  for (const Graph& segment : segments) {
+    for (const TaskSpec& task : segment.tasks) {
+      if (task.sink && task.sink->refused && !segment.quarantines_only_late_rows) paths.push_back(task.sink->path);
+    }
+  }
+  return paths;
+}
+
+Status check_runs_here(const JobSpec& job) {
+  const auto needs_cluster = [](const char* what) {
+    return make_error(ErrorId::kBadScheme, what, {{"next", "run the same job with rainstorm submit '...'"}});
+  };
+  if (job.sink.on_cluster() && !job.sink.is_external() && job.sink.path.ends_with('/'))
+    return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
+  if (job.sink.is_local_file() && job.sink.path.ends_with('/'))
+    return make_error(ErrorId::kBadSink, "a directory cannot be a sink",
+                      {{"next", "specify a file in it, or use --engine spark, whose executors each write a part"}});
+  for (const StageSpec& stage : job.stages)
+    if (stage.parallel_most > 0)
+      return make_error(ErrorId::kBadParallel, absl::StrCat("`", stage.text, "`: a range of tasks requires a cluster"),
+                        {{"next", absl::StrCat("specify a fixed number, such as ", stage.parallel_most,
+                                               "x, or use rainstorm submit '...'")}});
+  return Ok();
+}
+
+StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options) {
+  RS_RETURN_IF_ERROR(check_runs_here(job));
+  return Planner(job, files, options).plan();
+}
+
+StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
+                                       const ClusterOptions& options) {
+  RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
+  RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
+  const std::string& output = job.sink.path;
+  if (job.sink.scheme == "hydfs" && (output.starts_with(".streams/") || output.starts_with(".stream-data/")))
+    return make_error(ErrorId::kFileName, "the name " + output + " is reserved for streams",
+                      {{"next", "write to the stream instead: > stream:NAME"}});
+  const PlanOptions common{.cores = options.tasks,
+                           .state = true,
+                           .emit_changes = options.emit_changes || options.classic,
+                           .no_chain = options.classic,
+                           .sources = options.sources,
+                           .rate = options.rate,
+                           .memory_bytes = kClusterMemoryBytes,
+                           .temp_folder = ".",
+                           .max_line_bytes = options.max_line_bytes,
+                           .quarantine = options.quarantine,
+                           .program_limits = options.program_limits,
+                           .source_config = options.source_config,
+                           .joined = options.joined,
+                           .late_rows = options.late_rows};
+  Planner planner(job, files, common, &options);
+  StatusOr<JobPlan> plan = planner.plan();
+  if (!plan.ok()) return plan.status();
+  RS_CHECK(plan->segments.size() == 1, "no program runs for the whole stream there");
+  return ClusterPlan{std::move(plan->segments[0]), planner.processes(),     std::move(plan->stages),
+                     std::move(plan->notes),       std::move(plan->result), std::move(plan->outputs)};
+}
+}  // namespace rs

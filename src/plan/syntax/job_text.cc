@@ -1,0 +1,221 @@
+#include "plan/syntax/job_text.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "format/text/utf8_bytes.h"
+#include "plan/bind/partitioned_output.h"
+#include "plan/plan.h"
+#include "plan/syntax/parse_job.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kActs = "*?[\\";  // in a pattern
+
+// `submit` uploads the rows of a Parquet file as JSON Lines.
+const char* format_text(const SourceSpec& source) {
+  if (source.parquet && source.scheme != "hydfs") return "parquet";
+  return source.format == TableFormat::kCsv ? "csv" : "json";
+}
+
+// What stands between `csv:` or `json:` and a path. A file needs its scheme only if its name could be taken for one.
+std::string inner_scheme(const std::string& scheme, const std::string& path) {
+  return scheme == "file" && path != "-" && !has_known_scheme(path) ? "" : scheme + ":";
+}
+
+std::string sink_format(const SinkSpec& sink) { return sink.parquet ? "parquet" : sink.csv ? "csv" : "json"; }
+
+bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
+
+// In a job file, the value of an external source or sink is a whole URL.
+template <class Address>
+std::string url_scheme(const Address& end) {
+  return end.is_external() ? end.scheme.substr(end.scheme.rfind(':') + 1) + ":" : "";
+}
+
+// A pattern as a word of a line: what acts stands bare, all else is quoted where it must be.
+std::string quote_pattern(const std::string& pattern) {
+  RS_CHECK(!pattern.empty(), "a pattern matches something");
+  std::string word;
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    const bool literal = pattern[i] == '\\' && i + 1 < pattern.size();
+    const char c = pattern[literal ? ++i : i];
+    const bool bare = !literal && std::string_view("*?[]!^-").find(c) != std::string_view::npos;
+    word += bare ? std::string(1, c) : literal ? absl::StrCat("'", std::string(1, c), "'") : quote_word({&c, 1});
+  }
+  return word;
+}
+
+// A program that a line would take for something else, unless `exec` says what it is.
+bool needs_exec(const StageSpec& stage) {
+  const std::string& name = stage.argv[0];
+  const bool digits = name[0] >= '0' && name[0] <= '9';
+  return stage.kind == StageSpec::Kind::kProgram && (is_verb(name) || name == "exec" || name == "operator" || digits ||
+                                                     name.find_first_of(":=") != std::string::npos);
+}
+
+std::string options_text(const Settings& options) {
+  std::string text;
+  for (const auto& [name, value] : options) absl::StrAppend(&text, " ", name, "=", quote_word(value));
+  return text;
+}
+
+std::string source_words(const SourceSpec& source) {
+  std::string line;
+  const bool table = source.format != TableFormat::kNone;
+  const std::string scheme = table ? format_text(source) : source.scheme;
+  for (const PathPattern& path : source.paths)
+    absl::StrAppend(&line, line.empty() ? "" : " ", scheme, ":", table ? inner_scheme(source.scheme, path.text) : "",
+                    path.glob           ? quote_pattern(path.text)
+                    : path.text.empty() ? ""
+                                        : quote_word(path.text));
+  if (source.paths.empty()) line = scheme + (table ? ":-" : ":");
+  return line + options_text(source.options) + options_text(source.settings);
+}
+
+std::string pipeline_text(const JobSpec& job, size_t input);
+
+// The second input of a join is written anew, because its source and its stages may have changed since it was typed.
+StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
+  if (!stage.is_join()) return stage;
+  const std::string input = pipeline_text(job, stage.joins);
+  const bool has_stages = std::ranges::count(job.stages, stage.joins, &StageSpec::input) > 0;
+  stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin,
+                          has_stages ? "(" + input + ")" : input);
+  return stage;
+}
+
+std::string pipeline_text(const JobSpec& job, size_t input) {
+  std::string line = source_words(job.source_of(input));
+  for (const StageSpec& stage : job.stages) {
+    if (stage.input != input) continue;
+    absl::StrAppend(&line, " |");
+    if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
+    if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
+    if (stage.parallel > 0) absl::StrAppend(&line, "x");
+    if (stage.framed || needs_exec(stage)) absl::StrAppend(&line, stage.framed ? " operator" : " exec");
+    absl::StrAppend(&line, " ", stage_line(with_second_input(job, stage)));
+  }
+  return line;
+}
+
+// YAML: plain where it can't be anything but a text, else in double quotes.
+std::string yaml_word(std::string_view word) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-";
+  static const std::string_view kWords[] = {"true", "false", "null", "yes", "no", "on", "off", "y", "n"};
+  const bool letter = !word.empty() && ((word[0] | 32) >= 'a' && (word[0] | 32) <= 'z');
+  std::string low(word);
+  for (char& c : low) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c | 32 : c);
+  if (letter && word.find_first_not_of(kPlain) == std::string_view::npos && std::ranges::count(kWords, low) == 0)
+    return std::string(word);
+  std::string quoted = "\"";
+  for (const char c : word) {
+    constexpr char kHex[] = "0123456789abcdef";
+    const auto byte = static_cast<unsigned char>(c);
+    if (c == '"' || c == '\\') {
+      quoted += {'\\', c};
+    } else if (byte < ' ' || byte == 0x7f) {
+      quoted += {'\\', 'x', kHex[byte >> 4], kHex[byte & 15]};
+    } else {
+      quoted += c;
+    }
+  }
+  return quoted + "\"";
+}
+
+std::string yaml_list(const std::vector<std::string>& words) {
+  std::string list;
+  for (const std::string& word : words) absl::StrAppend(&list, list.empty() ? "[" : ", ", yaml_word(word));
+  return list + "]";
+}
+
+// In a job file the whole path is a pattern, whose backslash makes a byte literal.
+std::string path_pattern(const PathPattern& path) {
+  if (path.glob) return path.text;
+  std::string pattern;
+  for (const char c : path.text) {
+    if (kActs.find(c) != std::string_view::npos) pattern += '\\';
+    pattern += c;
+  }
+  return pattern;
+}
+
+Status check_utf8(const JobSpec& job) {
+  std::vector<std::string> words = {typed_path(job.sink)};
+  for (const PathPattern& path : job.source.paths) words.push_back(path.text);
+  for (const StageSpec& stage : job.stages) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
+  for (const SourceSpec& source : job.joined) words.push_back(source_words(source));
+  for (const auto& [name, value] : job.source.options) words.push_back(value);
+  for (const std::string& word : words)
+    if (!is_utf8(word))
+      return make_error(ErrorId::kSaveJob, "an argument of the job is not valid UTF-8, which a job file requires",
+                        {{"where", quote_word(word)}, {"next", "keep the job in a shell script instead"}});
+  return Ok();
+}
+}  // namespace
+
+std::string table_place(const SinkSpec& sink) {
+  RS_CHECK(sink.is_table(), "the sink has a format");
+  return sink_format(sink) + ":" +
+         (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(typed_path(sink)));
+}
+
+std::string one_line(const JobSpec& job) {
+  std::string line = pipeline_text(job, 0);
+  if (shows_format(job.sink)) {
+    absl::StrAppend(&line, " > ", table_place(job.sink));
+  } else if (!job.sink.is_stdout()) {
+    absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(typed_path(job.sink)));
+  }
+  return line + options_text(job.sink.options) + options_text(job.sink.settings);
+}
+
+StatusOr<std::string> job_file_text(const JobSpec& job,
+                                    const std::vector<std::pair<std::string, std::string>>& options) {
+  RS_RETURN_IF_ERROR(check_runs_here(job));
+  RS_RETURN_IF_ERROR(check_utf8(job));
+  std::string text = "apiVersion: rainstorm/v1\nsource:\n";
+  std::vector<std::string> paths;
+  const bool table = job.source.format != TableFormat::kNone;
+  for (const PathPattern& path : job.source.paths) {
+    paths.push_back(table ? inner_scheme(job.source.scheme, path.text) : url_scheme(job.source));
+    paths.back() +=
+        job.source.on_cluster() && !job.source.connector().patterns && !table ? path.text : path_pattern(path);
+  }
+  if (table && paths.empty()) paths = {"-"};
+  const auto add_options = [&text](const TableWords& words) {
+    for (const auto& [name, given] : words) absl::StrAppend(&text, "  ", name, ": ", yaml_word(given), "\n");
+  };
+  const bool single =
+      paths.size() == 1 && !(job.source.scheme == "tail" && paths[0].find_first_of(kActs) != kActs.npos);
+  const std::string value = paths.empty() ? "true" : single ? yaml_word(paths[0]) : yaml_list(paths);
+  absl::StrAppend(&text, "  ", table ? format_text(job.source) : job.source.scheme, ": ", value, "\n");
+  add_options(job.source.options);
+  add_options(job.source.settings);
+  if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
+  for (const StageSpec& stage : job.stages) {
+    if (stage.input != 0) continue;
+    std::vector<std::string> words = stage.framed ? stage.time.words() : stage_words(with_second_input(job, stage));
+    if (stage.framed) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
+    absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(words), "\n");
+    if (stage.framed) absl::StrAppend(&text, "    protocol: ", stage.rows ? "rows" : "frames", "\n");
+    if (stage.parallel > 0) absl::StrAppend(&text, "    parallel: ", stage.parallel, "\n");
+  }
+  const SinkSpec& sink = job.sink;
+  if (shows_format(sink)) {
+    const std::string place = sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + typed_path(sink);
+    absl::StrAppend(&text, "sink:\n  ", sink_format(sink), ": ", yaml_word(place), "\n");
+  } else {
+    absl::StrAppend(&text, "sink:\n  ", sink.scheme, ": ",
+                    sink.is_stdout() ? "true" : yaml_word(url_scheme(sink) + typed_path(sink)), "\n");
+  }
+  add_options(job.sink.options);
+  add_options(job.sink.settings);
+  if (!options.empty()) absl::StrAppend(&text, "options:\n");
+  for (const auto& [name, given] : options)  // "true" is a flag's
+    absl::StrAppend(&text, "  ", name, ": ", given == "true" ? given : yaml_word(given), "\n");
+  return text;
+}
+}  // namespace rs

@@ -1,0 +1,325 @@
+// The ends of a job: its source and its sink.
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "base/suggest.h"
+#include "connectors/external/connection.h"
+#include "io/local_path.h"
+#include "plan/bind/partitioned_output.h"
+#include "plan/syntax/parse_job.h"
+#include "plan/table/parquet_ends.h"
+
+namespace rs {
+namespace {
+constexpr std::array<std::string_view, 3> kLaterSchemes = {"http", "https", "tcp"};
+constexpr std::array<std::string_view, 23> kDataEndings = {
+    "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
+    "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
+
+template <size_t N>
+bool holds(const std::array<std::string_view, N>& list, std::string_view word) {
+  return std::find(list.begin(), list.end(), word) != list.end();
+}
+
+// "file" of "file:a.txt"; "" where the word has no scheme.
+std::string_view scheme_of(std::string_view word) {
+  const size_t colon = word.find(':');
+  if (colon == std::string_view::npos || colon == 0 || word[0] < 'a' || word[0] > 'z') return {};
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789+-";
+  return word.substr(0, colon).find_first_not_of(kLetters) == std::string_view::npos ? word.substr(0, colon)
+                                                                                     : std::string_view();
+}
+
+// The schemes of all connectors and of the table formats.
+std::vector<std::string_view> known_schemes() {
+  std::vector<std::string_view> schemes = {"csv", "json", "parquet"};
+  for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
+  for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
+  return schemes;
+}
+
+template <class Connector>
+std::string list_schemes(std::string text, std::span<const Connector* const> connectors, std::string_view formats) {
+  for (const Connector* connector : connectors) text.append(" ").append(connector->scheme).append(":");
+  return text.append(formats);
+}
+
+// The connector with the longest scheme that the word begins with, so `tail:hydfs:` wins over `tail:`.
+const SourceConnector* source_of(std::string_view word) {
+  const SourceConnector* found = nullptr;
+  for (const SourceConnector* source : source_connectors())
+    if (word.starts_with(std::string(source->scheme) + ":") && (!found || source->scheme.size() > found->scheme.size()))
+      found = source;
+  return found;
+}
+
+const SinkConnector* sink_named(std::string_view scheme) {
+  return find_sink(scheme == "postgresql" ? "postgres" : scheme);
+}
+
+bool is_table_format(std::string_view scheme) { return scheme == "csv" || scheme == "json" || scheme == "parquet"; }
+
+bool sets_secret(const Token& word) {
+  const size_t equals = word.text.find('=');
+  return equals != std::string::npos && scheme_of(word.text).empty() && is_secret_setting(word.text.substr(0, equals));
+}
+
+// A first word that was surely meant as data: nobody has a program of such a name in PATH.
+bool looks_like_data(const Token& word) {
+  const std::string_view text = word.text;
+  if (word.glob || text == "." || text == ".." || text.ends_with('/')) return true;
+  const size_t dot = text.rfind('.');
+  return dot != std::string_view::npos && holds(kDataEndings, text.substr(dot + 1));
+}
+
+// Where the table of `csv:PLACE` lies: at PLACE if that has a scheme, in the standard stream for `-`, else in a file.
+Token place_of_table(Token word, bool of_sink) {
+  const size_t colon = word.text.find(':') + 1;
+  RS_CHECK(colon > 0, "the word starts with a format");
+  const std::string place = word.text.substr(colon);
+  const bool has_scheme = of_sink ? sink_named(scheme_of(place)) != nullptr : source_of(place) != nullptr;
+  const char* const scheme = has_scheme ? "" : "file:";
+  word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
+  word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
+  return word;
+}
+
+// After an explicit scheme, a file may be called hydfs:NAME, but it is never a URL.
+Status check_not_url(std::string_view scheme, std::string_view path) {
+  return io::is_url(path) ? io::check_local_path(scheme, path) : Ok();
+}
+
+bool names_setting(const Token& word, std::span<const Setting> settings) {
+  return std::ranges::count(settings, std::string_view(word.text).substr(0, word.text.find('=')), &Setting::name) > 0;
+}
+}  // namespace
+
+bool is_assignment(const Token& word) {
+  const size_t equals = word.text.find('=');
+  if (equals == std::string::npos || equals == 0 || word.text[0] == '=') return false;
+  return std::all_of(word.text.begin(), word.text.begin() + equals, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
+  });
+}
+
+bool has_known_scheme(std::string_view word) {
+  const std::string_view scheme = scheme_of(word);
+  return std::ranges::count(known_schemes(), scheme) > 0 || holds(kLaterSchemes, scheme);
+}
+
+Status JobParser::first(TokenSpan element) {
+  const Token& word = element.front();
+  if (word.text == "-" && element.size() == 1) return Ok();
+  const std::string_view scheme = scheme_of(word.text);
+  if (!scheme.empty()) return source(element, scheme);
+  if (!looks_like_data(word)) return stage(element);
+  const bool folder = word.text == "." || word.text == ".." || word.text.ends_with('/');
+  return fail(ErrorId::kNoScheme, word, "`" + word.text + "` looks like a path, but a source requires a scheme",
+              std::string(folder ? "dir:" : "file:") + (word.glob ? word.text : quote_word(word.text)) +
+                  "   (exec NAME, if it is a program)");
+}
+
+Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, bool source) const {
+  const std::string name = "`" + std::string(scheme) + ":`";
+  if (scheme == "tsv" || scheme == "jsonl" || scheme == "ndjson")
+    return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
+                source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
+                       : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
+  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json: parquet:")
+                            : list_schemes("sinks are", sink_connectors(), " csv: json: parquet:");
+  if (holds(kLaterSchemes, scheme))
+    return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
+  const std::string_view near = nearest(scheme, known_schemes());
+  const bool listed = !near.empty() && next.find(" " + std::string(near) + ":") != std::string::npos;
+  if (listed) next = "did you mean " + std::string(near) + ":   (" + next + ")";
+  return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"), next);
+}
+
+Status JobParser::table_option(const Token& word, bool of_sink) {
+  const size_t equals = word.text.find('=');
+  RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
+  const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
+  const TableFormat format = !of_sink ? job_.source.format : job_.sink.csv ? TableFormat::kCsv : TableFormat::kJson;
+  const bool is_parquet = of_sink && job_.sink.parquet;
+  RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
+                                              : parse_table_options(option, of_sink, format).status()));
+  if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
+}
+
+Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
+  const std::string head = std::string(scheme) + ":";
+  job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
+  job_.source.parquet = scheme == "parquet";
+  std::vector<Token> rest;
+  const SourceConnector* connector = nullptr;
+  for (const Token& word : element) {
+    if (word.text.starts_with(head) && word.text != head) {
+      rest.push_back(place_of_table(word, false));
+      if (connector == nullptr) connector = source_of(rest.back().text);
+    } else if (connector != nullptr && connector->location == Location::kExternal && sets_secret(word)) {
+      return at_word(word, password_in_job());
+    } else if (connector == nullptr || !is_assignment(word)) {
+      return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
+                  head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
+    } else if (names_setting(word, connector->settings)) {
+      rest.push_back(word);
+    } else {
+      RS_RETURN_IF_ERROR(table_option(word, false));
+    }
+  }
+  RS_CHECK(!rest.empty(), "the first word names a file");
+  RS_RETURN_IF_ERROR(source(rest, scheme_of(rest.front().text)));
+  return job_.source.parquet ? at_word(element.front(), check_parquet_source(job_.source)) : Ok();
+}
+
+Status JobParser::table_sink(TokenSpan words, size_t into) {
+  const Token& word = words.front();
+  job_.sink.csv = word.text.starts_with("csv:");
+  job_.sink.json = !job_.sink.csv;
+  job_.sink.parquet = word.text.starts_with("parquet:");
+  std::vector<Token> rest = {place_of_table(word, true)};
+  const SinkConnector* connector = sink_named(scheme_of(rest[0].text));
+  const auto is_table_option = [connector](const Token& more) {
+    if (connector == nullptr) return is_assignment(more);
+    const bool is_refused = connector->location == Location::kExternal && sets_secret(more);
+    return is_assignment(more) && !names_setting(more, connector->settings) && !is_refused;
+  };
+  std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_table_option);
+  RS_RETURN_IF_ERROR(sink(rest, into));
+  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !job_.sink.is_external() &&
+      !job_.sink.is_local_file())
+    return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
+  for (const Token& option : words.subspan(1))
+    if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
+  return job_.sink.parquet ? at_word(word, check_parquet_sink(job_.sink)) : Ok();
+}
+
+Status JobParser::source(TokenSpan element, std::string_view scheme) {
+  if (is_table_format(scheme)) return table_source(element, scheme);
+  const SourceConnector* connector = source_of(element.front().text);
+  if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
+  job_.source.scheme = connector->scheme;
+  size_t names = 0;
+  for (const Token& word : element) {
+    if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
+    if (!connector->settings.empty() && is_assignment(word)) {
+      RS_RETURN_IF_ERROR(setting(word, connector->settings, &job_.source.settings));
+      continue;
+    }
+    RS_RETURN_IF_ERROR(add_path(word, *connector));
+    if (++names > 1 && connector->names != SourceConnector::Names::kSeveral)
+      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": must be the only source",
+                  "only file:, tail: and hydfs: may be given several times");
+  }
+  return Ok();
+}
+
+Status JobParser::setting(const Token& word, std::span<const Setting> known, Settings* settings) const {
+  const size_t equals = word.text.find('=');
+  const std::string name = word.text.substr(0, equals), value = word.text.substr(equals + 1);
+  const auto found = std::ranges::find(known, name, &Setting::name);
+  if (found == known.end()) {
+    std::string next = "options are";
+    for (const Setting& each : known) next.append(" ").append(each.name).append("=").append(each.values);
+    return fail(ErrorId::kBadValue, word, "unknown option " + name, next);
+  }
+  if (found->check != nullptr) RS_RETURN_IF_ERROR(at_word(word, found->check(value)));
+  if (settings->emplace(name, value).second) return Ok();
+  return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
+}
+
+Status JobParser::add_path(const Token& word, const SourceConnector& connector) {
+  const std::string head = std::string(connector.scheme) + ":";
+  if (word.text.starts_with(head) && source_of(word.text) != &connector)
+    return fail(ErrorId::kBadSource, word,
+                "a job reads only one kind of source, and this job's source starts with `" + head + "`",
+                "run a separate job for each kind");
+  if (!word.text.starts_with(head)) {
+    std::string next = "quote a path that contains a space; start a stage with `|`";
+    if (connector.names == SourceConnector::Names::kSeveral) next = "start every path with " + head + "; " + next;
+    return fail(ErrorId::kBadSource, word,
+                "`" + word.text + "` follows the source but does not start with `" + head + "`",
+                is_verb(word.text) ? "put a `|` before it" : next);
+  }
+  PathPattern path{word.glob ? word.pattern.substr(head.size()) : word.text.substr(head.size()), word.glob};
+  if (connector.names == SourceConnector::Names::kNone) {
+    if (path.text.empty()) return Ok();
+    return fail(ErrorId::kBadSource, word, head + " does not accept a path", "to read a file, use file:" + path.text);
+  }
+  if (path.text.empty())
+    return fail(ErrorId::kBadSource, word, head + " has no path",
+                "write the path directly after the colon, without a space");
+  if (connector.location == Location::kLocal) RS_RETURN_IF_ERROR(at_word(word, check_not_url(head, path.text)));
+  if (connector.location == Location::kExternal) {
+    const std::string literal = word.text.substr(head.size());
+    RS_RETURN_IF_ERROR(at_word(word, parse_url(connector.scheme, literal).status()));
+    if (!connector.patterns) path = {literal};  // Brackets enclose an IPv6 address.
+  }
+  if (path.glob && !connector.patterns)
+    return fail(ErrorId::kBadSource, word, "only file: and tail: accept patterns",
+                connector.location == Location::kCluster && connector.names == SourceConnector::Names::kSeveral
+                    ? head + "PREFIX/ reads all files under that prefix; quote the name if it is meant literally"
+                    : "quote the name if it is meant literally");
+  if (connector.check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
+  job_.source.paths.push_back(std::move(path));
+  return Ok();
+}
+
+Status JobParser::sink(TokenSpan words, size_t into) {
+  if (words.empty()) return fail(ErrorId::kJobSyntax, into, "no sink follows this `>`", "> file:PATH, or > stdout:");
+  const Token& word = words.front();
+  if (word.kind != Token::Kind::kWord)
+    return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
+  if (is_table_format(scheme_of(word.text))) return table_sink(words, into);
+  const std::string_view scheme = scheme_of(word.text);
+  const SinkConnector* connector = sink_named(scheme);
+  const bool is_external = connector != nullptr && connector->location == Location::kExternal;
+  for (const Token& more : words.subspan(1)) {
+    if (is_external && sets_secret(more)) return at_word(more, password_in_job());
+    if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
+      RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
+      continue;
+    }
+    const bool lacks_path = connector != nullptr && connector->location != Location::kStandardStream &&
+                            word.text.size() == scheme.size() + 1;
+    if (lacks_path) break;  // As in `> file: out`. It is reported below.
+    const bool second = more.kind == Token::Kind::kInto;
+    return fail(ErrorId::kBadSink, more, second ? "a job can have only one sink" : "nothing may follow the sink",
+                second ? "remove one of them" : "put the sink last; quote a path that contains a space");
+  }
+  if (word.text == "-") return Ok();
+  if (scheme.empty())
+    return fail(ErrorId::kNoScheme, word, "`" + word.text + "` has no scheme, but a sink requires one",
+                "> file:" + quote_word(word.text) + "   (on a cluster > hydfs:" + quote_word(word.text) + ")");
+  if (connector == nullptr) return unknown_scheme(word, scheme, false);
+  std::string path = word.text.substr(scheme.size() + 1);
+  if (connector->location == Location::kStandardStream) {
+    if (path.empty()) return Ok();
+    return fail(ErrorId::kBadSink, word, "stdout: does not accept a path", "to write a file, use > file:" + path);
+  }
+  if (is_external) RS_RETURN_IF_ERROR(at_word(word, parse_url(connector->scheme, path).status()));
+  if (connector->location == Location::kLocal) RS_RETURN_IF_ERROR(at_word(word, check_not_url("file:", path)));
+  if (word.glob && !is_external)
+    return fail(ErrorId::kBadSink, word, "a pattern cannot be a sink", "quote the name if it is meant literally");
+  if (path.empty())
+    return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
+                "write the path directly after the colon, without a space");
+  if (connector->takes_rows && job_.sink.csv)
+    return fail(ErrorId::kBadSink, word, std::string(scheme) + ": takes rows, not CSV", "remove csv: before it");
+  job_.sink.json |= connector->takes_rows;
+  job_.sink.scheme = connector->scheme;
+  job_.sink.path = std::move(path);
+  RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
+  if (job_.sink.parquet) RS_RETURN_IF_ERROR(at_word(word, split_directory(&job_.sink)));
+  if (job_.sink.partitions.empty() && is_partitioned_path(job_.sink.path + "/") && scheme == "file")
+    job_.notes.push_back("the braces in " + job_.sink.path +
+                         " are part of the file's name; for a file for each value, end the path with a slash");
+  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
+  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders && !is_external &&
+      !job_.sink.is_local_file())
+    return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
+  return at_word(word, check_no_feedback(job_.source, job_.sink));
+}
+}  // namespace rs

@@ -1,0 +1,62 @@
+#include "plan/update/held_rows.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "operators/program_traits.h"
+#include "operators/registry.h"
+#include "plan/table/columns.h"
+#include "plan/update/time_change.h"
+#include "rows/expr/syntax.h"
+
+namespace rs {
+namespace {
+// The names of the columns that a list yields. With `only_new`, those that it merely refers to are left out.
+std::string listed_columns(const StageIdentity& stage, bool only_new) {
+  const std::string text = absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ",");
+  const StatusOr<std::vector<rows::ListItem>> items = rows::parse_list(text);
+  if (!items.ok()) return only_new ? "" : text;
+  std::string names;
+  for (const rows::ListItem& item : *items)
+    if (item.name || !only_new)
+      absl::StrAppend(&names, " ", item.name.value_or(text.substr(item.begin, item.end - item.begin)));
+  return names;
+}
+
+// Empty if the stage leaves the columns as they are.
+std::string shape_after(const StageIdentity& stage, const VerbDescriptor& verb) {
+  if (selects_rows(verb.type)) return "";
+  if (verb.type == VerbType::kKey) return listed_columns(stage, true);
+  if (verb.type == VerbType::kProject || verb.type == VerbType::kUnnest)
+    return stage.argv[0] + listed_columns(stage, false);
+  // The last word of `lookup` pins the content of its table, which may have other columns after a change.
+  return verb.takes_columns() ? absl::StrJoin(without_time_options(stage.argv), " ") : "";
+}
+}  // namespace
+
+std::string form_of_rows(const JobIdentity& job, size_t stage) {
+  RS_CHECK(stage < job.stages.size(), "the job has this stage");
+  std::string form;
+  bool is_text = true;  // Unchanged records travel as they are, and other rows as typed values.
+  for (const StageIdentity& earlier : std::span(job.stages).first(stage)) {
+    if (earlier.input < job.stages[stage].input) continue;  // It belongs to an enclosing pipeline.
+    const VerbDescriptor* verb = earlier.kind == StageSpec::Kind::kVerb ? find_verb(earlier.argv[0]) : nullptr;
+    if (verb != nullptr && verb->use_of_rows(earlier.argv) != RowUse::kNever) {
+      const std::string shape = shape_after(earlier, *verb);
+      if (shape.empty()) continue;
+      absl::StrAppend(&form, shape, "\n");
+      is_text = verb->type == VerbType::kParse && shape.find(" from ") == std::string::npos;
+      continue;
+    }
+    if (!is_text) form += "written as lines\n";  // The columns so far become part of the record.
+    is_text = true;
+    const ColumnRule rule = verb != nullptr ? verb->columns : program_traits(earlier.argv[0]).columns;
+    if (rule != ColumnRule::kLoses) continue;
+    if (earlier.input == job.stages[stage].input) form.clear();
+    form += earlier.framed ? "the output of an operator\n" : "lines\n";
+  }
+  return form + (is_text ? "as text" : "as values");
+}
+}  // namespace rs

@@ -1,0 +1,41 @@
+// Compares a job that has state with the job that is to replace it (docs/design/0041-update.md). `rainstorm update` and
+// `run --update` share these rules. Pure.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "engine/graph.h"
+#include "plan/update/identity.h"
+
+namespace rs {
+struct ComparedJob {
+  const JobIdentity& identity;
+  const Graph& graph;  // Planned from the same stages, in one segment.
+};
+
+struct JobChange {
+  std::vector<std::string> lines;  // What changes, for people. Empty if the two versions do the same.
+  // For each new stage, the old stage that it continues.
+  std::vector<std::optional<size_t>> stages;
+  // For each new group of tasks, the old group whose logs or output it takes over. Groups without state have none.
+  std::vector<std::optional<uint32_t>> groups;
+};
+
+// Fails with kUpdateRefused, which names the difference, if the positions or the state would lose their meaning.
+StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after);
+// The part of compare_jobs() that needs no plans: the source and the sink must be the same.
+Status check_same_ends(const JobIdentity& before, const JobIdentity& after);
+Status update_refused(const std::string& why);
+
+// For each stage, the number of tasks that run it.
+std::vector<uint32_t> stage_sizes(const Graph& graph);
+
+// Returns the old graph with its one changed program replaced, or with `cat` in place of its one removed program. That
+// graph treats each line exactly as the new job does, so it can finish the recorded epochs on which the old program
+// fails. Returns nothing if the stages differ in any other way.
+std::optional<Graph> with_replaced_program(const ComparedJob& before, const ComparedJob& after);
+}  // namespace rs

@@ -1,0 +1,172 @@
+#include "plan/update/job_change.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "plan/plan.h"
+
+namespace rs {
+namespace {
+struct Planned {
+  JobIdentity identity;
+  Graph graph;
+  ComparedJob version() const { return {identity, graph}; }
+};
+
+Planned planned(const std::string& stages, PlanOptions options = {}, const std::string& sink = "file:out") {
+  StatusOr<JobSpec> job = parse_job("file:in | " + stages + " > " + sink);
+  RS_CHECK(job.ok(), "the test's job parses");
+  fix_parallelism(nullptr, 2, &*job);
+  options.state = true;
+  options.sources = 2;
+  StatusOr<JobPlan> plan = plan_job(*job, {{.path = "/in"}}, options);
+  RS_CHECK(plan.ok() && plan->segments.size() == 1, "the test's job can be planned");
+  return {identity_of(*job, "/"), std::move(plan->segments[0])};
+}
+
+// The changes, or the reason for the refusal.
+std::string outcome(const Planned& before, const Planned& after) {
+  const StatusOr<JobChange> change = compare_jobs(before.version(), after.version());
+  if (change.ok()) return absl::StrJoin(change->lines, "; ");
+  RS_CHECK(error_id(change.status()) == ErrorId::kUpdateRefused, "a comparison fails in only one way");
+  return "refused: " + report_of(change.status()).message;
+}
+std::string outcome(const std::string& before, const std::string& after) {
+  return outcome(planned(before), planned(after));
+}
+
+TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {
+  const auto job = [](const std::string& window) { return "parse json | " + window + " | by a | count"; };
+  EXPECT_EQ(outcome(job("window 1m on t delay=1s"), job("window 1m on t delay=9s idle=off")),
+            "replace `window 1m on t delay=1s` with `window 1m on t delay=9s idle=off`");
+  for (const char* other : {"window 2m on t", "window 1m every 30s on t", "window 1m on u", "window 1m", "expire 1m"})
+    EXPECT_EQ(outcome(job("window 1m on t"), job(other)),
+              "refused: `count` has state, so `window 1m on t` cannot change, except for delay= and idle=");
+  EXPECT_EQ(outcome(job("identity"), job("window 1m")), "refused: `count` has state, so `window 1m` cannot be added");
+  EXPECT_EQ(outcome(job("window 1m on t"), job("window 1m on t delay=1s")),
+            "refused: `count` has state that depends on its watermark, so that cannot come from another place");
+}
+
+TEST(JobChange, TheStageWithTheClockIsContinued) {
+  const std::string rest = " | parse json | window 1m on t delay=1s | count";
+  const Planned before = planned("./old" + rest), after = planned("./new" + rest);
+  EXPECT_EQ(outcome(before, after), "replace `./old` with `./new`");
+  EXPECT_EQ(compare_jobs(before.version(), after.version())->groups[1], 1U);
+  EXPECT_TRUE(outcome("./old" + rest, "identity" + rest).starts_with("refused: "));
+}
+
+TEST(JobChange, BothInputsOfAJoinMayChangeWhileItStoresTheSameColumns) {
+  const auto job = [](const std::string& second, const std::string& columns) {
+    return "parse json | where v > 0 | join (file:b | parse json" + second + ") as b on k | select " + columns;
+  };
+  const Planned before = planned(job("", "k, b.w")), after = planned(job(" | where w > 1", "k, b.w"));
+  EXPECT_EQ(outcome(before, after), "add `where w > 1` after `parse json`");
+  EXPECT_EQ(stage_sizes(after.graph).size(), 6U);
+  EXPECT_TRUE(outcome(before, planned(job("", "k, b.w, b.x"))).ends_with("so the job cannot use other ones"));
+  EXPECT_TRUE(outcome(before, planned("parse json | select k")).starts_with("refused: the source cannot change"));
+}
+
+TEST(JobChange, StatelessStepsBeforeRowStateMayChange) {
+  EXPECT_EQ(outcome("parse json | by a | stats sum(b)", "parse json | where b > 1 | by a | stats sum(b)"),
+            "add `where b > 1` after `parse json`");
+  EXPECT_EQ(outcome("parse json | set c = b | top 3 c", "parse json | set c = b * 2 | top 3 c"),
+            "replace `set c = b` with `set c = b * 2`");
+  EXPECT_EQ(outcome("parse json | dedup a", "parse json | set c = 1 | dedup a"), "add `set c = 1` after `parse json`");
+}
+
+TEST(JobChange, RowStateKeepsItsMeaning) {
+  for (const auto& [before, after] : std::vector<std::pair<std::string, std::string>>{
+           {"parse json | by a | stats sum(b)", "parse json | by c | stats sum(b)"},
+           {"parse json | stats sum(b)", "parse json | stats sum(c)"},
+           {"by 1 | count", "by 1 | set n = 1 | count"},
+           {"parse json | top 3 a", "parse json | set c = 1 | top 3 a"},
+           {"parse json | set c = 1 | top 3 a", "parse json | set c = 1 | grep x | top 3 a"},
+           {"parse json | set c = 1 | set d = 2 | top 3 a", "parse json | set c = 1 | grep x | set d = 2 | top 3 a"},
+           {"parse json | select a,b | dedup", "parse json | select b,a | dedup"},
+           {"parse json | select a,b | dedup", "parse json | select a,b | set c = 1 | dedup"},
+           {"parse json | select a,b | distinct", "parse json | select a,b | set c = 1 | distinct"},
+           {"parse csv a,b | dedup a keep=last", "parse csv b,a | dedup a keep=last"},
+           {"parse json | sort a", "parse json | sort a desc"},
+           {"grep a", "grep a | sort"}})
+    EXPECT_TRUE(outcome(before, after).starts_with("refused: ")) << after;
+}
+
+TEST(JobChange, TheColumnsOfCsvInAnotherSystemCannotChange) {
+  const auto job = [](const std::string& stages) {
+    return planned("parse json | " + stages, {}, "csv:s3://bucket/x/");
+  };
+  EXPECT_TRUE(outcome(job("select a, b"), job("select b, c")).starts_with("refused: "));
+  EXPECT_EQ(outcome(job("select a, b"), job("where a > 1 | select a, b")).find("refused"), std::string::npos);
+}
+
+TEST(JobChange, ListsWhatChanges) {
+  EXPECT_EQ(outcome("grep a | count", "grep  'a' | count"), "");
+  EXPECT_EQ(outcome("grep a | count", "grep b | count"), "replace `grep a` with `grep b`");
+  EXPECT_EQ(outcome("grep a | ./p | count", "./q -v | count"), "remove `grep a`; replace `./p` with `./q -v`");
+  EXPECT_EQ(outcome("by 1 | count", "by 1 | grep a | 3x count"),
+            "add `grep a` after `by 1`; change the tasks of `3x count` from 2 to 3");
+  EXPECT_EQ(outcome("grep a | grep b", "grep c | grep a | grep b"), "add `grep c` after the source");
+  EXPECT_EQ(outcome(planned("./p"), planned("./p", {.rate = 50, .program_limits = {.timeout_ms = 7}})),
+            "change --rate from unlimited to 50/s; change --batch-timeout from the default to 7 ms");
+}
+
+TEST(JobChange, RefusesWhatWouldMakeTheStateMeaningless) {
+  EXPECT_EQ(outcome("by 1 | count", "by 2 | count"), "refused: the key of `count` cannot change from `by 1` to `by 2`");
+  EXPECT_EQ(outcome("by 1 | count", "./p | count"),
+            "refused: the key of `count` cannot change from `by 1` to the whole line");
+  EXPECT_EQ(outcome("cut -f1 | count", "cut -f2 | count"),
+            "refused: the key of `count` cannot change from the whole line after `cut -f1` to the whole line after "
+            "`cut -f2`");
+  EXPECT_EQ(outcome("by 1 | sum 2", "by 1 | sum 3"), "refused: `sum 2` has state, so it cannot be replaced by `sum 3`");
+  EXPECT_EQ(outcome("count", "grep a"), "refused: `count` has state, so it cannot be removed or lose its key");
+  EXPECT_TRUE(outcome("count | distinct", "distinct | count").ends_with("cannot be moved"));
+  EXPECT_TRUE(outcome("count", "count | top 3").starts_with("refused: `top 3` cannot be added"));
+  EXPECT_EQ(outcome(planned("count"), planned("count", {.emit_changes = true})),
+            "refused: `count` cannot switch between final values and --emit changes");
+  EXPECT_EQ(outcome(planned("count", {.quarantine = "/q"}), planned("count")),
+            "refused: the quarantine cannot be removed");
+  Planned other = planned("count");
+  other.identity.sink = "file:/other";
+  EXPECT_EQ(outcome(planned("count"), other), "refused: the sink cannot change from `file:/out` to `file:/other`");
+  other.identity.sources = {"file:/more"};
+  EXPECT_EQ(outcome(planned("count"), other), "refused: the source cannot change from `file:/in` to `file:/more`");
+}
+
+TEST(JobChange, AnOperatorKeepsItsStateUnderAnotherProgram) {
+  const std::string a = "by 1 | operator ./a", b = "by 1 | operator ./b", c = "by 1 | operator ./c";
+  EXPECT_EQ(outcome(a, b), "replace `operator ./a` with `operator ./b`, which keeps its state");
+  EXPECT_TRUE(outcome(a, b + " | " + a).starts_with("add"));
+  EXPECT_TRUE(outcome(a, "by 2 | operator ./b").starts_with("refused: the key of"));
+  EXPECT_TRUE(outcome(a, "by 1 | ./a").starts_with("refused"));
+  EXPECT_TRUE(outcome(a + " | " + b, b + " | " + a).ends_with("cannot be moved"));
+  EXPECT_TRUE(outcome(a, b + " | " + c).ends_with("change one operator in each update"));
+  EXPECT_EQ(outcome("operator ./a | count", "count"), "remove `operator ./a`") << "without keys it has no state";
+}
+
+TEST(JobChange, StateFollowsItsStageToAnotherGroup) {
+  const Planned before = planned("count | top 3"),
+                after = planned("./p | count | 3x grep a | top 3", {.quarantine = "/q"});
+  using Groups = std::vector<std::optional<uint32_t>>;
+  const std::optional<uint32_t> none;
+  EXPECT_EQ(compare_jobs(before.version(), after.version()).value().groups, (Groups{0, none, 1, none, 2, none, 3}));
+  EXPECT_EQ(stage_sizes(after.graph), (std::vector<uint32_t>{2, 2, 3, 1}));
+}
+
+TEST(JobChange, ANewProgramTakesOverOnlyIfTheResultIsTheNewJob) {
+  const Planned before = planned("grep a | ./p | count");
+  const auto program = [&](const std::string& stages) -> std::string {
+    const Planned after = planned(stages);
+    const std::optional<Graph> graph = with_replaced_program(before.version(), after.version());
+    return graph ? graph->tasks[3].program.value_or(ProgramSpec{.argv = {"?"}}).argv[0] : "none";
+  };
+  EXPECT_EQ(program("grep a | ./q | count"), "./q");
+  EXPECT_EQ(program("grep a | count"), "cat");
+  EXPECT_EQ(program("grep b | ./q | count"), "none");
+  EXPECT_EQ(program("grep a | grep b | count"), "none");
+  EXPECT_EQ(program("grep a | ./q | count | ./r"), "none");
+  EXPECT_EQ(program("grep a | ./p | count"), "none");
+}
+}  // namespace
+}  // namespace rs
