@@ -53,6 +53,7 @@ struct JobPlan {
   ResultShape result;
   std::string late_rows = {};             // The file that gets late rows. Empty if no row can be late.
   std::vector<StageOutput> outputs = {};  // With JobSpec::describes_outputs: of the source, and then of each stage.
+  std::vector<Edge> source_outputs = {};  // One for each input.
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
@@ -91,6 +92,7 @@ struct ClusterPlan {
   std::vector<std::string> notes = {};  // See JobPlan.
   ResultShape result = {};
   std::vector<StageOutput> outputs = {};
+  std::vector<Edge> source_outputs = {};
 };
 
 // The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.

@@ -20,9 +20,9 @@
 #include "cli/notes.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
+#include "plan/bind/bind.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/table/parquet_ends.h"
 
@@ -163,8 +163,8 @@ class Submission {
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
     if (job_.sink.parquet) {
-      RS_ASSIGN_OR_RETURN(stages, resolve_columns(job_));
-      RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(stages.parquet));
+      RS_ASSIGN_OR_RETURN(layout, bind_sink(job_));
+      RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(layout.parquet));
       plan_parquet_as_json(&job_);
     }
     job_.sink.scheme = "stdout";

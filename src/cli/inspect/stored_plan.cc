@@ -1,7 +1,6 @@
 #include "cli/inspect/stored_plan.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -59,15 +58,12 @@ std::vector<TappableStage> name_stages(const JobSpec& job, const ClusterPlan& pl
   RS_CHECK(planned.outputs.size() == job.stages.size() + 1, "the source and each stage have an output");
   RS_CHECK(planned_tasks.size() == tasks.size(), "the plans have the same groups of tasks");
   std::vector<TappableStage> stages;
-  std::map<std::string, int> uses;
   for (size_t i = 0; i < planned.outputs.size(); ++i) {
     TappableStage stage{.name = "source", .output = planned.outputs[i]};
     if (i > 0) {
-      const std::string& command = job.stages[i - 1].argv[0];
-      stage.name = command.substr(command.rfind('/') + 1);
-      stage.text = job.stages[i - 1].text;
+      stage.name = planned.stages[i - 1].id;
+      stage.text = planned.stages[i - 1].text;
     }
-    if (const int use = ++uses[stage.name]; use > 1) absl::StrAppend(&stage.name, ":", use);
     stage.number = static_cast<uint32_t>(std::ranges::find(planned_tasks, stage.output.task) - planned_tasks.begin());
     stage.output.task = tasks.at(stage.number);
     stages.push_back(std::move(stage));

@@ -10,6 +10,7 @@
 #include "cli/format.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
+#include "plan/bind/bind.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {
@@ -228,31 +229,14 @@ class LiveDisplay : public ResultDisplay {
   io::ScreenSize size_;
   int64_t due_ms_ = INT64_MIN;
 };
-
-// True if the rows of the result come from closed windows, so that none replaces another.
-bool ends_with_windows(const std::vector<StageSpec>& stages) {
-  const auto names_bound = [](const StageSpec& stage) {
-    return stage.text.find("window_start") != stage.text.npos || stage.text.find("window_end") != stage.text.npos;
-  };
-  bool is_windowed = false, keeps_windows = false;  // The second one is about the next aggregate.
-  for (const StageSpec& stage : stages) {
-    const VerbDescriptor* verb = verb_of_stage(stage);
-    if (verb == nullptr) continue;
-    is_windowed |= verb->type == VerbType::kWindow;
-    keeps_windows |= verb->type == VerbType::kWindow ||
-                     ((verb->type == VerbType::kKey || verb->arguments_are_key) && names_bound(stage));
-    if (groups_rows(verb->type)) is_windowed &= keeps_windows;
-    if (verb->traits.stateful) keeps_windows = false;
-  }
-  return is_windowed;
-}
 }  // namespace
 
 std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
                                                       const ClientBackend& backend) {
   if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
   std::vector<StageSpec>& stages = job->stages;
-  if (ends_with_windows(stages)) return std::make_unique<GrowingDisplay>(console, job->unbounded());
+  if (const StatusOr<LogicalPlan> plan = bind_job(*job); plan.ok() && plan->sink().output.windowed)
+    return std::make_unique<GrowingDisplay>(console, job->unbounded());
   const auto is_stats = [](const StageSpec& stage) {
     return stage.type() == VerbType::kAggregate && is_new_stage(stage);
   };

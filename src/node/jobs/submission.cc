@@ -15,10 +15,10 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
+#include "plan/bind/bind.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
-#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -228,7 +228,7 @@ void Submission::plan() {
   if (!parsed_.joined.empty()) job_.planned_text = request_.text;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
-  if (parsed_.sink.csv) job_.header = resolve_columns(parsed_).value_or(TableStages()).header;
+  if (parsed_.sink.csv) job_.header = bind_sink(parsed_).value_or(SinkLayout()).header;
   job_.graph = std::move(plan->graph);
   job_.processes = std::move(plan->processes);
   if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);

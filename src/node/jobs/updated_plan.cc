@@ -9,10 +9,10 @@
 #include "base/error.h"
 #include "control/layout.h"
 #include "operators/rows/rows.h"
+#include "plan/bind/bind.h"
 #include "plan/bind/inputs.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/update/job_change.h"
 
@@ -141,12 +141,12 @@ class UpdatePlanner {
   // The tables of the old job's lookups are no longer at hand, so its stored header counts if it has any.
   Status compare_headers(const JobSpec& old) {
     if (!parsed_.sink.csv) return Ok();
-    RS_ASSIGN_OR_RETURN(new_columns, resolve_columns(parsed_));
-    header_ = new_columns.header;
+    RS_ASSIGN_OR_RETURN(new_layout, bind_sink(parsed_));
+    header_ = new_layout.header;
     same_header_ = header_ == old_.header;
     if (std::ranges::any_of(old.stages, is_lookup)) return Ok();
-    RS_ASSIGN_OR_RETURN(columns, resolve_columns(old));
-    same_header_ = header_ == columns.header;
+    RS_ASSIGN_OR_RETURN(old_layout, bind_sink(old));
+    same_header_ = header_ == old_layout.header;
     return Ok();
   }
 

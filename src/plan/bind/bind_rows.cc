@@ -10,6 +10,7 @@
 #include "operators/identity/identity.h"
 #include "operators/join/timed_line.h"
 #include "operators/program_traits.h"
+#include "operators/registry.h"
 #include "operators/sort/sort.h"
 #include "operators/table/event_time.h"
 #include "operators/table/row_builder.h"
@@ -19,42 +20,50 @@
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/pending_time.h"
 #include "plan/bind/sink_table.h"
+#include "plan/bind/unique_key.h"
 #include "plan/syntax/spelling.h"
+#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {
-class RowLowering {
- public:
-  RowLowering(const JobSpec& job, bool no_chain) : job_(job), no_chain_(no_chain), inputs_(job.inputs()) {}
+// Sets the columns, the group key and the event times of an edge.
+void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_keys, Edge* edge) {
+  edge->form = rows.is_plain() ? Edge::Form::kLines : rows.is_open() ? Edge::Form::kRecords : Edge::Form::kColumns;
+  for (const RowColumn& key : rows.keys().empty() ? batch_keys : rows.keys()) edge->group_key.push_back(key.name);
+  if (rows.window() && rows.window()->time) edge->event_times.push_back(rows.window()->time_text);
+  if (rows.is_plain()) return;
+  for (const RowColumn& column : rows.columns()) {
+    edge->columns.push_back({column.name, column.type});
+    if (!rows.window() && rows.lag_of(column.slot)) edge->event_times.push_back(column.name);
+  }
+}
 
-  StatusOr<TableStages> lower() && {
-    for (size_t input = 0; input < inputs_.size(); ++input) begin(input);
+class RowBinder {
+ public:
+  RowBinder(const JobSpec& job, bool no_chain, LogicalPlan* plan)
+      : job_(job), no_chain_(no_chain), inputs_(job.inputs()), plan_(*plan), layout_(plan->sink().layout) {}
+
+  Status bind() {
+    for (size_t input = 0; input < inputs_.size(); ++input) {
+      begin(input);
+      describe_rows(builder(), {}, &plan_.nodes[input].output);
+    }
     input_ = 0;
     note_output();
-    for (index_ = 0; index_ < job_.stages.size(); ++index_) {
-      const StageSpec& stage = job_.stages[index_];
-      input_ = stage.input;
-      stages_.verbs.emplace_back();
-      std::optional<RowBuilder> before;
-      if (sink_has_key() && input_ == 0) before = builder();
-      if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
-      if (before && !unknown_) key_.follow(stage, *before, builder());
-      note_output();
-    }
+    for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(bind_stage(job_.stages[index_]));
     input_ = 0;
     RS_RETURN_IF_ERROR(check_time_taken(nullptr));
     RS_RETURN_IF_ERROR(finish());
-    if (job_.describes_outputs) stages_.outputs = describe_outputs(job_, noted_rows_);
-    stages_.read = reader(0);
-    for (size_t input = 1; input < inputs_.size(); ++input) stages_.joined_reads.push_back(reader(input));
+    if (job_.describes_outputs) plan_.outputs = describe_outputs(plan_, noted_rows_);
+    for (size_t input = 0; input < inputs_.size(); ++input) plan_.nodes[input].verb = reader(input);
     for (Input& input : inputs_) {
       for (std::string& note : input.rows.notes)
-        if (!unknown_ && (&input == inputs_.data() || std::ranges::count(stages_.notes, note) == 0))
-          stages_.notes.push_back(std::move(note));
+        if (!unknown_ && (&input == inputs_.data() || std::ranges::count(plan_.notes, note) == 0))
+          plan_.notes.push_back(std::move(note));
     }
-    return std::move(stages_);
+    return Ok();
   }
 
  private:
@@ -67,6 +76,7 @@ class RowLowering {
     std::string lost_at;                     // The last stage that turned rows into plain lines.
     const StageSpec* time_setter = nullptr;  // The last `window` or `expire`.
   };
+  LogicalNode& node() { return plan_.stage(index_); }  // That of the current stage, or the sink.
   Input& input() { return inputs_[input_]; }
   RowBuilder& builder() { return inputs_[input_].rows; }
   const RowBuilder& builder() const { return inputs_[input_].rows; }
@@ -75,6 +85,20 @@ class RowLowering {
   // A sink with the setting key= is told the key of its JSON rows, as the default.
   bool sink_has_key() const {
     return job_.sink.json && std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
+  }
+
+  Status bind_stage(const StageSpec& stage) {
+    input_ = stage.input;
+    const Edge& from = plan_.input_of(node());
+    Edge output{.unique_key = from.unique_key, .key_lost_at = from.key_lost_at};
+    std::optional<RowBuilder> before;
+    if (key_depends_on_input(stage, from)) before = builder();
+    if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
+    follow_unique_key(stage, before, builder(), &output);
+    describe_rows(builder(), input().batch_keys, &output);
+    node().output = std::move(output);
+    note_output();
+    return Ok();
   }
 
   VerbPtr reader(size_t input) const {
@@ -131,7 +155,7 @@ class RowLowering {
   }
 
   // Adds a verb after the stages so far, and before the current one.
-  void emit(VerbPtr verb) { stages_.before[index_].push_back(std::move(verb)); }
+  void emit(VerbPtr verb) { node().before.push_back(std::move(verb)); }
 
   // Ends the program. Nothing runs if its lines are its input and no stage has asked for anything.
   void flush(rows::Slot line, std::optional<rows::Slot> key = {}) {
@@ -208,8 +232,7 @@ class RowLowering {
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
     if (!on_rows || verb->type == VerbType::kSort || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
     if (verb == nullptr) return program(stage);
-    if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(job_, index_)))
-      stages_.chained.insert(index_);
+    if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(job_, index_))) node().keeps_tasks = true;
     if (sets_time(stage)) input().time_setter = &stage;
     if (!on_rows) {
       line_verb(stage, *verb);
@@ -219,7 +242,7 @@ class RowLowering {
     if (status.ok() || error_id(status) == ErrorId::kExpression || error_id(status) == ErrorId::kIgnoredStage)
       return status;
     if (unknown_) {
-      stages_.verbs.back() = identity_verb();
+      node().verb = identity_verb();
       forget_pending_time();
       return Ok();
     }
@@ -245,7 +268,7 @@ class RowLowering {
       return fused(stage);
     }
     if (verb.type == VerbType::kSort) return sort(stage);
-    if (!verb.traits.stateful && begins_task(stage) && !stages_.chained.contains(index_)) {
+    if (!verb.traits.stateful && begins_task(stage) && !node().keeps_tasks) {
       if (builder().has_work()) flush(builder().pack());
       note_first_reader(false);
     }
@@ -260,23 +283,22 @@ class RowLowering {
     RS_CHECK(planned->traits().stateful, "a stateless stage is part of a program");
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
-    if (builder().time_use || stage.is_join())
-      stages_.timed[index_] = {{std::exchange(builder().time_use, {})}, expires};
+    if (builder().time_use || stage.is_join()) node().timed = {{std::exchange(builder().time_use, {})}, expires};
     if (!planned->traits().passes_rows) builder().forget_time_marks();
-    stages_.verbs.back() = std::move(planned);
+    node().verb = std::move(planned);
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
 
   Status end_joined_input(const StageSpec& join) {
     Input& right = inputs_[join.joins];
     if (!right.parsed_next) right.parsed_next = right.rows.parsed_input();
-    stages_.timed[index_].uses.push_back(right.rows.time_use);
+    node().timed->uses.push_back(right.rows.time_use);
     return check_time_is_taken(job_, right.rows, right.time_setter, &join);
   }
 
   Status fused(const StageSpec& stage) {
-    stages_.verbs.back() = identity_verb();
-    stages_.fused[index_] = stage.type() == VerbType::kParse ? "yields " + builder().description() : "";
+    node().verb = identity_verb();
+    node().fused = stage.type() == VerbType::kParse ? "yields " + builder().description() : "";
     return Ok();
   }
 
@@ -284,8 +306,8 @@ class RowLowering {
     builder().forget_time_marks();
     RS_ASSIGN_OR_RETURN(line, plan_sort_keys(call_of(stage), &builder()));
     flush(line);
-    stages_.stand_ins[index_] = sort_by_keys();
-    stages_.checks[index_] = remove_sort_keys();
+    node().stand_in = sort_by_keys();
+    node().after = remove_sort_keys();
     return Ok();
   }
 
@@ -330,7 +352,7 @@ class RowLowering {
     const std::string& name = stage.time.column;
     RS_ASSIGN_OR_RETURN(time, name.starts_with('(') ? compile_time({name}, &builder()) : builder().find(name));
     const rows::EventTime step = use_event_time({.from = time.slot, .name = time.name}, options, &builder());
-    stages_.timed[index_] = {{std::exchange(builder().time_use, {})}};
+    node().timed = {{std::exchange(builder().time_use, {})}};
     return timed_line(step, line, &builder());
   }
 
@@ -367,10 +389,10 @@ class RowLowering {
     }
     if (rule != ColumnRule::kEdits || !builder().is_csv()) return;
     // An edit may change the width of rows, or what their points and commas mean.
-    stages_.checks[index_] = read_rows_verb({.names = builder().known_names(),
-                                             .dialect = builder().dialect(),
-                                             .ragged = input().ragged,
-                                             .only_checks = true});
+    node().after = read_rows_verb({.names = builder().known_names(),
+                                   .dialect = builder().dialect(),
+                                   .ragged = input().ragged,
+                                   .only_checks = true});
     const auto has = [&](char c) { return stage.text.find(c) != std::string::npos; };
     if (has(',') && has('.')) builder().forget_decimal_marks();
   }
@@ -382,16 +404,16 @@ class RowLowering {
     if (!job_.sink.partitions.empty() && !unknown_) {
       RS_ASSIGN_OR_RETURN(partition, plan_partition(job_, &builder()));
       partition_ = std::move(partition);
-      stages_.partitioning = partitioning_of(job_, "");
+      layout_.partitioning = partitioning_of(job_, "");
     }
     if (job_.sink.json) return finish_json();
     if (job_.sink.csv && !unknown_) return finish_csv();
     if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
-      stages_.sink_separator = options->separator.value_or(',');
+      layout_.separator = options->separator.value_or(',');
     if (builder().is_csv() && builder().dialect().separator == '\t') {
-      const bool ends_with_aggregate = !stages_.verbs.empty() && stages_.verbs.back() != nullptr &&
-                                       verb_of_stage(job_.stages.back())->columns == ColumnRule::kComputes;
-      stages_.result = {.columns = builder().known_names(),
+      const LogicalNode& last = plan_.nodes[node().inputs[0]];
+      const bool ends_with_aggregate = last.verb != nullptr && last.stage.type() == VerbType::kAggregate;
+      layout_.result = {.columns = builder().known_names(),
                         .keys = ends_with_aggregate ? builder().facts.keys : 0,
                         .quoted = builder().dialect().quote != '\0'};
     }
@@ -410,21 +432,21 @@ class RowLowering {
     StatusOr<std::vector<std::string>> key = std::vector<std::string>();
     if (sink_takes_rows() && !unknown_) {
       restore_keys();
-      key = key_.for_sink(job_.sink, &builder());
+      key = key_for_sink(plan_.input_of(node()), job_.sink, &builder());
     } else if (sink_has_key() && !unknown_) {
       RowBuilder copy = builder();  // The rows stay as they are, and may have no key.
-      key = key_.for_sink({}, &copy).value_or(*key);
+      key = key_for_sink(plan_.input_of(node()), {}, &copy).value_or(*key);
     }
     RS_RETURN_IF_ERROR(key.status());
     if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
-    if (sink_has_key()) stages_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    if (sink_has_key()) layout_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
     if (job_.sink.parquet) {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
-      stages_.parquet = std::move(options);
+      layout_.parquet = std::move(options);
     }
     flush_result(builder().json());
     if (const auto types = job_.sink.options.find("types"); types != job_.sink.options.end() && !job_.former_ends)
-      stages_.write = check_parquet_types_verb({types->second, partition_.has_value()});
+      node().verb = check_parquet_types_verb({types->second, partition_.has_value()});
     return Ok();
   }
 
@@ -444,19 +466,19 @@ class RowLowering {
     // Rows of CSV keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
     const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
     const char separator = options.separator.value_or(keeps_separator ? builder().dialect().separator : ',');
-    stages_.sink_separator = separator;
+    layout_.separator = separator;
     const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
     const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
-    stages_.sink_columns = builder().known_names();
+    layout_.columns = builder().known_names();
     const WriteRows writer{dialect, separator, options.guards_formulas};
-    stages_.header = csv_header_of(job_, writer, stages_.sink_columns);
+    layout_.header = csv_header_of(job_, writer, layout_.columns);
     std::vector<RowColumn> columns = builder().columns();
     if (partition_) {
       columns.insert(columns.begin(), *partition_);
-      stages_.partitioning = partitioning_of(job_, std::exchange(stages_.header, {}));
+      layout_.partitioning = partitioning_of(job_, std::exchange(layout_.header, {}));
     }
     flush(is_record ? rows::kLineSlot : builder().write(rows::Write::Kind::kCsv, columns, dialect));
-    stages_.write = csv_writer(job_, writer, stages_.sink_columns);
+    node().verb = csv_writer(job_, writer, layout_.columns);
     return Ok();
   }
 
@@ -464,8 +486,8 @@ class RowLowering {
   const bool no_chain_;
   std::vector<Input> inputs_;
   size_t input_ = 0;  // That of the current stage.
-  TableStages stages_;
-  ResultKey key_;
+  LogicalPlan& plan_;
+  SinkLayout& layout_;
   size_t index_ = 0;
   bool unknown_ = false;                // A table has not been looked at, so its columns are not known.
   std::optional<RowColumn> partition_;  // Of a partitioned sink.
@@ -473,5 +495,5 @@ class RowLowering {
 };
 }  // namespace
 
-StatusOr<TableStages> lower_rows(const JobSpec& job, bool no_chain) { return RowLowering(job, no_chain).lower(); }
+Status bind_rows(const JobSpec& job, bool no_chain, LogicalPlan* plan) { return RowBinder(job, no_chain, plan).bind(); }
 }  // namespace rs

@@ -1,8 +1,11 @@
 // Compiles the stages that work on rows into programs, and says where those run (docs/design/0045-rows.md).
 #pragma once
-#include "plan/table/columns.h"
+#include "base/status.h"
+#include "plan/job.h"
+#include "plan/logical_plan.h"
 
 namespace rs {
-// Leaves the stages on plain lines to parse_verb(). With `no_chain`, each stage gets tasks of its own.
-StatusOr<TableStages> lower_rows(const JobSpec& job, bool no_chain);
+// Sets the operators of the nodes that work on rows, the layout of the sink, and the columns, keys and times of all
+// edges. A stage on plain lines gets no verb here. With `no_chain`, no two stages share a program.
+Status bind_rows(const JobSpec& job, bool no_chain, LogicalPlan* plan);
 }  // namespace rs

@@ -12,7 +12,7 @@
 #include "format/table/record_view.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
-#include "plan/table/columns.h"
+#include "plan/bind/bind.h"
 #include "plan/table/recognize.h"
 
 namespace rs {
@@ -75,12 +75,12 @@ RecordLayout csv_layout(const SourceTable& table) {
 StatusOr<SinkContent> sink_content(const JobSpec& job) {
   using Format = SinkContent::Format;
   RS_CHECK(job.sink.is_external(), "other sinks are told nothing");
-  RS_ASSIGN_OR_RETURN(stages, resolve_columns(job));
+  RS_ASSIGN_OR_RETURN(layout, bind_sink(job));
   SinkContent content{.format = job.sink.csv ? Format::kCsv : job.sink.json ? Format::kJson : Format::kLines};
-  content.header = std::move(stages.header);
-  content.table_shape = std::move(stages.table_shape);
-  content.parquet = std::move(stages.parquet);
-  content.partitioning = std::move(stages.partitioning);
+  content.header = std::move(layout.header);
+  content.table_shape = std::move(layout.table_shape);
+  content.parquet = std::move(layout.parquet);
+  content.partitioning = std::move(layout.partitioning);
   return content;
 }
 

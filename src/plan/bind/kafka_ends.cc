@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "connectors/kafka/stored.h"
 #include "operators/program_traits.h"
-#include "plan/table/columns.h"
+#include "plan/bind/bind.h"
 
 namespace rs {
 namespace {
@@ -45,8 +45,8 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 SinkAddress sink_to_resolve(const JobSpec& job) {
   SinkAddress sink = job.sink;
   if (job.former_ends || sink.scheme != "kafka" || !job.sink.csv) return sink;
-  if (const StatusOr<TableStages> stages = resolve_columns(job); stages.ok())
-    sink.settings[kKafkaSeparator] = std::string(1, stages->sink_separator);
+  if (const StatusOr<SinkLayout> layout = bind_sink(job); layout.ok())
+    sink.settings[kKafkaSeparator] = std::string(1, layout->separator);
   return sink;
 }
 

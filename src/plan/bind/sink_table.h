@@ -5,27 +5,13 @@
 
 #include "connectors/table_shape.h"
 #include "operators/table/row_builder.h"
+#include "plan/edge.h"
 #include "plan/job.h"
 
 namespace rs {
-// Follows the columns that identify a row through the stages of the job's first input. An aggregate or a `dedup` sets
-// them, `select` may rename them, and a stage that drops or changes one of them ends the key.
-class ResultKey {
- public:
-  void follow(const StageSpec& stage, const RowBuilder& before, const RowBuilder& after);
-
-  // The sink's settings key= and mode=append take precedence, and so does a `by` that no stage has used. This may add
-  // columns and notes to *rows. Errors: kNoColumn, kBadSink.
-  StatusOr<std::vector<std::string>> for_sink(const SinkSpec& sink, RowBuilder* rows) const;
-
- private:
-  void follow_dedup(const StageSpec& stage, const RowBuilder& before);
-  void follow_columns(const StageSpec& stage, const RowBuilder& before, const RowBuilder& after);
-  void lose(const StageSpec& stage);
-
-  std::vector<std::string> names_;
-  std::string lost_at_;  // The stage that ended the last key.
-};
+// Returns the unique key of the sink's input. The sink's settings key= and mode=append take precedence, and so does a
+// `by` that no stage has used. This may add columns and notes to *rows. Errors: kNoColumn, kBadSink.
+StatusOr<std::vector<std::string>> key_for_sink(const Edge& edge, const SinkSpec& sink, RowBuilder* rows);
 
 // JSON has only null for NaN and the infinities. This makes texts of them in the columns of a key, to keep them apart.
 void spell_non_finite_keys(const std::vector<std::string>& key, RowBuilder* rows);

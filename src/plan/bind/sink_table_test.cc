@@ -4,21 +4,21 @@
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
-#include "plan/table/columns.h"
+#include "plan/bind/bind.h"
 
 namespace rs {
 namespace {
-StatusOr<TableStages> stages_into_table(const std::string& stages, const std::string& options = "") {
+StatusOr<LogicalPlan> stages_into_table(const std::string& stages, const std::string& options = "") {
   RS_ASSIGN_OR_RETURN(job, parse_job("file:in | " + stages + " > postgres://db/t " + options));
-  return resolve_columns(job);
+  return bind_job(job);
 }
 
 // Ends with "!" if the planner warns that the key is lost.
 std::string key_of_table(const std::string& stages, const std::string& options = "") {
-  const StatusOr<TableStages> planned = stages_into_table(stages, options);
+  const StatusOr<LogicalPlan> planned = stages_into_table(stages, options);
   if (!planned.ok()) return planned.status().ToString();
   const bool warns = absl::StrJoin(planned->notes, "").find("rows are appended") != std::string::npos;
-  return absl::StrJoin(decode_table_shape(planned->table_shape).value().key, ",") + (warns ? "!" : "");
+  return absl::StrJoin(decode_table_shape(planned->sink().layout.table_shape).value().key, ",") + (warns ? "!" : "");
 }
 
 TEST(SinkTable, TheKeyComesFromTheLastAggregateDedupOrBy) {

@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "operators/table/row_builder.h"
 #include "operators/table/run_rows.h"
+#include "plan/bind/bind.h"
 #include "plan/job.h"
-#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -46,63 +46,49 @@ StageOutput output_of_rows(RowBuilder rows) {
   return output;
 }
 
-void mark_own_keys(const VerbDescriptor& verb, const RowBuilder& rows, RowShape* shape) {
-  if (shape->format == RowShape::Format::kLines) {
-    *shape = {RowShape::Format::kTotals, {"key", std::string(verb.name)}, {}, {"key"}, true};
-    return;
-  }
-  for (size_t i = 0; i < std::min(rows.facts.keys, shape->columns.size()); ++i)
-    shape->keys.push_back(shape->columns[i]);
-  shape->has_whole_key = true;
+// Totals of plain lines have no columns in the plan, so their key is followed here.
+void mark_totals(const LogicalNode& node, const RowShape& before, RowShape* shape) {
+  const std::optional<VerbType> type = node.stage.type();
+  if (type == VerbType::kAggregate)
+    *shape = {RowShape::Format::kTotals, {"key", node.stage.argv[0]}, {}, {"key"}, true};
+  if (type && selects_rows(*type) && before.format == RowShape::Format::kTotals) *shape = before;
 }
 
-// Only `set` and `select` compute a column anew under its name. `unnest` and verbs that edit lines may merge keys.
-void inherit_keys(const VerbDescriptor& verb, const RowShape& before, const RowBuilder& rows_before,
-                  const RowBuilder& rows, RowShape* shape) {
-  const bool keeps_rows = selects_rows(verb.type);
-  if (before.format == RowShape::Format::kTotals) {
-    if (keeps_rows && shape->format == RowShape::Format::kLines) *shape = before;
-    return;
-  }
-  const auto slot_of = [](const RowBuilder& builder, const std::string& name) {
-    const auto column = std::ranges::find(builder.columns(), name, &RowColumn::name);
-    return column == builder.columns().end() ? std::nullopt : std::optional(column->slot);
-  };
-  const bool computes = verb.type == VerbType::kProject;
-  shape->has_whole_key = before.has_whole_key && (keeps_rows || computes || verb.type == VerbType::kLookup);
-  for (const std::string& key : before.keys) {
-    const bool is_kept = std::ranges::count(shape->columns, key) > 0;
-    if (is_kept) shape->keys.push_back(key);
-    shape->has_whole_key &= is_kept && (!computes || slot_of(rows, key) == slot_of(rows_before, key));
-  }
+// If the rows have lost their unique key, the columns that remain of it still count as keys.
+void mark_keys(const Edge& edge, const RowShape& before, RowShape* shape) {
+  const std::vector<std::string>& keys = edge.unique_key ? *edge.unique_key : before.keys;
+  for (const std::string& key : keys)
+    if (std::ranges::count(shape->columns, key) > 0) shape->keys.push_back(key);
+  shape->has_whole_key = edge.unique_key && shape->keys.size() == keys.size();
 }
 }  // namespace
 
-std::vector<StageOutput> describe_outputs(const JobSpec& job, const std::vector<RowBuilder>& rows) {
-  RS_CHECK(rows.size() == job.stages.size() + 1, "the source and each stage have an output");
+std::vector<StageOutput> describe_outputs(const LogicalPlan& plan, const std::vector<RowBuilder>& rows) {
+  RS_CHECK(rows.size() + plan.sources == plan.nodes.size(), "the first source and each stage have an output");
   std::vector<StageOutput> outputs = {output_of_rows(rows[0])};
-  for (size_t i = 0; i < job.stages.size(); ++i) {
-    outputs.push_back(output_of_rows(rows[i + 1]));
-    const StageSpec& stage = job.stages[i];
-    const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
-    if (verb == nullptr || stage.is_join()) continue;
-    if (verb->type == VerbType::kAggregate)
-      mark_own_keys(*verb, rows[i + 1], &outputs[i + 1].shape);
-    else if (i > 0 && job.stages[i - 1].input == stage.input)
-      inherit_keys(*verb, outputs[i].shape, rows[i], rows[i + 1], &outputs[i + 1].shape);
+  for (size_t i = 1; i < rows.size(); ++i) {
+    const LogicalNode& node = plan.stage(i - 1);
+    const size_t input = node.inputs[0];
+    const RowShape before = input < plan.sources ? RowShape() : outputs[input - plan.sources + 1].shape;
+    RowShape& shape = outputs.emplace_back(output_of_rows(rows[i])).shape;
+    if (shape.format == RowShape::Format::kLines)
+      mark_totals(node, before, &shape);
+    else
+      mark_keys(node.output, node.stage.is_join() || before.format == RowShape::Format::kTotals ? RowShape() : before,
+                &shape);
   }
   return outputs;
 }
 
 RowShape result_shape(JobSpec job) {
   job.describes_outputs = true;
-  const StatusOr<TableStages> stages = resolve_columns(job);
-  if (!stages.ok() || stages->outputs.empty()) return job.sink.json ? RowShape{RowShape::Format::kJson} : RowShape();
-  RS_CHECK(stages->outputs.size() == job.stages.size() + 1, "the source and each stage have an output");
-  const StageOutput& last = stages->outputs.back();
+  const StatusOr<LogicalPlan> plan = bind_job(job);
+  if (!plan.ok() || plan->outputs.empty()) return job.sink.json ? RowShape{RowShape::Format::kJson} : RowShape();
+  RS_CHECK(plan->outputs.size() == job.stages.size() + 1, "the source and each stage have an output");
+  const StageOutput& last = plan->outputs.back();
   RowShape shape = last.shape;
   if (job.sink.json) shape.format = RowShape::Format::kJson;
-  if (job.sink.csv) shape.dialect = {.separator = stages->sink_separator};
+  if (job.sink.csv) shape.dialect = {.separator = plan->sink().layout.separator};
   const bool is_known = job.sink.csv ? shape.format == RowShape::Format::kCells : job.sink.json || last.is_written;
   return is_known ? shape : RowShape();
 }

@@ -13,6 +13,7 @@
 namespace rs {
 class RowBuilder;
 struct JobSpec;
+struct LogicalPlan;
 
 struct RowShape {
   enum class Format : uint8_t {
@@ -40,8 +41,8 @@ struct StageOutput {
 };
 
 // `rows` has copies of the builder after the source and after each stage. The planner fills in the places.
-// REQUIRES: the job has been lowered to its end, which decides what a join carries.
-std::vector<StageOutput> describe_outputs(const JobSpec& job, const std::vector<RowBuilder>& rows);
+// REQUIRES: the job has been bound to its end, which decides what a join carries.
+std::vector<StageOutput> describe_outputs(const LogicalPlan& plan, const std::vector<RowBuilder>& rows);
 
 // The shape of the lines that the job's sink writes; kLines if it cannot be told. Tables and lookups need not have been
 // read, but without them fewer columns are known.

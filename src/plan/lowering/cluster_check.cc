@@ -1,7 +1,7 @@
 #include "plan/lowering/cluster_check.h"
 
+#include "plan/bind/bind.h"
 #include "plan/plan.h"
-#include "plan/table/columns.h"
 
 namespace rs {
 StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
@@ -13,7 +13,7 @@ StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_cha
 
 StatusOr<std::string> sink_header(const JobSpec& job) {
   if (!job.sink.csv) return std::string();
-  RS_ASSIGN_OR_RETURN(stages, resolve_columns(job));
-  return std::move(stages.header);
+  RS_ASSIGN_OR_RETURN(layout, bind_sink(job));
+  return std::move(layout.header);
 }
 }  // namespace rs

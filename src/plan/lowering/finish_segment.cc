@@ -41,7 +41,7 @@ class SegmentFinisher {
   SegmentFinisher(PlannedSegment segment, const ClusterOptions* cluster, JobPlan* plan)
       : job_(segment.job),
         options_(segment.options),
-        table_(segment.table),
+        layout_(segment.layout),
         traits_(segment.traits),
         end_(std::move(segment.end)),
         graph_(std::move(segment.graph)),
@@ -86,9 +86,9 @@ class SegmentFinisher {
 
   void finish_with_sink() {
     if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
-    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = table_.header};
-    sink.partitioning = table_.partitioning;
-    sink.parquet = table_.parquet;
+    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = layout_.header};
+    sink.partitioning = layout_.partitioning;
+    sink.parquet = layout_.parquet;
     if (job_.sink.is_stdout() || options_.sink_is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
@@ -130,12 +130,12 @@ class SegmentFinisher {
 
   SinkSpecPhysical token_sink(std::string name) const {
     SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
-    sink.partitioning = table_.partitioning;
-    sink.table_shape = table_.table_shape;
-    sink.parquet = table_.parquet;
+    sink.partitioning = layout_.partitioning;
+    sink.table_shape = layout_.table_shape;
+    sink.parquet = layout_.parquet;
     if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
     sink.rejects_rows = job_.sink.connector().rejects_rows;
-    if (job_.sink.is_external() && !cluster_) sink.header = table_.header;  // An update must keep it.
+    if (job_.sink.is_external() && !cluster_) sink.header = layout_.header;  // An update must keep it.
     return sink;
   }
 
@@ -169,7 +169,7 @@ class SegmentFinisher {
 
   const JobSpec& job_;
   const PlanOptions& options_;
-  const TableStages& table_;
+  const SinkLayout& layout_;
   const SegmentTraits traits_;
   const PipelineEnd end_;
   Graph graph_;

@@ -2,9 +2,9 @@
 #pragma once
 #include <vector>
 
+#include "plan/logical_plan.h"
 #include "plan/lowering/task_graph.h"
 #include "plan/plan.h"
-#include "plan/table/columns.h"
 
 namespace rs {
 // Which kinds of stages a segment has.
@@ -18,7 +18,7 @@ struct SegmentTraits {
 struct PlannedSegment {
   const JobSpec& job;
   const PlanOptions& options;
-  const TableStages& table;
+  const SinkLayout& layout;
   SegmentTraits traits;
   PipelineEnd end;
   Graph graph;

@@ -14,9 +14,9 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/words/words.h"
+#include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
 #include "plan/bind/external_plan.h"
-#include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/multiline.h"
 #include "plan/bind/pending_time.h"
@@ -26,7 +26,6 @@
 #include "plan/programs/beyond_line.h"
 #include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
-#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -50,32 +49,21 @@ class Planner {
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
-    RS_ASSIGN_OR_RETURN(table, resolve_columns(job_, options_.former_text_rules, options_.no_chain));
-    table_ = std::move(table);
-    plan_.notes.insert(plan_.notes.begin(), table_.notes.begin(), table_.notes.end());
-    plan_.result = table_.result;
-    plan_.outputs = std::move(table_.outputs);
+    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.former_text_rules};
+    RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
+    logical_ = std::move(logical);
+    const LogicalNode& sink = logical_.sink();
+    plan_.notes.insert(plan_.notes.begin(), logical_.notes.begin(), logical_.notes.end());
+    plan_.result = sink.layout.result;
+    plan_.outputs = std::move(logical_.outputs);
     if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
     RS_RETURN_IF_ERROR(start_inputs());
     place_output(0);
-    for (index_ = 0; index_ < job_.stages.size(); ++index_) {
-      const StageSpec& spec = job_.stages[index_];
-      input_ = spec.input;
-      plan_.stages.push_back({.text = spec.text, .input = spec.input, .joins = spec.joins});
-      append_row_verbs();
-      const size_t segments = plan_.segments.size();
-      RS_RETURN_IF_ERROR(stage(spec));
-      if (table_.checks.contains(index_)) append(table_.checks.at(index_));
-      place_output(index_ + 1);
-      if (plan_.segments.size() > segments) continue;  // a program between two of them
-      for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
-      if (!graph_.joined.empty() && group() == graph_.sources)
-        graph_.source_stages.push_back(static_cast<uint32_t>(index_));
-    }
+    for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
     input_ = 0;
     append_row_verbs();
-    if (table_.write) append(table_.write);
-    if (const VerbPtr writer = record_writer(job_); writer && table_.partitioning.empty()) append(writer);
+    if (sink.verb) append(sink.verb);
+    if (const VerbPtr writer = record_writer(job_); writer && sink.layout.partitioning.empty()) append(writer);
     if (cluster_) {
       processes_ = finish_on_cluster(segment(), *cluster_, &plan_);
     } else {
@@ -91,16 +79,36 @@ class Planner {
   struct Pipeline {
     PipelineEnd end;
     TimeFlow time;
-    bool keyed = false;                   // Its batches bring keys of their own.
-    FieldSpec key = {};                   // Where the next aggregate finds its key.
-    bool sorted = false;                  // A program that gets the whole input has been planned.
-    const StageSpec* updating = nullptr;  // The last stage whose rows replace earlier ones.
+    bool keyed = false;   // Its batches bring keys of their own.
+    FieldSpec key = {};   // Where the next aggregate finds its key.
+    bool sorted = false;  // A program that gets the whole input has been planned.
   };
   Pipeline& pipeline() { return pipelines_[input_]; }
   const Pipeline& pipeline() const { return pipelines_[input_]; }
   const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
 
-  PlannedSegment segment() { return {job_, options_, table_, segment_, pipeline().end, std::move(graph_)}; }
+  const LogicalNode& node() const { return logical_.stage(index_); }  // That of the current stage, or the sink.
+
+  PlannedSegment segment() {
+    return {job_, options_, logical_.sink().layout, segment_, pipeline().end, std::move(graph_)};
+  }
+
+  Status lower_stage() {
+    const StageSpec& spec = node().stage;
+    input_ = spec.input;
+    plan_.stages.push_back(
+        {.text = spec.text, .input = spec.input, .joins = spec.joins, .id = node().id, .output = node().output});
+    append_row_verbs();
+    const size_t segments = plan_.segments.size();
+    RS_RETURN_IF_ERROR(stage(spec));
+    if (node().after) append(node().after);
+    place_output(index_ + 1);
+    if (plan_.segments.size() > segments) return Ok();  // The stage is a program between two segments, and has no task.
+    for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
+    if (!graph_.joined.empty() && group() == graph_.sources)
+      graph_.source_stages.push_back(static_cast<uint32_t>(index_));
+    return Ok();
+  }
 
   // Records that this output, or what it is computed from, passes at the present end of the chain.
   void place_output(size_t number) {
@@ -136,35 +144,41 @@ class Planner {
   }
 
   Status start_inputs() {
-    for (size_t input = 0; input < job_.inputs(); ++input) pipelines_.push_back({{}, TimeFlow(job_.source_of(input))});
+    for (size_t input = 0; input < job_.inputs(); ++input) {
+      pipelines_.push_back({{}, TimeFlow(job_.source_of(input))});
+      plan_.source_outputs.push_back(logical_.nodes[input].output);
+    }
+    const bool has_timed_stage =
+        std::ranges::any_of(logical_.nodes, [](const LogicalNode& each) { return each.timed.has_value(); });
     RS_ASSIGN_OR_RETURN(first, bind_input(0));
     plan_.source_tasks = source_count();
     start_segment(std::move(first.source), plan_.source_tasks);
     graph_.files = std::move(first.files);
-    graph_.sink_keeps_logs =
-        job_.sink.connector().keeps_logs && job_.source.connector().names_logs && table_.timed.empty();
-    if (table_.read) append(table_.read);
+    graph_.sink_keeps_logs = job_.sink.connector().keeps_logs && job_.source.connector().names_logs && !has_timed_stage;
+    if (const VerbPtr& read = logical_.nodes[0].verb) append(read);
     for (const TaskId id : graph_.sources) task(id).joined_chains.resize(job_.joined.size());
     for (input_ = 1; input_ < job_.inputs(); ++input_) {
       RS_ASSIGN_OR_RETURN(joined, bind_input(input_));
       graph_.joined.push_back(std::move(joined));
       pipeline().end = {graph_.sources, input_};
-      if (const VerbPtr& read = table_.joined_reads[input_ - 1]) append(read);
+      if (const VerbPtr& read = logical_.nodes[input_].verb) append(read);
     }
     input_ = 0;
     return Ok();
   }
 
+  // Returns the time that the next stateful stage follows on the rows of this node, if only stateless verbs intervene.
+  std::optional<TimeUse> time_use_after(const LogicalNode& first) const {
+    const LogicalNode* from = &first;
+    while (logical_.consumer_of(*from).is_stateless()) from = &logical_.consumer_of(*from);
+    const LogicalNode& next = logical_.consumer_of(*from);
+    if (!next.timed) return std::nullopt;
+    return next.timed->uses.at(from == &logical_.nodes[next.inputs[0]] ? 0 : 1);
+  }
+
   // True if the source tasks keep a clock for each partition of this input.
   bool has_source_clock(size_t input) const {
-    for (size_t i = 0; i < job_.stages.size(); ++i) {
-      const StageSpec& stage = job_.stages[i];
-      if (stage.input != input && !(stage.is_join() && stage.joins == input)) continue;
-      if (table_.timed.contains(i))
-        return pipelines_[input].time.needs_clock(table_.timed.at(i).uses.at(stage.input == input ? 0 : 1));
-      if (!is_stateless(stage)) break;
-    }
-    return false;
+    return pipelines_[input].time.needs_clock(time_use_after(logical_.nodes[input]));
   }
 
   // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
@@ -188,26 +202,8 @@ class Planner {
     if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
     const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
                          job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
-    const uint32_t wanted = written && is_stateless(job_.stages[0]) ? job_.stages[0].parallel : options_.cores;
+    const uint32_t wanted = written && logical_.stage(0).is_stateless() ? job_.stages[0].parallel : options_.cores;
     return static_cast<uint32_t>(std::min<size_t>(wanted, most));
-  }
-
-  StatusOr<ParsedVerb> verb_of(const StageSpec& stage) const {  // `stage` is one of job_.stages.
-    const auto index = static_cast<size_t>(&stage - job_.stages.data());
-    if (table_.stand_ins.contains(index)) return ParsedVerb(table_.stand_ins.at(index));
-    const VerbPtr& resolved = table_.verbs[index];
-    return resolved ? ParsedVerb(resolved) : parse_verb(stage.argv, options_.former_text_rules, job_.former_tables);
-  }
-
-  VerbPtr built_in(const StageSpec& stage) const {  // Null if a program does it.
-    if (stage.kind != StageSpec::Kind::kVerb) return nullptr;
-    const StatusOr<ParsedVerb> parsed = verb_of(stage);
-    return parsed.ok() && std::holds_alternative<VerbPtr>(*parsed) ? std::get<VerbPtr>(*parsed) : nullptr;
-  }
-
-  bool is_stateless(const StageSpec& stage) const {
-    const VerbPtr verb = built_in(stage);
-    return verb && !verb->traits().stateful;
   }
 
   PlannedStage& planned() { return plan_.stages.back(); }
@@ -243,11 +239,12 @@ class Planner {
 
   // Completes the output that feeds one input of the current stage. `side` is 1 for the right input of a join.
   StatusOr<OutputSpec> feed(OutputSpec output, size_t side, bool prompt) {
-    const StageSpec& stage = job_.stages[index_];
+    const StageSpec& stage = node().stage;
     Pipeline& from = pipelines_[side == 0 ? stage.input : stage.joins];
-    if (const auto timed = table_.timed.find(index_); timed != table_.timed.end()) {
-      if (from.updating != nullptr && !timed->second.takes_updates) return refuse_updates(*from.updating, stage);
-      const std::optional<TimeUse>& use = timed->second.uses.at(side);
+    if (const std::optional<TimedStage>& timed = node().timed) {
+      const Edge& input = logical_.input_of(node(), side);
+      if (!input.only_appends() && !timed->takes_updates) return refuse_updates(input.updated_at, stage);
+      const std::optional<TimeUse>& use = timed->uses.at(side);
       const std::string note = from.time.enter_timed_stage(use, &output);
       if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
       if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
@@ -256,16 +253,16 @@ class Planner {
       graph_.has_watermarks = true;
       segment_.has_clock |= output.clock.has_value();
       const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
-      if (waits) tick_every(timed->second.takes_updates ? kTimerTickNs : kWindowTickNs);
+      if (waits) tick_every(timed->takes_updates ? kTimerTickNs : kWindowTickNs);
     }
     from.time.pass_task(prompt);
     return output;
   }
 
-  Status refuse_updates(const StageSpec& updating, const StageSpec& stage) const {
-    const std::string message = absl::StrCat("`", updating.text, "` emits a row for each change, and `", stage.text,
+  Status refuse_updates(const std::string& updating, const StageSpec& stage) const {
+    const std::string message = absl::StrCat("`", updating, "` emits a row for each change, and `", stage.text,
                                              "` would have to retract what it made of the earlier ones");
-    const std::string next = absl::StrCat("put a window before `", updating.text, "`, or ", final_result_advice());
+    const std::string next = absl::StrCat("put a window before `", updating, "`, or ", final_result_advice());
     return at_stage(job_, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
   }
 
@@ -280,29 +277,21 @@ class Planner {
   Status stage(const StageSpec& stage) {
     if (stage.framed) return framed_operator(stage);
     if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
-    StatusOr<ParsedVerb> parsed = verb_of(stage);
-    if (!parsed.ok()) return parsed.status();
-    if (const auto* stand_in = std::get_if<StandIn>(&*parsed)) {
+    if (const std::optional<StandIn>& stand_in = node().stand_in) {
       planned().note = stand_in->why;
-      return program(stage, bounded(*stand_in), stand_in);
+      return program(stage, bounded(*stand_in), &*stand_in);
     }
-    const VerbPtr& verb = std::get<VerbPtr>(*parsed);
     planned().kind = "verb";
-    return verb->traits().stateful ? aggregate(stage, verb) : stateless(stage, verb);
-  }
-
-  bool spills(const StageSpec& stage) const {
-    if (stage.kind != StageSpec::Kind::kVerb) return false;
-    const StatusOr<ParsedVerb> parsed = verb_of(stage);
-    return parsed.ok() && std::holds_alternative<StandIn>(*parsed) &&
-           std::get<StandIn>(*parsed).spill_options != nullptr;
+    return node().is_stateless() ? stateless(stage, node().verb) : aggregate(stage, node().verb);
   }
 
   // The programs that spill to disk share half of the memory.
   std::vector<std::string> bounded(const StandIn& program) const {
     std::vector<std::string> argv = program.argv;
     if (program.spill_options == nullptr) return argv;
-    const auto sharers = std::ranges::count_if(job_.stages, [this](const StageSpec& stage) { return spills(stage); });
+    const auto sharers = std::ranges::count_if(logical_.nodes, [](const LogicalNode& each) {
+      return each.stand_in && each.stand_in->spill_options != nullptr;
+    });
     RS_CHECK(sharers > 0, "one of the stages is this one");
     const uint64_t share = options_.memory_bytes / 2 / static_cast<uint64_t>(sharers);
     const std::vector<std::string> limits = program.spill_options(share, options_.temp_folder);
@@ -311,13 +300,9 @@ class Planner {
   }
 
   bool next_groups_by_key() const {
-    const size_t index = next_stage(job_, index_);
-    if (options_.no_chain || index == job_.stages.size()) return false;
-    const VerbPtr next = built_in(job_.stages[index]);
-    return next && next->traits().stateful && next->key();
+    const VerbPtr& next = logical_.consumer_of(node()).verb;
+    return !options_.no_chain && next && next->traits().stateful && next->key();
   }
-
-  bool is_operator(size_t index) const { return index < job_.stages.size() && job_.stages[index].framed; }
 
   Status cannot_rescale(const StageSpec& stage) const {
     return at_stage(
@@ -331,9 +316,9 @@ class Planner {
     uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : present;
     // The key that the classic command gives an operator is not one of its stages (add_classic_keys).
     const bool keys_operator =
-        is_classic() && verb->key() && stage.parallel == 0 && is_operator(next_stage(job_, index_));
+        is_classic() && verb->key() && stage.parallel == 0 && logical_.consumer_of(node()).stage.framed;
     bool alone = (options_.no_chain && !keys_operator) || wanted != present || stage.parallel_most > 0;
-    if (table_.chained.contains(index_)) {
+    if (node().keeps_tasks) {
       if (stage.parallel_most > 0 && !is_classic()) return cannot_rescale(stage);
       if (wanted != present && !is_classic())
         plan_.notes.push_back(absl::StrCat("`", stage.text, "` runs in the ", present,
@@ -344,9 +329,9 @@ class Planner {
     if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
     planned().tasks = static_cast<uint32_t>(group().size());
     planned().chained = !alone;
-    if (table_.fused.contains(index_)) {
+    if (node().fused) {
       planned().kind = "verb, on rows";
-      planned().note = table_.fused.at(index_);
+      planned().note = *node().fused;
       return Ok();
     }
     // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the
@@ -369,10 +354,10 @@ class Planner {
   bool value_is_key() {
     pipeline().keyed = is_classic();  // there it is spread by key at once
     if (pipeline().keyed) return false;
-    for (size_t i = next_stage(job_, index_); i < job_.stages.size(); i = next_stage(job_, i)) {
-      pipeline().keyed = is_operator(i);
+    for (const auto* next = &logical_.consumer_of(node()); next->consumer; next = &logical_.consumer_of(*next)) {
+      pipeline().keyed = next->stage.framed;
       if (pipeline().keyed) return false;
-      const VerbPtr verb = built_in(job_.stages[i]);
+      const VerbPtr& verb = next->verb;
       if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
       pipeline().keyed = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
       if (pipeline().keyed) return false;
@@ -384,8 +369,7 @@ class Planner {
 
   // Appends what ends or begins a program on rows between the previous stage and the current one.
   void append_row_verbs() {
-    if (!table_.before.contains(index_)) return;
-    for (const VerbPtr& verb : table_.before.at(index_)) {
+    for (const VerbPtr& verb : node().before) {
       append(verb);
       if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps)
         pipeline().keyed = keys == KeyEffect::kSets;
@@ -396,12 +380,8 @@ class Planner {
 
   // True if the tasks of the current stage get a clock (T7).
   bool gets_clock() const {
-    size_t from = index_, next = next_stage(job_, from);
-    for (; next < job_.stages.size() && is_stateless(job_.stages[next]); next = next_stage(job_, next)) from = next;
-    if (!table_.timed.contains(next)) return false;
-    const size_t side = job_.stages[from].input == job_.stages[next].input ? 0 : 1;
-    const std::optional<TimeUse>& use = table_.timed.at(next).uses.at(side);
-    const uint32_t right = job_.stages[index_].joins;
+    const std::optional<TimeUse> use = time_use_after(node());
+    const uint32_t right = node().stage.joins;
     return pipeline().time.needs_clock(use) || (right != 0 && pipelines_[right].time.needs_clock(use));
   }
 
@@ -434,11 +414,10 @@ class Planner {
     const OperatorTraits traits = spec->traits();
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = spec}, 0, traits.passes_rows));
     if (stage.is_join()) output.combine = join_input_verb(*spec, 0);
-    if (pipeline().updating != nullptr && !is_classic())
-      plan_.notes.push_back(absl::StrCat(
-          "`", pipeline().updating->text, "` emits a row for each change, and `", stage.text,
-          "` takes each of them as a new row; for a result over the final values, ", final_result_advice()));
-    if (emits_changes() && !traits.passes_rows && stage.type() != VerbType::kDistinct) pipeline().updating = &stage;
+    if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
+      plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
+                                         "` takes each of them as a new row; for a result over the final values, ",
+                                         final_result_advice()));
     const bool written = stage.parallel != 0 && !stage.by_default;
     const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
     const uint32_t count = single ? 1 : keyed_task_count(stage);
@@ -459,7 +438,7 @@ class Planner {
   Status connect_right_input(const StageSpec& stage, const Verb& join) {
     Pipeline& right = pipelines_[stage.joins];
     const JoinFacts facts = join_facts(join);
-    const bool right_ends = job_.unbounded() ? right.time.ends_before_job() : right.time.ends();
+    const bool right_ends = job_.unbounded() ? right.time.ends_before_job() : logical_.input_of(node(), 1).ends;
     if (facts.is_left && facts.keeps_all_rows && !right_ends)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
@@ -469,7 +448,7 @@ class Planner {
     for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
     link_groups(right.end, pipeline().end, output, &graph_);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
-    if (facts.keeps_all_rows && !pipeline().time.ends() && !right.time.ends())
+    if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !logical_.input_of(node(), 1).ends)
       plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
     pipeline().time.join(right.time);
     pipeline().sorted = false;
@@ -604,7 +583,7 @@ class Planner {
   const PlanOptions& options_;
   const ClusterOptions* const cluster_;  // null: all of it runs in one process
   std::vector<std::vector<TaskId>> processes_;
-  TableStages table_;
+  LogicalPlan logical_;
   JobPlan plan_;
   Graph graph_;
   std::vector<Pipeline> pipelines_;  // For each input.
@@ -672,7 +651,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();
   RS_CHECK(plan->segments.size() == 1, "no program runs for the whole stream there");
-  return ClusterPlan{std::move(plan->segments[0]), planner.processes(),     std::move(plan->stages),
-                     std::move(plan->notes),       std::move(plan->result), std::move(plan->outputs)};
+  return ClusterPlan{std::move(plan->segments[0]),   planner.processes(),     std::move(plan->stages),
+                     std::move(plan->notes),         std::move(plan->result), std::move(plan->outputs),
+                     std::move(plan->source_outputs)};
 }
 }  // namespace rs

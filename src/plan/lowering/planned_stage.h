@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "plan/edge.h"
+
 namespace rs {
 struct PlannedStage {
   std::string text;  // as written
@@ -15,5 +17,7 @@ struct PlannedStage {
   std::string note;                    // what a person should know, may be empty
   uint32_t input = 0, joins = 0;       // See StageSpec.
   std::vector<std::string> time = {};  // How it follows time, and what it keeps: one sentence each.
+  std::string id = {};                 // That of its node in the logical plan.
+  Edge output = {};
 };
 }  // namespace rs

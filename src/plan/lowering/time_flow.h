@@ -12,7 +12,6 @@ class TimeFlow {
  public:
   explicit TimeFlow(const SourceSpec& source) : live_(source.unbounded()), piped_(source.is_stdin()) {}
 
-  bool ends() const { return !live_; }
   bool ends_before_job() const { return !live_ && prompt_; }  // The stage that gets these rows learns of their end.
   bool needs_clock(const std::optional<TimeUse>& use) const;
 

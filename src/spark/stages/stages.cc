@@ -11,10 +11,10 @@
 #include "base/error.h"
 #include "format/text/python_text.h"
 #include "operators/table/run_rows.h"
+#include "plan/bind/bind.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/columns.h"
 #include "rows/value/convert.h"
 #include "spark/stages/groups.h"
 #include "spark/stages/join.h"
@@ -75,9 +75,10 @@ const rows::Expression& expression_of_slot(const rows::Program& program, rows::S
 
 class StageTranslator {
  public:
-  StageTranslator(const JobSpec& job, const TableStages& plan, const std::vector<SourceFrame>& sources, bool batches)
+  StageTranslator(const JobSpec& job, const LogicalPlan& plan, const std::vector<SourceFrame>& sources, bool batches)
       : job_(job), plan_(plan), batches_(batches), texts_(sources.size()) {
-    RS_CHECK(sources.size() == job.inputs() && plan.verbs.size() == job.stages.size(), "the plan is this job's");
+    RS_CHECK(sources.size() == plan.sources && plan.nodes.size() == plan.sources + job.stages.size() + 1,
+             "the plan is this job's");
     stages_.needs_order.resize(sources.size());
     stages_.json_members.resize(sources.size());
     for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
@@ -91,18 +92,20 @@ class StageTranslator {
       const Action& action = actions_[number];
       Frame& frame = frames_[action.input];
       std::vector<std::string>& texts = texts_[action.input];
-      if (action.is_stage) texts.push_back(job_.stages[action.index].text);
-      if (action.is_stage && plan_.fused.contains(action.index)) continue;
-      const bool sorts_next = !action.is_stage && plan_.stand_ins.contains(action.index) && is_last_before(number);
-      if (sorts_next) texts.push_back(job_.stages[action.index].text);
+      const LogicalNode& node = plan_.stage(action.index);
+      const bool sorts_rows = node.on_rows && node.stand_in;
+      if (action.is_stage) texts.push_back(node.stage.text);
+      if (action.is_stage && node.fused) continue;
+      const bool sorts_next = !action.is_stage && sorts_rows && is_last_before(number);
+      if (sorts_next) texts.push_back(node.stage.text);
       const std::string text = absl::StrJoin(std::exchange(texts, {}), " | ");
-      if (action.is_stage && plan_.stand_ins.contains(action.index)) continue;
+      if (action.is_stage && sorts_rows) continue;
       if (!text.empty()) begin_block(text, &frame);
       RS_RETURN_IF_ERROR(
           placed(text.empty() ? "the job" : "`" + text + "`", sorts_next ? sort(number) : perform(number)));
     }
     if (!texts_[0].empty()) begin_block(absl::StrJoin(texts_[0], " | "), &frames_[0]);
-    RS_RETURN_IF_ERROR(translate_result(job_, plan_, &frames_[0]));
+    RS_RETURN_IF_ERROR(translate_result(job_, plan_.sink(), &frames_[0]));
     return std::move(stages_);
   }
 
@@ -116,14 +119,13 @@ class StageTranslator {
   };
 
   void list_actions(size_t index) {
-    const bool is_sink = index == job_.stages.size();
-    const size_t input = is_sink ? 0 : job_.stages[index].input;
-    if (const auto before = plan_.before.find(index); before != plan_.before.end())
-      for (const VerbPtr& verb : before->second) actions_.push_back({index, input, verb.get()});
-    if (is_sink) return;
-    const Verb* verb = plan_.verbs[index].get();
+    const LogicalNode& node = plan_.stage(index);
+    const size_t input = node.stage.input;
+    for (const VerbPtr& verb : node.before) actions_.push_back({index, input, verb.get()});
+    if (node.kind == LogicalNode::Kind::kSink) return;
+    const Verb* verb = node.on_rows ? node.verb.get() : nullptr;
     if (const auto* join = dynamic_cast<const JoinVerb*>(verb)) {
-      actions_.push_back({index, job_.stages[index].joins, join->inputs[kRightSide].get(), false, kRightSide});
+      actions_.push_back({index, node.stage.joins, join->inputs[kRightSide].get(), false, kRightSide});
       verb = join->inputs[kLeftSide].get();
     }
     actions_.push_back({index, input, verb, true});
@@ -135,9 +137,7 @@ class StageTranslator {
 
   // Returns the number of the next action on this input that does anything, or that of all actions.
   size_t next_action(size_t from, size_t input) const {
-    const auto is_fused = [this](const Action& action) {
-      return action.is_stage && plan_.fused.contains(action.index);
-    };
+    const auto is_fused = [this](const Action& action) { return action.is_stage && plan_.stage(action.index).fused; };
     while (from < actions_.size() && (actions_[from].input != input || is_fused(actions_[from]))) ++from;
     return from;
   }
@@ -161,7 +161,7 @@ class StageTranslator {
   }
 
   Status read_table(Frame* frame) const {
-    const VerbPtr& reader = frame->input == 0 ? plan_.read : plan_.joined_reads[frame->input - 1];
+    const VerbPtr& reader = plan_.nodes[frame->input].verb;
     if (reader == nullptr || frame->source.parquet) return Ok();
     const auto* const table = read_table_of(*reader);
     RS_CHECK(table != nullptr, "the job is planned on rows");
@@ -201,9 +201,8 @@ class StageTranslator {
     const Action& action = actions_[number];
     Frame& frame = frames_[action.input];
     StepOptions options{.names = key_names(number), .skipped = skipped};
-    const auto timed = plan_.timed.find(action.index);
-    if (timed != plan_.timed.end() && action.side < timed->second.uses.size())
-      options.time = timed->second.uses[action.side].value_or(TimeUse()).options;
+    const std::optional<TimedStage>& timed = plan_.stage(action.index).timed;
+    if (timed && action.side < timed->uses.size()) options.time = timed->uses[action.side].value_or(TimeUse()).options;
     const VerbProgram verb = program_at(number);
     RS_CHECK(verb.program != nullptr, "the verb has a program");
     return translate_steps(*verb.program, options, &frame);
@@ -248,8 +247,7 @@ class StageTranslator {
     });
     RS_RETURN_IF_ERROR(
         translate_line_stage({job_.stages[index], batches_, restores_keys || key_is_used(index)}, frame));
-    if (const auto check = plan_.checks.find(index); check != plan_.checks.end())
-      translate_row_check(*options_of<ReadRows>(*check->second), frame);
+    if (const VerbPtr& check = plan_.stage(index).after) translate_row_check(*options_of<ReadRows>(*check), frame);
     return Ok();
   }
 
@@ -301,7 +299,8 @@ class StageTranslator {
     frames_[action.input].keys.clear();
     joined_[action.side] = {&frames_[action.input], options_of<JoinInputSpec>(*action.verb), std::move(slots)};
     if (action.side == kRightSide) return Ok();
-    return translate_join(dynamic_cast<const JoinVerb&>(*plan_.verbs[action.index]).spec, joined_, window_zone(action));
+    return translate_join(dynamic_cast<const JoinVerb&>(*plan_.stage(action.index).verb).spec, joined_,
+                          window_zone(action));
   }
 
   Status group(size_t number) {
@@ -327,7 +326,7 @@ class StageTranslator {
   }
 
   const JobSpec& job_;
-  const TableStages& plan_;
+  const LogicalPlan& plan_;
   const bool batches_;
   Stages stages_;
   std::deque<Frame> frames_;
@@ -338,7 +337,7 @@ class StageTranslator {
 }  // namespace
 
 StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFrame>& sources, bool batches) {
-  RS_ASSIGN_OR_RETURN(plan, resolve_columns(job));
+  RS_ASSIGN_OR_RETURN(plan, bind_job(job));
   return StageTranslator(job, plan, sources, batches).translate();
 }
 }  // namespace rs::spark

@@ -72,6 +72,6 @@ struct Stages {
 };
 
 // The tables of all sources and of `lookup` must have been read. With `batches`, programs run batch by batch, as they
-// do with --state. Errors: kNotInSpark, and those of resolve_columns().
+// do with --state. Errors: kNotInSpark, and those of bind_job().
 StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFrame>& sources, bool batches);
 }  // namespace rs::spark

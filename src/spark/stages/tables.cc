@@ -29,8 +29,8 @@ void reorder_files(const ReadTable& table, Frame* frame) {
 
 class ResultTranslator {
  public:
-  ResultTranslator(const JobSpec& job, const TableStages& plan, Frame* frame)
-      : job_(job), plan_(plan), frame_(*frame), stages_(frame->stages), line_(frame->line) {}
+  ResultTranslator(const JobSpec& job, const LogicalNode& sink, Frame* frame)
+      : job_(job), sink_(sink), frame_(*frame), stages_(frame->stages), line_(frame->line) {}
 
   Status translate() {
     put_order();
@@ -71,17 +71,17 @@ class ResultTranslator {
 
   // A record of the source reaches the sink as one text.
   Status take_cells() {
-    const auto* const table = options_of<WriteTable>(*plan_.write);
+    const auto* const table = options_of<WriteTable>(*sink_.verb);
     RS_CHECK(table != nullptr, "a csv: sink has its writer");
     writer_ = table->rows;
     stages_.header = exact_header(table->names, writer_.separator, writer_.guards_formulas);
     if (line_.kind == Datum::Kind::kRow) return Ok();
-    const size_t width = plan_.sink_columns.size();
+    const size_t width = sink_.layout.columns.size();
     rows::Parse parse{.format = {.kind = rows::InputFormat::Kind::kCsv, .dialect = writer_.dialect}};
     StepOptions options;
     for (uint32_t position = 0; position < width; ++position) {
       parse.columns.push_back({.position = position, .slot = position + 1});
-      options.names[position + 1] = plan_.sink_columns[position];
+      options.names[position + 1] = sink_.layout.columns[position];
     }
     std::vector<Datum> slots(width + 1, line_);
     RS_RETURN_IF_ERROR(translate_parse(parse, options, &frame_, slots));
@@ -90,7 +90,7 @@ class ResultTranslator {
   }
 
   Value csv_line() const {
-    std::vector<std::string> arguments = {python_strs(plan_.sink_columns), python_str({&writer_.separator, 1})};
+    std::vector<std::string> arguments = {python_strs(sink_.layout.columns), python_str({&writer_.separator, 1})};
     for (const Datum& part : line_.parts) {
       const Value value = value_of(part);
       const bool is_number =
@@ -123,7 +123,7 @@ class ResultTranslator {
     if (given == "none" || (settings.contains("format") && settings.at("format") == "envelope")) return Ok();
     std::vector<std::string> names = absl::StrSplit(given, ',', absl::SkipEmpty());
     if (given.empty()) {
-      RS_ASSIGN_OR_RETURN(shape, decode_table_shape(plan_.table_shape));
+      RS_ASSIGN_OR_RETURN(shape, decode_table_shape(sink_.layout.table_shape));
       names = std::move(shape.key);
       std::erase_if(names, [](const std::string& name) { return name == "window_start" || name == "window_end"; });
     }
@@ -150,8 +150,8 @@ class ResultTranslator {
       return value_of(slots[2]);
     }
     size_t number = 0;
-    if (const auto found = std::ranges::find(plan_.sink_columns, name); found != plan_.sink_columns.end())
-      number = static_cast<size_t>(found - plan_.sink_columns.begin()) + 1;
+    if (const auto found = std::ranges::find(sink_.layout.columns, name); found != sink_.layout.columns.end())
+      number = static_cast<size_t>(found - sink_.layout.columns.begin()) + 1;
     else if (!absl::SimpleAtoi(name, &number) || number == 0)
       return make_error(ErrorId::kNoColumn, "key=" + name + ": the result has no such column",
                         {{"next", "name a column of a json: or csv: result, or number a field between tabs: key=1"}});
@@ -162,7 +162,7 @@ class ResultTranslator {
   }
 
   const JobSpec& job_;
-  const TableStages& plan_;
+  const LogicalNode& sink_;
   Frame& frame_;
   Stages& stages_;
   Datum line_;
@@ -211,7 +211,7 @@ void translate_row_check(const ReadRows& check, Frame* frame) {
                                             check.ragged ? 0 : check.names.size(), dialect_arguments(check.dialect))});
 }
 
-Status translate_result(const JobSpec& job, const TableStages& plan, Frame* frame) {
-  return ResultTranslator(job, plan, frame).translate();
+Status translate_result(const JobSpec& job, const LogicalNode& sink, Frame* frame) {
+  return ResultTranslator(job, sink, frame).translate();
 }
 }  // namespace rs::spark

@@ -2,7 +2,7 @@
 #pragma once
 #include "operators/rows/rows.h"
 #include "plan/job.h"
-#include "plan/table/columns.h"
+#include "plan/logical_plan.h"
 #include "spark/stages/frame.h"
 
 namespace rs::spark {
@@ -13,5 +13,5 @@ void translate_row_check(const ReadRows& check, Frame* frame);
 
 // Turns Frame::line into the columns that the sink takes (ResultForm). If the sink is partitioned, Frame::line is a
 // tuple or a row of CSV whose first part is the partition. Errors: kNoColumn, kBadValue.
-Status translate_result(const JobSpec& job, const TableStages& plan, Frame* frame);
+Status translate_result(const JobSpec& job, const LogicalNode& sink, Frame* frame);
 }  // namespace rs::spark

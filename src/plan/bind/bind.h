@@ -1,0 +1,21 @@
+// Binding turns a parsed job into its logical plan: it resolves names to columns, compiles the stages on rows into
+// programs, and derives the properties of every edge. It is pure.
+#pragma once
+#include "base/status.h"
+#include "plan/job.h"
+#include "plan/logical_plan.h"
+
+namespace rs {
+struct BindOptions {
+  bool emit_changes = false;       // Aggregates emit running values even if the input ends.
+  bool no_chain = false;           // Each stage will have tasks of its own, so no two share a program.
+  bool former_text_rules = false;  // See Graph.
+};
+
+// If a source's table has not been looked at, any name is accepted as a column. Such a plan serves to check the rest of
+// the job, and is never run. Errors: kNoColumn, kVerbUse, kBadSink, kExpression, kIgnoredStage.
+StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options = {});
+
+// Returns the layout of the job's sink. Errors: those of bind_job().
+StatusOr<SinkLayout> bind_sink(const JobSpec& job);
+}  // namespace rs

@@ -1,0 +1,45 @@
+// The properties of the rows on one edge of a logical plan.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "rows/value/value.h"
+
+namespace rs {
+struct Edge {
+  enum class Form : uint8_t {
+    kLines,    // Plain lines, which have no columns.
+    kColumns,  // Each row has exactly `columns`.
+    kRecords,  // JSON or logfmt records, which may have other members besides `columns`.
+  };
+  // How the rows are divided among tasks.
+  enum class Partitions : uint8_t {
+    kOfSource,  // Each file, log or partition of the source still has its own order, and can have a watermark (T1).
+    kByKey,     // A stateful stage has shuffled them.
+    kNone,      // A program has written them.
+  };
+  struct Column {
+    std::string name;
+    std::optional<rows::Type> type = {};  // It is set only if every value that is not null has this type.
+  };
+
+  Form form = Form::kLines;
+  std::vector<Column> columns;
+  std::vector<std::string> group_key;  // The columns that a `by` has named for the next stateful stage.
+  // The columns that identify a row. The list is empty for the single row of an aggregate without a key.
+  std::optional<std::vector<std::string>> unique_key;
+  std::string key_lost_at;               // The text of the stage that dropped or changed the last unique key.
+  std::vector<std::string> event_times;  // The columns that a watermark follows, or the time of a pending window.
+  bool windowed = false;                 // The rows belong to windows, and no aggregate has merged several of those.
+  Partitions partitions = Partitions::kOfSource;
+  bool ends = true;        // All sources that feed it are finite.
+  std::string updated_at;  // The text of the last stage whose rows replace earlier ones, or empty if there is none.
+
+  bool only_appends() const { return updated_at.empty(); }
+};
+
+// Returns the properties in a few words each, without those that finite plain lines have. The order is fixed.
+std::vector<std::string> describe_edge(const Edge& edge);
+}  // namespace rs
