@@ -1,10 +1,12 @@
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/render.h"
+#include "rows/value/convert.h"
 
 namespace rs {
 namespace {
@@ -26,6 +28,33 @@ std::string stage_rows(const PlannedStage& stage) {
   return text;
 }
 
+// Describes an edge unless it is like the one before it, whose description is in *last.
+std::string edge_row(const Edge& edge, std::string* last) {
+  const std::string text = absl::StrJoin(describe_edge(edge), "; ");
+  return std::exchange(*last, text) == text ? "" : row("  → " + (text.empty() ? "lines" : text), "");
+}
+
+std::string json_names(const std::vector<std::string>& names) {
+  return absl::StrJoin(names, ",", [](std::string* out, const std::string& name) { out->append(json_text(name)); });
+}
+
+JsonObject edge_json(const Edge& edge) {
+  constexpr std::string_view kForms[] = {"lines", "columns", "records"}, kPartitions[] = {"source", "key", "none"};
+  const std::string columns = absl::StrJoin(edge.columns, ",", [](std::string* out, const Edge::Column& column) {
+    JsonObject object;
+    object.text("name", column.name);
+    if (column.type) object.text("type", rows::type_name(*column.type));
+    out->append(object.str());
+  });
+  JsonObject object;
+  object.text("form", kForms[static_cast<size_t>(edge.form)]).array("columns", columns);
+  object.array("group_key", json_names(edge.group_key));
+  if (edge.unique_key) object.array("unique_key", json_names(*edge.unique_key));
+  object.array("event_times", json_names(edge.event_times));
+  object.text("partitions", kPartitions[static_cast<size_t>(edge.partitions)]);
+  return object.boolean("ends", edge.ends).boolean("only_appends", edge.only_appends());
+}
+
 // The boxes of one input. The last one is left open, and the second input of a join is indented before its box.
 std::string pipeline_boxes(const Plan& plan, uint32_t input) {
   const Plan::Joined source = input == 0 ? Plan::Joined{plan.source, plan.table} : plan.joined.at(input - 1);
@@ -33,6 +62,8 @@ std::string pipeline_boxes(const Plan& plan, uint32_t input) {
   text += row(source.source, "source");
   for (const absl::string_view part : absl::StrSplit(source.table, "; ", absl::SkipEmpty()))
     text += row("  " + std::string(part), "");
+  std::string last_edge;
+  if (input < plan.source_outputs.size()) text += edge_row(plan.source_outputs[input], &last_edge);
   for (const PlannedStage& stage : plan.stages) {
     if (stage.input != input) continue;
     if (!stage.chained) text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
@@ -41,6 +72,7 @@ std::string pipeline_boxes(const Plan& plan, uint32_t input) {
       text += "    " + std::string(line) + "\n";
     if (!stage.chained) text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
     text += stage_rows(stage);
+    if (!stage.id.empty()) text += edge_row(stage.output, &last_edge);
   }
   return text;
 }
@@ -65,6 +97,7 @@ std::string plan_json(const Plan& plan) {
     if (!stage.time.empty()) object.text("time", absl::StrJoin(stage.time, "; "));
     if (stage.input != 0) object.number("input", stage.input);
     if (stage.joins != 0) object.number("joins", stage.joins);
+    if (!stage.id.empty()) object.text("id", stage.id).object("output", edge_json(stage.output));
     stages += (stages.empty() ? "" : ",") + object.str();
   }
   JsonObject object;
@@ -76,6 +109,8 @@ std::string plan_json(const Plan& plan) {
     joined += (joined.empty() ? "" : ",") + JsonObject().text("source", input.source).text("table", input.table).str();
   if (!joined.empty()) object.array("joined", joined);
   if (!plan.late_rows.empty()) object.text("late_rows", plan.late_rows);
+  const auto put_edge = [](std::string* out, const Edge& edge) { out->append(edge_json(edge).str()); };
+  if (!plan.source_outputs.empty()) object.array("source_outputs", absl::StrJoin(plan.source_outputs, ",", put_edge));
   return object.str() + "\n";
 }
 }  // namespace rs

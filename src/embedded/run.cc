@@ -171,6 +171,7 @@ class EmbeddedRun {
     for (size_t input = 1; input < site_.job.inputs(); ++input)
       plan.joined.push_back({inputs_.description(input), table_text(site_.job.source_of(input))});
     plan.late_rows = plan_.late_rows;
+    plan.source_outputs = plan_.source_outputs;
     return plan;
   }
 

@@ -118,8 +118,9 @@ struct Plan {
   struct Joined {
     std::string source, table;
   };
-  std::vector<Joined> joined = {};  // The same for the second input of each join.
-  std::string late_rows = {};       // The file that would get them. Empty if no row can be late.
+  std::vector<Joined> joined = {};        // The same for the second input of each join.
+  std::string late_rows = {};             // The file that would get them. Empty if no row can be late.
+  std::vector<Edge> source_outputs = {};  // One for each input.
 };
 StatusOr<Plan> describe_plan(const RunOptions& options);
 }  // namespace rs

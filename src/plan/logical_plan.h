@@ -50,8 +50,7 @@ struct LogicalNode {
   VerbPtr after;                    // Checks or restores the rows that the stage has emitted as lines.
 
   bool on_rows = false;  // The stage works on columns instead of plain lines.
-  // It is set if the stage is part of a later verb's program, so that `verb` does nothing. It holds a note for --plan.
-  std::optional<std::string> fused;
+  bool fused = false;    // The stage is part of a later verb's program, so `verb` does nothing.
   std::optional<TimedStage> timed;
   bool keeps_tasks = false;  // It is stateless, and must not have tasks of its own (T7).
   SinkLayout layout;         // Only a sink has one.

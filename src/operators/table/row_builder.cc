@@ -23,11 +23,6 @@ bool RowBuilder::is_csv() const {
   return record_ ? record_->format && record_->format->kind == FormatKind::kCsv : !is_open();
 }
 
-std::string RowBuilder::description() const {
-  if (is_open()) return objects_.back().format.kind == FormatKind::kJson ? "JSON members" : "logfmt keys";
-  return "columns " + names_text(known_names());
-}
-
 void RowBuilder::add_step(rows::Step step) {
   program_.steps.push_back(std::move(step));
   has_work_ = true;

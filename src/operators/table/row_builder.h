@@ -155,7 +155,6 @@ class RowBuilder {
   // line() is a JSON object.
   bool is_json() const { return is_open() && (!record_ || record_->format->kind == rows::InputFormat::Kind::kJson); }
   bool accepts_any_name() const;                   // Nothing is known about the keys of the records.
-  std::string description() const;                 // For --plan.
   CsvDialect dialect() const { return dialect_; }  // Of line(), unless is_open().
   void forget_decimal_marks();
   std::vector<std::string> known_names() const;

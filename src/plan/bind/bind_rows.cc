@@ -265,7 +265,7 @@ class RowBinder {
     restore_keys();
     if (is_lookup(stage) && !stage.table) {
       read_unknown();
-      return fused(stage);
+      return fuse();
     }
     if (verb.type == VerbType::kSort) return sort(stage);
     if (!verb.traits.stateful && begins_task(stage) && !node().keeps_tasks) {
@@ -279,7 +279,7 @@ class RowBinder {
     if (builder().slots() > rows::kMaxSlots)
       return make_error(ErrorId::kVerbUse, absl::StrCat("the job uses more than ", rows::kMaxSlots, " columns"),
                         {{"next", "use fewer columns, or split the job in two"}});
-    if (planned == nullptr) return fused(stage);
+    if (planned == nullptr) return fuse();
     RS_CHECK(planned->traits().stateful, "a stateless stage is part of a program");
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
@@ -296,9 +296,9 @@ class RowBinder {
     return check_time_is_taken(job_, right.rows, right.time_setter, &join);
   }
 
-  Status fused(const StageSpec& stage) {
+  Status fuse() {
     node().verb = identity_verb();
-    node().fused = stage.type() == VerbType::kParse ? "yields " + builder().description() : "";
+    node().fused = true;
     return Ok();
   }
 

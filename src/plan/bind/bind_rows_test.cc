@@ -212,7 +212,6 @@ TEST(Rows, ConsecutiveStagesAreOneProgram) {
   EXPECT_EQ(plan.segments[0].tasks[0].chain.size(), 1U) << "only the reader of the table";
   EXPECT_EQ(plan.result.columns, (std::vector<std::string>{"path", "max_s"}));
   EXPECT_EQ(plan.result.keys, 1U);
-  EXPECT_EQ(plan_on_tables("file:x | parse csv a,b").value().stages[0].note, "yields columns a, b");
 }
 
 TEST(Rows, AStoredProgramIsChecked) {

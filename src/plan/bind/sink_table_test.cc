@@ -62,13 +62,15 @@ TEST(SinkTable, SettingsReplaceTheKey) {
 
 TEST(SinkTable, TheShapeHasThePlannedTypes) {
   const TableShape shape =
-      decode_table_shape(stages_into_table("parse json | window 1m on t | by a | count").value().table_shape).value();
+      decode_table_shape(
+          stages_into_table("parse json | window 1m on t | by a | count").value().sink().layout.table_shape)
+          .value();
   std::vector<ColumnType> types;
   for (const TableShape::Column& column : shape.columns) types.push_back(column.type);
   using enum ColumnType;
   EXPECT_EQ(types, (std::vector{kTime, kTime, kUnknown, kInteger}));
   EXPECT_FALSE(shape.open);
-  EXPECT_TRUE(decode_table_shape(stages_into_table("parse json").value().table_shape).value().open);
+  EXPECT_TRUE(decode_table_shape(stages_into_table("parse json").value().sink().layout.table_shape).value().open);
 }
 }  // namespace
 }  // namespace rs

@@ -331,7 +331,6 @@ class Planner {
     planned().chained = !alone;
     if (node().fused) {
       planned().kind = "verb, on rows";
-      planned().note = *node().fused;
       return Ok();
     }
     // `words` and `by` right before an aggregate only say where its key is: the combiner finds it itself, unless the

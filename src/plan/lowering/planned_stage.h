@@ -17,7 +17,7 @@ struct PlannedStage {
   std::string note;                    // what a person should know, may be empty
   uint32_t input = 0, joins = 0;       // See StageSpec.
   std::vector<std::string> time = {};  // How it follows time, and what it keeps: one sentence each.
-  std::string id = {};                 // That of its node in the logical plan.
+  std::string id = {};  // That of its node in the logical plan. It is empty if a terminal applies the stage.
   Edge output = {};
 };
 }  // namespace rs
