@@ -28,10 +28,12 @@ std::string stage_rows(const PlannedStage& stage) {
   return text;
 }
 
-// Describes an edge unless it is like the one before it, whose description is in *last.
-std::string edge_row(const Edge& edge, std::string* last) {
-  const std::string text = absl::StrJoin(describe_edge(edge), "; ");
-  return std::exchange(*last, text) == text ? "" : row("  → " + (text.empty() ? "lines" : text), "");
+// Describes the columns of an edge and its other properties, unless they are those of the edge before it.
+std::string edge_rows(const Edge& before, const Edge& edge) {
+  std::string text;
+  for (const auto describe : {describe_columns, describe_properties})
+    if (describe(edge) != describe(before)) text += row("  → " + describe(edge), "");
+  return text;
 }
 
 std::string json_names(const std::vector<std::string>& names) {
@@ -62,8 +64,8 @@ std::string pipeline_boxes(const Plan& plan, uint32_t input) {
   text += row(source.source, "source");
   for (const absl::string_view part : absl::StrSplit(source.table, "; ", absl::SkipEmpty()))
     text += row("  " + std::string(part), "");
-  std::string last_edge;
-  if (input < plan.source_outputs.size()) text += edge_row(plan.source_outputs[input], &last_edge);
+  Edge edge = input < plan.source_outputs.size() ? plan.source_outputs[input] : Edge();
+  text += edge_rows({}, edge);
   for (const PlannedStage& stage : plan.stages) {
     if (stage.input != input) continue;
     if (!stage.chained) text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
@@ -72,7 +74,7 @@ std::string pipeline_boxes(const Plan& plan, uint32_t input) {
       text += "    " + std::string(line) + "\n";
     if (!stage.chained) text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
     text += stage_rows(stage);
-    if (!stage.id.empty()) text += edge_row(stage.output, &last_edge);
+    if (!stage.id.empty()) text += edge_rows(std::exchange(edge, stage.output), stage.output);
   }
   return text;
 }

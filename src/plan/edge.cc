@@ -8,10 +8,9 @@
 #include "rows/value/convert.h"
 
 namespace rs {
-namespace {
-constexpr size_t kMostDescribedColumns = 8;
-
 std::string describe_columns(const Edge& edge) {
+  constexpr size_t kMostDescribedColumns = 16;
+  if (edge.form == Edge::Form::kLines) return "lines";
   const std::span shown = std::span(edge.columns).first(std::min(edge.columns.size(), kMostDescribedColumns));
   std::string text = absl::StrJoin(shown, ", ", [](std::string* out, const Edge::Column& column) {
     out->append(column.name);
@@ -21,17 +20,15 @@ std::string describe_columns(const Edge& edge) {
   if (edge.form == Edge::Form::kColumns) return "columns " + text;
   return text.empty() ? "records" : "records with " + text;
 }
-}  // namespace
 
-std::vector<std::string> describe_edge(const Edge& edge) {
+std::string describe_properties(const Edge& edge) {
   std::vector<std::string> parts;
-  if (edge.form != Edge::Form::kLines) parts.push_back(describe_columns(edge));
   if (!edge.group_key.empty()) parts.push_back("grouped by " + absl::StrJoin(edge.group_key, ", "));
   if (edge.unique_key)
     parts.push_back(edge.unique_key->empty() ? "one row" : "one row for each " + absl::StrJoin(*edge.unique_key, ", "));
   if (!edge.event_times.empty()) parts.push_back("event time " + absl::StrJoin(edge.event_times, ", "));
   if (!edge.ends) parts.emplace_back("never ends");
   if (!edge.only_appends()) parts.emplace_back("later rows replace earlier ones");
-  return parts;
+  return parts.empty() ? "no key" : absl::StrJoin(parts, "; ");
 }
 }  // namespace rs

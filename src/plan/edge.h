@@ -40,6 +40,7 @@ struct Edge {
   bool only_appends() const { return updated_at.empty(); }
 };
 
-// Returns the properties in a few words each, without those that finite plain lines have. The order is fixed.
-std::vector<std::string> describe_edge(const Edge& edge);
+// These describe an edge in words, for --plan.
+std::string describe_columns(const Edge& edge);
+std::string describe_properties(const Edge& edge);  // Its keys, its event time, whether it ends and only appends.
 }  // namespace rs

@@ -40,20 +40,22 @@ TEST(Bind, NodesFollowTheirInputsAndHaveDistinctIds) {
 
 TEST(Bind, EdgesStateColumnsKeysAndTime) {
   const std::pair<const char*, const char*> cases[] = {
-      {"file:x | grep a", ""},
-      {"csv:x | grep a", "columns a, b, t"},
-      {"csv:x | cut -c1", ""},
-      {"file:x | parse json", "records"},
+      {"file:x | grep a", "lines; no key"},
+      {"csv:x | grep a", "columns a, b, t; no key"},
+      {"csv:x | cut -c1", "lines; no key"},
+      {"file:x | parse json", "records; no key"},
       {"csv:x | by a", "columns a, b, t; grouped by a"},
       {"csv:x | stats n = count()", "columns n (integer); one row"},
       {"csv:x | by a | stats n = count() | select k = a, n", "columns k, n (integer); one row for each k"},
-      {"csv:x | by a | stats n = count() | select n", "columns n (integer)"},
+      {"csv:x | by a | stats n = count() | select n", "columns n (integer); no key"},
       {"csv:x | dedup b | head", "columns a, b, t; one row for each b"},
       {"csv:x | window 1m on t | stats n = count()",
        "columns window_start (time), window_end (time), n (integer); one row for each window_start, "
        "window_end; event time window_start, window_end"}};
-  for (const auto& [job, expected] : cases)
-    EXPECT_EQ(absl::StrJoin(describe_edge(last_edge(job)), "; "), expected) << job;
+  for (const auto& [job, expected] : cases) {
+    const Edge edge = last_edge(job);
+    EXPECT_EQ(describe_columns(edge) + "; " + describe_properties(edge), expected) << job;
+  }
 }
 
 TEST(Bind, AnEdgeEndsIfAllOfItsSourcesDo) {
