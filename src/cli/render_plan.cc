@@ -51,7 +51,7 @@ JsonObject edge_json(const Edge& edge) {
   JsonObject object;
   object.text("form", kForms[static_cast<size_t>(edge.form)]).array("columns", columns);
   object.array("group_key", json_names(edge.group_key));
-  if (edge.unique_key) object.array("unique_key", json_names(*edge.unique_key));
+  if (edge.has_unique_rows()) object.array("unique_key", json_names(*edge.unique_key));
   object.array("event_times", json_names(edge.event_times));
   object.text("partitions", kPartitions[static_cast<size_t>(edge.partitions)]);
   return object.boolean("ends", edge.ends).boolean("only_appends", edge.only_appends());

@@ -24,7 +24,7 @@ std::string describe_columns(const Edge& edge) {
 std::string describe_properties(const Edge& edge) {
   std::vector<std::string> parts;
   if (!edge.group_key.empty()) parts.push_back("grouped by " + absl::StrJoin(edge.group_key, ", "));
-  if (edge.unique_key)
+  if (edge.has_unique_rows())
     parts.push_back(edge.unique_key->empty() ? "one row" : "one row for each " + absl::StrJoin(*edge.unique_key, ", "));
   if (!edge.event_times.empty()) parts.push_back("event time " + absl::StrJoin(edge.event_times, ", "));
   if (!edge.ends) parts.emplace_back("never ends");

@@ -30,13 +30,15 @@ struct Edge {
   std::vector<std::string> group_key;  // The columns that a `by` has named for the next stateful stage.
   // The columns that identify a row. The list is empty for the single row of an aggregate without a key.
   std::optional<std::vector<std::string>> unique_key;
-  std::string key_lost_at;               // The text of the stage that dropped or changed the last unique key.
+  bool key_recurs = false;  // An expired key can have a second row, which replaces the first only in a table.
+  std::string key_lost_at;  // The text of the stage that dropped or changed the last unique key.
   std::vector<std::string> event_times;  // The columns that a watermark follows, or the time of a pending window.
   bool windowed = false;                 // The rows belong to windows, and no aggregate has merged several of those.
   Partitions partitions = Partitions::kOfSource;
   bool ends = true;        // All sources that feed it are finite.
   std::string updated_at;  // The text of the last stage whose rows replace earlier ones, or empty if there is none.
 
+  bool has_unique_rows() const { return unique_key && !key_recurs; }
   bool only_appends() const { return updated_at.empty(); }
 };
 

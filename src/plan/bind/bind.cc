@@ -1,5 +1,6 @@
 #include "plan/bind/bind.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "base/check.h"
 #include "operators/registry.h"
 #include "plan/bind/bind_rows.h"
+#include "plan/bind/lookup_tables.h"
 #include "plan/released/bind_tables.h"
 
 namespace rs {
@@ -44,6 +46,19 @@ Status bind_line_verb(const JobSpec& job, const BindOptions& options, LogicalNod
   return Ok();
 }
 
+// True if this aggregate has separate results for each window, although its verb does not say so. A lookup whose table
+// has not been read hides the windows from later verbs, so the stages before it and the names of its key decide.
+bool keeps_hidden_windows(const LogicalPlan& plan, const LogicalNode& node) {
+  bool follows_state = false, follows_unread_lookup = false;
+  for (const auto* from = &plan.nodes[node.inputs[0]]; !from->inputs.empty(); from = &plan.nodes[from->inputs[0]]) {
+    if (from->stage.type() == VerbType::kWindow && !follows_state) return true;
+    follows_state |= from->verb && !from->is_stateless();
+    follows_unread_lookup |= is_lookup(from->stage) && !from->stage.table;
+  }
+  const auto is_bound = [](const std::string& name) { return name == "window_start" || name == "window_end"; };
+  return follows_unread_lookup && node.output.unique_key && std::ranges::any_of(*node.output.unique_key, is_bound);
+}
+
 // Derives the properties that do not depend on columns, from those of the node's inputs.
 void derive_flow(const LogicalPlan& plan, bool emits_changes, LogicalNode* node) {
   const Edge& input = plan.input_of(*node);
@@ -53,7 +68,8 @@ void derive_flow(const LogicalPlan& plan, bool emits_changes, LogicalNode* node)
   const bool summarizes = traits.stateful && !traits.passes_rows;
   output.ends = input.ends && plan.input_of(*node, node->inputs.size() - 1).ends;
   output.updated_at = emits_changes && summarizes && type != VerbType::kDistinct ? node->stage.text : input.updated_at;
-  output.windowed = type == VerbType::kWindow || (input.windowed && !(summarizes && groups_rows(type.value())));
+  const bool merges_windows = summarizes && groups_rows(type.value()) && !keeps_hidden_windows(plan, *node);
+  output.windowed = type == VerbType::kWindow || (input.windowed && !merges_windows);
   output.partitions = traits.stateful ? Edge::Partitions::kByKey
                       : node->verb    ? input.partitions
                                       : Edge::Partitions::kNone;

@@ -90,7 +90,7 @@ class RowBinder {
   Status bind_stage(const StageSpec& stage) {
     input_ = stage.input;
     const Edge& from = plan_.input_of(node());
-    Edge output{.unique_key = from.unique_key, .key_lost_at = from.key_lost_at};
+    Edge output{.unique_key = from.unique_key, .key_recurs = from.key_recurs, .key_lost_at = from.key_lost_at};
     std::optional<RowBuilder> before;
     if (key_depends_on_input(stage, from)) before = builder();
     if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);

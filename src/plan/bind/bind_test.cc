@@ -48,6 +48,9 @@ TEST(Bind, EdgesStateColumnsKeysAndTime) {
       {"csv:x | stats n = count()", "columns n (integer); one row"},
       {"csv:x | by a | stats n = count() | select k = a, n", "columns k, n (integer); one row for each k"},
       {"csv:x | by a | stats n = count() | select n", "columns n (integer); no key"},
+      {"file:x | parse json | dedup v | select v, k", "columns v, k; one row for each v"},
+      {"file:x | parse json | dedup v | select v = k", "columns v; no key"},
+      {"csv:tail:x | expire 1h | dedup a | where b > 1", "columns a, b, t; never ends"},
       {"csv:x | dedup b | head", "columns a, b, t; one row for each b"},
       {"csv:x | window 1m on t | stats n = count()",
        "columns window_start (time), window_end (time), n (integer); one row for each window_start, "
@@ -78,6 +81,13 @@ TEST(Bind, RowsStayWindowedUntilAnAggregateMergesWindows) {
   EXPECT_TRUE(last_edge(counted + " | top 3 count | where a = x").windowed);
   EXPECT_TRUE(last_edge(counted + " | select start = window_start, count | by start | sum count").windowed);
   EXPECT_FALSE(last_edge(counted + " | by a | sum count").windowed);
+}
+
+TEST(Bind, AnUnreadLookupDoesNotHideWindows) {
+  const std::string window = "csv:tail:x | window 1m on t | ", lookup = "lookup csv:l on a | ";
+  EXPECT_TRUE(last_edge(window + lookup + "by name | stats n = count() | top 1 n").windowed);
+  EXPECT_TRUE(last_edge(window + "by a | count | " + lookup + "by window_start | stats m = sum(count)").windowed);
+  EXPECT_FALSE(last_edge(window + "by a | count | " + lookup + "by name | stats m = sum(count)").windowed);
 }
 
 TEST(Bind, OnlyStatelessVerbsKeepThePartitionsOfTheSource) {

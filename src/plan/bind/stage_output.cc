@@ -59,7 +59,7 @@ void mark_keys(const Edge& edge, const RowShape& before, RowShape* shape) {
   const std::vector<std::string>& keys = edge.unique_key ? *edge.unique_key : before.keys;
   for (const std::string& key : keys)
     if (std::ranges::count(shape->columns, key) > 0) shape->keys.push_back(key);
-  shape->has_whole_key = edge.unique_key && shape->keys.size() == keys.size();
+  shape->has_whole_key = edge.has_unique_rows() && shape->keys.size() == keys.size();
 }
 }  // namespace
 

@@ -14,6 +14,7 @@ namespace rs {
 namespace {
 void set_unique_key(std::vector<std::string> names, Edge* edge) {
   edge->unique_key = std::move(names);
+  edge->key_recurs = false;
   edge->key_lost_at.clear();
 }
 
@@ -53,6 +54,14 @@ void follow_dedup(const StageSpec& stage, const RowBuilder& before, Edge* edge) 
   set_unique_key(std::move(names), edge);
 }
 
+// True if the stage gives this name to anything but the column that has it already.
+bool assigns_name(const StageSpec& stage, const std::string& name) {
+  const auto assigns = [&](const rows::ListItem& item) {
+    return item.name == name && (item.value.kind != rows::Syntax::Kind::kColumn || item.value.text != name);
+  };
+  return std::ranges::any_of(rows::parse_list(stage.arguments).value_or(std::vector<rows::ListItem>()), assigns);
+}
+
 // A member of a record has no slot until a stage names it, so it is followed by its name.
 void follow_projection(const StageSpec& stage, const RowBuilder& before, const RowBuilder& after, Edge* edge) {
   RS_CHECK(edge->unique_key.has_value(), "there is a key to follow");
@@ -60,7 +69,8 @@ void follow_projection(const StageSpec& stage, const RowBuilder& before, const R
     const RowColumn* const old = fixed_column(before, name);
     const RowColumn* const named = fixed_column(after, name);
     if (old == nullptr) {
-      if (after.is_open() ? named != nullptr : named == nullptr) return lose_unique_key(stage, edge);
+      if (after.is_open() ? named != nullptr : named == nullptr || assigns_name(stage, name))
+        return lose_unique_key(stage, edge);
     } else if (named == nullptr || named->slot != old->slot) {
       const auto renamed = std::ranges::find(after.columns(), old->slot, &RowColumn::slot);
       if (renamed == after.columns().end()) return lose_unique_key(stage, edge);
@@ -95,9 +105,12 @@ void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& 
     return;
   }
   const VerbType type = verb->type;
-  if (type == kAggregate || (type == kDistinct && (verb->names_key(stage.argv) || !before->keys().empty())))
-    return follow_aggregate(after, edge);
-  if (type == kDedup) return follow_dedup(stage, *before, edge);
+  if (type == kAggregate) return follow_aggregate(after, edge);
+  if (type == kDedup || (type == kDistinct && (verb->names_key(stage.argv) || !before->keys().empty()))) {
+    type == kDedup ? follow_dedup(stage, *before, edge) : follow_aggregate(after, edge);
+    edge->key_recurs |= before->expiry_micros().has_value();
+    return;
+  }
   if (!edge->unique_key) return;
   if (type == kProject && verb->plan_rows != nullptr) return follow_projection(stage, *before, after, edge);
   // The window of a `top` replaces window_start and window_end.
