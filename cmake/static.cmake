@@ -31,6 +31,10 @@ foreach(name ssl crypto re2 xxhash yaml-cpp zstd z edit tinfo bsd)
 endforeach()
 if(TARGET ssl)
   target_link_libraries(ssl INTERFACE crypto)
+  target_link_libraries(crypto INTERFACE z zstd)  # Debian 13's OpenSSL can compress certificates.
+endif()
+if(TARGET re2 AND TARGET absl::absl_log)  # Debian 13's RE2 is built on Abseil.
+  target_link_libraries(re2 INTERFACE absl::absl_check absl::absl_log absl::flat_hash_map absl::str_format absl::synchronization)
 endif()
 if(TARGET edit)
   # libc precedes libbsd, since both define getentropy.
