@@ -43,7 +43,8 @@ def jobs(options: argparse.Namespace) -> Result:
                         [clusters.enter_context(on_cluster(each, stages, text)) for each in places], text)
         for query in QUERIES:
             path = input_of(place, query.source, megabytes)
-            compare(query.title, [embedded(each, query.stages, path, source=query.source, sink=query.sink) for each in places], path)
+            contestants = [embedded(each, query.stages, path, source=query.source, sink=query.sink) for each in places]
+            compare(query.title, contestants, path)
     ratios = {title: median(seconds["this"]) / median(seconds["earlier"]) for title, seconds in races.items()}
     lines = [[title, *map(spread, races[title].values()), f"{ratio:.2f}"] for title, ratio in ratios.items()]
     return Result(f"Each binary ran each job {rounds} times.\n\n{table(['job', 'earlier, s', 'this, s', 'ratio'], lines)}\n\n"
