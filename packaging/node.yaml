@@ -40,13 +40,20 @@ name: n1
 # `rainstorm node protocol` overrides this setting, even after a restart.
 #protocol: ping suspect
 
-# The meta store (examples; set at most one). By default the nodes agree on one
-# of them to host an embedded store.
+# The meta store (examples; set at most one of `host` and `etcd`). By default the
+# nodes agree on one of them to host an embedded store.
 #meta:
   # The node that hosts the embedded store. Must be the same on all nodes.
   #host: 127.0.0.1:7001
   # The members of an etcd to use instead.
   #etcd: [127.0.0.1:2379]
+  # For etcd with TLS: its authorities, and a client certificate with its key.
+  #etcd-ca: /etc/rainstorm/etcd-ca.pem
+  #etcd-cert: /etc/rainstorm/etcd-client.pem
+  #etcd-key: /etc/rainstorm/etcd-client.key
+  # For etcd with a login: the user, and a file with that user's password.
+  #etcd-user: rainstorm
+  #etcd-password-file: /etc/rainstorm/etcd-password
 
 # The absolute path of the file with connections to Kafka, PostgreSQL and S3.
 # Only the node's user may have access to it (rainstorm help connections).
@@ -62,6 +69,8 @@ files:
   #free: 2GiB
   # The disk usage at which new files are refused, and at which appends are too.
   #full: 85% 95%
+  # Whether to trust the replicas in a directory that was moved.
+  #moved: false
 
 # The node writes its log to DIR/NAME/log/node.log and rotates it.
 log:
