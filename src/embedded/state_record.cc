@@ -61,11 +61,14 @@ void put_table(std::string* body, const std::map<std::string, std::string>& tabl
   }
 }
 
-void take_table(ByteReader* in, std::map<std::string, std::string>* table) {
+// Returns false unless the names are in ascending order, as put_table() writes them.
+bool take_table(ByteReader* in, std::map<std::string, std::string>* table) {
   for (uint64_t left = in->varint(); left > 0 && in->ok(); --left) {
     const std::string name(in->string());
+    if (!table->empty() && name <= table->rbegin()->first) return false;
     (*table)[name] = in->string();
   }
+  return true;
 }
 
 void put_joined(std::string* body, const StateInput& input) {
@@ -82,8 +85,7 @@ bool take_joined(ByteReader* in, StateInput* input) {
   const auto packed = in->fixed<uint8_t>();
   input->packed = packed != 0;
   input->config = in->string();
-  take_table(in, &input->table);
-  return packed <= 1;
+  return take_table(in, &input->table) && packed <= 1;
 }
 
 // Returns false unless the bytes are what encode() writes.
@@ -92,7 +94,7 @@ bool take_late_options(ByteReader* in, StateJob* record) {
   record->quarantine_added = (options & kQuarantineAdded) != 0;
   record->former_tables = (options & kRowRules) == 0;
   if ((options & kLineLimit) != 0) record->largest_line_limit = in->varint();
-  if ((options & kTableOptions) != 0) take_table(in, &record->table);
+  if ((options & kTableOptions) != 0 && !take_table(in, &record->table)) return false;
   for (uint64_t left = (options & kJoinedInputs) != 0 ? in->varint() : 0; left > 0 && in->ok(); --left)
     if (!take_joined(in, &record->joined.emplace_back())) return false;
   record->keeps_late_rows = (options & kKeepsLateRows) != 0;

@@ -102,6 +102,9 @@ TEST(StateRecord, NonsenseUnderAValidChecksumIsDamage) {
   EXPECT_FALSE(decode_state_job(job(1, 16, 0, ""))) << "a quarantine without a name";
   EXPECT_FALSE(decode_state_job(job(1, 0, UINT64_MAX, ""))) << "more files than bytes";
   EXPECT_FALSE(decode_state_job(job(1, 0, 0, "more")));
+  const std::string two_options("\0\0\x08\x02", 4);
+  EXPECT_TRUE(decode_state_job(job(1, 0, 0, two_options + "\1a\1x\1b\1y")));
+  EXPECT_FALSE(decode_state_job(job(1, 0, 0, two_options + "\1b\1x\1a\1y"))) << "the options of a table are sorted";
   EXPECT_FALSE(decode_state_job(sealed("")));
   EXPECT_FALSE(decode_finished(sealed("")));
   EXPECT_FALSE(decode_finished(sealed(std::string(5, '\0'))));
