@@ -71,6 +71,12 @@ struct LogicalPlan {
   LogicalNode& sink() { return nodes.back(); }
   const LogicalNode& sink() const { return nodes.back(); }
   const LogicalNode& consumer_of(const LogicalNode& node) const { return nodes.at(node.consumer.value()); }
+  // Returns the stages that the rows of this node pass through, in that order.
+  std::vector<const LogicalNode*> later_stages(const LogicalNode& node) const {
+    std::vector<const LogicalNode*> later;
+    for (const auto* next = &consumer_of(node); next->consumer; next = &consumer_of(*next)) later.push_back(next);
+    return later;
+  }
   const Edge& input_of(const LogicalNode& node, size_t side = 0) const { return nodes[node.inputs.at(side)].output; }
 };
 }  // namespace rs

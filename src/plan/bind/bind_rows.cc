@@ -176,8 +176,8 @@ class RowBinder {
   // instead if its key goes to a verb on rows, or if the columns of the aggregate's result need names.
   bool key_reaches_rows() const {
     bool aggregated = false;
-    for (const StageSpec* later : later_stages(job_, index_)) {
-      const StageSpec& stage = *later;
+    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index_))) {
+      const StageSpec& stage = later->stage;
       const VerbDescriptor* verb = verb_of_stage(stage);
       if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
         return takes_rows(stage);
@@ -197,11 +197,12 @@ class RowBinder {
   // or before a sink that takes rows.
   bool words_reach_rows() const {
     bool named = sink_takes_rows() || job_.sink.parquet;
-    for (const StageSpec* stage : later_stages(job_, index_)) {
-      const VerbDescriptor* verb = verb_of_stage(*stage);
-      if (verb == nullptr) return takes_rows(*stage);
-      if (verb->traits.keys != KeyEffect::kKeeps) return named && counts_lines(*stage);
-      named |= sets_time(*stage);
+    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index_))) {
+      const StageSpec& stage = later->stage;
+      const VerbDescriptor* verb = verb_of_stage(stage);
+      if (verb == nullptr) return takes_rows(stage);
+      if (verb->traits.keys != KeyEffect::kKeeps) return named && counts_lines(stage);
+      named |= sets_time(stage);
     }
     return false;
   }

@@ -17,13 +17,6 @@ size_t next_stage(const JobSpec& job, size_t index) {
   return index;
 }
 
-std::vector<const StageSpec*> later_stages(const JobSpec& job, size_t index) {
-  std::vector<const StageSpec*> stages;
-  for (index = next_stage(job, index); index < job.stages.size(); index = next_stage(job, index))
-    stages.push_back(&job.stages[index]);
-  return stages;
-}
-
 JobSpec input_job(const JobSpec& job, size_t input) {
   RS_CHECK(input < job.inputs(), "the job has this input");
   JobSpec alone{.source = job.source_of(input),

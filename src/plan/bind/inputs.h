@@ -2,7 +2,6 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include "base/status.h"
 #include "plan/job.h"
@@ -10,8 +9,6 @@
 namespace rs {
 // The index of the stage that gets the rows of this one, or the number of stages if the sink does.
 size_t next_stage(const JobSpec& job, size_t index);
-// All stages that the rows of this one pass through, in that order.
-std::vector<const StageSpec*> later_stages(const JobSpec& job, size_t index);
 
 // One input as a job of its own, for recognizing its table: its source and its stages, and the job's sink.
 JobSpec input_job(const JobSpec& job, size_t input);

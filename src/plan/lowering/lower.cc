@@ -167,18 +167,13 @@ class Planner {
     return Ok();
   }
 
-  // Returns the time that the next stateful stage follows on the rows of this node, if only stateless verbs intervene.
-  std::optional<TimeUse> time_use_after(const LogicalNode& first) const {
+  // True if the tasks of this node keep a clock for the next stateful stage, to which only stateless verbs lead (T7).
+  bool has_clock(const LogicalNode& first) const {
     const LogicalNode* from = &first;
     while (logical_.consumer_of(*from).is_stateless()) from = &logical_.consumer_of(*from);
     const LogicalNode& next = logical_.consumer_of(*from);
-    if (!next.timed) return std::nullopt;
-    return next.timed->uses.at(from == &logical_.nodes[next.inputs[0]] ? 0 : 1);
-  }
-
-  // True if the source tasks keep a clock for each partition of this input.
-  bool has_source_clock(size_t input) const {
-    return pipelines_[input].time.needs_clock(time_use_after(logical_.nodes[input]));
+    const size_t side = from == &logical_.nodes[next.inputs[0]] ? 0 : 1;
+    return next.timed && TimeFlow::needs_clock(from->output, next.timed->uses.at(side));
   }
 
   // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
@@ -192,7 +187,7 @@ class Planner {
       const ResolvedInput found = resolved(input);
       partitioned += source.connector().partitioned ? 1 : 0;
       const bool file_on_stdin = source.is_stdin() && !found.files.empty();
-      const bool pinned = has_source_clock(input) && !source.connector().partitioned;
+      const bool pinned = has_clock(logical_.nodes[input]) && !source.connector().partitioned;
       if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
       const uint32_t partitions =
           source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
@@ -245,7 +240,7 @@ class Planner {
       const Edge& input = logical_.input_of(node(), side);
       if (!input.only_appends() && !timed->takes_updates) return refuse_updates(input.updated_at, stage);
       const std::optional<TimeUse>& use = timed->uses.at(side);
-      const std::string note = from.time.enter_timed_stage(use, &output);
+      const std::string note = from.time.enter_timed_stage(input, use, &output);
       if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
       if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
         plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
@@ -353,7 +348,7 @@ class Planner {
   bool value_is_key() {
     pipeline().keyed = is_classic();  // there it is spread by key at once
     if (pipeline().keyed) return false;
-    for (const auto* next = &logical_.consumer_of(node()); next->consumer; next = &logical_.consumer_of(*next)) {
+    for (const LogicalNode* next : logical_.later_stages(node())) {
       pipeline().keyed = next->stage.framed;
       if (pipeline().keyed) return false;
       const VerbPtr& verb = next->verb;
@@ -377,16 +372,9 @@ class Planner {
 
   uint32_t task_count(const StageSpec& stage) const { return stage.parallel != 0 ? stage.parallel : options_.cores; }
 
-  // True if the tasks of the current stage get a clock (T7).
-  bool gets_clock() const {
-    const std::optional<TimeUse> use = time_use_after(node());
-    const uint32_t right = node().stage.joins;
-    return pipeline().time.needs_clock(use) || (right != 0 && pipelines_[right].time.needs_clock(use));
-  }
-
   // A task to which no key is hashed would have a clock without a watermark, and hold all windows open.
   uint32_t keyed_task_count(const StageSpec& stage) {
-    if (!gets_clock()) return task_count(stage);
+    if (!has_clock(node())) return task_count(stage);
     if (stage.parallel == 0 || stage.by_default) return 1;
     if (std::max(stage.parallel, stage.parallel_most) > 1)
       plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
@@ -437,7 +425,8 @@ class Planner {
   Status connect_right_input(const StageSpec& stage, const Verb& join) {
     Pipeline& right = pipelines_[stage.joins];
     const JoinFacts facts = join_facts(join);
-    const bool right_ends = job_.unbounded() ? right.time.ends_before_job() : logical_.input_of(node(), 1).ends;
+    const Edge& right_rows = logical_.input_of(node(), 1);
+    const bool right_ends = !job_.unbounded() || right.time.ends_before_job(right_rows);
     if (facts.is_left && facts.keeps_all_rows && !right_ends)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
@@ -447,7 +436,7 @@ class Planner {
     for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
     link_groups(right.end, pipeline().end, output, &graph_);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
-    if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !logical_.input_of(node(), 1).ends)
+    if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends)
       plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
     pipeline().time.join(right.time);
     pipeline().sorted = false;

@@ -14,8 +14,8 @@ std::string span_text(int64_t micros) {
 }
 }  // namespace
 
-bool TimeFlow::needs_clock(const std::optional<TimeUse>& use) const {
-  return use && use->is_event_time && !use->lag_micros && (live_ || use->options.delay_micros);
+bool TimeFlow::needs_clock(const Edge& rows, const std::optional<TimeUse>& use) {
+  return use && use->is_event_time && !use->lag_micros && (!rows.ends || use->options.delay_micros);
 }
 
 void TimeFlow::pass_program() {
@@ -37,7 +37,7 @@ std::string TimeFlow::describe(const ClockSpec& clock) const {
   return (after_program_ ? "watermark of the program's output, " : "watermark of each partition, ") + rule;
 }
 
-std::string TimeFlow::enter_timed_stage(const std::optional<TimeUse>& use, OutputSpec* output) {
+std::string TimeFlow::enter_timed_stage(const Edge& rows, const std::optional<TimeUse>& use, OutputSpec* output) {
   std::string note = use ? "follows the time at which rows are read" : "";
   output->ends_with_job = !prompt_;
   if (use && use->is_event_time && use->lag_micros) {
@@ -45,8 +45,8 @@ std::string TimeFlow::enter_timed_stage(const std::optional<TimeUse>& use, Outpu
     output->hold_back_micros = *use->lag_micros;
     note = "watermark of the previous stage" + (*use->lag_micros == 0 ? "" : " less " + span_text(*use->lag_micros)) +
            "; no row is late here";
-  } else if (use && needs_clock(use)) {
-    const int64_t idle_micros = live_ || piped_ ? kDefaultIdleMicros : 0;
+  } else if (use && needs_clock(rows, use)) {
+    const int64_t idle_micros = !rows.ends || piped_ ? kDefaultIdleMicros : 0;
     output->clock = ClockSpec{.delay_micros = use->options.delay_micros.value_or(kDefaultDelayMicros),
                               .idle_micros = use->options.idle_micros.value_or(idle_micros)};
     has_clock_ = true;
@@ -63,7 +63,6 @@ std::string TimeFlow::enter_timed_stage(const std::optional<TimeUse>& use, Outpu
 
 void TimeFlow::join(const TimeFlow& right) {
   RS_CHECK(!in_source_ && !right.in_source_, "both inputs have reached the join");
-  live_ |= right.live_;
   piped_ |= right.piped_;
   has_clock_ |= right.has_clock_;
 }

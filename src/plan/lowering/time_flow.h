@@ -5,28 +5,30 @@
 
 #include "engine/graph.h"
 #include "operators/table/time_use.h"
+#include "plan/edge.h"
 #include "plan/job.h"
 
 namespace rs {
 class TimeFlow {
  public:
-  explicit TimeFlow(const SourceSpec& source) : live_(source.unbounded()), piped_(source.is_stdin()) {}
+  explicit TimeFlow(const SourceSpec& source) : piped_(source.is_stdin()) {}
 
-  bool ends_before_job() const { return !live_ && prompt_; }  // The stage that gets these rows learns of their end.
-  bool needs_clock(const std::optional<TimeUse>& use) const;
+  // True if the stage that gets these rows learns of their end.
+  bool ends_before_job(const Edge& rows) const { return rows.ends && prompt_; }
+  static bool needs_clock(const Edge& rows, const std::optional<TimeUse>& use);
 
   void pass_program();  // One that runs for the whole stream, and is the source of the next segment.
   // A task that is no source. With `prompt` it emits in each epoch all that follows from the input so far.
   void pass_task(bool prompt);
   // Sets the watermark of the output that feeds a timed stage, and passes that stage. Returns a sentence for --plan,
   // or an empty one.
-  std::string enter_timed_stage(const std::optional<TimeUse>& use, OutputSpec* output);
+  std::string enter_timed_stage(const Edge& rows, const std::optional<TimeUse>& use, OutputSpec* output);
   void join(const TimeFlow& right);  // Both have entered the join.
 
  private:
   std::string describe(const ClockSpec& clock) const;
 
-  bool live_, piped_;
+  bool piped_;
   bool in_source_ = true, after_program_ = false;
   bool prompt_ = true;      // No row follows the end of the input, or the last timed stage's end of time.
   bool has_clock_ = false;  // The watermark takes other values than kNoWatermark and kEndOfTime.

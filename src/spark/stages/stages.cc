@@ -12,7 +12,6 @@
 #include "format/text/python_text.h"
 #include "operators/table/run_rows.h"
 #include "plan/bind/bind.h"
-#include "plan/bind/inputs.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/syntax/spelling.h"
 #include "rows/value/convert.h"
@@ -216,8 +215,8 @@ class StageTranslator {
   }
 
   bool key_is_used(size_t index) const {
-    for (const StageSpec* stage : later_stages(job_, index)) {
-      const VerbDescriptor* const verb = verb_of_stage(*stage);
+    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index))) {
+      const VerbDescriptor* const verb = verb_of_stage(later->stage);
       if (verb == nullptr || verb->type == VerbType::kSort) return false;
       if (verb->traits.stateful) return true;
     }
