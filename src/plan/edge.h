@@ -30,8 +30,8 @@ struct Edge {
   std::vector<std::string> group_key;  // The columns that a `by` has named for the next stateful stage.
   // The columns that identify a row. The list is empty for the single row of an aggregate without a key.
   std::optional<std::vector<std::string>> unique_key;
-  bool key_recurs = false;  // An expired key can have a second row, which replaces the first only in a table.
-  std::string key_lost_at;  // The text of the stage that dropped or changed the last unique key.
+  bool key_recurs = false;               // After `expire`, a key can occur again. A table sink still upserts by it.
+  std::string key_lost_at;               // The text of the stage that dropped or changed the last unique key.
   std::vector<std::string> event_times;  // The columns that a watermark follows, or the time of a pending window.
   bool windowed = false;                 // The rows belong to windows, and no aggregate has merged several of those.
   Partitions partitions = Partitions::kOfSource;

@@ -37,7 +37,7 @@ struct LogicalNode {
   std::string id;
   std::vector<size_t> inputs;      // Indexes into LogicalPlan::nodes. The left input of a join comes first.
   std::optional<size_t> consumer;  // The node that gets its rows. A sink has none.
-  Edge output;                     // For a sink, it describes the rows that are stored.
+  Edge output;                     // For a sink, it is a copy of the incoming edge.
   // What the user wrote. For a source and a sink, only `input` is set, to the number of the source's input.
   StageSpec stage;
 
@@ -64,7 +64,7 @@ struct LogicalPlan {
   std::vector<LogicalNode> nodes;
   size_t sources = 1;
   std::vector<std::string> notes;    // Warnings that the result may not be what the user means.
-  std::vector<StageOutput> outputs;  // See JobPlan. Their places are not set.
+  std::vector<StageOutput> outputs;  // See JobPlan. Lowering fills in their tasks and positions.
 
   LogicalNode& stage(size_t index) { return nodes.at(sources + index); }  // The index after the last is the sink's.
   const LogicalNode& stage(size_t index) const { return nodes.at(sources + index); }

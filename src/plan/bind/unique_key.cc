@@ -23,7 +23,7 @@ void lose_unique_key(const StageSpec& stage, Edge* edge) {
   edge->unique_key.reset();
 }
 
-// The result of an aggregate begins with its key. That of plain lines is no column.
+// The result of an aggregate begins with its key. Plain lines have no columns, so they get no key.
 void follow_aggregate(const RowBuilder& after, Edge* edge) {
   const size_t keys = after.is_plain() ? 0 : std::min(after.facts.keys, after.columns().size());
   std::vector<std::string> names;

@@ -9,7 +9,7 @@
 #include "plan/job.h"
 
 namespace rs {
-// True if follow_unique_key() looks at the rows before this stage. Copying a builder is expensive otherwise.
+// True if follow_unique_key() looks at the rows before this stage. Only then is the builder copied.
 bool key_depends_on_input(const StageSpec& stage, const Edge& input);
 
 // Changes the unique key of *edge from that of the stage's input to that of its output. `before` may be empty unless

@@ -274,7 +274,7 @@ class RdProducer final : public KafkaProducer {
   std::string failed_topic_;
   bool has_sequence_gap_ = false;     // See try_produce().
   std::optional<RdStopwatch> began_;  // Set while a transaction is open.
-  int64_t last_delivery_ms_ = 0;      // When its last message was delivered, counted from its beginning.
+  int64_t last_delivery_ms_ = 0;      // The transaction's age at its last successful delivery.
 
   RdHandle handle_;
   std::map<std::string, RdTopic> topics_;
