@@ -37,6 +37,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   rs::translate_kafka_properties({{"sasl.jaas.config", "a.ScramLoginModule required " + text}}).IgnoreError();
   rs::decode_kafka<rs::KafkaExtent>("KFX1" + text);
   rs::decode_kafka<rs::KafkaPosition>("KFP1" + text);
+  rs::decode_kafka<rs::KafkaExtents>("KFX2" + text);
+  rs::decode_kafka<rs::KafkaTopicsPosition>("KFP2" + text);
   rs::decode_kafka<rs::KafkaOutput>("KFO1" + text);
   rs::decode_kafka<rs::KafkaMarker>("KFM1" + text);
   return 0;

@@ -175,6 +175,7 @@ class Builder {
         absl::StrAppend(&texts[p], p, ".", texts[p].size(), " ", make_line(false, 0), "\n");
     }
     job_.topics = {texts};
+    job_.topic_partitions = workload_.knob("topic_partitions");
     put_files({});
     return texts;
   }

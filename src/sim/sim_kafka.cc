@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "connectors/registry.h"
 #include "io/sim/call_threads.h"
@@ -71,6 +72,7 @@ std::unique_ptr<Sink> SimKafka::open(TaskId task, Incarnation writer, const std:
 
 SimKafka::SimKafka(io::SimWorld* world, Job* job) : world_(*world), job_(*job), random_(world->seed, "kafka") {
   Graph& graph = job_.graph;
+  if (job_.topic_partitions.high > 0) topic_partitions_ = static_cast<uint32_t>(job_.topic_partitions.draw(&random_));
   for (size_t input = 0; input < job_.topics.size(); ++input)
     bind_source(absl::StrCat("in", input), job_.topics[input],
                 input == 0 ? &graph.source : &graph.joined[input - 1].source);
@@ -81,40 +83,58 @@ SimKafka::SimKafka(io::SimWorld* world, Job* job) : world_(*world), job_(*job), 
   server_.on_commit = [this] { show_outputs(); };
 }
 
-// A followed topic starts with some of its partitions, and gains the others when their first message comes. A finite
-// one gets further messages that the job must not read.
-void SimKafka::bind_source(const std::string& topic, const std::vector<std::string>& texts, SourceBinding* source) {
+KafkaPartition SimKafka::address_of(const std::string& input, uint32_t number) const {
+  if (topic_partitions_ == 0) return {input, number};
+  return {absl::StrCat(input, "-", number / topic_partitions_), number % topic_partitions_};
+}
+
+void SimKafka::create_partition(const KafkaPartition& partition) {
+  if (!server_.topics.contains(partition.topic)) server_.create(partition.topic, 1).compacts = random_.below(3) == 0;
+  std::vector<FakeKafka::Partition>& partitions = server_.topics.at(partition.topic).partitions;
+  if (partition.index >= partitions.size()) partitions.resize(partition.index + 1);
+}
+
+// A followed input starts with some of its partitions, and gains the others and their topics when their first message
+// comes. A finite one gets further messages that the job must not read.
+void SimKafka::bind_source(const std::string& input, const std::vector<std::string>& texts, SourceBinding* source) {
   is_used_ = true;
   const auto partitions = static_cast<uint32_t>(texts.size());
   const auto at_first = source->endless ? static_cast<uint32_t>(random_.between(1, partitions)) : partitions;
-  server_.create(topic, at_first).compacts = random_.below(3) == 0;
+  std::set<std::string> topics;
+  for (uint32_t number = 0; number < at_first; ++number) {
+    create_partition(address_of(input, number));
+    topics.insert(address_of(input, number).topic);
+  }
   for (uint32_t number = 0; number < partitions; ++number) {
+    const KafkaPartition partition = address_of(input, number);
     const std::vector<std::string> lines = lines_of(texts[number]);
     const size_t there = !source->endless ? lines.size() : number < at_first ? random_.below(lines.size() + 1) : 0;
     int64_t at_ns = 0;
     for (size_t i = 0; i < lines.size(); ++i) {
       if (i < there) {
-        produce(topic, number, lines[i]);
+        produce(partition, lines[i]);
         continue;
       }
       at_ns += 1 + static_cast<int64_t>(random_.below(2 * kProducingNs / (lines.size() - there)));
-      world_.scheduler.post(at_ns, [this, topic, number, line = lines[i]] { produce(topic, number, line); });
+      world_.scheduler.post(at_ns, [this, partition, line = lines[i]] { produce(partition, line); });
     }
   }
-  ExternalEnd end = end_in_kafka(topic, source->endless ? Settings() : Settings{{"until", "end"}});
+  const bool is_pattern = topic_partitions_ > 0 && (at_first < partitions || random_.coin());
+  ExternalEnd end = end_in_kafka(is_pattern ? input + "-*" : absl::StrJoin(topics, ","),
+                                 source->endless ? Settings() : Settings{{"until", "end"}});
   end.config = kKafkaSource.external->resolve({end, server_.access(nullptr)}).value().config;
   source->config = encode_end(end);
-  if (!source->endless && random_.coin()) produce(topic, 0, "a message after the end");
+  if (!source->endless && random_.coin()) produce(address_of(input, 0), "a message after the end");
 }
 
 // Control records and aborted messages leave gaps between the offsets.
-void SimKafka::produce(const std::string& topic, uint32_t partition, const std::string& line) {
+void SimKafka::produce(const KafkaPartition& partition, const std::string& line) {
   if (input_replaced_) return;
-  std::vector<FakeKafka::Partition>& partitions = server_.topics.at(topic).partitions;
-  if (partition >= partitions.size()) partitions.resize(partition + 1);
-  server_.append(topic, partition, line,
+  create_partition(partition);
+  const auto& [topic, index] = partition;
+  server_.append(topic, index, line,
                  random_.below(3) == 0 ? std::optional(FakeKafka::Outcome::kCommitted) : std::nullopt);
-  if (random_.below(8) == 0) server_.append(topic, partition, "an aborted message", FakeKafka::Outcome::kAborted);
+  if (random_.below(8) == 0) server_.append(topic, index, "an aborted message", FakeKafka::Outcome::kAborted);
 }
 
 void SimKafka::bind_sink(SinkSpecPhysical* sink) {
@@ -148,12 +168,13 @@ void SimKafka::show_outputs() {
 
 // A message that has reached one output was recorded by its source. Another receiver may still need it.
 void SimKafka::compact_input(const std::string& committed) {
-  const auto topic = server_.topics.find(kFirstTopic);
-  if (topic == server_.topics.end() || !topic->second.compacts) return;
   const std::vector<std::string> lines = lines_of(committed);
   const std::set<std::string> replaced(lines.begin(), lines.end());
-  for (FakeKafka::Partition& partition : topic->second.partitions)
-    std::erase_if(partition.records, [&](const FakeKafka::Record& record) { return replaced.contains(*record.value); });
+  const auto is_replaced = [&replaced](const FakeKafka::Record& record) { return replaced.contains(*record.value); };
+  for (auto& [name, topic] : server_.topics) {
+    if (!name.starts_with(kFirstTopic) || !topic.compacts) continue;
+    for (FakeKafka::Partition& partition : topic.partitions) std::erase_if(partition.records, is_replaced);
+  }
 }
 
 void SimKafka::crash(int64_t down_ns) {

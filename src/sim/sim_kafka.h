@@ -30,15 +30,18 @@ class SimKafka final : public SinkStore {
  private:
   struct OpenSink;
   class TaskSink;
-  void bind_source(const std::string& topic, const std::vector<std::string>& texts, SourceBinding* source);
+  void bind_source(const std::string& input, const std::vector<std::string>& texts, SourceBinding* source);
   void bind_sink(SinkSpecPhysical* sink);
-  void produce(const std::string& topic, uint32_t partition, const std::string& line);
+  KafkaPartition address_of(const std::string& input, uint32_t number) const;
+  void create_partition(const KafkaPartition& partition);
+  void produce(const KafkaPartition& partition, const std::string& line);
   void show_outputs();
   void compact_input(const std::string& committed);
 
   io::SimWorld& world_;
   Job& job_;
   io::SimRandom random_;
+  uint32_t topic_partitions_ = 0;  // Zero if each input is one topic.
   bool is_used_ = false, input_replaced_ = false;
   FakeKafka server_;
   std::unique_ptr<io::CallThreads> threads_;

@@ -85,9 +85,12 @@ class Topics:
     def names(self):
         return set(self.server.admin().list_topics(timeout=PATIENCE_S).topics)
 
-    def recreate(self, topic):
+    def delete(self, topic):
         self.server.admin().delete_topics([topic])[topic].result()
         eventually(f"{topic} is gone", lambda: topic not in self.names())
+
+    def recreate(self, topic):
+        self.delete(topic)
         self.server.create_topic(topic)
         self.plain = None
 
@@ -106,13 +109,13 @@ class Topics:
         resource = self.admin_types.ConfigResource("topic", topic)
         return {name: entry.value for name, entry in self.server.admin().describe_configs([resource])[resource].result().items()}
 
-    def group_offsets(self, group):
+    def group_offsets(self, group, topic=None):
         request = self.kafka.ConsumerGroupTopicPartitions(group)
         listed = self.server.admin().list_consumer_group_offsets([request])[group].result().topic_partitions
-        return {each.partition: each.offset for each in listed}
+        return {each.partition: each.offset for each in listed if topic in (None, each.topic)}
 
-    def await_group(self, group, offsets):
-        eventually(f"the offsets of {group}", lambda: (found := self.group_offsets(group)) == offsets or found)
+    def await_group(self, group, offsets, topic=None):
+        eventually(f"the offsets of {group}", lambda: (found := self.group_offsets(group, topic)) == offsets or found)
 
 
 class Client(User):

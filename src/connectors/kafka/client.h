@@ -4,6 +4,7 @@
 // Any call may fail with kServerAway, after which its outcome is unknown and the object should be replaced. Other
 // errors are final: kServerDenied, kServerCertificate, kServerLacks, kServerRefused and kServerUnfit.
 #pragma once
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -27,14 +28,32 @@ struct KafkaMessage {
   std::optional<std::string_view> key = {}, value = {};
   std::span<const KafkaHeader> headers = {};
   std::optional<int64_t> timestamp_ms = {};  // A producer uses the present time if there is none.
-  uint32_t partition = 0;                    // This and the offset are ignored by a producer.
+  uint32_t partition = 0;                    // This and the following are ignored by a producer.
   int64_t offset = 0;
+  std::string_view topic = {};  // It is empty without KafkaConsumerOptions::names_topics.
+};
+
+// What the user may do with a topic. Everything counts as allowed if the broker does not say.
+struct KafkaRights {
+  bool read = true, write = true;
 };
 
 struct KafkaTopic {
   static constexpr std::string_view kNoId = "AAAAAAAAAAAAAAAAAAAAAA";  // From brokers that have no topic ids.
   std::string id = {};                                                 // It changes when the topic is created again.
   uint32_t partitions = 0;
+  KafkaRights rights = {};  // See KafkaLookup::with_rights.
+};
+using KafkaTopics = std::map<std::string, KafkaTopic>;  // By name.
+
+// An upgrade of the brokers gives ids to existing topics, and during it only some brokers report them.
+inline bool is_same_topic(std::string_view id, std::string_view other_id) {
+  return id == other_id || id == KafkaTopic::kNoId || other_id == KafkaTopic::kNoId;
+}
+
+struct KafkaLookup {
+  bool is_expected = false;  // A broker may not know a new topic yet, so it counts as missing only after a while.
+  bool with_rights = false;  // The broker has to evaluate each of them.
 };
 
 struct KafkaNewTopic {
@@ -44,17 +63,17 @@ struct KafkaNewTopic {
   bool only_validates = false;  // The broker says whether it would create the topic, and creates nothing.
 };
 
-// What the user may do with a topic. Everything counts as allowed if the broker does not say.
-struct KafkaRights {
-  bool read = true, write = true;
-};
-
 struct KafkaTopicRules {
   bool compacts = false, deletes = false;  // Its cleanup.policy.
   uint32_t max_message_bytes = 0;
 };
 
-using KafkaOffsets = std::map<uint32_t, int64_t>;  // By partition.
+struct KafkaPartition {
+  std::string topic;
+  uint32_t index = 0;
+  auto operator<=>(const KafkaPartition&) const = default;
+};
+using KafkaOffsets = std::map<KafkaPartition, int64_t>;
 
 class KafkaAdmin {
  public:
@@ -64,35 +83,36 @@ class KafkaAdmin {
   static constexpr int64_t kStableEnd = -9;  // The first offset of the oldest open transaction, or else the end.
   virtual ~KafkaAdmin() = default;
 
-  // A broker may not know a new topic yet. If the topic `is_expected`, kServerLacks is reported only after a while.
-  virtual StatusOr<KafkaTopic> describe(const std::string& topic, bool is_expected) = 0;
+  virtual StatusOr<std::vector<std::string>> list() = 0;  // The names of all topics that the user may describe.
+  // Leaves out the topics that do not exist. The names must differ. Without any, it makes no request.
+  virtual StatusOr<KafkaTopics> describe(const std::vector<std::string>& topics, KafkaLookup lookup) = 0;
   virtual StatusOr<KafkaTopicRules> rules(const std::string& topic) = 0;
-  virtual StatusOr<KafkaRights> rights(const std::string& topic) = 0;  // The topic is expected to exist.
   // It succeeds if the topic exists. Too few brokers for the replicas yield kServerUnfit, and a setting that is invalid
   // or against the cluster's policy yields kServerRefused.
   virtual Status create(const KafkaNewTopic& topic) = 0;
   virtual Status remove(const std::string& topic) = 0;  // It succeeds if the topic does not exist.
   // For a time: the first offset at or after it, or -1 if there is none.
-  virtual StatusOr<KafkaOffsets> offsets(const std::string& topic, const std::vector<uint32_t>& partitions,
-                                         int64_t at) = 0;
-  virtual Status commit_offsets(const std::string& group, const std::string& topic, const KafkaOffsets& offsets) = 0;
+  virtual StatusOr<KafkaOffsets> offsets(const std::vector<KafkaPartition>& partitions, int64_t at) = 0;
+  virtual Status commit_offsets(const std::string& group, const KafkaOffsets& offsets) = 0;
 };
 
-// Reads the committed messages of chosen partitions of one topic. It belongs to no group.
+// Reads the committed messages of chosen partitions, each under a number that the caller gives it. It belongs to no
+// group.
 class KafkaConsumer {
  public:
   class Events {
    public:
     virtual ~Events() = default;
-    virtual void message(const KafkaMessage& message) = 0;  // It is valid during the call.
+    virtual void message(uint32_t number, const KafkaMessage& message) = 0;  // It is valid during the call.
     // All messages before this offset have been passed, and no later one is readable yet.
-    virtual void reached_end(uint32_t partition, int64_t offset) = 0;
-    virtual void out_of_range(uint32_t partition) = 0;  // The partition yields nothing more until it is started again.
+    virtual void reached_end(uint32_t number, int64_t offset) = 0;
+    virtual void out_of_range(uint32_t number) = 0;  // The partition yields nothing more until it is started again.
   };
   virtual ~KafkaConsumer() = default;
 
-  virtual Status start(uint32_t partition, int64_t offset) = 0;  // The partition must not be started already.
-  virtual void stop(uint32_t partition) = 0;
+  // Neither the number nor the partition may be started already.
+  virtual Status start(uint32_t number, const KafkaPartition& partition, int64_t offset) = 0;
+  virtual void stop(uint32_t number) = 0;
   // Passes a bounded amount of what has arrived, after waiting up to kKafkaPollNs for the first event.
   virtual Status poll(Events* events) = 0;
 };
@@ -116,9 +136,9 @@ class KafkaProducer {
 };
 
 struct KafkaConsumerOptions {
-  std::string topic;
   bool details = false;  // Messages need their headers and timestamps even if their value is a line.
   bool follows = false;  // It waits for new messages, so a prompt reached_end() matters less than few requests.
+  bool names_topics = false;
 };
 
 // Any thread may call it. Errors: kConnectionsFile.

@@ -1,8 +1,14 @@
 #include "connectors/kafka/cluster.h"
 
 #include "base/check.h"
+#include "connectors/kafka/selection.h"
 
 namespace rs {
+Status kafka_topic_missing(const std::string& topic) {
+  return make_error(ErrorId::kServerLacks, "the Kafka topic " + topic + " does not exist",
+                    {{"next", "check its name and the cluster, or create it"}});
+}
+
 Status KafkaCluster::connect() {
   RS_CHECK(access_.libraries.kafka != nullptr, "a connector is used only if its library is linked");
   if (admin_) return Ok();
@@ -12,23 +18,34 @@ Status KafkaCluster::connect() {
   return Ok();
 }
 
-StatusOr<int64_t> KafkaCluster::offset(const std::string& topic, uint32_t partition, int64_t at) {
-  RS_ASSIGN_OR_RETURN(offsets, ask(&KafkaAdmin::offsets, topic, std::vector{partition}, at));
+StatusOr<int64_t> KafkaCluster::offset(const KafkaPartition& partition, int64_t at) {
+  RS_ASSIGN_OR_RETURN(offsets, ask(&KafkaAdmin::offsets, std::vector{partition}, at));
   RS_CHECK(offsets.contains(partition), "a client answers for each partition, or fails");
   return offsets.at(partition);
 }
 
-// An upgrade of the brokers gives ids to existing topics, and during it only some brokers report them.
-StatusOr<uint32_t> KafkaCluster::check_topic(const std::string& topic, const std::string& id, ErrorId loss) {
-  const StatusOr<KafkaTopic> found = ask(&KafkaAdmin::describe, topic, true);
-  if (found.ok() && (found->id == id || id == KafkaTopic::kNoId || found->id == KafkaTopic::kNoId))
-    return found->partitions;
-  if (!found.ok() && error_id(found.status()) != ErrorId::kServerLacks) return found.status();
-  return make_error(
-      loss, name_of(topic) + (found.ok() ? " was deleted and created again" : " was deleted"),
-      {{"why", "its id was " + id + " when the job first started" + (found.ok() ? ", and is now " + found->id : "")},
-       {"next",
-        "check that the connection leads to the same cluster; otherwise start the job again from the beginning"}});
+StatusOr<KafkaTopic> KafkaCluster::describe(const std::string& topic, KafkaLookup lookup) {
+  RS_ASSIGN_OR_RETURN(found, ask(&KafkaAdmin::describe, std::vector{topic}, lookup));
+  if (!found.contains(topic)) return kafka_topic_missing(topic);
+  return found.at(topic);
+}
+
+Status KafkaCluster::check_topic(const std::string& topic, const std::string& id, ErrorId loss) {
+  RS_ASSIGN_OR_RETURN(found, ask(&KafkaAdmin::describe, std::vector{topic}, KafkaLookup{.is_expected = true}));
+  return check_found(found, topic, id, loss);
+}
+
+Status KafkaCluster::check_found(const KafkaTopics& found, const std::string& topic, const std::string& id,
+                                 ErrorId loss) const {
+  const bool exists = found.contains(topic);
+  if (exists && is_same_topic(id, found.at(topic).id)) return Ok();
+  const std::string remedy = KafkaSelection(url_.path).is_several()
+                                 ? "continue without its unread messages with --skip-missing"
+                                 : "start the job again from the beginning";
+  return make_error(loss, name_of(topic) + (exists ? " was deleted and created again" : " was deleted"),
+                    {{"why", "its id was " + id + " when the job first used it" +
+                                 (exists ? ", and is now " + found.at(topic).id : "")},
+                     {"next", "check that the connection leads to the same cluster; otherwise " + remedy}});
 }
 
 StatusOr<std::unique_ptr<KafkaConsumer>> KafkaCluster::consumer(const KafkaConsumerOptions& options) const {

@@ -108,6 +108,7 @@ void put_envelope(const KafkaMessage& message, std::string* out) {
     absl::StrAppend(out, "\"", time_text(ms * kMillisecond), "\"");
   else
     absl::StrAppend(out, ms);
+  if (!message.topic.empty()) put_bytes_member("topic", message.topic, &out->append(","));
   absl::StrAppend(out, ",\"partition\":", message.partition, ",\"offset\":", message.offset, "}");
 }
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "connectors/kafka/cluster.h"
 
 namespace rs {
 namespace {
@@ -27,15 +28,24 @@ class FakeKafka::Admin final : public KafkaAdmin {
  public:
   explicit Admin(FakeKafka* server) : server_(*server) {}
 
-  StatusOr<KafkaTopic> describe(const std::string& name, bool) override {
-    RS_ASSIGN_OR_RETURN(topic, server_.find(name));
-    return KafkaTopic{topic->id, static_cast<uint32_t>(topic->partitions.size())};
+  StatusOr<std::vector<std::string>> list() override {
+    RS_RETURN_IF_ERROR(server_.receive());
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : server_.topics) names.push_back(name);
+    return names;
+  }
+  StatusOr<KafkaTopics> describe(const std::vector<std::string>& names, KafkaLookup) override {
+    if (!names.empty()) RS_RETURN_IF_ERROR(server_.receive());
+    KafkaTopics found;
+    for (const std::string& name : names)
+      if (const auto topic = server_.topics.find(name); topic != server_.topics.end())
+        found[name] = {topic->second.id, static_cast<uint32_t>(topic->second.partitions.size())};
+    return found;
   }
   StatusOr<KafkaTopicRules> rules(const std::string& name) override {
     RS_ASSIGN_OR_RETURN(topic, server_.find(name));
     return KafkaTopicRules{.compacts = topic->compacts, .deletes = !topic->compacts};
   }
-  StatusOr<KafkaRights> rights(const std::string&) override { return KafkaRights{}; }
   Status create(const KafkaNewTopic& topic) override {
     RS_RETURN_IF_ERROR(server_.receive());
     if (server_.create_policy) RS_RETURN_IF_ERROR(server_.create_policy(topic));
@@ -48,20 +58,20 @@ class FakeKafka::Admin final : public KafkaAdmin {
     server_.topics.erase(name);
     return Ok();
   }
-  StatusOr<KafkaOffsets> offsets(const std::string& name, const std::vector<uint32_t>& partitions,
-                                 int64_t at) override {
-    RS_ASSIGN_OR_RETURN(topic, server_.find(name));
+  StatusOr<KafkaOffsets> offsets(const std::vector<KafkaPartition>& partitions, int64_t at) override {
+    RS_RETURN_IF_ERROR(server_.receive());
     KafkaOffsets offsets;
-    for (const uint32_t number : partitions) {
-      if (number >= topic->partitions.size()) return fake_outage("unknown partition");
-      const Partition& of = topic->partitions[number];
+    for (const KafkaPartition& address : partitions) {
+      const Partition* const found = server_.find(address);
+      if (found == nullptr) return fake_outage("unknown partition");
+      const Partition& of = *found;
       const auto later = std::ranges::find_if(of.records, [at](const Record& each) { return each.timestamp_ms >= at; });
       const int64_t by_time = later == of.records.end() ? -1 : later->offset;
-      offsets[number] = at == kOldest ? of.oldest : at == kEnd ? of.end : at == kStableEnd ? of.stable_end() : by_time;
+      offsets[address] = at == kOldest ? of.oldest : at == kEnd ? of.end : at == kStableEnd ? of.stable_end() : by_time;
     }
     return offsets;
   }
-  Status commit_offsets(const std::string& group, const std::string&, const KafkaOffsets& offsets) override {
+  Status commit_offsets(const std::string& group, const KafkaOffsets& offsets) override {
     RS_RETURN_IF_ERROR(server_.receive());
     for (const auto& [partition, offset] : offsets) server_.groups[group][partition] = offset;
     return Ok();
@@ -74,25 +84,33 @@ class FakeKafka::Admin final : public KafkaAdmin {
 // Like the real one, it reports no outage, and reads on in a topic that was created again.
 class FakeKafka::Consumer final : public KafkaConsumer {
  public:
-  Consumer(FakeKafka* server, std::string topic) : server_(*server), topic_(std::move(topic)) {}
+  Consumer(FakeKafka* server, bool names_topics) : server_(*server), names_topics_(names_topics) {}
 
-  Status start(uint32_t partition, int64_t offset) override {
-    const bool is_new = next_.emplace(partition, offset).second;
-    RS_CHECK(is_new && offset >= 0, "a partition is started once, at a real offset");
+  Status start(uint32_t number, const KafkaPartition& address, int64_t offset) override {
+    for (const auto& [other, started] : started_)
+      RS_CHECK(other != number && started.address != address, "a partition is started once");
+    RS_CHECK(offset >= 0, "a partition is started at a real offset");
+    started_[number] = {address, offset};
     return Ok();
   }
-  void stop(uint32_t partition) override { next_.erase(partition); }
+  void stop(uint32_t number) override { started_.erase(number); }
   Status poll(Events* events) override {
-    const auto topic = server_.topics.find(topic_);
-    if (server_.is_down || topic == server_.topics.end()) return Ok();
-    for (auto& [number, next] : next_)
-      if (next && number < topic->second.partitions.size())
-        pass(number, topic->second.partitions[number], &next, events);
+    if (server_.is_down) return Ok();
+    for (auto& [number, started] : started_)
+      if (const Partition* partition = server_.find(started.address); partition != nullptr && started.next)
+        pass(number, *partition, &started, events);
     return Ok();
   }
 
  private:
-  void pass(uint32_t number, const Partition& partition, std::optional<int64_t>* next, Events* events) const {
+  struct Started {
+    KafkaPartition address;
+    std::optional<int64_t> next;  // None after the partition was out of range.
+  };
+
+  void pass(uint32_t number, const Partition& partition, Started* started, Events* events) const {
+    std::optional<int64_t>* const next = &started->next;
+    const std::string_view topic = names_topics_ ? started->address.topic : std::string_view();
     if (**next < partition.oldest || **next > partition.end) {
       next->reset();
       return events->out_of_range(number);
@@ -102,7 +120,9 @@ class FakeKafka::Consumer final : public KafkaConsumer {
     for (auto record = std::ranges::lower_bound(partition.records, **next, {}, &Record::offset);
          record != partition.records.end() && record->offset < stable; ++record) {
       if (!is_committed(*record)) continue;
-      events->message({record->key, record->value, {}, record->timestamp_ms, number, record->offset});
+      events->message(
+          number,
+          {record->key, record->value, {}, record->timestamp_ms, started->address.index, record->offset, topic});
       *next = record->offset + 1;
       if (++passed == server_.poll_messages) return;
     }
@@ -112,8 +132,8 @@ class FakeKafka::Consumer final : public KafkaConsumer {
   }
 
   FakeKafka& server_;
-  const std::string topic_;
-  std::map<uint32_t, std::optional<int64_t>> next_;  // None after the partition was out of range.
+  const bool names_topics_;
+  std::map<uint32_t, Started> started_;
 };
 
 // It leaves its transaction open when it is destroyed, as after a crash.
@@ -191,7 +211,7 @@ int64_t FakeKafka::Partition::stable_end() const {
 StatusOr<std::unique_ptr<KafkaAdmin>> FakeKafka::admin(const Connection&) { return std::make_unique<Admin>(this); }
 
 StatusOr<std::unique_ptr<KafkaConsumer>> FakeKafka::consumer(const Connection&, const KafkaConsumerOptions& options) {
-  return std::make_unique<Consumer>(this, options.topic);
+  return std::make_unique<Consumer>(this, options.names_topics);
 }
 
 StatusOr<std::unique_ptr<KafkaProducer>> FakeKafka::producer(const Connection&, const std::string& transactional_id,
@@ -247,8 +267,14 @@ Status FakeKafka::receive() {
 StatusOr<FakeKafka::Topic*> FakeKafka::find(const std::string& topic) {
   RS_RETURN_IF_ERROR(receive());
   const auto found = topics.find(topic);
-  if (found == topics.end()) return make_error(ErrorId::kServerLacks, "the Kafka topic " + topic + " does not exist");
+  if (found == topics.end()) return kafka_topic_missing(topic);
   return &found->second;
+}
+
+const FakeKafka::Partition* FakeKafka::find(const KafkaPartition& address) const {
+  const auto topic = topics.find(address.topic);
+  if (topic == topics.end() || address.index >= topic->second.partitions.size()) return nullptr;
+  return &topic->second.partitions[address.index];
 }
 
 // Each partition of the transaction gets a control record.

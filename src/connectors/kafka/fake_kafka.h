@@ -70,6 +70,7 @@ class FakeKafka final : public KafkaLibrary {
   };
   Status receive();
   StatusOr<Topic*> find(const std::string& topic);
+  const Partition* find(const KafkaPartition& address) const;  // Null if it does not exist. It is no request.
   void end_transaction(Writer* writer, Outcome outcome);
 
   std::map<std::string, Writer> writers_;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/topics.h"
 #include "engine/source.h"
 
 namespace rs {
@@ -13,10 +14,10 @@ namespace {
 constexpr int kQuietPollsPerCheck = 20;  // A quiet topic is checked for new partitions about every two seconds.
 }  // namespace
 
-std::string kafka_range_text(const std::string& topic_name, uint32_t partition, int64_t first, int64_t end) {
+std::string kafka_range_text(const std::string& partition_name, int64_t first, int64_t end) {
   const std::string offsets =
       first + 1 == end ? absl::StrCat("offset ", first) : absl::StrCat("offsets ", first, " to ", end - 1);
-  return absl::StrCat(topic_name, " partition ", partition, ", ", offsets);
+  return absl::StrCat(partition_name, ", ", offsets);
 }
 
 Status kafka_range_deleted(const std::string& range_text) {
@@ -26,18 +27,21 @@ Status kafka_range_deleted(const std::string& range_text) {
                       "retention or the number of tasks"}});
 }
 
-KafkaFetcher::KafkaFetcher(KafkaCluster cluster, KafkaReading reading, KafkaOffsets offsets)
-    : cluster_(std::move(cluster)), reading_(std::move(reading)), returned_(std::move(offsets)) {
-  RS_CHECK(reading_.reader < reading_.readers, "the task is one of the sources");
+KafkaFetcher::KafkaFetcher(KafkaCluster cluster, KafkaReading reading, OffsetsByNumber offsets)
+    : cluster_(std::move(cluster)), reading_(std::move(reading)), returned_(std::move(offsets)) {}
+
+// The next call starts a new consumer where the last result ended.
+void KafkaFetcher::forget_reading() {
+  consumer_.reset();
+  partitions_.clear();
+  polls_until_check_ = 0;
+  fetched_ = {};
 }
 
-// A failed call forgets what it has read, and the next one starts a new consumer where the last result ended.
-StatusOr<KafkaFetched> KafkaFetcher::fetch() {
+StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
   fetched_ = {};
-  if (Status status = read(); !status.ok()) {
-    consumer_.reset();
-    partitions_.clear();
-    polls_until_check_ = 0;
+  if (Status status = read(seeks_topics); !status.ok()) {
+    forget_reading();
     return status;
   }
   for (auto& [number, partition] : partitions_) {
@@ -49,7 +53,7 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch() {
   return std::move(fetched_);
 }
 
-Status KafkaFetcher::read() {
+Status KafkaFetcher::read(bool seeks_topics) {
   const bool is_first = consumer_ == nullptr;
   RS_RETURN_IF_ERROR(start_partitions());
   RS_RETURN_IF_ERROR(consumer_->poll(this));
@@ -58,60 +62,104 @@ Status KafkaFetcher::read() {
     RS_CHECK(known != returned_.end(), "a partition is returned before it is read");
     return entry.second.out_of_range || entry.second.next != known->second;
   });
-  if (!has_news && !is_first && --polls_until_check_ > 0) return Ok();
+  if (!has_news && !is_first && !seeks_topics && --polls_until_check_ > 0) return Ok();
   polls_until_check_ = kQuietPollsPerCheck;
-  const StatusOr<uint32_t> count =
-      cluster_.check_topic(cluster_.topic(), reading_.extent.topic_id, ErrorId::kSourceVanished);
-  if (broken(Variant::kKafkaTopicUnchecked) && error_id(count.status()) == ErrorId::kSourceVanished) return Ok();
-  RS_RETURN_IF_ERROR(count.status());
-  for (auto& [number, partition] : partitions_)
-    if (partition.out_of_range) RS_RETURN_IF_ERROR(explain_out_of_range(number, &partition));
-  return reading_.extent.end.empty() ? add_partitions(*count) : Ok();
+  return check_topics(seeks_topics);
 }
 
 Status KafkaFetcher::start_partitions() {
-  const std::vector<int64_t>& ends = reading_.extent.end;
+  const KafkaCatalog& catalog = reading_.catalog;
   if (!consumer_) {
-    RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({cluster_.topic(), reading_.format.needs_details(), ends.empty()}));
+    RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer(reading_.consumer_options(!catalog.is_finite())));
     consumer_ = std::move(consumer);
     for (const auto& [number, offset] : returned_)
-      partitions_[number] = {.next = offset, .end = ends.empty() ? INT64_MAX : ends.at(number)};
+      partitions_[number] = {.next = offset, .end = catalog.partitions().at(number).end};
   }
   for (auto& [number, partition] : partitions_) {
-    const bool has_more = partition.next < partition.end;
+    const bool has_more = partition.next < partition.end && !catalog.is_gone(number);
     if (std::exchange(partition.started, has_more) == has_more) continue;
     if (has_more)
-      RS_RETURN_IF_ERROR(consumer_->start(number, partition.next));
+      RS_RETURN_IF_ERROR(consumer_->start(number, catalog.address_of(number), partition.next));
     else
       consumer_->stop(number);
   }
   return Ok();
 }
 
-// An added partition starts at 0 and not at its oldest message, so that a loss to retention is reported here too.
-Status KafkaFetcher::add_partitions(uint32_t count) {
-  for (uint32_t number = reading_.reader; number < count; number += reading_.readers) {
-    if (partitions_.contains(number)) continue;
-    RS_ASSIGN_OR_RETURN(first, broken(Variant::kKafkaNewFromLatest)
-                                   ? cluster_.offset(cluster_.topic(), number, KafkaAdmin::kStableEnd)
-                                   : StatusOr<int64_t>(0));
-    partitions_[number] = {.next = first};
+// The catalog changes only after the last request, so an outage cannot keep a change from the caller.
+Status KafkaFetcher::check_topics(bool seeks_topics) {
+  KafkaCatalog& catalog = reading_.catalog;
+  TopicIndexes known;
+  std::vector<std::string> names;
+  for (uint32_t topic = 0; topic < catalog.topics().size(); ++topic)
+    if (!catalog.is_deleted(topic)) known[names.emplace_back(catalog.topics()[topic].name)] = topic;
+  RS_ASSIGN_OR_RETURN(found, cluster_.ask(&KafkaAdmin::describe, names, KafkaLookup{.is_expected = true}));
+  for (const auto& [name, topic] : known) {
+    Status same = cluster_.check_found(found, name, catalog.topics()[topic].id, ErrorId::kSourceVanished);
+    if (same.ok()) continue;
+    if (broken(Variant::kKafkaTopicUnchecked)) return Ok();
+    if (!reading_.skips_deleted_topics()) return same;
+    skip_topic(topic);
   }
+  if (fetched_.changes) return Ok();
+  for (auto& [number, partition] : partitions_)
+    if (partition.out_of_range) RS_RETURN_IF_ERROR(explain_out_of_range(number, &partition));
+  if (catalog.is_finite()) return Ok();
+  RS_ASSIGN_OR_RETURN(new_topics, seeks_topics ? find_new_topics(known) : std::vector<NewTopic>());
+  const size_t partitions = catalog.partitions().size();
+  for (const auto& [name, topic] : known) RS_RETURN_IF_ERROR(add_partitions(topic, found.at(name).partitions));
+  for (const auto& [topic, count] : new_topics) RS_RETURN_IF_ERROR(add_partitions(catalog.add_topic(topic), count));
+  if (!new_topics.empty() || catalog.partitions().size() > partitions) fetched_.changes = catalog.changes();
+  return Ok();
+}
+
+// What this call has read may come from a successor of the topic, so none of it is returned.
+void KafkaFetcher::skip_topic(uint32_t topic) {
+  KafkaCatalog& catalog = reading_.catalog;
+  if (consumer_) forget_reading();
+  catalog.delete_topic(topic);
+  fetched_.changes = catalog.changes();
+  fetched_.skipped.push_back("any that were unread in the deleted topic " +
+                             cluster_.name_of(catalog.topics()[topic].name));
+}
+
+StatusOr<std::vector<KafkaFetcher::NewTopic>> KafkaFetcher::find_new_topics(const TopicIndexes& known) {
+  RS_ASSIGN_OR_RETURN(selected, selected_topics(cluster_));
+  std::vector<std::string> names;
+  for (const std::string& name : selected)
+    if (!known.contains(name)) names.push_back(name);
+  RS_ASSIGN_OR_RETURN(found, cluster_.ask(&KafkaAdmin::describe, names, KafkaLookup{}));
+  std::vector<NewTopic> topics;
+  for (const auto& [name, topic] : found) {
+    RS_ASSIGN_OR_RETURN(logs_lines, may_be_compacted(cluster_, name));
+    topics.push_back({{name, topic.id, logs_lines}, topic.partitions});
+  }
+  return topics;
+}
+
+// An added partition starts at 0 and not at its oldest message, so that a loss to retention is reported here too.
+Status KafkaFetcher::add_partitions(uint32_t topic, uint32_t count) {
+  RS_ASSIGN_OR_RETURN(numbers, reading_.catalog.add_partitions(topic, count));
+  for (const uint32_t number : numbers)
+    partitions_[number].next =
+        broken(Variant::kKafkaNewFromLatest)
+            ? cluster_.offset(reading_.catalog.address_of(number), KafkaAdmin::kStableEnd).value_or(0)
+            : 0;
   return Ok();
 }
 
 // If the offset turns out to be in range, a broker was behind for a moment, and the partition is started again.
 Status KafkaFetcher::explain_out_of_range(uint32_t number, Partition* partition) {
-  const std::string name = cluster_.name_of(cluster_.topic());
-  RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(cluster_.topic(), number, KafkaAdmin::kOldest));
-  RS_ASSIGN_OR_RETURN(end, cluster_.offset(cluster_.topic(), number, KafkaAdmin::kEnd));
+  const std::string name = reading_.catalog.name_of(number);
+  RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(reading_.catalog.address_of(number), KafkaAdmin::kOldest));
+  RS_ASSIGN_OR_RETURN(end, cluster_.offset(reading_.catalog.address_of(number), KafkaAdmin::kEnd));
   if (end < partition->next)
     return make_error(ErrorId::kSourceVanished,
-                      "the brokers have lost messages: " + kafka_range_text(name, number, end, partition->next),
+                      "the brokers have lost messages: " + kafka_range_text(name, end, partition->next),
                       {{"why", "the partition now ends before the job's position, as after an unclean leader election"},
                        {"next", "start the job again from the beginning, or with from=TIME"}});
   if (const int64_t retained = std::min(oldest, partition->end); retained > partition->next) {
-    std::string range = kafka_range_text(name, number, partition->next, retained);
+    std::string range = kafka_range_text(name, partition->next, retained);
     if (!reading_.skips_missing && !broken(Variant::kKafkaSkipsExpired)) return kafka_range_deleted(range);
     fetched_.skipped.push_back(std::move(range));
     partition->next = retained;
@@ -121,8 +169,8 @@ Status KafkaFetcher::explain_out_of_range(uint32_t number, Partition* partition)
   return Ok();
 }
 
-void KafkaFetcher::message(const KafkaMessage& message) {
-  Partition& partition = partitions_.at(message.partition);
+void KafkaFetcher::message(uint32_t number, const KafkaMessage& message) {
+  Partition& partition = partitions_.at(number);
   if (message.offset < partition.next) return;
   partition.next = std::min(message.offset + 1, partition.end);
   if (message.offset >= partition.end || reading_.format.skips(message)) return;
@@ -133,7 +181,7 @@ void KafkaFetcher::message(const KafkaMessage& message) {
   const bool is_full = partition.run != SIZE_MAX && runs[partition.run].lines.size() + bytes > kReadBytes;
   if (is_refused || is_full || partition.run == SIZE_MAX) {
     partition.run = runs.size();
-    runs.push_back({.partition = message.partition, .refusal = refusal});
+    runs.push_back({.partition = number, .refusal = refusal});
     if (is_full && !is_refused) runs.back().lines.reserve(kReadBytes);
   }
   runs[partition.run].add(message, reading_.format.envelope || is_refused);

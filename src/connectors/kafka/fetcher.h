@@ -1,37 +1,46 @@
 // The blocking half of a source: it reads one task's partitions and turns their messages into lines. Nothing is
-// returned before the topic's id has been checked after reading it.
+// returned before the ids of the topics have been checked after reading them.
 #pragma once
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "connectors/kafka/catalog.h"
 #include "connectors/kafka/cluster.h"
 #include "connectors/kafka/run.h"
 #include "connectors/kafka/stored.h"
 
 namespace rs {
 struct KafkaReading {
-  KafkaExtent extent;
+  KafkaCatalog catalog;
   KafkaLineFormat format = {};
-  uint32_t reader = 0, readers = 1;  // The task reads the partitions whose number leaves this remainder.
-  bool skips_missing = false;        // See SourceBinding::skip_missing.
+  bool skips_missing = false;  // See SourceBinding::skip_missing.
+
+  bool skips_deleted_topics() const { return skips_missing && catalog.is_several(); }
+  KafkaConsumerOptions consumer_options(bool follows) const {
+    return {.details = format.needs_details(), .follows = follows, .names_topics = catalog.is_several()};
+  }
 };
 
+using OffsetsByNumber = std::map<uint32_t, int64_t>;  // See KafkaCatalog for the numbers of partitions.
+
 struct KafkaFetched {
-  std::vector<KafkaRun> runs = {};        // In order within each partition.
-  KafkaOffsets offsets = {};              // Where the partitions stand that are new or have advanced.
-  std::set<uint32_t> exhausted = {};      // Partitions that had no further readable message.
-  std::vector<std::string> skipped = {};  // For the user: the ranges that were missing.
+  std::vector<KafkaRun> runs = {};           // In order within each partition.
+  OffsetsByNumber offsets = {};              // Where the partitions stand that are new or have advanced.
+  std::set<uint32_t> exhausted = {};         // Partitions that had no further readable message.
+  std::vector<std::string> skipped = {};     // For the user: the ranges and the topics that were missing.
+  std::optional<KafkaChanges> changes = {};  // All changes of the catalog, if there are new ones.
 };
 
 // Errors: kSourceVanished, and those of the clients. After kServerAway a call can be repeated.
 class KafkaFetcher final : KafkaConsumer::Events {
  public:
-  KafkaFetcher(KafkaCluster cluster, KafkaReading reading, KafkaOffsets offsets);
-  StatusOr<KafkaFetched> fetch();  // Returns what has arrived, or nothing after a short wait.
+  KafkaFetcher(KafkaCluster cluster, KafkaReading reading, OffsetsByNumber offsets);
+  StatusOr<KafkaFetched> fetch(bool seeks_topics);  // Returns what has arrived, or nothing after a short wait.
 
  private:
   struct Partition {
@@ -39,17 +48,26 @@ class KafkaFetcher final : KafkaConsumer::Events {
     size_t run = SIZE_MAX;  // The index of the run in fetched_ that may take further lines.
     bool started = false, out_of_range = false;
   };
-  void message(const KafkaMessage& message) override;
-  void reached_end(uint32_t partition, int64_t offset) override;
-  void out_of_range(uint32_t partition) override;
-  Status read();
+  using TopicIndexes = std::map<std::string, uint32_t>;  // The topics of the catalog that are not deleted, by name.
+  struct NewTopic {
+    KafkaSourceTopic topic;
+    uint32_t partitions = 0;
+  };
+  void message(uint32_t number, const KafkaMessage& message) override;
+  void reached_end(uint32_t number, int64_t offset) override;
+  void out_of_range(uint32_t number) override;
+  void forget_reading();
+  Status read(bool seeks_topics);
   Status start_partitions();
-  Status add_partitions(uint32_t count);
+  Status check_topics(bool seeks_topics);
+  void skip_topic(uint32_t topic);
+  StatusOr<std::vector<NewTopic>> find_new_topics(const TopicIndexes& known);
+  Status add_partitions(uint32_t topic, uint32_t count);
   Status explain_out_of_range(uint32_t number, Partition* partition);
 
   KafkaCluster cluster_;
-  const KafkaReading reading_;
-  KafkaOffsets returned_;  // Where the partitions stand after the calls that succeeded.
+  KafkaReading reading_;
+  OffsetsByNumber returned_;  // Where the partitions stand after the calls that succeeded.
   std::map<uint32_t, Partition> partitions_;
   std::unique_ptr<KafkaConsumer> consumer_;
   KafkaFetched fetched_;
@@ -57,6 +75,6 @@ class KafkaFetcher final : KafkaConsumer::Events {
 };
 
 // Names the messages of a partition from `first` to before `end` for the user.
-std::string kafka_range_text(const std::string& topic_name, uint32_t partition, int64_t first, int64_t end);
+std::string kafka_range_text(const std::string& partition_name, int64_t first, int64_t end);
 Status kafka_range_deleted(const std::string& range_text);  // kSourceVanished
 }  // namespace rs

@@ -1,17 +1,14 @@
 // The descriptors of `kafka://` as a source and as a sink.
-#include <algorithm>
-
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/kafka_source.h"
 #include "connectors/kafka/resolve.h"
+#include "connectors/kafka/selection.h"
 #include "connectors/registry.h"
 #include "storage/start.h"
 
 namespace rs {
 namespace {
-constexpr size_t kLongestTopicName = 249;
 constexpr uint32_t kMostNewPartitions = 10'000;
 
 Status check_kafka_setting(bool is_valid, const char* name, std::string_view value, const char* next) {
@@ -19,22 +16,24 @@ Status check_kafka_setting(bool is_valid, const char* name, std::string_view val
   return make_error(ErrorId::kBadValue, name + ("=" + std::string(value)) + ": invalid value", {{"next", next}});
 }
 
-bool is_topic_name(std::string_view name) {
-  const auto is_allowed = [](char c) { return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-'; };
-  return !name.empty() && name.size() <= kLongestTopicName && name != "." && name != ".." &&
-         std::ranges::all_of(name, is_allowed);
-}
-
 Status check_kafka_url(std::string_view rest) {
   RS_ASSIGN_OR_RETURN(url, parse_url("kafka", rest));
   if (!url.user.empty())
     return make_error(ErrorId::kBadUrl, "a Kafka URL has no user name",
                       {{"next", "set sasl.username in a connection"}});
-  if (!url.host.empty() && is_topic_name(url.path)) return Ok();
+  if (!url.host.empty() && KafkaSelection(url.path).is_valid()) return Ok();
   return make_error(ErrorId::kBadUrl, url.text() + " does not name a host and a topic",
                     {{"next",
                       "write kafka://HOST:PORT/TOPIC; a topic's name has letters, digits, dots, dashes and "
-                      "underscores"}});
+                      "underscores; a source also takes TOPIC,TOPIC and patterns with *"}});
+}
+
+Status check_kafka_sink_url(std::string_view rest) {
+  RS_RETURN_IF_ERROR(check_kafka_url(rest));
+  RS_ASSIGN_OR_RETURN(url, parse_url("kafka", rest));
+  if (!KafkaSelection(url.path).is_several()) return Ok();
+  return make_error(ErrorId::kBadSink, "a list or a pattern of Kafka topics cannot be a sink",
+                    {{"next", "name one topic"}});
 }
 
 Status check_kafka_format(std::string_view value) {
@@ -88,6 +87,17 @@ constexpr Setting kKafkaSinkSettings[] = {
 bool links_kafka(const Libraries& libraries) { return libraries.kafka != nullptr; }
 bool follows_topic(const SourceAddress& source) { return !source.settings.contains("until"); }
 
+// A single topic may be appended to itself with until=end. A list or a pattern would too easily do so by accident.
+bool reads_kafka_sink(const SourceAddress& source, const SinkAddress& sink) {
+  if (sink.scheme != source.scheme) return false;
+  const StatusOr<Url> input = parse_url("kafka", source.paths.at(0).text), output = parse_url("kafka", sink.path);
+  if (!input.ok() || !output.ok() || input->host != output->host) return false;
+  const KafkaSelection selection(input->path);
+  if (!selection.is_several()) return follows_topic(source) && selection.selects(output->path);
+  const auto progress = sink.settings.find("progress");
+  return selection.selects(output->path) || (progress != sink.settings.end() && selection.selects(progress->second));
+}
+
 constexpr ExternalSource kExternalKafkaSource = {
     .is_linked = links_kafka,
     .resolve = resolve_kafka_source,
@@ -117,10 +127,7 @@ const SourceConnector kKafkaSource = {
     .settings = kKafkaSourceSettings,
     .check_name = check_kafka_url,
     .is_endless = follows_topic,
-    .reads =
-        [](const SourceAddress& source, const SinkAddress& sink) {
-          return follows_topic(source) && sink.scheme == source.scheme && sink.path == source.paths.at(0).text;
-        },
+    .reads = reads_kafka_sink,
     .external = &kExternalKafkaSource,
 };
 
@@ -131,7 +138,7 @@ const SinkConnector kKafkaSink = {
     .location = Location::kExternal,
     .rejects_rows = true,
     .settings = kKafkaSinkSettings,
-    .check_name = check_kafka_url,
+    .check_name = check_kafka_sink_url,
     .external = &kExternalKafkaSink,
 };
 }  // namespace rs

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "format/text/scan.h"
 
@@ -13,13 +12,13 @@ constexpr uint64_t kFetchAheadBytes = 4u << 20;    // No fetch starts while so m
 constexpr uint64_t kKafkaBacklogBytes = 4u << 20;  // With more unread input, epochs are long (E1).
 constexpr uint64_t kLoggedEpochBytes = 2u << 20;   // The lines of a compacted topic in one record of the log.
 constexpr uint64_t kAssumedMessageBytes = 100;     // Until a message has been read.
+constexpr int64_t kSeekTopicsNs = 2 * kSecond;     // For a pattern, a broker lists all topics of the cluster each time.
 
 KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end) {
   const std::vector<TaskId>& sources = context.graph.sources;
-  return {.extent = decode_kafka<KafkaExtent>(end.config).value_or(KafkaExtent{}),
+  const auto reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin());
+  return {.catalog = {end.url, end.config, reader, static_cast<uint32_t>(std::max<size_t>(sources.size(), 1))},
           .format = kafka_line_format(end.settings),
-          .reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin()),
-          .readers = static_cast<uint32_t>(std::max<size_t>(sources.size(), 1)),
           .skips_missing = context.graph.source.skip_missing};
 }
 
@@ -35,7 +34,7 @@ KafkaSource::KafkaSource(const SourceContext& context, const ExternalEnd& end, c
       url_(end.url),
       access_(access),
       reading_(kafka_reading(context, end)),
-      splits_(context, url_, access, reading_, waits_of(kReplaying)),
+      splits_(context, url_, access, &reading_, waits_of(kReplaying)),
       monitor_(context, url_, access, lag_group(end), waits_of(kMonitoring)),
       backoff_(context.clock, waits_of(kFetching)) {}
 
@@ -55,35 +54,33 @@ Backoff::Waits KafkaSource::waits_of(Waiter waiter) {
 KafkaSource::Partition& KafkaSource::partition(uint32_t number) {
   const auto [entry, is_new] = partitions_.try_emplace(number);
   if (!is_new) return entry->second;
-  entry->second.name = absl::StrCat(url_.text(), " partition ", number);
+  entry->second.name = reading_.catalog.name_of(number);
   // The engine drops a byte order mark at byte 0 of an input, so a copy counts from 1.
   if (reading_.format.copy != KafkaLineFormat::Copy::kNone) entry->second.bytes = 1;
   return entry->second;
 }
 
 Status KafkaSource::restore(std::span<const LoggedSource> records) {
-  const KafkaExtent& extent = reading_.extent;
+  KafkaCatalog& catalog = reading_.catalog;
   const auto damaged = [this] {
     return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + url_.text());
   };
-  if (extent.begin.empty() || (is_finite() && extent.end.size() != extent.begin.size())) return damaged();
-  for (uint32_t number = reading_.reader; number < extent.begin.size(); number += reading_.readers)
-    partition(number).fetched = extent.begin[number];
+  if (catalog.topics().empty()) return damaged();
+  for (const auto& [number, listed] : catalog.partitions()) partition(number).fetched = listed.begin;
   for (const LoggedSource& logged : records) {
-    std::optional<KafkaPosition> position = decode_kafka<KafkaPosition>(logged.record.position);
+    std::optional<KafkaPosition> position = catalog.restore_position(logged.record.position);
     if (!position) return damaged();
     for (const KafkaCursor& cursor : position->cursors) {
-      if (cursor.partition % reading_.readers != reading_.reader) return damaged();
-      if (is_finite() && cursor.partition >= extent.end.size()) return damaged();
       partition(cursor.partition).fetched = cursor.offset;
       partition(cursor.partition).bytes = cursor.bytes;
     }
     splits_.restore(std::move(position->splits));
   }
-  KafkaOffsets offsets;
+  if (partitions_.size() != catalog.partitions().size()) return damaged();
+  OffsetsByNumber offsets;
   for (auto& [number, each] : partitions_) {
     offsets[number] = each.recorded = each.fetched;
-    if (is_finite()) each.end = extent.end[number];
+    if (is_finite()) each.end = catalog.partitions().at(number).end;
   }
   measure_backlog();
   auto fetcher = std::make_unique<KafkaFetcher>(KafkaCluster(url_, access_), reading_, std::move(offsets));
@@ -99,15 +96,19 @@ std::string KafkaSource::position() {
     position.cursors.push_back({number, each.recorded, each.bytes});
   }
   moved_ = false;
-  return encode_kafka(std::move(position));
+  return reading_.catalog.encode_position(std::move(position));
 }
 
 void KafkaSource::acknowledge(const Split& split) { splits_.acknowledge(split); }
 
+int64_t KafkaSource::acknowledged_offset(uint32_t number) const {
+  return splits_.first_unacknowledged(number).value_or(partitions_.at(number).offset());
+}
+
 KafkaOffsets KafkaSource::acknowledged_offsets() const {
   KafkaOffsets offsets;
   for (const auto& [number, each] : partitions_)
-    offsets[number] = splits_.first_unacknowledged(number).value_or(each.offset());
+    if (!reading_.catalog.is_gone(number)) offsets[reading_.catalog.address_of(number)] = acknowledged_offset(number);
   return offsets;
 }
 
@@ -128,13 +129,14 @@ StatusOr<int64_t> KafkaSource::discover() {
 // seem to have overtaken the job.
 void KafkaSource::take_ends(const KafkaLagMonitor::Ends& ends) {
   uint64_t lag = 0;
-  for (const auto& [number, acknowledged] : acknowledged_offsets()) {
-    Partition& each = partitions_.at(number);
-    if (const auto end = ends.offsets.find(number); end != ends.offsets.end() && !is_finite()) {
+  for (auto& [number, each] : partitions_) {
+    if (reading_.catalog.is_gone(number)) continue;
+    const auto end = ends.offsets.find(reading_.catalog.address_of(number));
+    if (end != ends.offsets.end() && !is_finite()) {
       each.end = end->second;
       each.end_ns = ends.asked_ns;
     }
-    lag += static_cast<uint64_t>(std::max<int64_t>(0, each.end - acknowledged));
+    lag += static_cast<uint64_t>(std::max<int64_t>(0, each.end - acknowledged_offset(number)));
     moved_ |= each.offset() > each.recorded;
   }
   context_.counters->lag_bytes.set(lag * (sample_lines_ == 0 ? kAssumedMessageBytes : sample_bytes_ / sample_lines_));
@@ -146,12 +148,12 @@ void KafkaSource::measure_backlog() {
   uint64_t unread = 0;
   unfinished_ = 0;
   for (const auto& [number, each] : partitions_) {
-    if (each.fetched >= each.end) continue;
+    if (each.fetched >= each.end || reading_.catalog.is_gone(number)) continue;
     ++unfinished_;
     if (!each.exhausted) unread += static_cast<uint64_t>(each.end - each.fetched);
   }
   const uint64_t message_bytes = sample_lines_ == 0 ? kAssumedMessageBytes : sample_bytes_ / sample_lines_;
-  caught_up_ = reading_.extent.logs_lines || unread * message_bytes + ready_bytes_ < kKafkaBacklogBytes;
+  caught_up_ = reading_.catalog.logs_any_lines() || unread * message_bytes + ready_bytes_ < kKafkaBacklogBytes;
 }
 
 // The next fetch runs while the lines of this one are processed.
@@ -160,18 +162,28 @@ Status KafkaSource::keep_fetching() {
   if (std::optional<StatusOr<KafkaFetched>> fetched = fetching_.take()) {
     if (is_outage(fetched->status())) {
       pause_ns = backoff_.failed(fetched->status());
+      seek_topics_ns_ = 0;
     } else {
       RS_RETURN_IF_ERROR(fetched->status());
       backoff_.succeeded();
       take_fetched(**std::move(fetched));
     }
   }
-  if (!fetching_ && ready_bytes_ < kFetchAheadBytes && (!is_finite() || unfinished_ > 0))
-    fetching_ = queue_->call([](KafkaFetcher& fetcher) { return fetcher.fetch(); }, pause_ns);
+  if (fetching_ || ready_bytes_ >= kFetchAheadBytes || (is_finite() && unfinished_ == 0)) return Ok();
+  const bool seeks_topics =
+      reading_.catalog.is_several() && !is_finite() && context_.clock->now_ns() >= seek_topics_ns_;
+  if (seeks_topics) seek_topics_ns_ = context_.clock->now_ns() + kSeekTopicsNs;
+  fetching_ = queue_->call([seeks_topics](KafkaFetcher& fetcher) { return fetcher.fetch(seeks_topics); }, pause_ns);
   return Ok();
 }
 
+// A change among several topics is recorded even if the job is idle, so that a restart knows their ids.
 void KafkaSource::take_fetched(KafkaFetched fetched) {
+  if (fetched.changes) {
+    const bool fits = reading_.catalog.apply(*fetched.changes);
+    RS_CHECK(fits, "the fetcher began with the same catalog");
+    moved_ |= reading_.catalog.is_several();
+  }
   for (const auto& [number, offset] : fetched.offsets) {
     partition(number).fetched = offset;
     partition(number).exhausted = false;
@@ -215,7 +227,7 @@ StatusOr<Offer> KafkaSource::poll(const Demand& demand) {
   Partition& from = partitions_.at(number);
   KafkaRun& front = from.runs.front();
   if (front.count == 1 && front.lines.size() - 1 > context_.graph.read_line_bytes)
-    return line_too_long(kafka_range_text(url_.text(), number, front.first, front.end), context_.graph.read_line_bytes);
+    return line_too_long(kafka_range_text(from.name, front.first, front.end), context_.graph.read_line_bytes);
   const bool is_whole = front.count <= demand.lines;
   KafkaRun run = is_whole ? std::move(front) : front.take_first(static_cast<uint32_t>(demand.lines));
   if (is_whole) from.runs.pop_front();
@@ -232,7 +244,7 @@ void KafkaSource::partitions(const std::function<void(const PartitionInfo&)>& ea
   for (const auto& [number, listed] : partitions_) {
     PartitionInfo info{.id = number, .name = listed.name};
     const bool is_read = listed.runs.empty() && listed.fetched >= listed.end;
-    if (is_read && is_finite()) {
+    if ((is_read && is_finite()) || (listed.runs.empty() && reading_.catalog.is_gone(number))) {
       info.state = PartitionState::kFinished;
     } else if (is_read && listed.end_ns) {
       info.state = PartitionState::kCaughtUp;
@@ -250,9 +262,9 @@ Status KafkaSource::refusal(const Split& split) {
 std::string KafkaSource::place(const Split& split, const Fault& fault) {
   const KafkaRun* const run = splits_.run_of(split);
   if (run == nullptr) return name(split.file);
-  if (!fault.offset) return kafka_range_text(url_.text(), split.file, run->first, run->end);
+  if (!fault.offset) return kafka_range_text(name(split.file), run->first, run->end);
   const std::string_view before = std::string_view(run->lines).substr(0, *fault.offset - split.begin);
   const int64_t offset = run->offset_of(static_cast<uint32_t>(count_newlines(before)));
-  return kafka_range_text(url_.text(), split.file, offset, offset + 1);
+  return kafka_range_text(name(split.file), offset, offset + 1);
 }
 }  // namespace rs

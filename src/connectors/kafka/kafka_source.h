@@ -1,5 +1,5 @@
 // The source `kafka://` (docs/design/0059-kafka.md). Each source task reads its own partitions (E20). Split::file is
-// the number of the partition, and the task's position says which offsets each split stands for.
+// the number of the partition (catalog.h), and the task's position says which offsets each split stands for.
 #pragma once
 #include <array>
 #include <cstdint>
@@ -54,7 +54,7 @@ class KafkaSource final : public Source {
   };
   enum Waiter : size_t { kFetching, kReplaying, kMonitoring, kWaiters };
 
-  bool is_finite() const { return !reading_.extent.end.empty(); }
+  bool is_finite() const { return reading_.catalog.is_finite(); }
   Partition& partition(uint32_t number);
   Backoff::Waits waits_of(Waiter waiter);
   Status keep_fetching();
@@ -62,12 +62,13 @@ class KafkaSource final : public Source {
   void take_ends(const KafkaLagMonitor::Ends& ends);
   void measure_backlog();
   uint32_t next_partition(const Demand& demand) const;
+  int64_t acknowledged_offset(uint32_t number) const;
   KafkaOffsets acknowledged_offsets() const;
 
   const SourceContext context_;
   const Url url_;
   const ExternalAccess access_;
-  const KafkaReading reading_;
+  KafkaReading reading_;                      // Its catalog follows that of the fetcher.
   std::array<std::string, kWaiters> causes_;  // Why each part waits for the server.
   KafkaSplitStore splits_;
   KafkaLagMonitor monitor_;
@@ -78,7 +79,8 @@ class KafkaSource final : public Source {
   std::map<uint32_t, Partition> partitions_;
   std::set<uint32_t> ready_;  // The partitions that have runs.
   uint32_t last_offered_ = 0;
-  size_t unfinished_ = 0;  // Of a finite input: the partitions that have not been fetched to their end.
+  int64_t seek_topics_ns_ = 0;  // When the cluster is next asked for new topics.
+  size_t unfinished_ = 0;       // Of a finite input: the partitions that have not been fetched to their end.
   uint64_t ready_bytes_ = 0;
   uint64_t sample_bytes_ = 0, sample_lines_ = 0;  // Of all that was fetched, to estimate the lag in bytes.
   bool caught_up_ = true, moved_ = false, lag_committed_ = false;

@@ -24,12 +24,11 @@ void KafkaLagMonitor::check(const KafkaOffsets& acknowledged, int64_t pause_ns) 
   committed_ = acknowledged;
   asked_ns_ = clock_.now_ns();
   auto ask = [acknowledged, commits, group = group_](KafkaCluster& cluster) {
-    std::vector<uint32_t> partitions;
+    std::vector<KafkaPartition> partitions;
     for (const auto& [partition, offset] : acknowledged) partitions.push_back(partition);
     if (partitions.empty()) return Checked{KafkaOffsets(), Ok()};
-    Checked checked{cluster.ask(&KafkaAdmin::offsets, cluster.topic(), partitions, KafkaAdmin::kEnd), Ok()};
-    if (commits && checked.ends.ok())
-      checked.committed = cluster.ask(&KafkaAdmin::commit_offsets, group, cluster.topic(), acknowledged);
+    Checked checked{cluster.ask(&KafkaAdmin::offsets, partitions, KafkaAdmin::kEnd), Ok()};
+    if (commits && checked.ends.ok()) checked.committed = cluster.ask(&KafkaAdmin::commit_offsets, group, acknowledged);
     return checked;
   };
   checking_ = queue_.call(std::move(ask), pause_ns);

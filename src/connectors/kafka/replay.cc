@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -13,15 +14,18 @@ class KafkaReplay final : KafkaConsumer::Events {
   KafkaReplay(KafkaCluster& cluster, const KafkaReading& reading, const std::vector<KafkaRun>& wanted)
       : cluster_(cluster), reading_(reading), wanted_(wanted), found_(wanted.size()) {
     for (size_t i = 0; i < wanted.size(); ++i) {
+      if (reading.catalog.is_gone(wanted[i].partition)) continue;
       Range& range = ranges_.try_emplace(wanted[i].partition, Range{wanted[i].first, 0, i}).first->second;
       RS_CHECK(range.end <= wanted[i].first, "the splits of a partition follow each other");
       range.end = wanted[i].end;
+      topics_.insert(reading.catalog.topic_of(wanted[i].partition).name);
     }
   }
 
   StatusOr<std::vector<KafkaRun>> read() {
-    RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({cluster_.topic(), reading_.format.needs_details()}));
-    for (const auto& [partition, range] : ranges_) RS_RETURN_IF_ERROR(consumer->start(partition, range.next));
+    RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer(reading_.consumer_options(false)));
+    for (const auto& [partition, range] : ranges_)
+      RS_RETURN_IF_ERROR(consumer->start(partition, reading_.catalog.address_of(partition), range.next));
     for (; !ranges_.empty(); ++quiet_polls_) {
       RS_RETURN_IF_ERROR(consumer->poll(this));
       for (auto& [partition, range] : ranges_)
@@ -32,7 +36,7 @@ class KafkaReplay final : KafkaConsumer::Events {
         return entry.second.next >= entry.second.end;
       });
     }
-    RS_RETURN_IF_ERROR(check_topic());
+    RS_RETURN_IF_ERROR(check_topics());
     return std::move(found_);
   }
 
@@ -43,28 +47,43 @@ class KafkaReplay final : KafkaConsumer::Events {
     bool out_of_range = false;
   };
 
-  Status check_topic() {
-    return cluster_.check_topic(cluster_.topic(), reading_.extent.topic_id, ErrorId::kSourceVanished).status();
+  // If the job skips deleted topics, their ranges end, and what was read for them is dropped.
+  Status check_topics() {
+    const std::vector<std::string> names(topics_.begin(), topics_.end());
+    RS_ASSIGN_OR_RETURN(present, cluster_.ask(&KafkaAdmin::describe, names, KafkaLookup{.is_expected = true}));
+    for (size_t i = 0; i < wanted_.size(); ++i) {
+      const uint32_t partition = wanted_[i].partition;
+      if (reading_.catalog.is_gone(partition)) continue;
+      const KafkaSourceTopic& topic = reading_.catalog.topic_of(partition);
+      Status same = cluster_.check_found(present, topic.name, topic.id, ErrorId::kSourceVanished);
+      if (same.ok()) continue;
+      if (!reading_.skips_deleted_topics()) return same;
+      found_[i] = {};
+      if (const auto range = ranges_.find(partition); range != ranges_.end()) range->second.next = range->second.end;
+    }
+    return Ok();
   }
 
   // Finds out why a partition yields nothing. Returns OK only if the job skips what was deleted.
   Status skip_deleted(KafkaConsumer& consumer, uint32_t partition, Range* range) {
-    const std::string name = cluster_.name_of(cluster_.topic());
-    RS_RETURN_IF_ERROR(check_topic());
-    RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(cluster_.topic(), partition, KafkaAdmin::kOldest));
-    RS_ASSIGN_OR_RETURN(end, cluster_.offset(cluster_.topic(), partition, KafkaAdmin::kEnd));
-    if (end < range->end) return kafka_range_deleted(kafka_range_text(name, partition, end, range->end));
+    const std::string name = reading_.catalog.name_of(partition);
+    const KafkaPartition address = reading_.catalog.address_of(partition);
+    RS_RETURN_IF_ERROR(check_topics());
+    if (range->next >= range->end) return Ok();
+    RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(address, KafkaAdmin::kOldest));
+    RS_ASSIGN_OR_RETURN(end, cluster_.offset(address, KafkaAdmin::kEnd));
+    if (end < range->end) return kafka_range_deleted(kafka_range_text(name, end, range->end));
     if (oldest <= range->next) return make_error(ErrorId::kServerAway, "no messages arrive from " + name);
     if (!reading_.skips_missing)
-      return kafka_range_deleted(kafka_range_text(name, partition, range->next, std::min(oldest, range->end)));
+      return kafka_range_deleted(kafka_range_text(name, range->next, std::min(oldest, range->end)));
     *range = {oldest, range->end, range->run};
     quiet_polls_ = 0;
     consumer.stop(partition);
-    return consumer.start(partition, oldest);
+    return consumer.start(partition, address, oldest);
   }
 
-  void message(const KafkaMessage& message) override {
-    const auto found = ranges_.find(message.partition);
+  void message(uint32_t partition, const KafkaMessage& message) override {
+    const auto found = ranges_.find(partition);
     if (found == ranges_.end() || message.offset < found->second.next) return;
     Range& range = found->second;
     range.next = message.offset + 1;
@@ -89,6 +108,7 @@ class KafkaReplay final : KafkaConsumer::Events {
   const std::vector<KafkaRun>& wanted_;
   std::vector<KafkaRun> found_;
   std::map<uint32_t, Range> ranges_;  // Of the partitions that are still being read.
+  std::set<std::string> topics_;      // Those that are read.
   int quiet_polls_ = 0;
 };
 }  // namespace

@@ -1,7 +1,6 @@
 #include "connectors/kafka/resolve.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "absl/strings/numbers.h"
 #include "base/check.h"
@@ -20,10 +19,10 @@ std::string setting_or(const ExternalEnd& end, const std::string& name, const st
   return found == end.settings.end() ? otherwise : found->second;
 }
 
-StatusOr<std::vector<int64_t>> all_offsets(KafkaCluster& cluster, uint32_t count, int64_t at) {
-  std::vector<uint32_t> partitions(count);
-  std::iota(partitions.begin(), partitions.end(), 0);
-  RS_ASSIGN_OR_RETURN(found, cluster.ask(&KafkaAdmin::offsets, cluster.topic(), partitions, at));
+StatusOr<std::vector<int64_t>> all_offsets(KafkaCluster& cluster, const std::string& topic, size_t count, int64_t at) {
+  std::vector<KafkaPartition> partitions;
+  for (uint32_t index = 0; index < count; ++index) partitions.push_back({topic, index});
+  RS_ASSIGN_OR_RETURN(found, cluster.ask(&KafkaAdmin::offsets, partitions, at));
   RS_CHECK(found.size() == count, "a client answers for each partition, or fails");
   std::vector<int64_t> offsets;
   for (const auto& [partition, offset] : found) offsets.push_back(offset);
@@ -32,26 +31,36 @@ StatusOr<std::vector<int64_t>> all_offsets(KafkaCluster& cluster, uint32_t count
 
 // `ends` were asked for first, so a message that arrives meanwhile is not skipped.
 StatusOr<std::vector<int64_t>> first_offsets(KafkaCluster& cluster, const ExternalRequest& request,
-                                             const std::vector<int64_t>& ends) {
+                                             const std::string& topic, const std::vector<int64_t>& ends) {
   RS_ASSIGN_OR_RETURN(start, storage::parse_start(setting_or(request.end, "from", "oldest")));
   if (start.kind == storage::Start::Kind::kLatest) return ends;
   const std::optional<int64_t> time_ns = start.time_ns(request.wall_ns);
   const int64_t at = time_ns ? std::max<int64_t>(*time_ns, 0) / kMillisecond : KafkaAdmin::kOldest;
-  RS_ASSIGN_OR_RETURN(offsets, all_offsets(cluster, static_cast<uint32_t>(ends.size()), at));
+  RS_ASSIGN_OR_RETURN(offsets, all_offsets(cluster, topic, ends.size(), at));
   for (size_t i = 0; i < ends.size(); ++i)
     if (offsets[i] < 0) offsets[i] = ends[i];
   return std::move(offsets);
 }
 
+StatusOr<KafkaExtent> present_extent(KafkaCluster& cluster, const ExternalRequest& request, const std::string& name) {
+  RS_ASSIGN_OR_RETURN(topic, find_topic(cluster, name, {.read = request.only_checks}));
+  RS_ASSIGN_OR_RETURN(logs_lines, may_be_compacted(cluster, name));
+  RS_ASSIGN_OR_RETURN(ends, all_offsets(cluster, name, topic.partitions, KafkaAdmin::kStableEnd));
+  RS_ASSIGN_OR_RETURN(begins, first_offsets(cluster, request, name, ends));
+  return KafkaExtent{topic.id, logs_lines, begins, ends};
+}
+
 // The first lines of the first partition that has any.
-StatusOr<std::string> read_sample(const ExternalRequest& request, const KafkaExtent& extent) {
-  for (uint32_t number = 0; number < extent.begin.size(); ++number) {
-    int64_t next = extent.begin[number];
-    KafkaFetcher fetcher(KafkaCluster(request.end.url, request.access),
-                         {extent, kafka_line_format(request.end.settings)}, {{number, next}});
+StatusOr<std::string> read_sample(const ExternalRequest& request, const KafkaExtents& extents) {
+  const Url& url = request.end.url;
+  const KafkaReading reading{{url, encode_kafka_extents(url, extents), 0, 1}, kafka_line_format(request.end.settings)};
+  for (const auto& [number, partition] : reading.catalog.partitions()) {
+    int64_t next = partition.begin;
+    if (next >= partition.end) continue;
+    KafkaFetcher fetcher(KafkaCluster(url, request.access), reading, {{number, next}});
     std::string sample;
-    for (int polls = 0; sample.empty() && next < extent.end[number] && polls < kKafkaPatiencePolls; ++polls) {
-      RS_ASSIGN_OR_RETURN(fetched, fetcher.fetch());
+    for (int polls = 0; sample.empty() && next < partition.end && polls < kKafkaPatiencePolls; ++polls) {
+      RS_ASSIGN_OR_RETURN(fetched, fetcher.fetch(false));
       if (fetched.offsets.contains(number)) next = fetched.offsets.at(number);
       for (const KafkaRun& run : fetched.runs)
         if (run.refusal == KafkaRefusal::kNone && sample.size() < kKafkaSampleBytes) sample += run.lines;
@@ -67,9 +76,9 @@ Status unfit_for_progress(const KafkaCluster& cluster, const std::string& topic)
 }
 
 // A commit for a partition that does not exist stores nothing, but the broker checks the permission first.
-Status check_lag_group(KafkaCluster& cluster, const std::string& group) {
+Status check_lag_group(KafkaCluster& cluster, const std::string& group, const std::string& topic) {
   if (group == "none") return Ok();
-  const Status probed = cluster.ask(&KafkaAdmin::commit_offsets, group, cluster.topic(), KafkaOffsets{{INT32_MAX, 0}});
+  const Status probed = cluster.ask(&KafkaAdmin::commit_offsets, group, KafkaOffsets{{{topic, INT32_MAX}, 0}});
   return error_id(probed) == ErrorId::kServerDenied ? with_missing_acl(probed, "Read", "group " + group) : Ok();
 }
 
@@ -137,16 +146,25 @@ Status try_transactions(KafkaCluster& cluster) {
 
 StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
   KafkaCluster cluster(request.end.url, request.access);
-  RS_ASSIGN_OR_RETURN(topic, find_topic(cluster, cluster.topic(), {.read = request.only_checks}));
-  if (request.only_checks) RS_RETURN_IF_ERROR(check_lag_group(cluster, setting_or(request.end, "group", "none")));
-  const StatusOr<KafkaTopicRules> rules = cluster.ask(&KafkaAdmin::rules, cluster.topic());
-  if (is_outage(rules.status())) return rules.status();
-  RS_ASSIGN_OR_RETURN(ends, all_offsets(cluster, topic.partitions, KafkaAdmin::kStableEnd));
-  RS_ASSIGN_OR_RETURN(begins, first_offsets(cluster, request, ends));
-  KafkaExtent extent{topic.id, !rules.ok() || rules->compacts, begins, ends};
-  RS_ASSIGN_OR_RETURN(sample, request.wants_sample ? read_sample(request, extent) : std::string());
-  if (!request.end.settings.contains("until")) extent.end.clear();
-  return ExternalInput{.config = encode_kafka(std::move(extent)), .partitions = topic.partitions, .sample = sample};
+  RS_ASSIGN_OR_RETURN(names, selected_topics(cluster));
+  if (names.empty())
+    return make_error(ErrorId::kServerLacks, "no Kafka topic matches " + cluster.topic(),
+                      {{"next", "check the pattern, the cluster and the user's ACLs, or create the first topic"}});
+  KafkaExtents extents;
+  ExternalInput input;
+  for (const std::string& name : names) {
+    RS_ASSIGN_OR_RETURN(extent, present_extent(cluster, request, name));
+    input.partitions += static_cast<uint32_t>(extent.begin.size());
+    extents.topics.emplace_back(name, std::move(extent));
+  }
+  if (request.only_checks)
+    RS_RETURN_IF_ERROR(check_lag_group(cluster, setting_or(request.end, "group", "none"), *names.begin()));
+  RS_ASSIGN_OR_RETURN(sample, request.wants_sample ? read_sample(request, extents) : std::string());
+  input.sample = std::move(sample);
+  if (!request.end.settings.contains("until"))
+    for (auto& [name, extent] : extents.topics) extent.end.clear();
+  input.config = encode_kafka_extents(request.end.url, std::move(extents));
+  return input;
 }
 
 StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {

@@ -6,6 +6,6 @@
 #include "connectors/external/external.h"
 
 namespace rs {
-StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request);  // Its config is a KafkaExtent.
+StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request);  // See encode_kafka_extents().
 StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request);      // It returns a KafkaOutput.
 }  // namespace rs

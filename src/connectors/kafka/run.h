@@ -9,7 +9,7 @@
 
 namespace rs {
 struct KafkaRun {
-  uint32_t partition = 0;
+  uint32_t partition = 0;      // Its number in the source (catalog.h).
   int64_t first = 0, end = 0;  // The offset of the first line's message, and the offset after that of the last.
   uint32_t count = 0;
   KafkaRefusal refusal = KafkaRefusal::kNone;  // A refused message has a run of its own, whose line is its envelope.

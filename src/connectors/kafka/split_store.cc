@@ -20,10 +20,10 @@ auto entries_within(const Entries& entries, const Split& range) {
 }  // namespace
 
 KafkaSplitStore::KafkaSplitStore(const SourceContext& context, const Url& url, const ExternalAccess& access,
-                                 KafkaReading reading, Backoff::Waits waits)
+                                 const KafkaReading* reading, Backoff::Waits waits)
     : url_(url),
       access_(access),
-      reading_(std::move(reading)),
+      reading_(*reading),
       woken_(context.woken),
       note_(context.note),
       backoff_(context.clock, std::move(waits)) {}
@@ -41,7 +41,7 @@ void KafkaSplitStore::restore(std::vector<KafkaSplit> epoch) {
 std::string_view KafkaSplitStore::add(uint64_t begin, KafkaRun run) {
   if (last_added_) drop_lines(*last_added_);
   const Key key{run.partition, begin};
-  const bool is_logged = reading_.extent.logs_lines && !broken(Variant::kKafkaBytesNotLogged);
+  const bool is_logged = reading_.catalog.topic_of(run.partition).logs_lines && !broken(Variant::kKafkaBytesNotLogged);
   if (is_logged) logged_bytes_ += run.lines.size();
   const uint64_t digest = hash64(run.lines);
   const auto [entry, is_new] = entries_.emplace(key, Entry{{begin, digest, std::move(run)}, epochs_, is_logged, Ok()});
@@ -138,7 +138,7 @@ void KafkaSplitStore::take_replay(const StatusOr<std::vector<KafkaRun>>& runs) {
 Status KafkaSplitStore::compare(const KafkaSplit& recorded, const KafkaRun& found) const {
   const KafkaRun& run = recorded.run;
   if (found.count == run.count && hash64(found.lines) == recorded.digest) return Ok();
-  const std::string range = kafka_range_text(url_.text(), run.partition, run.first, run.end);
+  const std::string range = kafka_range_text(reading_.catalog.name_of(run.partition), run.first, run.end);
   if (reading_.skips_missing && found.count < run.count) {
     note_(absl::StrCat("skipped ", run.count - found.count, " deleted messages of ", range));
     return Ok();

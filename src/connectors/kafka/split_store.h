@@ -15,8 +15,9 @@
 namespace rs {
 class KafkaSplitStore {
  public:
-  KafkaSplitStore(const SourceContext& context, const Url& url, const ExternalAccess& access, KafkaReading reading,
-                  Backoff::Waits waits);
+  // `reading` outlives the store, and its catalog has the partition of every split.
+  KafkaSplitStore(const SourceContext& context, const Url& url, const ExternalAccess& access,
+                  const KafkaReading* reading, Backoff::Waits waits);
 
   void restore(std::vector<KafkaSplit> epoch);
   // Adds a split to the open epoch, and returns its lines. They are valid until the next call of add() or release().
@@ -49,7 +50,7 @@ class KafkaSplitStore {
 
   const Url url_;
   const ExternalAccess access_;
-  const KafkaReading reading_;
+  const KafkaReading& reading_;
   const std::function<void()> woken_;
   const std::function<void(const std::string&)> note_;
   Backoff backoff_;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/fields.h"
@@ -27,10 +28,20 @@ void fields_of(KafkaExtent& extent, Fields& f) {
   f(extent.topic_id, extent.logs_lines, extent.begin, extent.end);
 }
 
+// The same for a list or a pattern: the name and the extent of each topic, ordered by name.
+struct KafkaExtents {
+  static constexpr std::string_view kMark = "KFX2";
+  std::vector<std::pair<std::string, KafkaExtent>> topics = {};
+};
+template <class Fields>
+void fields_of(KafkaExtents& extents, Fields& f) {
+  f(extents.topics);
+}
+
 // The engine measures splits in bytes, so each partition counts the bytes of the lines that the job has read from it.
 struct KafkaCursor {
-  uint32_t partition = 0;
-  int64_t offset = 0;  // All messages before it have been handed out.
+  uint32_t partition = 0;  // Its number in the source (catalog.h).
+  int64_t offset = 0;      // All messages before it have been handed out.
   uint64_t bytes = 0;
 };
 template <class Fields>
@@ -59,6 +70,46 @@ struct KafkaPosition {
 template <class Fields>
 void fields_of(KafkaPosition& position, Fields& f) {
   f(position.cursors, position.splits);
+}
+
+struct KafkaSourceTopic {
+  std::string name = {}, id = {};
+  bool logs_lines = false;  // See KafkaExtent.
+};
+template <class Fields>
+void fields_of(KafkaSourceTopic& topic, Fields& f) {
+  f(topic.name, topic.id, topic.logs_lines);
+}
+
+// A partition of a source. The topics are counted through KafkaExtents, and then through KafkaChanges::topics.
+struct KafkaPlace {
+  uint32_t topic = 0, index = 0;
+};
+template <class Fields>
+void fields_of(KafkaPlace& place, Fields& f) {
+  f(place.topic, place.index);
+}
+
+// What one source task has found since the job first started.
+struct KafkaChanges {
+  std::vector<KafkaSourceTopic> topics = {};
+  std::vector<KafkaPlace> partitions = {};  // Those that the task reads, in the order of their numbers.
+  std::vector<uint32_t> deleted = {};       // The topics that the job has skipped, in ascending order.
+};
+template <class Fields>
+void fields_of(KafkaChanges& changes, Fields& f) {
+  f(changes.topics, changes.partitions, changes.deleted);
+}
+
+// The position of a list or a pattern.
+struct KafkaTopicsPosition {
+  static constexpr std::string_view kMark = "KFP2";
+  KafkaPosition position = {};
+  KafkaChanges changes = {};
+};
+template <class Fields>
+void fields_of(KafkaTopicsPosition& stored, Fields& f) {
+  f(stored.position, stored.changes);
 }
 
 // What a sink found or created when the job first started.

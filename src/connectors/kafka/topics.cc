@@ -14,11 +14,9 @@ std::string grant_text(const std::string& operation, const std::string& resource
 // Read and Write each imply Describe.
 StatusOr<KafkaTopic> look_up(KafkaCluster& cluster, const std::string& topic, KafkaNeeds needs, bool is_expected) {
   const auto operations = [](KafkaNeeds of) { return !of.write ? "Read" : of.read ? "Read and Write" : "Write"; };
-  StatusOr<KafkaTopic> found = cluster.ask(&KafkaAdmin::describe, topic, is_expected);
+  StatusOr<KafkaTopic> found = cluster.describe(topic, {is_expected, needs.read || needs.write});
   if (!found.ok()) return with_missing_acl(found.status(), operations(needs), acl_resource(topic));
-  if (!needs.read && !needs.write) return found;
-  RS_ASSIGN_OR_RETURN(rights, cluster.ask(&KafkaAdmin::rights, topic));
-  const KafkaNeeds missing{needs.read && !rights.read, needs.write && !rights.write};
+  const KafkaNeeds missing{needs.read && !found->rights.read, needs.write && !found->rights.write};
   if (!missing.read && !missing.write) return found;
   return make_error(ErrorId::kServerDenied,
                     absl::StrCat("the user may not ", missing.read ? "read " : "write to ", cluster.name_of(topic)),
@@ -39,6 +37,22 @@ std::vector<Settings> progress_settings(uint32_t replicas) {
   return choices;
 }
 }  // namespace
+
+StatusOr<std::set<std::string>> selected_topics(KafkaCluster& cluster) {
+  const KafkaSelection selection(cluster.topic());
+  std::set<std::string> topics = selection.names();
+  if (!selection.has_patterns()) return topics;
+  RS_ASSIGN_OR_RETURN(all, cluster.ask(&KafkaAdmin::list));
+  for (const std::string& topic : all)
+    if (selection.selects(topic)) topics.insert(topic);
+  return topics;
+}
+
+StatusOr<bool> may_be_compacted(KafkaCluster& cluster, const std::string& topic) {
+  const StatusOr<KafkaTopicRules> rules = cluster.ask(&KafkaAdmin::rules, topic);
+  if (is_outage(rules.status())) return rules.status();
+  return !rules.ok() || rules->compacts;
+}
 
 StatusOr<KafkaTopic> find_topic(KafkaCluster& cluster, const std::string& topic, KafkaNeeds needs) {
   return look_up(cluster, topic, needs, false);
@@ -73,7 +87,7 @@ Status create_progress_topic(KafkaCluster& cluster, const std::string& name, boo
 
 // Compaction leaves the first offset of a partition as it is, whereas retention advances it.
 Status check_markers_remain(KafkaCluster& cluster, const std::string& topic) {
-  RS_ASSIGN_OR_RETURN(oldest, cluster.offset(topic, 0, KafkaAdmin::kOldest));
+  RS_ASSIGN_OR_RETURN(oldest, cluster.offset({topic, 0}, KafkaAdmin::kOldest));
   if (oldest == 0) return Ok();
   const StatusOr<KafkaTopicRules> rules = cluster.ask(&KafkaAdmin::rules, topic);
   if (is_outage(rules.status())) return rules.status();

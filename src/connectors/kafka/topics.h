@@ -1,12 +1,16 @@
 // Finds and creates the topics of a job, and names the ACL that is missing for that. All functions block.
 #pragma once
+#include <set>
 #include <string>
-#include <string_view>
 
 #include "connectors/kafka/cluster.h"
+#include "connectors/kafka/selection.h"
 
 namespace rs {
-constexpr std::string_view kProgressPrefix = "rainstorm-progress-";  // The job's UUID follows.
+// The topics that the URL of a source names, whether or not they exist, and those that its patterns match now.
+StatusOr<std::set<std::string>> selected_topics(KafkaCluster& cluster);
+// True if a replay cannot rely on the topic, because it is compacted or its settings cannot be read.
+StatusOr<bool> may_be_compacted(KafkaCluster& cluster, const std::string& topic);
 
 // What a job is going to do with a topic.
 struct KafkaNeeds {

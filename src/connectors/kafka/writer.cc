@@ -14,7 +14,7 @@ constexpr int64_t kFirstSearchOffsets = 256, kSearchGrowth = 32;
 
 struct MarkerSearch final : KafkaConsumer::Events {
   explicit MarkerSearch(std::string_view name) : writer(name) {}
-  void message(const KafkaMessage& message) override {
+  void message(uint32_t, const KafkaMessage& message) override {
     if (message.key == writer) last = std::string(message.value.value_or(""));
     reached_end(0, message.offset + 1);
   }
@@ -36,8 +36,8 @@ KafkaWriter::KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string n
     : cluster_(std::move(cluster)), output_(std::move(output)), name_(std::move(name)), maker_(std::move(maker)) {}
 
 Status KafkaWriter::check_topics() {
-  RS_RETURN_IF_ERROR(cluster_.check_topic(cluster_.topic(), output_.topic_id, ErrorId::kDataLoss).status());
-  RS_RETURN_IF_ERROR(cluster_.check_topic(output_.progress_topic, output_.progress_id, ErrorId::kDataLoss).status());
+  RS_RETURN_IF_ERROR(cluster_.check_topic(cluster_.topic(), output_.topic_id, ErrorId::kDataLoss));
+  RS_RETURN_IF_ERROR(cluster_.check_topic(output_.progress_topic, output_.progress_id, ErrorId::kDataLoss));
   if (maker_ == nullptr || !maker_->omits_window()) return Ok();
   const StatusOr<KafkaTopicRules> rules = cluster_.ask(&KafkaAdmin::rules, cluster_.topic());
   if (is_outage(rules.status()) || (rules.ok() && !rules->compacts)) return rules.status();
@@ -62,14 +62,14 @@ Status KafkaWriter::fence() {
 StatusOr<KafkaMarker> KafkaWriter::find_marker() {
   const std::string& topic = output_.progress_topic;
   const int64_t end_kind = broken(Variant::kKafkaStableEnd) ? KafkaAdmin::kStableEnd : KafkaAdmin::kEnd;
-  RS_ASSIGN_OR_RETURN(end, cluster_.offset(topic, 0, end_kind));
+  RS_ASSIGN_OR_RETURN(end, cluster_.offset({topic, 0}, end_kind));
   if (end == 0) return KafkaMarker{};
-  RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(topic, 0, KafkaAdmin::kOldest));
-  RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({.topic = topic}));
+  RS_ASSIGN_OR_RETURN(oldest, cluster_.offset({topic, 0}, KafkaAdmin::kOldest));
+  RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer({}));
   MarkerSearch search(name_);
   for (int64_t span = kFirstSearchOffsets, upto = end; !search.last && upto > oldest; span *= kSearchGrowth) {
     const int64_t from = std::max(oldest, upto - span);
-    RS_RETURN_IF_ERROR(consumer->start(0, from));
+    RS_RETURN_IF_ERROR(consumer->start(0, {topic, 0}, from));
     for (search.reached = from; search.reached < upto && ++search.quiet_polls < kKafkaPatiencePolls;)
       RS_RETURN_IF_ERROR(consumer->poll(&search));
     if (search.reached < upto && !broken(Variant::kKafkaTimeoutEndsSearch))
@@ -123,7 +123,7 @@ Status fence_kafka_writer(const FenceRequest& request) {
   RS_RETURN_IF_ERROR(writer.fence());
   if (request.ending == FenceRequest::Ending::kJobDone && !request.end.settings.contains("progress"))
     return cluster.ask(&KafkaAdmin::remove, output->progress_topic);
-  const StatusOr<KafkaTopic> progress = cluster.ask(&KafkaAdmin::describe, output->progress_topic, false);
+  const StatusOr<KafkaTopic> progress = cluster.describe(output->progress_topic, {});
   if (error_id(progress.status()) == ErrorId::kServerLacks) return Ok();
   RS_RETURN_IF_ERROR(progress.status());
   RS_ASSIGN_OR_RETURN(marker, writer.find_marker());

@@ -51,6 +51,7 @@ class TimedJobBuilder {
     plan(query.text(sources, random_.between(1, 3)) + " > file:out/result", std::move(inputs));
     if (live_) follow_logs();
     add_outputs(query);
+    job_.topic_partitions = workload_.knob("topic_partitions");
     job_.total = query.rows();
     if (random_.coin()) job_.state_bytes = knob("state_bytes");
     return std::move(job_);

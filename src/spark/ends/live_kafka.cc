@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "connectors/kafka/line_format.h"
 #include "connectors/kafka/message_maker.h"
+#include "connectors/kafka/selection.h"
 #include "connectors/table_shape.h"
 #include "embedded/external_ends.h"
 #include "format/text/python_text.h"
@@ -90,6 +91,10 @@ std::string starting_option(const storage::Start& start) {
 }  // namespace
 
 Status check_kafka_source(const SourceSpec& source, const JobSpec& job) {
+  RS_ASSIGN_OR_RETURN(url, parse_url("kafka", source.paths.at(0).text));
+  if (KafkaSelection(url.path).is_several())
+    return not_in_spark("a list or a pattern of Kafka topics", "the translation reads and verifies one topic",
+                        "name one topic, or use the embedded engine");
   if (kafka_setting(source.settings, "group", "none") != "none")
     return not_in_spark("group=", "Spark keeps its offsets in its checkpoint, and commits none to a group", "omit it");
   if (source.unbounded()) return Ok();

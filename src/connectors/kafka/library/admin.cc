@@ -2,13 +2,13 @@
 // connection in order, and a consumer's connection is usually waiting in a fetch.
 #include <algorithm>
 #include <array>
-#include <type_traits>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/cluster.h"
 #include "connectors/kafka/library/handle.h"
 
 namespace rs {
@@ -24,19 +24,35 @@ class RdAdmin final : public KafkaAdmin {
   explicit RdAdmin(const Connection& connection) : handle_(connection) {}
   Status open() { return handle_.open({}); }
 
-  StatusOr<KafkaTopic> describe(const std::string& topic, bool is_expected) override {
-    return patiently(is_expected, [&] { return describe_once(topic, nullptr); });
+  StatusOr<std::vector<std::string>> list() override {
+    const rd_kafka_metadata_t* answer = nullptr;
+    const rd_kafka_resp_err_t code = rd_kafka_metadata(handle_.get(), 1, nullptr, &answer, kRequestMs);
+    const RdPtr<const rd_kafka_metadata_t, rd_kafka_metadata_destroy> metadata(answer);
+    RS_RETURN_IF_ERROR(handle_.serve());
+    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return handle_.error(code, "list the topics");
+    handle_.forget_trouble();
+    std::vector<std::string> names;
+    for (int i = 0; i < metadata->topic_cnt; ++i) names.emplace_back(metadata->topics[i].topic);
+    return names;
   }
 
-  StatusOr<KafkaRights> rights(const std::string& topic) override {
-    KafkaRights rights;
-    RS_RETURN_IF_ERROR(patiently(true, [&] { return describe_once(topic, &rights); }).status());
-    return rights;
+  StatusOr<KafkaTopics> describe(const std::vector<std::string>& topics, KafkaLookup lookup) override {
+    if (topics.empty()) return KafkaTopics();
+    for (const RdStopwatch asking;;) {
+      RS_ASSIGN_OR_RETURN(found, describe_once(topics, lookup.with_rights));
+      if (!lookup.is_expected || found.size() == topics.size() || asking.elapsed_ms() > kNewTopicMs)
+        return std::move(found);
+      RS_RETURN_IF_ERROR(handle_.serve(kNewTopicPauseMs));
+    }
   }
 
   // The broker that is asked may not know a new topic yet.
   StatusOr<KafkaTopicRules> rules(const std::string& topic) override {
-    return patiently(true, [&] { return rules_once(topic); });
+    for (const RdStopwatch asking;;) {
+      StatusOr<KafkaTopicRules> found = rules_once(topic);
+      if (error_id(found.status()) != ErrorId::kServerLacks || asking.elapsed_ms() > kNewTopicMs) return found;
+      RS_RETURN_IF_ERROR(handle_.serve(kNewTopicPauseMs));
+    }
   }
 
   Status create(const KafkaNewTopic& topic) override {
@@ -71,19 +87,18 @@ class RdAdmin final : public KafkaAdmin {
   }
 
   // A partition that is new, or whose leader has just changed, cannot answer for a moment.
-  StatusOr<KafkaOffsets> offsets(const std::string& topic, const std::vector<uint32_t>& partitions,
-                                 int64_t at) override {
+  StatusOr<KafkaOffsets> offsets(const std::vector<KafkaPartition>& partitions, int64_t at) override {
     for (const RdStopwatch asking;;) {
-      StatusOr<KafkaOffsets> found = offsets_once(topic, partitions, at);
+      StatusOr<KafkaOffsets> found = offsets_once(partitions, at);
       if (error_id(found.status()) != ErrorId::kServerAway || handle_.is_down() || asking.elapsed_ms() > kNewTopicMs)
         return found;
       RS_RETURN_IF_ERROR(handle_.serve(kRdSliceMs));
     }
   }
 
-  Status commit_offsets(const std::string& group, const std::string& topic, const KafkaOffsets& offsets) override {
+  Status commit_offsets(const std::string& group, const KafkaOffsets& offsets) override {
     const std::string action = "commit offsets to group " + group;
-    const RdPartitions list = partition_list(topic, offsets);
+    const RdPartitions list = partition_list(offsets);
     const RdPtr<rd_kafka_AlterConsumerGroupOffsets_t, rd_kafka_AlterConsumerGroupOffsets_destroy> change(
         rd_kafka_AlterConsumerGroupOffsets_new(group.c_str(), list.get()));
     RS_ASSIGN_OR_RETURN(event,
@@ -128,8 +143,7 @@ class RdAdmin final : public KafkaAdmin {
   Status topic_status(rd_kafka_resp_err_t code, const std::string& topic, const std::string& action) const {
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR) return Ok();
     if (code != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) return handle_.error(code, action);
-    return make_error(ErrorId::kServerLacks, "the Kafka topic " + topic + " does not exist",
-                      {{"next", "check its name and the cluster, or create it"}});
+    return kafka_topic_missing(topic);
   }
 
   Status change_status(std::span<const rd_kafka_topic_result_t* const> results, rd_kafka_resp_err_t harmless,
@@ -140,23 +154,18 @@ class RdAdmin final : public KafkaAdmin {
     return handle_.error(code, action, rd_kafka_topic_result_error_string(results[0]));
   }
 
-  static RdPartitions partition_list(const std::string& topic, const KafkaOffsets& offsets) {
+  static RdPartitions partition_list(const KafkaOffsets& offsets) {
     RS_CHECK(!offsets.empty(), "a request names a partition");
     RdPartitions list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
     for (const auto& [partition, offset] : offsets)
-      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), static_cast<int32_t>(partition))->offset = offset;
+      rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), static_cast<int32_t>(partition.index))
+          ->offset = offset;
     return list;
   }
 
-  // Repeats a request about a topic that `is_expected` for a while, as long as the broker does not know that topic.
-  template <class Ask>
-  std::invoke_result_t<Ask> patiently(bool is_expected, const Ask& ask) {
-    for (const RdStopwatch asking;;) {
-      auto found = ask();
-      if (!is_expected || error_id(found.status()) != ErrorId::kServerLacks || asking.elapsed_ms() > kNewTopicMs)
-        return found;
-      RS_RETURN_IF_ERROR(handle_.serve(kNewTopicPauseMs));
-    }
+  // Names the topics of a request for the user.
+  static std::string topics_text(const std::string& first, const std::string& last) {
+    return first == last ? "topic " + first : "topic " + first + " and others";
   }
 
   StatusOr<KafkaTopicRules> rules_once(const std::string& topic) {
@@ -197,37 +206,54 @@ class RdAdmin final : public KafkaAdmin {
     return {has(RD_KAFKA_ACL_OPERATION_READ), has(RD_KAFKA_ACL_OPERATION_WRITE)};
   }
 
-  // `rights` is null unless they are wanted, because the broker has to evaluate each of them.
-  StatusOr<KafkaTopic> describe_once(const std::string& topic, KafkaRights* rights) {
-    const std::string action = "look up topic " + topic;
-    const char* name = topic.c_str();
+  StatusOr<KafkaTopics> describe_once(const std::vector<std::string>& topics, bool with_rights) {
+    const std::string action = "look up " + topics_text(topics.front(), topics.back());
+    std::vector<const char*> texts;
+    texts.reserve(topics.size());
+    for (const std::string& topic : topics) texts.push_back(topic.c_str());
     const RdPtr<rd_kafka_TopicCollection_t, rd_kafka_TopicCollection_destroy> names(
-        rd_kafka_TopicCollection_of_topic_names(&name, 1));
+        rd_kafka_TopicCollection_of_topic_names(texts.data(), texts.size()));
     RS_ASSIGN_OR_RETURN(event, request(RD_KAFKA_ADMIN_OP_DESCRIBETOPICS, action, [&](auto* options, auto* queue) {
-                          const rd_kafka_error_t* const error = rd_kafka_AdminOptions_set_include_authorized_operations(
-                              options, rights != nullptr ? 1 : 0);
+                          const rd_kafka_error_t* const error =
+                              rd_kafka_AdminOptions_set_include_authorized_operations(options, with_rights ? 1 : 0);
                           RS_CHECK(error == nullptr, "this request can list the authorized operations");
                           rd_kafka_DescribeTopics(handle_.get(), names.get(), options, queue);
                         }));
     size_t count = 0;
-    const auto* const* found = rd_kafka_DescribeTopics_result_topics(event.get(), &count);
-    if (count != 1) return handle_.error(RD_KAFKA_RESP_ERR__BAD_MSG, action);
-    const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(*found);
-    if (error != nullptr) RS_RETURN_IF_ERROR(topic_status(rd_kafka_error_code(error), topic, action));
-    rd_kafka_TopicDescription_partitions(*found, &count);
-    if (count == 0) return handle_.error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE, action);
-    if (rights != nullptr) *rights = rights_of(*found);
-    const char* const id = rd_kafka_Uuid_base64str(rd_kafka_TopicDescription_topic_id(*found));
-    RS_CHECK(id != nullptr, "an id can be written as text");
-    return KafkaTopic{absl::StrReplaceAll(id, {{"+", "-"}, {"/", "_"}}), static_cast<uint32_t>(count)};
+    const auto* const* descriptions = rd_kafka_DescribeTopics_result_topics(event.get(), &count);
+    if (count != topics.size()) return handle_.error(RD_KAFKA_RESP_ERR__BAD_MSG, action);
+    KafkaTopics found;
+    for (const rd_kafka_TopicDescription_t* description : std::span(descriptions, count)) {
+      const std::string name = rd_kafka_TopicDescription_name(description);
+      const StatusOr<KafkaTopic> topic = described_topic(description, name, with_rights);
+      if (error_id(topic.status()) == ErrorId::kServerLacks) continue;
+      RS_RETURN_IF_ERROR(topic.status());
+      found[name] = *topic;
+    }
+    return found;
   }
 
-  StatusOr<KafkaOffsets> offsets_once(const std::string& topic, const std::vector<uint32_t>& partitions, int64_t at) {
+  StatusOr<KafkaTopic> described_topic(const rd_kafka_TopicDescription_t* description, const std::string& name,
+                                       bool with_rights) const {
+    const std::string action = "look up topic " + name;
+    const rd_kafka_error_t* const error = rd_kafka_TopicDescription_error(description);
+    if (error != nullptr) RS_RETURN_IF_ERROR(topic_status(rd_kafka_error_code(error), name, action));
+    size_t count = 0;
+    rd_kafka_TopicDescription_partitions(description, &count);
+    if (count == 0) return handle_.error(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE, action);
+    const char* const id = rd_kafka_Uuid_base64str(rd_kafka_TopicDescription_topic_id(description));
+    RS_CHECK(id != nullptr, "an id can be written as text");
+    return KafkaTopic{absl::StrReplaceAll(id, {{"+", "-"}, {"/", "_"}}), static_cast<uint32_t>(count),
+                      with_rights ? rights_of(description) : KafkaRights{}};
+  }
+
+  StatusOr<KafkaOffsets> offsets_once(const std::vector<KafkaPartition>& partitions, int64_t at) {
     static_assert(kOldest == RD_KAFKA_OFFSET_SPEC_EARLIEST && kEnd == RD_KAFKA_OFFSET_SPEC_LATEST);
-    const std::string action = "look up the offsets of topic " + topic;
     KafkaOffsets offsets;
-    for (const uint32_t partition : partitions) offsets[partition] = at == kStableEnd ? kEnd : at;
-    const RdPartitions list = partition_list(topic, offsets);
+    for (const KafkaPartition& partition : partitions) offsets[partition] = at == kStableEnd ? kEnd : at;
+    const RdPartitions list = partition_list(offsets);
+    const std::string action =
+        "look up the offsets of " + topics_text(partitions.front().topic, partitions.back().topic);
     const auto level = at == kEnd ? RD_KAFKA_ISOLATION_LEVEL_READ_UNCOMMITTED : RD_KAFKA_ISOLATION_LEVEL_READ_COMMITTED;
     RS_ASSIGN_OR_RETURN(event, request(RD_KAFKA_ADMIN_OP_LISTOFFSETS, action, [&](auto* options, auto* queue) {
                           const rd_kafka_error_t* const error =
@@ -241,7 +267,7 @@ class RdAdmin final : public KafkaAdmin {
     for (const rd_kafka_ListOffsetsResultInfo_t* info : std::span(infos, count)) {
       const rd_kafka_topic_partition_t& found = *rd_kafka_ListOffsetsResultInfo_topic_partition(info);
       if (found.err != RD_KAFKA_RESP_ERR_NO_ERROR) return handle_.error(found.err, action);
-      const auto asked = offsets.find(static_cast<uint32_t>(found.partition));
+      const auto asked = offsets.find({found.topic, static_cast<uint32_t>(found.partition)});
       if (asked == offsets.end() || (at < 0 && found.offset < 0))
         return handle_.error(RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE, action);
       asked->second = found.offset;

@@ -1,7 +1,8 @@
 // Reads partitions that the job has assigned itself. It uses the interface of librdkafka that knows no consumer groups,
 // so reading depends neither on a group coordinator nor on permissions for a group.
 #include <algorithm>
-#include <set>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -18,10 +19,10 @@ constexpr uint32_t kFetchBytes = 4u << 20;
 
 class RdConsumer final : public KafkaConsumer {
  public:
-  RdConsumer(const Connection& connection, KafkaConsumerOptions options)
-      : options_(std::move(options)), handle_(connection) {}
+  RdConsumer(const Connection& connection, const KafkaConsumerOptions& options)
+      : options_(options), handle_(connection) {}
   ~RdConsumer() override {
-    for (const uint32_t partition : started_) rd_kafka_consume_stop(topic_.get(), static_cast<int32_t>(partition));
+    for (const auto& [number, partition] : started_) rd_kafka_consume_stop(partition.first, partition.second);
   }
 
   // The end of a partition is reported by the fetch after its last message, which the broker holds for the wait time.
@@ -42,22 +43,29 @@ class RdConsumer final : public KafkaConsumer {
                                                 {"enable.auto.commit", "false"},
                                                 {"auto.commit.enable", "false"},
                                                 {"enable.auto.offset.store", "false"}}}));
-    topic_.reset(rd_kafka_topic_new(handle_.get(), options_.topic.c_str(), nullptr));
-    if (!topic_) return failure(rd_kafka_last_error());
     queue_.reset(rd_kafka_queue_new(handle_.get()));
     return Ok();
   }
 
-  Status start(uint32_t partition, int64_t offset) override {
-    RS_CHECK(offset >= 0 && !started_.contains(partition), "a partition is started once, at a real offset");
-    if (rd_kafka_consume_start_queue(topic_.get(), static_cast<int32_t>(partition), offset, queue_.get()) != 0)
-      return failure(rd_kafka_last_error());
-    started_.insert(partition);
+  Status start(uint32_t number, const KafkaPartition& address, int64_t offset) override {
+    RdTopic& topic = topics_[address.topic];
+    if (!topic) topic.reset(rd_kafka_topic_new(handle_.get(), address.topic.c_str(), nullptr));
+    if (!topic) return failure(address.topic, rd_kafka_last_error());
+    const RdPartition partition{topic.get(), static_cast<int32_t>(address.index)};
+    RS_CHECK(offset >= 0 && !started_.contains(number) && !numbers_.contains(partition),
+             "a partition is started once, at a real offset");
+    if (rd_kafka_consume_start_queue(partition.first, partition.second, offset, queue_.get()) != 0)
+      return failure(address.topic, rd_kafka_last_error());
+    started_[number] = partition;
+    numbers_[partition] = number;
     return Ok();
   }
 
-  void stop(uint32_t partition) override {
-    if (started_.erase(partition) > 0) rd_kafka_consume_stop(topic_.get(), static_cast<int32_t>(partition));
+  void stop(uint32_t number) override {
+    const auto stopped = started_.extract(number);
+    if (stopped.empty()) return;
+    numbers_.erase(stopped.mapped());
+    rd_kafka_consume_stop(stopped.mapped().first, stopped.mapped().second);
   }
 
   Status poll(Events* events) override {
@@ -73,9 +81,15 @@ class RdConsumer final : public KafkaConsumer {
   }
 
  private:
-  Status failure(rd_kafka_resp_err_t code, const char* detail = nullptr) const {
-    return with_missing_acl(handle_.error(code, "read topic " + options_.topic, detail), "Read",
-                            acl_resource(options_.topic));
+  using RdPartition = std::pair<rd_kafka_topic_t*, int32_t>;
+
+  // The topic is empty if the error concerns none in particular.
+  Status failure(const std::string& topic, rd_kafka_resp_err_t code, const char* detail = nullptr) const {
+    if (topic.empty()) return handle_.error(code, "read messages", detail);
+    return with_missing_acl(handle_.error(code, "read topic " + topic, detail), "Read", acl_resource(topic));
+  }
+  static const char* topic_of(const rd_kafka_message_t& raw) {
+    return raw.rkt == nullptr ? "" : rd_kafka_topic_name(raw.rkt);
   }
 
   // After an error the library may go on with later messages, so none of those is passed.
@@ -83,23 +97,26 @@ class RdConsumer final : public KafkaConsumer {
     has_event_ = true;
     if (!failure_.ok()) return;
     const auto partition = static_cast<uint32_t>(raw.partition);
+    const auto number = numbers_.find({raw.rkt, raw.partition});
+    const bool is_started = number != numbers_.end();
     if (raw.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
       KafkaMessage message{.partition = partition, .offset = raw.offset};
+      if (options_.names_topics) message.topic = topic_of(raw);
       if (raw.key != nullptr) message.key.emplace(static_cast<const char*>(raw.key), raw.key_len);
       if (raw.payload != nullptr) message.value.emplace(static_cast<const char*>(raw.payload), raw.len);
       if (options_.details || !message.value || message.value->find('\n') < raw.len - 1) add_details(raw, &message);
-      if (failure_.ok()) events_->message(message);
+      if (failure_.ok() && is_started) events_->message(number->second, message);
     } else if (raw.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-      events_->reached_end(partition, raw.offset);
+      if (is_started) events_->reached_end(number->second, raw.offset);
     } else if (absl::StrContains(rd_kafka_message_errstr(&raw), "log truncation detected")) {
       failure_ =
           make_error(ErrorId::kSourceVanished,
-                     absl::StrCat("the brokers have lost messages of topic ", options_.topic, " partition ", partition),
+                     absl::StrCat("the brokers have lost messages of topic ", topic_of(raw), " partition ", partition),
                      {{"why", rd_kafka_message_errstr(&raw)}});
     } else if (raw.err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || raw.err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE) {
-      events_->out_of_range(partition);
+      if (is_started) events_->out_of_range(number->second);
     } else {
-      failure_ = failure(raw.err, rd_kafka_message_errstr(&raw));
+      failure_ = failure(topic_of(raw), raw.err, rd_kafka_message_errstr(&raw));
     }
   }
 
@@ -107,7 +124,7 @@ class RdConsumer final : public KafkaConsumer {
     if (const int64_t ms = rd_kafka_message_timestamp(&raw, nullptr); ms >= 0) message->timestamp_ms = ms;
     rd_kafka_headers_t* list = nullptr;
     const rd_kafka_resp_err_t code = rd_kafka_message_headers(&raw, &list);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR && code != RD_KAFKA_RESP_ERR__NOENT) failure_ = failure(code);
+    if (code != RD_KAFKA_RESP_ERR_NO_ERROR && code != RD_KAFKA_RESP_ERR__NOENT) failure_ = failure(topic_of(raw), code);
     if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return;
     headers_.clear();
     const char* name = nullptr;
@@ -122,9 +139,10 @@ class RdConsumer final : public KafkaConsumer {
 
   const KafkaConsumerOptions options_;
   RdHandle handle_;
-  RdTopic topic_;
+  std::map<std::string, RdTopic> topics_;
   RdQueue queue_;
-  std::set<uint32_t> started_;
+  std::map<uint32_t, RdPartition> started_;
+  std::map<RdPartition, uint32_t> numbers_;  // The inverse of started_.
   Events* events_ = nullptr;
   bool has_event_ = false;
   Status failure_;
