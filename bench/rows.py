@@ -56,6 +56,12 @@ QUERIES = [
     Query("sales", "CSV: five aggregates by city", "csv",
           "by city | stats n=count(), total=sum(amount), mean=avg(amount), low=min(amount), most=max(quantity)"),
 ]
+ONE_JOB, THREE_JOBS = "one job", "three jobs"
+BRANCHES = {  # The source, the stages before the branches, and the stages of each branch.
+    "access log": ("file", " | parse combined",
+                   ["where status >= 500", "window 1m on time | by path | count", "by status | stats n=count(), b=sum(bytes)"]),
+    "JSON": ("json", "", ['where price > 10000 and channel = "Google"', "by channel | count", "by auction | max price"]),
+}
 
 
 def input_of(place: Place, source: str, megabytes: int) -> str:
@@ -128,8 +134,31 @@ def queries(options: argparse.Namespace) -> Result:
     return Result(text, flattened("s", races | {"bare parse": {"simdjson": parses}}), engines.missing(place, BATCH_PEERS))
 
 
+def sinks(options: argparse.Namespace) -> Result:
+    """One job with three sinks against three jobs"""
+    megabytes, rounds = options.mb or (8 if options.short else 1000), rounds_of(options, 5)
+    races: Races = {}
+    with workspace(options, ()) as (place, _):
+        for title, (source, start, branches) in BRANCHES.items():
+            path = input_of(place, source, megabytes)
+            ends = [f"{stages} > json:scratch/sinks/{index}" for index, stages in enumerate(branches)]
+            head = f"{source}:{path}{start}"
+            forms = {ONE_JOB: [f"{head} | tee ({ends[0]}) | tee ({ends[1]}) | {ends[2]}"],
+                     THREE_JOBS: [f"{head} | {end}" for end in ends]}
+            # The three jobs run at the same time, and the script fails if one of them does.
+            script = ('mkdir scratch/sinks; for job; do "$0" run -q "$job" & all+=" $!"; done; '
+                      'for p in $all; do wait $p || exit; done')
+            races[title] = race(place, [Contestant(name, [["bash", "-c", script, options.binary, *jobs]], "scratch/sinks")
+                                        for name, jobs in forms.items()], rounds, path)
+    lines = [[title, *map(spread, seconds.values()), number(median(seconds[THREE_JOBS]) / median(seconds[ONE_JOB]))]
+             for title, seconds in races.items()]
+    text = (f"Each input has {megabytes:,} MB in the page cache, and each form ran {rounds} times. The three jobs run at the "
+            f"same time.\n\n{table(['input', f'{ONE_JOB}, s', f'{THREE_JOBS}, s', 'three jobs, relative'], lines)}")
+    return Result(text, flattened("s", races))
+
+
 def main() -> int:
-    parser = command_line("rows", __doc__, [queries])
+    parser = command_line("rows", __doc__, [queries, sinks])
     parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5)")
     parser.add_argument("--mb", type=int, default=0, help="size of each input (1000)")
     parser.add_argument("--only-task", choices=[query.task for query in QUERIES])

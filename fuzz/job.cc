@@ -33,9 +33,11 @@ void try_line(std::string_view line) {
   RS_CHECK(again.ok() && *again == identity, "our own text reads back");
   auto written = rs::parse_job(rs::one_line(*job));
   RS_CHECK(written.ok(), "a job can be written as a line");
+  rs::fix_parallelism(nullptr, 2, &*written);  // The tee for a reader of a result is not written.
   RS_CHECK(rs::identity_of(*written, "/w") == identity, "and is the same job then");
   if (const auto text = rs::job_file_text(*job, {}); text.ok()) {
-    const rs::JobFile file = rs::parse_job_file("job.yaml", *text);
+    rs::JobFile file = rs::parse_job_file("job.yaml", *text);
+    rs::fix_parallelism(nullptr, 2, &file.job);
     RS_CHECK(file.faults.empty() && rs::identity_of(file.job, "/w") == identity, "and as a file");
   }
 }

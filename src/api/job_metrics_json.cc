@@ -14,8 +14,9 @@ Json rounded(const std::optional<double>& value) { return value ? Json(rounded(*
 Json stage_json(const JobInfo& job, const StageMetrics& stage) {
   const char* const role = stage.stage == 0 ? "source" : stage.is_quarantine ? "quarantine" : "stage";
   Json json = {{"stage", stage.stage}, {"operator", stage.operation}, {"role", role}};
-  if (!stage.input.empty()) json["source"] = stage.input;
-  if (stage.writes_output) json["output"] = job.sink + ":" + job.output;
+  const bool is_branch = stage.stage > 0 && !stage.input.empty();
+  if (!stage.input.empty() && !is_branch) json["source"] = stage.input;
+  if (stage.writes_output) json["output"] = is_branch ? stage.input : job.sink + ":" + job.output;
   json["tasks"] = stage.tasks;
   json["task_states"] = {{"running", stage.running},
                          {"starting", stage.starting},

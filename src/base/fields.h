@@ -1,5 +1,5 @@
 // Structs as bytes: one list of a struct's fields serves for writing and for reading. A struct names them in a template
-// fields_of(value, f), which calls f with all of them, as engine/graph_fields.h does; then write_fields() and
+// fields_of(value, f), which calls f with all of them, as plan/released/graph_fields.h does; then write_fields() and
 // read_fields() know it.
 //
 // Integers are varints (signed ones zigzag), texts and lists begin with their length, which is checked against the

@@ -13,6 +13,7 @@
 #include "base/suggest.h"
 #include "cli/connector_help.h"
 #include "cli/exit_codes.h"
+#include "cli/help_branches_page.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_connections_page.h"
 #include "cli/help_job_pages.h"
@@ -37,12 +38,12 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,         kSubmitPage,     kJobsPage,       kTapPage,     kResumePage, kUpdatePage,      kWaitPage,
-    kDlqPage,         kPipelinePage,   kConnectorsPage, kVerbsPage,   kRowsPage,   kExpressionsPage, kTimePage,
-    kConnectionsPage, kTablesPage,     kOperatorsPage,  kJobFilePage, kStatePage,  kSparkPage,       kNodePage,
-    kNodeRunPage,     kNodeConfigPage, kMachinesPage,   kHttpsPage,   kUiPage,     kStatusPage,      kConfigPage,
-    kLogsPage,        kGrepPage,       kFsPage,         kStreamPage,  kShellPage,  kDevPage,         kExplainPage,
-    kCompletionPage,  kVersionPage,    kExitPage,       kErrorsPage,  kSchemaPage, kManPage};
+    kRunPage,      kSubmitPage,      kJobsPage,       kTapPage,       kResumePage,  kUpdatePage,      kWaitPage,
+    kDlqPage,      kPipelinePage,    kConnectorsPage, kVerbsPage,     kRowsPage,    kExpressionsPage, kTimePage,
+    kBranchesPage, kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage, kStatePage,       kSparkPage,
+    kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,   kUiPage,          kStatusPage,
+    kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,  kShellPage,       kDevPage,
+    kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,  kSchemaPage,      kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -135,6 +136,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
     topic = kRowsPage.topic;
   if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
   if (topic == "csv" || topic == "json" || topic == "parquet") topic = kTablesPage.topic;
+  if (topic == "tee" || topic == "union") topic = kBranchesPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")
     topic = kJobsPage.topic;

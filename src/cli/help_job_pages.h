@@ -51,6 +51,7 @@ has finished. The name works wherever an id does.
   --rate N/s             read at most N tuples per second: 10/s, 100k/s, 1M/s
   --autoscale LOW-HIGH   scale the stages that have a range of tasks so that
                          each task receives LOW to HIGH tuples per second
+  --plan                 print the plan without starting the job
   --dry-run              run the job, but only log scaling decisions instead of
                          applying them (see rainstorm events JOB)
   --emit changes         print every change of a keyed result, not just the last

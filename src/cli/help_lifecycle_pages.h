@@ -42,10 +42,12 @@ and state. Each record is handled once, by either the old job or the new one,
 even if a node fails during the change. The command prints what changes, and
 returns when that has taken effect. A failed or stopped job is also resumed.
 
-Filters, programs and limits can change. The source, the sink, and the stages
-with state and their keys cannot; the error names the difference. Repeat the
-source and the sink as you submitted them. Local programs are sent again, but
-local input is not.
+Filters, programs and limits can change. Branches with their sinks, and
+aggregates, can be added or removed, and `stats` can gain measures at its end.
+New state starts empty. The sources, the last sink, the columns of a csv: sink,
+and the keys of stages with state cannot change; the error names the difference.
+Repeat the sources and the sinks as you submitted them. Local programs are sent
+again, but local input is not.
 
 It accepts the options of `resume` (rainstorm help resume), and:
 

@@ -158,6 +158,9 @@ rainstorm submit job.yaml            run it on a cluster, under its name
   sink: { file: errors.tsv }       # default: standard output
   options: { state: errors, memory: 8GiB }
 
+`result: NAME` in a stage names its rows, for a later join or union with
+result:NAME.
+
 Paths are relative to the working directory, not to the job file. Settings go
 next to their connector: { stream: web, from: latest }. The options are state,
 rate, emit, stdin, on-error, grace, memory, temp-dir, max-line, no-chain,

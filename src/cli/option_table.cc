@@ -50,7 +50,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--save", kValue, &Typed::save, "run", ""},
     {"--profile", kOptionalValue, &Typed::profile, "run", ""},
     {"--ui", kOptionalValue, &Typed::ui, "run", ""},
-    {"--plan", kFlag, &Typed::plan, "run", "", 'n'},
+    {"--plan", kFlag, &Typed::plan, "run", "submit", 'n'},
     {"--fresh", kFlag, &Typed::fresh, "run", "submit"},
     {"--update", kFlag, &Typed::update, "run", ""},
     {"--skip-missing", kFlag, &Typed::skip_missing, "run", "resume,update"},

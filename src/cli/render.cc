@@ -107,7 +107,7 @@ std::string error_json(const Status& status) {
 std::string end_line(const RunOptions& options, const RunReport& report) {
   if (report.end == RunEnd::kAlreadyFinished)
     return "state " + options.state_name + ": the job has already finished; use --fresh to run it again" +
-           (options.job.sink.on_cluster() ? ", which appends its output a second time\n" : "\n");
+           (options.job.any_sink(&SinkSpec::on_cluster) ? ", which appends its output a second time\n" : "\n");
   const ThisRun part(report);
   std::string text = report.end == RunEnd::kStopped ? stopped_text(options, report) + ": " : "";
   text += count_of(report.tuples_in, "tuple", "tuples") + " in, " + grouped(report.tuples_out) + " out";

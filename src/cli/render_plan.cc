@@ -57,34 +57,79 @@ JsonObject edge_json(const Edge& edge) {
   return object.boolean("ends", edge.ends).boolean("only_appends", edge.only_appends());
 }
 
-// The boxes of one input. The last one is left open, and the second input of a join is indented before its box.
-std::string pipeline_boxes(const Plan& plan, uint32_t input) {
+std::string indented(const std::string& lines) {
+  std::string text;
+  for (const absl::string_view line : absl::StrSplit(lines, '\n', absl::SkipEmpty()))
+    absl::StrAppend(&text, "    ", line, "\n");
+  return text;
+}
+
+std::string sink_box(const std::string& sink, bool ordered) {
+  return (ordered ? "└─ in order\n" : "└─ unordered\n") + open_box(1, "") + row(sink, "sink");
+}
+
+struct Boxes {
+  std::string text;  // The last box is left open.
+  Edge edge = {};
+  bool ordered = true;
+};
+Boxes stage_boxes(const Plan& plan, uint32_t input, uint32_t branch, Boxes boxes);
+
+Boxes input_boxes(const Plan& plan, uint32_t input) {
   const Plan::Joined source = input == 0 ? Plan::Joined{plan.source, plan.table} : plan.joined.at(input - 1);
-  std::string text = open_box(plan.source_tasks, input == 0 ? "" : ", shared with the first source");
+  std::string text =
+      open_box(plan.source_tasks, input != 0                    ? ", shared with the first source"
+                                  : plan.may_have_fewer_sources ? ", or fewer if the input has fewer parts"
+                                                                : "");
   text += row(source.source, "source");
   for (const absl::string_view part : absl::StrSplit(source.table, "; ", absl::SkipEmpty()))
     text += row("  " + std::string(part), "");
-  Edge edge = input < plan.source_outputs.size() ? plan.source_outputs[input] : Edge();
-  text += edge_rows({}, edge);
+  const Edge edge = input < plan.source_outputs.size() ? plan.source_outputs[input] : Edge();
+  return stage_boxes(plan, input, 0, {text + edge_rows({}, edge), edge});
+}
+
+// The second input of a join or a union.
+Boxes second_boxes(const Plan& plan, const PlannedStage& stage) {
+  if (stage.other_branch == 0) return input_boxes(plan, stage.other_input);
+  const std::string start =
+      "┌ in the tasks of that result\n" + row("result:" + plan.branches.at(stage.other_branch - 1).name, "");
+  return stage_boxes(plan, stage.other_input, stage.other_branch, {.text = start, .ordered = false});
+}
+
+std::string branch_text(const Plan& plan, const PlannedStage& tee, const Boxes& before) {
+  const Branch& branch = plan.branches.at(tee.other_branch - 1);
+  const Boxes boxes =
+      stage_boxes(plan, tee.input, tee.other_branch, {"┌ in the same tasks\n", before.edge, before.ordered});
+  if (branch.kind == Branch::Kind::kResult) return boxes.text + "└─ result:" + branch.name + "\n";
+  return boxes.text + sink_box(branch.name, boxes.ordered) + "└─\n";
+}
+
+// Adds the stages of one pipeline. A second input is indented before its stage, and a branch after its tee.
+Boxes stage_boxes(const Plan& plan, uint32_t input, uint32_t branch, Boxes boxes) {
+  using Link = StageSpec::Link;
   for (const PlannedStage& stage : plan.stages) {
-    if (stage.input != input) continue;
-    if (!stage.chained) text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
-    const std::string second = stage.joins == 0 ? "" : pipeline_boxes(plan, stage.joins) + "└─ shuffle by key\n";
-    for (const absl::string_view line : absl::StrSplit(second, '\n', absl::SkipEmpty()))
-      text += "    " + std::string(line) + "\n";
-    if (!stage.chained) text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
-    text += stage_rows(stage);
-    if (!stage.id.empty()) text += edge_rows(std::exchange(edge, stage.output), stage.output);
+    if (stage.input != input || stage.branch != branch) continue;
+    if (stage.link == Link::kTee && plan.branches.at(stage.other_branch - 1).kind == Branch::Kind::kReader) continue;
+    if (!stage.chained) boxes.text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
+    boxes.ordered &= !stage.shuffled;
+    if (stage.link == Link::kJoin || stage.link == Link::kUnion) {
+      const Boxes second = second_boxes(plan, stage);
+      boxes.text += indented(second.text + (stage.link == Link::kJoin ? "└─ shuffle by key\n" : "└─ union\n"));
+      boxes.ordered &= second.ordered;
+    }
+    if (!stage.chained) boxes.text += open_box(stage.tasks, stage.durable ? ", log and commit" : "");
+    boxes.text += stage_rows(stage);
+    if (!stage.id.empty()) boxes.text += edge_rows(std::exchange(boxes.edge, stage.output), stage.output);
+    if (stage.link == Link::kTee) boxes.text += indented(branch_text(plan, stage, boxes));
   }
-  return text;
+  return boxes;
 }
 }  // namespace
 
 std::string plan_text(const Plan& plan) {
   RS_CHECK(plan.source_tasks > 0, "a task reads the source");
-  const bool ordered = std::ranges::none_of(plan.stages, &PlannedStage::shuffled);
-  std::string text = pipeline_boxes(plan, 0);
-  text += (ordered ? "└─ in order\n" : "└─ unordered\n") + open_box(1, "") + row(plan.sink, "sink");
+  const Boxes boxes = input_boxes(plan, 0);
+  std::string text = boxes.text + sink_box(plan.sink, boxes.ordered);
   if (!plan.late_rows.empty()) text += row(plan.late_rows, "late rows");
   return text + "└─ " + plan.delivery + "\n";
 }
@@ -98,7 +143,10 @@ std::string plan_json(const Plan& plan) {
     object.text("note", stage.note);
     if (!stage.time.empty()) object.text("time", absl::StrJoin(stage.time, "; "));
     if (stage.input != 0) object.number("input", stage.input);
-    if (stage.joins != 0) object.number("joins", stage.joins);
+    if (stage.branch != 0) object.number("branch", stage.branch);
+    if (stage.link == StageSpec::Link::kJoin) object.number("joins", stage.other_input);
+    if (stage.link == StageSpec::Link::kUnion) object.number("unites", stage.other_input);
+    if (stage.other_branch != 0) object.number("other_branch", stage.other_branch);
     if (!stage.id.empty()) object.text("id", stage.id).object("output", edge_json(stage.output));
     stages += (stages.empty() ? "" : ",") + object.str();
   }
@@ -110,6 +158,11 @@ std::string plan_json(const Plan& plan) {
   for (const Plan::Joined& input : plan.joined)
     joined += (joined.empty() ? "" : ",") + JsonObject().text("source", input.source).text("table", input.table).str();
   if (!joined.empty()) object.array("joined", joined);
+  const auto put_branch = [](std::string* out, const Branch& branch) {
+    constexpr const char* kKinds[] = {"sink", "result", "reads"};
+    out->append(JsonObject().text(kKinds[static_cast<size_t>(branch.kind)], branch.name).str());
+  };
+  if (!plan.branches.empty()) object.array("branches", absl::StrJoin(plan.branches, ",", put_branch));
   if (!plan.late_rows.empty()) object.text("late_rows", plan.late_rows);
   const auto put_edge = [](std::string* out, const Edge& edge) { out->append(edge_json(edge).str()); };
   if (!plan.source_outputs.empty()) object.array("source_outputs", absl::StrJoin(plan.source_outputs, ",", put_edge));

@@ -11,19 +11,18 @@
 
 namespace rs {
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
-  if (graph_.inputs() > 1)
-    return std::make_unique<JoinedSource>(context, [this](const SourceContext& input) { return open_input(input); });
-  std::unique_ptr<Source> source = open_input(context);
-  const auto writes_stream = [](const TaskSpec& task) {
-    return task.sink && task.sink->mode == SinkMode::kToken && task.sink->connector == kStreamSink.scheme;
-  };
-  const auto writer = std::ranges::find_if(graph_.tasks, writes_stream);
-  const bool follows_logs = graph_.source.endless && find_source(graph_.source.connector)->names_logs;
-  if (!follows_logs || writer == graph_.tasks.end()) return source;
-  const storage::ReportShipper report{.target = output_stream(*writer->sink),
-                                      .label = cluster_.label.substr(0, storage::kMaxLabelBytes),
-                                      .temporary = cluster_.temporary};
-  return shipper_source(std::move(source), report, context, cluster_.storage);
+  const auto open = [this](const SourceContext& input) { return open_input(input); };
+  std::unique_ptr<Source> source = graph_.inputs() > 1 ? std::make_unique<JoinedSource>(context, open) : open(context);
+  if (graph_.inputs() > 1 || !graph_.source.endless || !find_source(graph_.source.connector)->names_logs) return source;
+  for (const TaskSpec& task : graph_.tasks) {
+    if (!task.sink || task.sink->mode != SinkMode::kToken || task.sink->connector != kStreamSink.scheme) continue;
+    if (!begins_group(task)) continue;
+    const storage::ReportShipper report{.target = output_stream(*task.sink),
+                                        .label = cluster_.label.substr(0, storage::kMaxLabelBytes),
+                                        .temporary = cluster_.temporary};
+    source = shipper_source(std::move(source), report, context, cluster_.storage);
+  }
+  return source;
 }
 
 std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) const {

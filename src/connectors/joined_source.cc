@@ -55,7 +55,8 @@ uint64_t joined_id(size_t input, uint64_t id) { return id ^ file_of_input(input,
 
 JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : context_(context) {
   const Graph& graph = context.graph;
-  RS_CHECK(graph.inputs() > 1 && graph.joined.size() <= kMaxJoinedInputs, "Split::file can name each input");
+  RS_CHECK(graph.inputs() > 1 && graph.inputs() <= kMaxInputs, "Split::file can name each input");
+  const bool has_join = std::ranges::any_of(graph.tasks, [](const TaskSpec& task) { return task.right_from > 0; });
   const auto open_input = [&](Input& input) {
     input.source =
         open({input.graph, context.task, context.incarnation, context.clock, context.directory, context.stream,
@@ -66,6 +67,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     input.graph = graph_of_input(graph, i);
     input.has_clocks = clock_of_input(graph, i) != nullptr;
     if (!input.has_clocks) input.size = known_size(input.graph);
+    if (!has_join && input.size != UINT64_MAX) input.size = i;
     input.levels.assign(graph.sources.size(), kNoWatermark);
     open_input(input);
     const SourceTraits own = input.source->traits();
@@ -74,8 +76,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     traits_ = {.sequential = traits_.sequential || own.sequential,
                .remote = traits_.remote || own.remote,
                .resends = traits_.resends || own.resends,
-               .partitioned = (i == 0 || traits_.partitioned) && own.partitioned,
-               .names_lines = traits_.names_lines || own.names_lines};
+               .partitioned = (i == 0 || traits_.partitioned) && own.partitioned};
   }
   for (const auto& input : inputs_) {
     if (input->source->traits().sequential != traits_.sequential) open_input(*input);
@@ -141,8 +142,9 @@ void JoinedSource::add_up_counters() {
   }
 }
 
-// Finite inputs without clocks are read one after another, the smallest first, so that a join need not store the rows
-// of the largest. Of the inputs with clocks, the one that is furthest behind comes first.
+// Finite inputs without clocks are read one after another: in a job with a join the smallest first, so that the join
+// need not store the rows of the largest, and otherwise in the order of the job. Of the inputs with clocks, the one
+// that is furthest behind comes first.
 std::vector<size_t> JoinedSource::reading_order(size_t reader) {
   std::vector<size_t> order;
   for (size_t i = 0; i < inputs_.size(); ++i)

@@ -1,5 +1,5 @@
-// Reads all inputs of a job with joins as one Source. The high bits of Split::file name the input, and the position
-// holds those of all inputs. Each connector sees a graph in which its input is the only one.
+// Reads all inputs of a job with joins or unions as one Source. The high bits of Split::file name the input, and the
+// position holds those of all inputs. Each connector sees a graph in which its input is the only one.
 #pragma once
 #include <deque>
 #include <functional>
@@ -38,6 +38,7 @@ class JoinedSource final : public Source {
   uint64_t partition_of(const Split& split) override;
   const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }
   std::string place(const Split& split, const Fault& fault) override;
+  bool names_lines(const Split& split) override { return source_of(split.file).names_lines(within_input(split)); }
 
  private:
   struct Input {
@@ -45,7 +46,7 @@ class JoinedSource final : public Source {
     TaskCounters counters;
     std::unique_ptr<Source> source;
     bool has_clocks = false;
-    uint64_t size = UINT64_MAX;  // Of a finite input without clocks, if it is known. Such inputs are read first.
+    uint64_t size = UINT64_MAX;  // Orders the finite inputs of known size without clocks, which are read first.
     bool ended = false;
     uint64_t offered_bytes = 0;
     std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.

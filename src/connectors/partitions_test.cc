@@ -158,6 +158,7 @@ TEST_F(Partitions, TheSmallerOfTwoFiniteInputsIsReadFirst) {
   storage_.append(Kind::kFile, "large", "a\nb\nc\n");
   storage_.append(Kind::kFile, "small", "1\n2\n");
   ASSERT_TRUE(resolve({"hydfs", {{"small"}}}).ok());
+  graph_.tasks.back().right_from = 1;  // The job has a join.
   join_with({"hydfs", {{"large"}}});
   std::string text;
   while (const auto line = next({.bytes = 2}).value()) {

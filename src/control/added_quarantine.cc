@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "control/layout.h"
 #include "engine/added_quarantine.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 
 namespace rs {
 SubmittedJob with_quarantine(SubmittedJob job) {

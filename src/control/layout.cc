@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "engine/added_quarantine.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 
 namespace rs {
 namespace {
@@ -166,6 +166,7 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   SubmittedJob next = job;
   next.former = group_sizes(job.graph);
   next.origins.clear();
+  next.removed_sinks.clear();
   next.graph.tasks.clear();
   next.graph.channels.clear();
   next.processes.clear();
@@ -179,6 +180,7 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
       next.processes[first_process[group.host] + i].emplace_back(static_cast<uint32_t>(next.graph.tasks.size()));
       TaskSpec& task = next.graph.tasks.emplace_back(job.graph.tasks[group.first + i % group.size]);
       task.name = absl::StrCat(task.name.substr(0, task.name.rfind('.')), ".", i);
+      task.number = i;
       task.in.clear();
       for (OutputSpec& sent : task.outputs) sent.channels.clear();
     }
@@ -270,7 +272,7 @@ std::vector<FormerTask> former_tasks(const SubmittedJob& job) {
     if (successor != nullptr && successor->kind == TaskKind::kTransparent) continue;
     const TaskSpec* const sink = successor != nullptr && successor->sink ? successor : nullptr;
     const uint32_t first = first_former_id(job, origin);
-    for (uint32_t i = 0; i < job.former[origin]; ++i) tasks.push_back({TaskId(first + i), i, sink});
+    for (uint32_t i = 0; i < job.former[origin]; ++i) tasks.push_back({TaskId(first + i), origin, i, sink});
   }
   return tasks;
 }

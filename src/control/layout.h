@@ -49,7 +49,7 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
 
 struct FormerTask {
   TaskId id;                       // As in former_stage().
-  uint32_t number = 0;             // Its place in its group, from 0.
+  uint32_t group = 0, number = 0;  // In that layout: its group, and its place there from 0.
   const TaskSpec* sink = nullptr;  // If it was a sink: a sink of this layout with the same role.
 };
 // The tasks of the previous layout that may have left a log, except for the sources, which keep theirs.

@@ -9,7 +9,7 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5, kExactEndsLevel = 6;
+constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5, kExactEndsLevel = 6, kNumberedLevel = 7;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -64,6 +64,10 @@ bool NodeReleases::lacks_connectors(const ClusterNode& node, int64_t now_ns) con
 
 bool NodeReleases::lacks_release_6(const ClusterNode& node, int64_t now_ns) const {
   return is_below(kExactEndsLevel, node, now_ns);
+}
+
+bool NodeReleases::lacks_release_7(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kNumberedLevel, node, now_ns);
 }
 
 bool NodeReleases::has_metrics(const ClusterNode& node) const {

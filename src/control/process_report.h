@@ -46,7 +46,7 @@ struct ProcessMetrics {      // For monitoring only: no decision about the job d
   int64_t at_ns = 0;         // When it was counted, by the clock of the process.
   uint32_t stage_tasks = 0;  // The number of tasks in its stage.
   bool is_quarantine = false, rescalable = false;
-  std::string input = {};  // In a source: what the job reads, for people.
+  std::string input = {};  // For people: what a source reads, or what the sink of a branch writes.
   WorkCounts work = {};
   int64_t pending_ns = 0;  // The age of the oldest epoch that it has received but not committed. Zero: there is none.
   std::vector<OutputFacts> outputs = {};

@@ -7,85 +7,84 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/job_connectors.h"
+#include "control/job.pb.h"
 #include "control/layout.h"
-#include "engine/added_quarantine.h"
-#include "engine/graph_fields.h"
-#include "operators/stored_form.h"
-#include "operators/verb.h"
+#include "control/released/job_formats.h"
+#include "engine/graph_check.h"
+#include "plan/stored/message_copier.h"
+#include "plan/stored/stored_plan.h"
 
 namespace rs {
+template <class Copier>
+void copy_fields(Copier& copier, std::vector<TaskId>& process, stored::Process& message) {
+  RS_COPY_VALUES(process, tasks);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, ShippedProgram& program, stored::ShippedProgram& message) {
+  RS_COPY_VALUE(program.argv0, argv0);
+  RS_COPY_VALUE(program.file, file);
+  RS_COPY_VALUE(program.hash, hash);
+  RS_COPY_VALUE(program.id, id);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, ShippedFile& file, stored::ShippedFile& message) {
+  RS_COPY_VALUE(file.path, path);
+  RS_COPY_VALUE(file.file, file);
+  RS_COPY_VALUE(file.hash, hash);
+  RS_COPY_VALUE(file.id, id);
+  RS_COPY_VALUE(file.executable, executable);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, JobOutput& output, stored::JobOutput& message) {
+  RS_COPY_VALUE(output.name, name);
+  RS_COPY_VALUE(output.file, file);
+  RS_COPY_VALUE(output.begin, begin);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, RemovedSink& sink, stored::RemovedSink& message) {
+  RS_COPY_VALUE(sink.group, group);
+  RS_COPY_VALUE(sink.connector, connector);
+  RS_COPY_VALUE(sink.path, path);
+  RS_COPY_VALUE(sink.config, config);
+  RS_COPY_VALUE(sink.partitioning, partitioning);
+  RS_COPY_OPTIONAL(sink.output, output);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
+  RS_COPY_VALUE(job.id, id);
+  RS_COPY_VALUE(job.text, text);
+  RS_COPY_VALUE(job.key, key);
+  RS_COPY_VALUE(job.exactly_once, exactly_once);
+  RS_COPY_VALUE(job.classic, classic);
+  RS_COPY_MESSAGES(job.processes, processes);
+  RS_COPY_MESSAGES(job.programs, programs);
+  RS_COPY_MESSAGES(job.outputs, outputs);
+  RS_COPY_VALUES(job.former, former);
+  RS_COPY_VALUES(job.origins, origins);
+  RS_COPY_OPTIONAL(job.quarantine, quarantine);
+  RS_COPY_MESSAGES(job.environment.files, files);
+  RS_COPY_VALUE(job.environment.requirements, requirements);
+  RS_COPY_VALUES(job.environment.variables, variables);
+  RS_COPY_VALUES(job.environment.sealed_values, sealed_values);
+  RS_COPY_VALUE(job.planned_text, planned_text);
+  RS_COPY_VALUE(job.header, header);
+  RS_COPY_VALUE(job.former_ends, former_ends);
+  RS_COPY_MESSAGES(job.branch_outputs, branch_outputs);
+  RS_COPY_MESSAGES(job.removed_sinks, removed_sinks);
+}
+
 namespace {
-constexpr char kFormat = 1, kLaterLayout = 2;  // the second one ends with SubmittedJob::former
-constexpr char kWithPolicy = 3;                // ends with that, the quarantine and the limits of programs
+constexpr char kNumberedFormat = 10;
 
-constexpr char kWithConnectors = 4;  // ends with those, and what its source and sinks have resolved
-constexpr char kWithUpdates = 5;     // Adds the programs' environment, operators, and the origins of groups.
-constexpr char kWithRows = 6;        // Adds multiline and sort, and stores the operators of a group of tasks once.
-constexpr char kWithTime = 7;        // Adds watermarks, joined inputs, partitioned output and the memory limit.
-constexpr char kWithExternal = 8;    // Adds the table shape and the Parquet options of sinks.
-constexpr char kWithRejected = 9;    // Has the same fields, but sinks have channels to the quarantine (E21).
+template <bool kSaves>
+struct JobCopier : MessageCopier<JobCopier<kSaves>, kSaves> {};
 
-bool has_hydfs_files_only(const Graph& graph) {
-  const auto is_hydfs = [](const TaskSpec& task) { return !task.sink || writes_file(task); };
-  return graph.source.connector == "hydfs" && std::ranges::all_of(graph.tasks, is_hydfs);
-}
-
-// A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
-char format_for(const SubmittedJob& job) {
-  if (quarantines_rejected_rows(job.graph)) return kWithRejected;
-  if (needs_release_5(job)) return kWithExternal;
-  if (needs_release_3(job)) return kWithTime;
-  if (needs_release_2(job)) return kWithRows;
-  if (needs_format_5(job)) return kWithUpdates;
-  if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
-  if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
-      job.graph.program_limits != ProgramLimits())
-    return kWithPolicy;
-  return job.former.empty() ? kFormat : kLaterLayout;
-}
-
-bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
-  return a.chain == b.chain && a.joined_chains == b.joined_chains && a.fold == b.fold &&
-         std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
-}
-
-// An operator may hold a large table. Removes the operators of each task that shares them with the task before it, and
-// returns those tasks.
-std::vector<uint32_t> remove_shared_operators(std::vector<TaskSpec>* tasks) {
-  std::vector<uint32_t> sharing;
-  for (auto id = static_cast<uint32_t>(tasks->size()); id-- > 1;) {
-    TaskSpec& task = (*tasks)[id];
-    if (!has_same_operators(task, (*tasks)[id - 1])) continue;
-    sharing.push_back(id);
-    task.chain.clear();
-    task.joined_chains.clear();
-    task.fold = nullptr;
-    for (OutputSpec& output : task.outputs) output.combine = nullptr;
-  }
-  std::ranges::reverse(sharing);
-  return sharing;
-}
-
-bool restore_shared_operators(const std::vector<uint32_t>& sharing, std::vector<TaskSpec>* tasks) {
-  for (const uint32_t id : sharing) {
-    if (id == 0 || id >= tasks->size()) return false;
-    TaskSpec& task = (*tasks)[id];
-    const TaskSpec& before = (*tasks)[id - 1];
-    if (task.outputs.size() != before.outputs.size()) return false;
-    task.chain = before.chain;
-    task.joined_chains = before.joined_chains;
-    task.fold = before.fold;
-    for (size_t i = 0; i < task.outputs.size(); ++i) task.outputs[i].combine = before.outputs[i].combine;
-  }
-  return true;
-}
-
-Status of_newer_version() {
-  return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
-                    {{"next", "run the same version on all nodes of the cluster"}});
-}
-
-// Is each task in one process, and none without tasks?
+// True if each task is in exactly one process, and each process has a task.
 bool cover(const std::vector<std::vector<TaskId>>& processes, const Graph& graph) {
   std::vector<int> seen(graph.tasks.size());
   for (const std::vector<TaskId>& process : processes) {
@@ -95,123 +94,9 @@ bool cover(const std::vector<std::vector<TaskId>>& processes, const Graph& graph
   }
   return std::count(seen.begin(), seen.end(), 1) == static_cast<int64_t>(seen.size());
 }
-}  // namespace
-
-template <class Fields>
-void fields_of(ShippedProgram& program, Fields& f) {
-  f(program.argv0, program.file, program.hash, program.id);
-}
-template <class Fields>
-void fields_of(ShippedFile& file, Fields& f) {
-  f(file.path, file.file, file.hash, file.id, file.executable);
-}
-template <class Fields>
-void fields_of(ProgramEnvironment& environment, Fields& f) {
-  f(environment.files, environment.requirements, environment.variables, environment.sealed_values);
-}
-template <class Fields>
-void fields_of(JobOutput& output, Fields& f) {
-  f(output.name, output.file, output.begin);
-}
-template <class Fields>
-void fields_of(ClockSpec& clock, Fields& f) {
-  f(clock.delay_micros, clock.idle_micros);
-}
-template <class Fields>
-void fields_of(JoinedInput& input, Fields& f) {
-  SourceBinding& source = input.source;
-  f(source.connector, source.names, source.config, source.endless, source.skip_missing, source.multiline, input.files);
-  for (InputFile& file : input.files) f(file.id);
-}
-template <class Fields>
-void time_fields(SubmittedJob& job, Fields& f) {
-  Graph& graph = job.graph;
-  f(job.planned_text, graph.joined, graph.source_stages, graph.has_watermarks, graph.quarantines_only_late_rows,
-    graph.memory_bytes);
-  for (TaskSpec& task : graph.tasks) {
-    f(task.joined_chains, task.right_from);
-    for (OutputSpec& output : task.outputs)
-      f(output.clock, output.hold_back_micros, output.ends_with_job, output.input);
-    if (task.sink) f(task.sink->partitioning);
-  }
-}
-template <class Fields>
-void fields_of(SubmittedJob& job, Fields& f) {
-  f(job.id, job.text, job.key, job.exactly_once, job.classic, job.graph, job.inputs, job.processes, job.programs,
-    job.outputs);
-}
-template <class Fields>
-void fields_in_format(char format, SubmittedJob& job, Fields& f) {
-  f(job);
-  if (format >= kLaterLayout) f(job.former);
-  ProgramLimits& limits = job.graph.program_limits;
-  if (format >= kWithPolicy) f(job.quarantine, limits.timeout_ms, limits.memory_bytes, limits.processes);
-  SourceBinding& source = job.graph.source;
-  if (format < kWithConnectors) {
-    source.connector = "hydfs";
-    return;
-  }
-  f(source.connector, source.names, source.config, source.endless, job.graph.sink_keeps_logs);
-  for (TaskSpec& task : job.graph.tasks)
-    if (task.sink) f(task.sink->connector, task.sink->config);
-  if (format < kWithUpdates) return;
-  f(job.environment, job.origins, job.graph.policy.tick_ns, source.skip_missing);
-  for (TaskSpec& task : job.graph.tasks)
-    if (task.program) f(task.program->framed);
-  if (format < kWithRows) return;
-  f(source.multiline, job.header);
-  for (TaskSpec& task : job.graph.tasks)
-    if (task.program) f(task.program->whole_input);
-  if (format >= kWithTime) time_fields(job, f);
-  for (TaskSpec& task : job.graph.tasks)
-    if (task.sink && format >= kWithExternal) f(task.sink->table_shape, task.sink->parquet);
-}
-
-bool needs_format_5(const SubmittedJob& job) {
-  const auto is_operator = [](const TaskSpec& task) { return task.program && task.program->framed; };
-  return job.environment != ProgramEnvironment() || !job.origins.empty() || job.graph.policy.tick_ns != 0 ||
-         job.graph.source.skip_missing || (!job.graph.tasks.empty() && has_added_quarantine(job.graph)) ||
-         std::ranges::any_of(job.graph.tasks, is_operator);
-}
-
-bool needs_release_2(const SubmittedJob& job) {
-  const auto is_new = [](const OperatorSpecPtr& spec) {
-    const auto* verb = dynamic_cast<const Verb*>(spec.get());
-    return verb != nullptr && !verb->form().tag;
-  };
-  const auto has_new = [&](const TaskSpec& task) {
-    return is_new(task.fold) || (task.program && task.program->whole_input) || std::ranges::any_of(task.chain, is_new);
-  };
-  return !job.graph.source.multiline.empty() || std::ranges::any_of(job.graph.tasks, has_new);
-}
-
-bool needs_release_3(const SubmittedJob& job) {
-  const auto is_partitioned = [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); };
-  return job.graph.has_watermarks || !job.graph.joined.empty() || job.graph.memory_bytes != 0 ||
-         job.graph.quarantines_only_late_rows || std::ranges::any_of(job.graph.tasks, is_partitioned);
-}
-
-bool needs_release_5(const SubmittedJob& job) {
-  const auto writes_parquet = [](const TaskSpec& task) { return task.sink && !task.sink->parquet.empty(); };
-  return has_external_ends(job.graph) || std::ranges::any_of(job.graph.tasks, writes_parquet);
-}
-
-const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
-  if (task.value >= job.graph.tasks.size() || !job.graph.tasks[task.value].sink) return nullptr;
-  if (!writes_file(job.graph.tasks[task.value])) return nullptr;
-  if (job.graph.tasks[task.value].sink->refused) return job.quarantine ? &*job.quarantine : nullptr;
-  const std::string& path = job.graph.tasks[task.value].sink->path;
-  const auto output =
-      std::find_if(job.outputs.begin(), job.outputs.end(), [&](const JobOutput& known) { return known.name == path; });
-  return output == job.outputs.end() ? nullptr : &*output;
-}
-
-Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task) {
-  return derived_uuid(absl::StrCat(job, "/sink/", layout, ".", task));
-}
 
 // What decode_job() promises of a job.
-static bool is_whole(const SubmittedJob& job) {
+bool is_whole(const SubmittedJob& job) {
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (job.graph.source_of(input).connector != "hydfs" && job.graph.source_of(input).names.empty()) return false;
   if (!is_sound(job.graph) || !cover(job.processes, job.graph) || job.inputs.size() != job.graph.files.size())
@@ -219,6 +104,8 @@ static bool is_whole(const SubmittedJob& job) {
   for (uint32_t task = 0; task < job.graph.tasks.size(); ++task)
     if (writes_file(job.graph.tasks[task]) && output_of(job, TaskId(task)) == nullptr) return false;
   if (job.environment.sealed_values.size() != job.environment.variables.size()) return false;
+  for (const RemovedSink& sink : job.removed_sinks)
+    if (sink.group >= job.former.size() || find_sink(sink.connector) == nullptr) return false;
   const bool has_tasks = std::all_of(job.former.begin(), job.former.end(),
                                      [](uint32_t tasks) { return tasks > 0 && tasks <= kKeyGroups; });
   const size_t groups = group_sizes(job.graph).size();
@@ -227,38 +114,66 @@ static bool is_whole(const SubmittedJob& job) {
   return has_tasks && job.origins.size() == groups && job.origins[0] == 0 && std::ranges::all_of(job.origins, is_known);
 }
 
+StatusOr<SubmittedJob> decode_numbered_job(std::string_view bytes) {
+  stored::Job message;
+  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return damaged_job();
+  SubmittedJob job;
+  const std::string stored_plan = message.plan();
+  message.clear_plan();
+  JobCopier<false> loader;
+  loader.message(job, message);
+  if (loader.has_unknown_fields) return job_of_newer_version();
+  if (!loader.is_valid) return damaged_job();
+  RS_ASSIGN_OR_RETURN(plan, decode_plan(stored_plan));
+  if (!has_cluster_connectors(plan.graph)) return job_of_newer_version();
+  job.is_numbered = true;
+  job.graph = std::move(plan.graph);
+  job.stages = std::move(plan.stages);
+  for (const InputFile& file : job.graph.files) job.inputs.push_back(file.id);
+  return job;
+}
+}  // namespace
+
+Status damaged_job() { return make_error(ErrorId::kStateDamaged, "could not decode the job specification"); }
+
+Status job_of_newer_version() {
+  return make_error(ErrorId::kJournalFormat, "the job was submitted to nodes of a newer version",
+                    {{"next", "run the same version on all nodes of the cluster"}});
+}
+
+const JobOutput* output_of(const SubmittedJob& job, const TaskSpec& task) {
+  if (!task.sink || !writes_file(task)) return nullptr;
+  if (task.sink->refused) return job.quarantine ? &*job.quarantine : nullptr;
+  const std::vector<JobOutput>& outputs = task.sink->branch_id == 0 ? job.outputs : job.branch_outputs;
+  const auto output = std::ranges::find(outputs, task.sink->path, &JobOutput::name);
+  return output == outputs.end() ? nullptr : &*output;
+}
+
+const JobOutput* output_of(const SubmittedJob& job, TaskId task) {
+  return task.value < job.graph.tasks.size() ? output_of(job, job.graph.tasks[task.value]) : nullptr;
+}
+
+Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task) {
+  return derived_uuid(absl::StrCat(job, "/sink/", layout, ".", task));
+}
+
 std::string encode_job(const SubmittedJob& job) {
   RS_CHECK(is_whole(job), "what is submitted can run, and its inputs and outputs have their ids");
-  std::string bytes(1, format_for(job));
-  StructWriter writer(&bytes);
+  RS_CHECK(job.is_numbered || !needs_release_7(job), "the format can hold the job");
+  if (!job.is_numbered) return encode_released_job(job);
   SubmittedJob fields = job;
-  const char format = bytes.front();
-  std::vector<uint32_t> sharing;
-  if (format >= kWithRows) sharing = remove_shared_operators(&fields.graph.tasks);
-  fields_in_format(format, fields, writer);
-  if (format >= kWithRows) writer(sharing);
-  return bytes;
+  stored::Job message;
+  JobCopier<true>().message(fields, message);
+  for (size_t i = 0; i < job.inputs.size(); ++i) fields.graph.files[i].id = job.inputs[i];
+  message.set_plan(encode_plan({std::move(fields.graph), std::move(fields.stages)}));
+  return kNumberedFormat + message.SerializeAsString();
 }
 
 StatusOr<SubmittedJob> decode_job(std::string_view bytes) {
-  if (!bytes.empty() && bytes.front() > kWithRejected) return of_newer_version();
-  SubmittedJob job;
-  ByteReader in(bytes);
-  const char format = in.fixed<char>();
-  StructReader reader(&in);
-  fields_in_format(format, job, reader);
-  std::vector<uint32_t> sharing;
-  if (format >= kWithRows) reader(sharing);
-  if (reader.ok() && in.done()) RS_RETURN_IF_ERROR(check_operators(job.graph));
-  if (reader.ok() && in.done() && format >= kWithExternal && !has_cluster_connectors(job.graph))
-    return of_newer_version();
-  if (!reader.ok() || !in.done() || !restore_shared_operators(sharing, &job.graph.tasks) || format != format_for(job) ||
-      !is_whole(job))
-    return make_error(ErrorId::kStateDamaged, "could not decode the job specification");
-  if (!has_cluster_connectors(job.graph)) return of_newer_version();
-  for (size_t i = 0; i < job.inputs.size(); ++i) job.graph.files[i].id = job.inputs[i];
-  for (TaskSpec& task : job.graph.tasks)
-    if (task.sink) task.sink->rejects_rows = find_sink(task.sink->connector)->rejects_rows;
-  return job;
+  if (!bytes.empty() && bytes.front() > kNumberedFormat) return job_of_newer_version();
+  RS_ASSIGN_OR_RETURN(
+      job, bytes.starts_with(kNumberedFormat) ? decode_numbered_job(bytes.substr(1)) : decode_released_job(bytes));
+  if (!is_whole(job)) return damaged_job();
+  return std::move(job);
 }
 }  // namespace rs

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/uuid.h"
 #include "engine/graph.h"
+#include "plan/bind/stage_output.h"
 
 namespace rs {
 struct ShippedProgram {
@@ -43,6 +44,13 @@ struct JobOutput {
   uint64_t begin = 0;  // its size at submission: what the job writes stands behind it
 };
 
+// The sink of a branch that an update has removed. Its writers are closed with the logs of the previous layout.
+struct RemovedSink {
+  uint32_t group = 0;  // In that layout.
+  std::string connector, path, config, partitioning;
+  std::optional<JobOutput> output = {};
+};
+
 struct SubmittedJob {
   std::string id;    // "j12"
   std::string text;  // as it was typed
@@ -64,8 +72,15 @@ struct SubmittedJob {
   // For each of its groups, the index in `former` of the group that it continues, or kNewGroup. Empty: each group
   // continues the one with the same index, as after a rescale.
   std::vector<uint32_t> origins = {};
-  std::string planned_text = {};  // Only with joins: the job as the node has planned it, after the client's uploads.
-  std::string header = {};        // Of a csv: sink. The submitter has written it, and only format 6 keeps it.
+  std::string planned_text =
+      {};  // Only with several pipelines: the job as the node has planned it, after the client's uploads.
+  std::string header = {};   // Of the last sink, if that is csv:. The submitter has written it.
+  bool former_ends = false;  // See JobSpec.
+  // It is stored with numbered fields, which older nodes cannot read. Only that form has the members after this one.
+  bool is_numbered = false;
+  std::vector<JobOutput> branch_outputs = {};  // The files that the sinks of branches write.
+  std::vector<RemovedSink> removed_sinks = {};
+  std::vector<TappableStage> stages = {};  // Empty if they would repeat large tables.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";
@@ -76,19 +91,15 @@ inline std::string quarantine_name(const std::string& job) { return std::string(
 inline bool writes_file(const TaskSpec& task) {
   return task.sink && task.sink->connector == "hydfs" && task.sink->partitioning.empty();
 }
+const JobOutput* output_of(const SubmittedJob& job, const TaskSpec& task);
 const JobOutput* output_of(const SubmittedJob& job, TaskId task);  // Null unless the task is such a sink.
 
 // The id under which a sink of this layout writes, in all its incarnations.
 Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task);
 
-// True if the plan uses a feature that nodes of earlier releases cannot read (docs/formats/job.md).
-bool needs_format_5(const SubmittedJob& job);
-// True if the plan uses a feature that nodes without the row engine cannot read (ClusterNode::lacks_rows).
-bool needs_release_2(const SubmittedJob& job);
-// True if the plan has windows, joins, expiry, partitioned output or a memory limit (ClusterNode::lacks_time).
-bool needs_release_3(const SubmittedJob& job);
-// True if the plan has a source or sink in another system, or writes Parquet (ClusterNode::lacks_connectors).
-bool needs_release_5(const SubmittedJob& job);
+Status damaged_job();
+Status job_of_newer_version();
+
 std::string encode_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_job(std::string_view bytes);  // kStateDamaged; kFailedPrecondition: of a newer version
 }  // namespace rs

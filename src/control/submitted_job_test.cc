@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "control/added_quarantine.h"
 #include "control/layout.h"
+#include "control/released/job_formats.h"
 #include "operators/grep/grep.h"
 #include "plan/plan.h"
 

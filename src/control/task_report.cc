@@ -10,8 +10,25 @@
 
 namespace rs {
 namespace {
+// The stages of a group in a job with branches. Each stage of a branch follows the name of that branch.
+std::string steps_of_branches(const SubmittedJob& job, TaskId first) {
+  const auto group = std::ranges::count_if(std::span(job.graph.tasks).first(first.value), begins_group);
+  std::vector<std::string> steps = job.graph.tasks[first.value].stages;
+  auto step = steps.begin();
+  for (const TappableStage& stage : std::span(job.stages).subspan(1)) {
+    if (stage.number() != group || step == steps.end()) continue;
+    if (const size_t slash = stage.name.rfind('/'); slash != std::string::npos)
+      step->insert(0, "[" + stage.name.substr(0, slash) + "] ");
+    ++step;
+  }
+  return absl::StrJoin(steps, " | ");
+}
+
 std::string operation_of(const TaskSpec& task) {
-  if (task.sink) return "> " + (writes_file(task) ? task.sink->path : task.sink->connector + ":" + task.sink->path);
+  if (task.sink)
+    return "> " + (writes_file(task) || task.sink->mode != SinkMode::kToken
+                       ? task.sink->path
+                       : task.sink->connector + ":" + task.sink->path);
   return task.in.empty() && task.stages.empty() ? "read" : absl::StrJoin(task.stages, " | ");
 }
 
@@ -89,10 +106,14 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process) {
   const TaskSpec& task = job.graph.tasks[first.value];
   const auto& sink = job.graph.tasks[job.processes[process.value].back().value].sink;
   ProcessReport report{.job = job.id, .process = process, .stage = stages[first.value]};
-  report.operation = operation_of(task);
+  report.operation = task.forks.empty() || job.stages.empty()
+                         ? operation_of(task)
+                         : steps_of_branches(job, TaskId(first.value - task.number));
   report.writes_output = sink && !sink->refused;
   ProcessMetrics metrics{.is_quarantine = sink && sink->refused, .rescalable = check_rescalable(task).ok()};
   if (task.kind == TaskKind::kSource) metrics.input = inputs_text(job.graph);
+  if (sink && sink->branch_id != 0)
+    metrics.input = (sink->mode == SinkMode::kToken ? sink->connector : "file") + ":" + sink->path;
   for (uint32_t other = 0; other < job.processes.size(); ++other) {
     if (stages[job.processes[other][0].value] != report.stage) continue;
     ++metrics.stage_tasks;

@@ -10,7 +10,7 @@ Status needs_state(const char* why, const char* next = "add --state NAME") {
 }
 
 Status check_without_state(const RunOptions& options) {
-  if (options.job.unbounded() && options.job.sink.is_local_file())
+  if (options.job.unbounded() && options.job.any_sink(&SinkSpec::is_local_file))
     return needs_state(
         "writing an unbounded input to a file requires --state, because the output is committed incrementally");
   if (options.fresh) return needs_state("--fresh requires --state", "omit --fresh, or add --state NAME");

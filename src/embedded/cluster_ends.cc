@@ -17,7 +17,9 @@ namespace {
 constexpr int64_t kResolveNapNs = 200'000;
 constexpr int64_t kClosingNs = 2 * kSecond;
 
-Uuid writer_of_run(uint64_t job_id) { return derived_uuid(absl::StrCat("run/", job_id)); }
+Uuid writer_of_run(uint64_t job_id, uint64_t branch_id) {
+  return derived_uuid(absl::StrCat("run/", job_id ^ branch_id));
+}
 }  // namespace
 
 Uuid ClusterEnds::new_id() {
@@ -65,7 +67,9 @@ ExternalEnds& ClusterEnds::external() {
 Status ClusterEnds::check_external(const JobSpec& job) {
   for (size_t input = 0; input < job.inputs(); ++input)
     if (job.source_of(input).is_external()) RS_RETURN_IF_ERROR(external().check_source(job.source_of(input)));
-  return job.sink.is_external() ? external().resolve_sink(job, true).status() : Ok();
+  for (const uint32_t branch : job.sinks())
+    if (job.sink_of(branch).is_external()) RS_RETURN_IF_ERROR(external().resolve_sink(job, branch, true).status());
+  return Ok();
 }
 
 Status ClusterEnds::resolve_sources(StateJob* record) {
@@ -85,15 +89,11 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
   return Ok();
 }
 
-Status ClusterEnds::resolve_sink(const JobSpec& job, StateJob* record) {
-  const SinkSpec& sink = job.sink;
-  if (sink.is_external()) {
-    RS_ASSIGN_OR_RETURN(config, external().resolve_sink(job, false));
-    record->sink_config = std::move(config);
-    return Ok();
-  }
-  RS_ASSIGN_OR_RETURN(header, sink_header(job));
-  if (!sink.on_cluster()) return Ok();
+StatusOr<std::string> ClusterEnds::resolve_sink(const JobSpec& job, uint32_t branch, StateJob* record) {
+  const SinkSpec& sink = job.sink_of(branch);
+  if (sink.is_external()) return external().resolve_sink(job, branch, false);
+  if (!sink.on_cluster()) return "";
+  RS_ASSIGN_OR_RETURN(header, sink_header(job, branch));
   for (size_t number = 0; number < options_.job.inputs(); ++number)
     for (const InputFile& input : record->input(number).files)
       if (sink.scheme == options_.job.source_of(number).scheme && input.path == sink.path)
@@ -104,14 +104,17 @@ Status ClusterEnds::resolve_sink(const JobSpec& job, StateJob* record) {
     RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call));
   }
   const auto resolve = [&sink](Resolver* resolver) { return sink.connector().resolve(sink, resolver); };
-  RS_ASSIGN_OR_RETURN(config, wait_for(resolve, kNever));
-  record->sink_config = std::move(config);
-  return Ok();
+  return wait_for(resolve, kNever);
 }
 
-ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threads, const StateJob& record) const {
+ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
+                                  const Graph& graph) const {
+  std::vector<Uuid> writers;
+  writers.reserve(graph.tasks.size());
+  for (const TaskSpec& task : graph.tasks)
+    writers.push_back(writer_of_run(record.job_id, task.sink ? task.sink->branch_id : 0));
   return {.storage = storage,
-          .writer_of = [job_id = record.job_id](TaskId) { return writer_of_run(job_id); },
+          .writer_of = [writers](TaskId task) { return writers.at(task.value); },
           .label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name(),
           .temporary = !options_.state,
           .external = threads != nullptr ? own_access(threads) : ExternalAccess(),
@@ -123,7 +126,8 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
 void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {
   if (find_sink(sink.connector)->external != nullptr) return end_external_sink(sink.config, watch_.warn);
   if (!sink.partitioning.empty()) return;
-  const storage::Request close = find_sink(sink.connector)->close(sink, {writer_of_run(job_id), UINT64_MAX});
+  const storage::Request close =
+      find_sink(sink.connector)->close(sink, {writer_of_run(job_id, sink.branch_id), UINT64_MAX});
   const auto resolve = [&close](Resolver* resolver) { return resolver->ask<storage::WriterState>(close); };
   wait_for(resolve, kClosingNs).IgnoreError();
 }

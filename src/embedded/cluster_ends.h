@@ -15,18 +15,20 @@ class ClusterEnds {
  public:
   ClusterEnds(const RunOptions& options, const RunWatch& watch, io::Clock* clock, io::Random* random)
       : options_(options), watch_(watch), clock_(*clock), random_(*random) {}
-  bool exist() const { return options_.job.reads_cluster() || options_.job.sink.on_cluster(); }
+  bool exist() const { return options_.job.reads_cluster() || options_.job.any_sink(&SinkSpec::on_cluster); }
 
   // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
   Status resolve_sources(StateJob* record);
-  // Creates the output if it is missing, with the header of a csv: sink. `job` has its tables.
-  Status resolve_sink(const JobSpec& job, StateJob* record);
+  // Creates the output of one of the job's sinks if it is missing, with the header of a csv: sink, and returns its
+  // config. `job` has its tables, and `record` its resolved sources.
+  StatusOr<std::string> resolve_sink(const JobSpec& job, uint32_t branch, StateJob* record);
   Status check_external(const JobSpec& job);  // Tries the ends in other systems, and creates nothing.
   ExternalEnds& external();
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
   StatusOr<StorageCall> connect();
 
-  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record) const;
+  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
+                       const Graph& graph) const;
   // Frees what the cluster keeps for the sink of a job that will never write again. A failure is no error.
   void close_writer(const SinkSpecPhysical& sink, uint64_t job_id);
 

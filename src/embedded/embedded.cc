@@ -63,6 +63,9 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
       const std::optional<SinkSpecPhysical>& sink = graph_->tasks[t].sink;
       if (sink && sink->refused && sink->mode == SinkMode::kStream)
         own.stream_out = &late_rows_.emplace(sink->path, world.directory);
+      if (const auto& devices = job_->world_.devices;
+          sink && !sink->refused && !sink->path.empty() && devices.contains(sink->branch_id))
+        own.stream_out = devices.at(sink->branch_id);
       own.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch)).get();
       tasks_[t] = make_task(*graph_, TaskId(t), self, own, woken);
     }
@@ -73,7 +76,8 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
 
   void send(TaskId to, Incarnation, Message message) override {
     if (const Data* data = output != nullptr ? std::get_if<Data>(&message.body) : nullptr)
-      if (const auto& sink = graph_->tasks[to.value].sink; sink && !sink->refused) output->add(data->chunk);
+      if (const auto& sink = graph_->tasks[to.value].sink; sink && !sink->refused && sink->branch_id == 0)
+        output->add(data->chunk);
     tasks_[to.value]->post(std::move(message));
     runner_->wake(tasks_[to.value].get());
   }
@@ -224,6 +228,11 @@ void EmbeddedJob::take(const JobEvent& event) {
   if (stream && event.why.code() == absl::StatusCode::kUnavailable) {
     if (event.segment < programs_.size()) return end_segment(event.segment);  // it wants no more: its exit code decides
     if (signals_seen_ == 0) end_ = RunEnd::kReaderGone;                       // Ctrl-C ends our reader too.
+    const auto is_branch = [](const TaskSpec& task) { return task.sink && task.sink->branch_id != 0; };
+    if (signals_seen_ == 0 && std::ranges::any_of(segment.graph().tasks, is_branch))
+      return fail(make_error(ErrorId::kIo,
+                             "the reader of one output has left, so the job's other outputs are incomplete",
+                             {{"next", "read that output to its end, or write it to a file"}}));
     return stop_all();
   }
   fail(event.why);
@@ -473,6 +482,8 @@ StatusOr<RunReport> EmbeddedJob::report() const {
       report.missing_numbers += task->counters().missing_numbers.get();
       report.retries += task->counters().retries.get();
       const TaskSpec& spec = segment->graph().tasks[task->id().value];
+      if (spec.sink && !spec.sink->refused)
+        report.sink_tuples[spec.sink->branch_id] = task->counters().tuples_out.get();
       if (spec.kind == TaskKind::kSink && spec.sink->refused) {
         const uint64_t refused = task->counters().tuples_out.get();
         if (refused > 0 && report.time.late_rows > 0 && segment->has_kept_late_rows())

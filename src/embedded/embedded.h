@@ -28,9 +28,10 @@ struct EmbeddedWorld {
   std::function<void()> close_logs;  // tasks may still run: they append in vain
   io::File* stream_in = nullptr;
   io::File* stream_out = nullptr;
-  uint64_t start_number = 1;       // rises with each start of a state
-  bool drains = false;             // takes nothing in, and ends when all that it has begun has settled
-  bool line_by_line = false;       // Whole-stream programs are told not to buffer.
+  std::map<uint64_t, io::File*> devices = {};  // For the sinks that write to one, by SinkSpecPhysical::branch_id.
+  uint64_t start_number = 1;                   // rises with each start of a state
+  bool drains = false;                         // takes nothing in, and ends when all that it has begun has settled
+  bool line_by_line = false;                   // Whole-stream programs are told not to buffer.
   bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
   std::function<int()> signals;    // how many INT or TERM came so far
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.

@@ -33,7 +33,8 @@ ExternalAccess own_access(io::CallThreads* threads) {
 }
 
 ExternalEnds::ExternalEnds(std::string name, bool only_checks, io::Clock* clock, io::Random* random)
-    : job_{.name = std::move(name),
+    : random_(*random),
+      job_{.name = std::move(name),
            .access = own_access(nullptr),
            .wall_ns = clock->wall_ns(),
            .only_checks = only_checks} {
@@ -57,11 +58,15 @@ Status ExternalEnds::check_source(const SourceSpec& source) {
       [address = SourceAddress(source), shared] { return resolve_external(address, false, shared).status(); });
 }
 
-StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, bool only_checks) {
+StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t branch, bool only_checks) {
   ExternalJob shared = job_;
+  if (branch != 0) {  // Two sinks on one server must not share their records of progress.
+    const uint64_t high = random_.next();
+    shared.id = random_uuid(high, random_.next());
+  }
   shared.only_checks = only_checks;
-  RS_ASSIGN_OR_RETURN(content, sink_content(job));
-  return call_until_signal([address = sink_to_resolve(job), content = std::move(content), shared] {
+  RS_ASSIGN_OR_RETURN(content, sink_content(job, branch));
+  return call_until_signal([address = sink_to_resolve(job, branch), content = std::move(content), shared] {
     return resolve_external(address, content, shared);
   });
 }

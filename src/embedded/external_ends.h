@@ -19,10 +19,11 @@ class ExternalEnds {
   StatusOr<ExternalInput> resolve(const SourceSpec& source);  // Each source is asked only once.
   Status check_source(const SourceSpec& source);              // Also tests what the job will need later.
   // With `only_checks`, nothing is created.
-  StatusOr<std::string> resolve_sink(const JobSpec& job,
+  StatusOr<std::string> resolve_sink(const JobSpec& job, uint32_t branch,
                                      bool only_checks);  // REQUIRES: the job's tables have been recognized.
 
  private:
+  io::Random& random_;
   ExternalJob job_;
   std::map<std::string, ExternalInput> inputs_;  // By the text of the source.
 };

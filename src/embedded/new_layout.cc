@@ -50,12 +50,13 @@ class LayoutWriter {
     return Ok();
   }
 
-  Status sink(TaskId before, TaskId now) {
-    if (move_.now.tasks[now.value].sink->mode == SinkMode::kToken) {  // Its last token is of this epoch or older.
-      const SyncedRecord synced{.tuples = move_.tuples_out, .inbox = {.last = last_}};
-      return write_synced(now, synced);
-    }
-    StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(before), reader(), &journal_);
+  // A sink that an update has added has no predecessor, and begins after the last epoch.
+  Status sink(std::optional<TaskId> before, TaskId now) {
+    const SinkSpecPhysical& sink = move_.now.tasks[now.value].sink.value();
+    if (!before) return write_synced(now, {.inbox = {.last = last_}});
+    if (sink.mode == SinkMode::kToken)  // Its last token is of this epoch or older.
+      return write_synced(now, {.tuples = move_.sink_tuples.at(sink.branch_id), .inbox = {.last = last_}});
+    StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(*before), reader(), &journal_);
     if (!history.ok()) return history.status();
     if (!history->synced || history->synced->inbox.last != last_)
       return make_error(ErrorId::kStateDamaged, "the output's log and the stages' logs end at different epochs");
@@ -131,6 +132,8 @@ bool is_added_quarantine_log(TaskId in_journal) {
   return (in_journal.value & kAddedQuarantineLog) == kAddedQuarantineLog;
 }
 
+uint32_t log_of_sink(uint32_t layout, TaskId task) { return layout << kTaskBits | task.value; }
+
 LayoutLogs::LayoutLogs(Journal* journal, uint32_t layout, const Graph& graph)
     : journal_(*journal), layout_(layout), sources_(static_cast<uint32_t>(graph.sources.size())) {
   if (has_added_quarantine(graph)) added_quarantine_ = TaskId(static_cast<uint32_t>(graph.tasks.size() - 1));
@@ -173,8 +176,7 @@ StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal) {
     if (kind == TaskKind::kDurable)
       RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group]));
     if (kind != TaskKind::kSink) continue;
-    RS_CHECK(origin.has_value(), "a state keeps its outputs");
-    RS_RETURN_IF_ERROR(writer.sink(before[*origin][0], now[group][0]));
+    RS_RETURN_IF_ERROR(writer.sink(origin ? std::optional(before[*origin][0]) : std::nullopt, now[group][0]));
   }
   return next;
 }

@@ -2,6 +2,7 @@
 // for the new ones. Each layout has its own logs, except for the sources, whose number never changes.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -12,6 +13,8 @@
 namespace rs {
 // The log of an added quarantine has a reserved number, so that the highest of the others is always the result's sink.
 bool is_added_quarantine_log(TaskId in_journal);
+
+uint32_t log_of_sink(uint32_t layout, TaskId task);  // The number in the journal of a sink of the result.
 
 class LayoutLogs final : public LogStore {
  public:
@@ -37,8 +40,8 @@ struct LayoutMove {
   const std::vector<std::optional<uint32_t>>& origins;  // JobChange::groups
   uint32_t layout;                                      // the present one
   Incarnation writer;
-  uint64_t tuples_out = 0;     // That the job has written so far.
-  Scratch* scratch = nullptr;  // For the state of one task at a time. Null: it stays in memory.
+  std::map<uint64_t, uint64_t> sink_tuples = {};  // See RunReport.
+  Scratch* scratch = nullptr;                     // For the state of one task at a time. Null: it stays in memory.
 };
 // Writes the logs of the next layout, and returns its number. All of the job must have settled (TaskCounters::settled).
 // Nothing of the present layout changes: the caller records the new one once the journal is durable.

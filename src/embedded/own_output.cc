@@ -28,32 +28,35 @@ bool appended_to(const io::FileStat& found, OutputFile which, StateFolder* state
 
 Status note_output(const StateJob& record, StateFolder* state, io::Directory* directory) {
   if (!record.quarantine.empty())
-    RS_RETURN_IF_ERROR(note(record.quarantine, OutputFile::kQuarantine, state, directory));
-  return record.final_values || record.sink_path.empty()
-             ? Ok()
-             : note(record.sink_path, OutputFile::kResult, state, directory);
+    RS_RETURN_IF_ERROR(note(record.quarantine, {.is_quarantine = true}, state, directory));
+  for (const StateSink& sink : record.sinks())
+    if (!sink.final_values && !sink.path.empty())
+      RS_RETURN_IF_ERROR(note(sink.path, {.sink = sink.id}, state, directory));
+  return Ok();
 }
 
-bool wrote_output(const StateJob& record, StateFolder* state, io::Directory* directory) {
-  const StatusOr<io::FileStat> found = directory->stat(record.sink_path);
+bool wrote_output(const StateSink& sink, StateFolder* state, io::Directory* directory) {
+  const StatusOr<io::FileStat> found = directory->stat(sink.path);
   if (found.ok() && found->type == io::FileStat::Type::kDirectory) {
-    const std::optional<OutputRecord> noted = state->output(OutputFile::kResult).value_or(std::nullopt);
+    const std::optional<OutputRecord> noted = state->output({.sink = sink.id}).value_or(std::nullopt);
     return noted && noted->inode == found->inode;
   }
   if (!found.ok() || found->type != io::FileStat::Type::kRegular) return false;
-  if (!record.final_values)  // a new file may have got the inode of one that was removed
-    return appended_to(*found, OutputFile::kResult, state) && found->size >= synced_length(state->path(), directory);
-  const std::optional<FinalRecord> result = final_result(state->path(), directory);
+  if (!sink.final_values)  // a new file may have got the inode of one that was removed
+    return appended_to(*found, {.sink = sink.id}, state) &&
+           found->size >= synced_length(state->path(), sink.log, directory);
+  const std::optional<FinalRecord> result = final_result(state->path(), sink.log, directory);
   return result && result->inode == found->inode && result->length == found->size;
 }
 
 bool wrote_quarantine(const StateJob& record, StateFolder* state, io::Directory* directory) {
   const StatusOr<io::FileStat> found = directory->stat(record.quarantine);
   return !record.quarantine.empty() && found.ok() && found->type == io::FileStat::Type::kRegular &&
-         appended_to(*found, OutputFile::kQuarantine, state);
+         appended_to(*found, {.is_quarantine = true}, state);
 }
 
 void remove_kept_result(const StateJob& record, io::Directory* directory) {
-  if (!record.sink_path.empty()) remove_unpublished(record.sink_path, record.job_id, directory);
+  for (const StateSink& sink : record.sinks())
+    if (!sink.path.empty()) remove_unpublished(sink.path, record.job_id, directory);
 }
 }  // namespace rs

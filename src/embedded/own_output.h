@@ -9,7 +9,7 @@ namespace rs {
 Status note_output(const StateJob& record, StateFolder* state, io::Directory* directory);
 
 // Is what stands at the output the file that the state wrote? False if it can't be shown: who asks would remove it.
-bool wrote_output(const StateJob& record, StateFolder* state, io::Directory* directory);
+bool wrote_output(const StateSink& sink, StateFolder* state, io::Directory* directory);
 
 // The same of the file with refused lines.
 bool wrote_quarantine(const StateJob& record, StateFolder* state, io::Directory* directory);

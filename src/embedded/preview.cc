@@ -49,6 +49,11 @@ StatusOr<JobPlan> plan_preview(JobSpec job, const std::vector<std::string>& samp
   }
   for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
   job.sink = {.json = job.sink.json};
+  for (size_t i = 0; i < job.branches.size(); ++i) {  // A preview shows only the last sink.
+    job.branches[i].sink = {};
+    job.branches[i].sink.scheme = "file";
+    job.branches[i].sink.path = absl::StrCat("branch-", i);
+  }
   job.describes_outputs = true;
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, first, options));
   for (Graph& segment : plan.segments) {

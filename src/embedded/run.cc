@@ -20,25 +20,24 @@
 #include "embedded/run_advice.h"
 #include "embedded/run_inputs.h"
 #include "embedded/run_outputs.h"
+#include "embedded/run_programs.h"
+#include "embedded/run_sinks.h"
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
-#include "engine/program_error.h"
 #include "engine/spill/budget.h"
 #include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
-#include "io/real/find_program.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "io/surroundings.h"
 #include "plan/bind/external_plan.h"
-#include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
 #include "plan/plan.h"
-#include "plan/syntax/job_text.h"
+#include "plan/stored/stored_plan.h"
 #include "plan/table/parquet_ends.h"
+#include "plan/update/continued_clocks.h"
 #include "plan/update/identity.h"
 
 namespace rs {
@@ -49,24 +48,6 @@ RunOptions with_memory(RunOptions options) {
   return options;
 }
 
-std::vector<ProgramSpec> all_programs(const JobPlan& plan) {
-  std::vector<ProgramSpec> programs = plan.programs;
-  for (const Graph& segment : plan.segments) {
-    for (const TaskSpec& task : segment.tasks) {
-      if (task.program && begins_group(task)) programs.push_back(*task.program);
-    }
-  }
-  return programs;
-}
-
-Status check_programs_exist(const JobPlan& plan) {
-  for (const ProgramSpec& program : all_programs(plan)) {
-    const Status found = io::find_program(program.argv[0]).status();
-    if (!found.ok()) return program_not_started(program, found);
-  }
-  return Ok();
-}
-
 // Replaces the advice of check_same_job() for a state that cannot be updated.
 Status without_update_advice(const Status& changed) {
   ErrorReport report = report_of(changed);
@@ -74,16 +55,6 @@ Status without_update_advice(const Status& changed) {
   report.details.back().second =
       "run the original job, choose another --state and output, or discard the state and its output with --fresh";
   return make_error(report.row->id, report.message, report.details);
-}
-
-// True if sort or an aggregate holds the result back until the input ends.
-bool answers_at_the_end(const JobPlan& plan) {
-  for (const Graph& segment : plan.segments) {
-    for (const TaskSpec& task : segment.tasks) {
-      if (task.fold && !task.emit_changes && !(segment.has_watermarks && task.fold->traits().passes_rows)) return true;
-    }
-  }
-  return std::any_of(plan.programs.begin(), plan.programs.end(), [](const auto& program) { return program.spills; });
 }
 
 // One run, in the order in which things are looked at (run_site.h) and taken. Nothing is written before everything was
@@ -100,6 +71,7 @@ class EmbeddedRun {
         site_(options_, directory_.get()),
         cluster_(options_, watch, clock_.get(), random_.get()),
         inputs_({options_, watch, site_, cluster_, *directory_}, &record_),
+        sinks_(options_, site_, &cluster_, random_.get(), &record_),
         outputs_(options_, watch, &site_, directory_.get(), random_.get()) {}
 
   StatusOr<RunReport> run() {
@@ -110,7 +82,8 @@ class EmbeddedRun {
     if (finished_ && updates_)
       return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
                         {{"next", "replace --update with --fresh to run the new job on all of the input"}});
-    if (finished_ && !site_.output_exists && site_.job.sink.is_local_file() && site_.job.sink.partitions.empty())
+    if (finished_ && !site_.outputs.back().exists && site_.job.sink.is_local_file() &&
+        site_.job.sink.partitions.empty())
       return finished_without_output(site_.job.sink.path);
     if (finished_) {
       RunReport report{.end = RunEnd::kAlreadyFinished,
@@ -130,7 +103,7 @@ class EmbeddedRun {
     inputs_.warn_of_line_ends();
     note_limits();
     quarantines_ = plan_.quarantines();
-    RS_RETURN_IF_ERROR(outputs_.lock_further_quarantines(quarantines_));
+    RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
     RS_RETURN_IF_ERROR(keep_earlier_quarantines());
     if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
@@ -139,16 +112,14 @@ class EmbeddedRun {
       const Graph before = plan_.segments[0];
       StatusOr<RunReport> report = drain();
       if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
-      if (report.ok() && report->end == RunEnd::kFinished && sink_.mode == SinkMode::kToken)
-        cluster_.close_writer(sink_, record_.job_id);
+      if (report.ok() && report->end == RunEnd::kFinished) close_writers(true);
       if (!report.ok() || !settled_) return report;
-      RS_RETURN_IF_ERROR(change_layout(before, report->tuples_out));
+      RS_RETURN_IF_ERROR(change_layout(before, *report));
+      RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
       RS_RETURN_IF_ERROR(begin_ledgers(false));
     }
     StatusOr<RunReport> report = execute();
-    const bool finished = report.ok() && report->end == RunEnd::kFinished;
-    if (sink_.mode == SinkMode::kToken && (finished || (!state_ && site_.job.sink.is_external())))
-      cluster_.close_writer(sink_, record_.job_id);
+    close_writers(report.ok() && report->end == RunEnd::kFinished);
     return report;
   }
 
@@ -160,17 +131,18 @@ class EmbeddedRun {
     if (options_.only_connects) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     if (options_.only_connects) RS_RETURN_IF_ERROR(cluster_.check_external(site_.job));
     Plan plan{.source = inputs_.description(0),
-              .sink = sink_text(),
+              .sink = describe_sink(site_.job, 0),
               .source_tasks = plan_.source_tasks,
               .stages = plan_.stages};
-    plan.delivery = options_.state           ? absl::StrCat("exactly once, state in ", *options_.state)
-                    : !site_.replaces_file() ? "as in a pipe: output already written remains if the job fails"
-                                             : "all or nothing";
+    plan.delivery = options_.state              ? absl::StrCat("exactly once, state in ", *options_.state)
+                    : site_.last_file().empty() ? "as in a pipe: output already written remains if the job fails"
+                                                : "all or nothing";
     const auto table_text = [](const SourceSpec& source) { return source.table ? source.table->description : ""; };
     plan.table = table_text(site_.job.source);
     for (size_t input = 1; input < site_.job.inputs(); ++input)
       plan.joined.push_back({inputs_.description(input), table_text(site_.job.source_of(input))});
     plan.late_rows = plan_.late_rows;
+    plan.branches = describe_branches(site_.job);
     plan.source_outputs = plan_.source_outputs;
     return plan;
   }
@@ -186,7 +158,7 @@ class EmbeddedRun {
 
   // The output is created last, when nothing else can refuse the job any more.
   Status resolve_cluster_ends() {
-    if (!cluster_.exist()) return Ok();
+    if (!cluster_.exist()) return sinks_.resolve_branches(site_.job);
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
@@ -195,7 +167,15 @@ class EmbeddedRun {
       if (source.scheme == "hydfs") source.table.reset();  // A directory may have other files by now.
     }
     RS_RETURN_IF_ERROR(plan());
-    return cluster_.resolve_sink(site_.job, &record_);
+    RS_RETURN_IF_ERROR(sinks_.resolve_branches(site_.job));
+    return sinks_.resolve_last(site_.job);
+  }
+
+  // Without a state, no later start continues the writers of an unfinished job in other systems.
+  void close_writers(bool finished) {
+    for (const SinkSpecPhysical& sink : token_sinks_)
+      if (finished || (!state_ && find_sink(sink.connector)->external != nullptr))
+        cluster_.close_writer(sink, record_.job_id);
   }
 
   // Plans the job as a first start would, and touches nothing.
@@ -272,7 +252,7 @@ class EmbeddedRun {
     record_ = {.job_id = random_->next(),
                .identity = now.text(),
                .line = options_.line,
-               .sink_path = site_.replaces_file() ? site_.job.sink.path : "",
+               .sink_path = site_.last_file(),
                .quarantine = site_.quarantine,
                .max_line_bytes = options_.max_line_bytes,
                .cores = cores(),
@@ -285,9 +265,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
     record_.keeps_late_rows = plan_.segments[0].quarantines_only_late_rows;
-    const SinkSpecPhysical& sink = plan_.segments.back().tasks.back().sink.value();
-    const bool is_parquet_file = sink.mode != SinkMode::kToken && !sink.parquet.empty() && sink.partitioning.empty();
-    record_.final_values = sink.mode == SinkMode::kFinal || is_parquet_file;
+    sinks_.record_plan(plan_.segments.back());
     RS_RETURN_IF_ERROR(inputs_.complete_record(site_.job));
     RS_RETURN_IF_ERROR(outputs_.remove_foreign());
     RS_RETURN_IF_ERROR(pin_tables(fixed_, state_->path(), directory_.get()));
@@ -362,7 +340,7 @@ class EmbeddedRun {
                         absl::StrCat("this state has accepted lines of up to ", largest_line_limit(),
                                      " bytes, so a quarantine cannot be added with a lower limit"),
                         {{"next", absl::StrCat("use --max-line ", largest_line_limit(), "B")}});
-    RS_RETURN_IF_ERROR(outputs_.claim_quarantine());
+    RS_RETURN_IF_ERROR(outputs_.claim(site_.quarantine, site_.quarantine_exists));
     record_.largest_line_limit = 0;
     return state_->save_job(record_);
   }
@@ -385,13 +363,29 @@ class EmbeddedRun {
     PlanOptions options = plan_options();
     options.sources = static_cast<uint32_t>(plan_.segments[0].sources.size());
     options.max_line_bytes = options_.max_line_bytes;
-    const JobIdentity before = identity_of(fixed_, options_.working_directory);
-    RS_ASSIGN_OR_RETURN(next,
-                        plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory,
-                                          [&](const JobSpec& fixed) { return plan_with(fixed, options); }));
-    if (next.plan.keys_of_words && record_.former_text_rules)
-      return update_refused("`words` cannot directly precede this aggregate in a state of an earlier version");
+    JobIdentity before = identity_of(fixed_, options_.working_directory);
+    RS_ASSIGN_OR_RETURN(recorded, parse_identity(record_.identity));
+    before.branches = std::move(recorded.branches);  // Their paths may have been typed in another directory.
+    const auto plan_next = [&] {
+      return plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory,
+                               [&](const JobSpec& fixed) { return plan_with(fixed, options); });
+    };
+    RS_ASSIGN_OR_RETURN(next, plan_next());
+    if (record_.former_text_rules && (next.plan.keys_of_words || job.has_tee_or_union()))
+      return update_refused(next.plan.keys_of_words
+                                ? "`words` cannot directly precede this aggregate in a state of an earlier version"
+                                : "a state of the first release cannot have branches");
     if (updates_) RS_RETURN_IF_ERROR(check_programs_exist(next.plan));
+    for (const StateSink& sink : record_.branches) RS_RETURN_IF_ERROR(outputs_.lock_further({sink.path}));
+    // The outputs of new branches are created only when nothing else can refuse the update.
+    if (const std::vector<RunSite::Output> added = sinks_.added_branches(); !added.empty()) {
+      for (const RunSite::Output& output : added)
+        RS_RETURN_IF_ERROR(outputs_.claim(site_.file_of(output), output.exists));
+      RS_RETURN_IF_ERROR(sinks_.resolve_branches(job));
+      RS_ASSIGN_OR_RETURN(resolved, plan_next());
+      next = std::move(resolved);
+    }
+    continue_clocks(plan_.segments[0], next.change.groups, record_.layout, &next.plan.segments[0]);
     for (const std::string& line : next.change.lines)
       if (updates_) note("update: " + line);
     next_ = std::move(next);
@@ -436,7 +430,7 @@ class EmbeddedRun {
 
   // Moves the state to the tasks of the next plan (new_layout.h). A crash before the job's record is written leaves
   // the state with its old job and its old logs.
-  Status change_layout(const Graph& before, uint64_t tuples_out) {
+  Status change_layout(const Graph& before, const RunReport& drained) {
     RS_CHECK(next_ && settled_, "all recorded epochs are in the output");
     failpoint("layout.drained");
     const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
@@ -447,7 +441,7 @@ class EmbeddedRun {
     const Incarnation writer((*journal)->start_number() << 20);
     Scratch scratch(scratch_options(next_->plan, options_, directory_.get()));
     const StatusOr<uint32_t> next = write_next_layout(
-        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, tuples_out, &scratch},
+        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, drained.sink_tuples, &scratch},
         journal->get());
     (*journal)->close();
     runner->join();
@@ -456,8 +450,14 @@ class EmbeddedRun {
     record_.layout = *next;
     record_.sources = static_cast<uint32_t>(before.sources.size());
     failpoint("layout.written");
+    const std::vector<StateSink> removed = sinks_.record_plan(next_->plan.segments[0]);
     RS_RETURN_IF_ERROR(record_next_job());
     failpoint("layout.recorded");
+    for (const StateSink& sink : removed) {
+      if (!sink.path.empty()) remove_unpublished(sink.path, record_.job_id, directory_.get());
+      for (const SinkSpecPhysical& spec : token_sinks_)
+        if (spec.branch_id == sink.id) cluster_.close_writer(spec, record_.job_id);
+    }
     note(updates_ ? "the update has taken effect" : "the state has been rescaled to the new numbers of tasks");
     plan_ = std::move(next_->plan);
     next_.reset();
@@ -519,7 +519,7 @@ class EmbeddedRun {
                .line = next_ ? record_.line : options_.line,
                .folder = options_.working_directory,
                .state = options_.state.value_or("")};
-    if (site_.replaces_file()) job.output = site_.job.sink.path;
+    job.output = site_.last_file();
     if (finished && !job.output.empty()) {
       job.output_bytes = directory_->stat(job.output).value_or(io::FileStat{}).size;
       job.output_identity = output_fingerprint(job, directory_.get());
@@ -541,7 +541,7 @@ class EmbeddedRun {
     other.joined = recognized.joined;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
-    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ ? fixed_ : site_.job, plan_options()));
+    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ ? fixed_ : site_.job, plan_options(), record_.plan));
     plan_ = std::move(planned);
     return check_further_quarantines();
   }
@@ -563,17 +563,18 @@ class EmbeddedRun {
     options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;
     options.source_config = record_.source_config;
-    options.sink_config = record_.sink_config;
-    options.sink_is_stream = site_.sink_is_stream;
     options.joined = inputs_.joined();
-    const std::string output = site_.replaces_file() ? site_.job.sink.path : "";
+    options.keeps_late_rows = record_.keeps_late_rows;
     if (!record_.quarantine_added)
-      options.late_rows = options_.state ? state_late_rows() : late_rows_path(output, options_.working_directory);
+      options.late_rows =
+          options_.state ? state_late_rows() : late_rows_path(site_.last_file(), options_.working_directory);
     if (updates_ && !record_.quarantine.empty()) options.max_line_bytes = record_.max_line_bytes;
     return options;
   }
 
-  StatusOr<JobPlan> plan_with(const JobSpec& job, const PlanOptions& options) const {
+  // If there is a stored plan, the job gets its tasks.
+  StatusOr<JobPlan> plan_with(const JobSpec& job, PlanOptions options, const std::string& stored = "") const {
+    options.sinks = sinks_.resolved(job);
     StatusOr<JobPlan> plan = plan_job(job, record_.files, options);
     if (!plan.ok()) return plan;
     Graph& graph = plan->segments[0];
@@ -583,19 +584,30 @@ class EmbeddedRun {
       graph.joined[i].find_logs = site_.log_finder(i + 1);
       graph.joined[i].source.skip_missing = options_.skip_missing;
     }
-    if (record_.quarantine_added)
+    if (!stored.empty()) {
+      RS_ASSIGN_OR_RETURN(earlier, decode_plan(stored));
+      use_stored_tasks(std::move(earlier.graph), &graph);
+    }
+    if (record_.quarantine_added && !has_added_quarantine(graph))
       add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan->segments.front());
     quarantine_rejected_rows(&plan->segments.back());
     return plan;
   }
 
-  // Returns null unless the output is a device or a named pipe.
-  StatusOr<std::unique_ptr<io::File>> open_device() {
-    if (!site_.sink_is_stream || !site_.job.sink.is_local_file()) return nullptr;
-    StatusOr<std::unique_ptr<io::File>> opened = directory_->open(site_.job.sink.path, io::OpenMode::kReadWrite);
-    if (!absl::IsPermissionDenied(opened.status())) return opened;
-    return make_error(ErrorId::kOutputDenied, absl::StrCat("could not write the output: ", opened.status().message()),
-                      {{"next", "choose a writable output"}});
+  // Opens the outputs that are devices or named pipes.
+  StatusOr<std::vector<std::unique_ptr<io::File>>> open_devices(EmbeddedWorld* world) {
+    std::vector<std::unique_ptr<io::File>> devices;
+    for (const TaskSpec& task : plan_.segments.back().tasks) {
+      if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kStream || task.sink->path.empty()) continue;
+      StatusOr<std::unique_ptr<io::File>> opened = directory_->open(task.sink->path, io::OpenMode::kReadWrite);
+      if (absl::IsPermissionDenied(opened.status()))
+        return make_error(ErrorId::kOutputDenied,
+                          absl::StrCat("could not write the output: ", opened.status().message()),
+                          {{"next", "choose a writable output"}});
+      RS_RETURN_IF_ERROR(opened.status());
+      world->devices[task.sink->branch_id] = devices.emplace_back(*std::move(opened)).get();
+    }
+    return devices;
   }
 
   struct Clients {
@@ -611,7 +623,7 @@ class EmbeddedRun {
       clients.cluster = std::move(queue);
     }
     if (has_external_end(site_.job)) clients.threads = io::real_call_threads();
-    world->cluster = cluster_.access(clients.cluster.get(), clients.threads.get(), record_);
+    world->cluster = cluster_.access(clients.cluster.get(), clients.threads.get(), record_, plan_.segments.back());
     for (const Graph& segment : plan_.segments)
       RS_RETURN_IF_ERROR(check_external_ends(segment, world->cluster.external.libraries));
     return clients;
@@ -646,14 +658,17 @@ class EmbeddedRun {
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)
       world.retry = {.for_ms = next_ && next_->fallback ? std::nullopt : options_.retry_for_ms};
-    set_up_live_programs(&world);
+    set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {
         for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
       };
     }
-    RS_ASSIGN_OR_RETURN(device, open_device());
-    if (device) world.stream_out = device.get();
+    const auto devices = open_devices(&world);
+    RS_RETURN_IF_ERROR(devices.status());
+    token_sinks_.clear();
+    for (const TaskSpec& task : plan_.segments.back().tasks)
+      if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) token_sinks_.push_back(*task.sink);
     const StatusOr<Clients> cluster = connect_cluster(&world);
     RS_RETURN_IF_ERROR(cluster.status());
     if (state_) {
@@ -673,7 +688,7 @@ class EmbeddedRun {
         return status;
       }
     }
-    sink_ = result_sink(plan_.segments.back()).sink.value();
+
     EmbeddedJob job(std::move(plan_), world, options_, watch_);
     if (Status status = job.start(); !status.ok()) {
       if (journal) journal->close();
@@ -697,30 +712,6 @@ class EmbeddedRun {
     return report;
   }
 
-  // A write for each line is slow, so programs keep their buffers unless somebody may be waiting for single lines.
-  void set_up_live_programs(EmbeddedWorld* world) const {
-    const bool streams_out = site_.sink_is_stream || (site_.job.sink.on_cluster() && !state_);
-    if (streams_out && site_.job.sink.on_cluster()) world->signal_ends_input = true;  // What was read is delivered.
-    // Without a state, the rows of the open windows would otherwise be lost.
-    if (streams_out && !state_ && site_.job.unbounded() && plan_.segments[0].has_watermarks)
-      world->signal_ends_input = true;
-    if (!streams_out || all_programs(plan_).empty()) return;
-    const bool follows = site_.job.unbounded(), paced = options_.rate > 0;
-    const bool piped = site_.job.reads_stdin() && !io::stdin_file();
-    if (!follows && (!(paced || piped) || answers_at_the_end(plan_))) return;
-    RS_CHECK(!state_, "a signal must not end the input of a job that can be resumed");
-    world->signal_ends_input = true;
-    if (plan_.programs.empty()) return;
-    const bool watched = io::look_around().value_or(io::Surroundings{}).stdout_is_terminal;
-    world->line_by_line = follows || paced || watched || !io::stdin_comes_in_bulk();
-  }
-
-  std::string sink_text() const {
-    if (site_.job.sink.connector().takes_rows) return describe_table_sink(site_.job);
-    if (site_.job.sink.is_table()) return table_place(site_.job.sink);
-    return site_.job.sink.scheme + ":" + typed_path(site_.job.sink);
-  }
-
   const RunOptions options_;
   const RunWatch& watch_;
   std::unique_ptr<io::Clock> clock_;
@@ -731,6 +722,7 @@ class EmbeddedRun {
   ClusterEnds cluster_;
   StateJob record_;
   RunInputs inputs_;
+  RunSinks sinks_;
   JobSpec fixed_;                    // The job that the state last ran, with the number of tasks of each stage.
   std::optional<JobSpec> next_job_;  // The job as typed, if the state must change to it first.
   std::optional<StateUpdate> next_;  // That change, once it is planned.
@@ -744,9 +736,9 @@ class EmbeddedRun {
   RunOutputs outputs_;
   std::optional<FinishedRecord> finished_;
   JobPlan plan_;
-  bool adds_quarantine_ = false;  // The state has none yet, and this run gives it one.
-  bool resumed_ = false;          // The state was made by an earlier run.
-  SinkSpecPhysical sink_;         // Of the plan that ran last.
+  bool adds_quarantine_ = false;               // The state has none yet, and this run gives it one.
+  bool resumed_ = false;                       // The state was made by an earlier run.
+  std::vector<SinkSpecPhysical> token_sinks_;  // Of the plan that ran last.
 };
 }  // namespace
 

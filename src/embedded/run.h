@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -104,6 +105,7 @@ struct RunReport {
   TimeReport time = {};
   std::string late_rows_file = {};   // The quarantine that holds the late rows. Empty if they were only counted.
   std::vector<TaskProfile> profile;  // in the order of the job
+  std::map<uint64_t, uint64_t> sink_tuples = {};  // The parts of tuples_out, by SinkSpecPhysical::branch_id.
 };
 
 StatusOr<RunReport> run_job(const RunOptions& options, const RunWatch& watch);
@@ -118,9 +120,11 @@ struct Plan {
   struct Joined {
     std::string source, table;
   };
-  std::vector<Joined> joined = {};        // The same for the second input of each join.
+  std::vector<Joined> joined = {};        // The same for the second input of each join and union.
   std::string late_rows = {};             // The file that would get them. Empty if no row can be late.
   std::vector<Edge> source_outputs = {};  // One for each input.
+  std::vector<Branch> branches = {};      // The name of one that ends in a sink describes that sink.
+  bool may_have_fewer_sources = false;    // A node chooses `source_tasks` when it has found the input.
 };
 StatusOr<Plan> describe_plan(const RunOptions& options);
 }  // namespace rs

@@ -10,10 +10,10 @@ namespace {
 // How to run the job again after a failure without writing any line twice.
 const char* rerun_advice(const RunFacts& run) {
   if (run.options.state) return "run the same command again to resume";
-  if (run.site.job.sink.on_cluster())
+  if (run.site.job.any_sink(&SinkSpec::on_cluster))
     return "run the job again with a new output; the same output would get its lines twice";
-  return run.site.replaces_file() ? "run the same command again to start over; the output is unchanged"
-                                  : "run the same command again to start over; output already written remains";
+  return !run.site.last_file().empty() ? "run the same command again to start over; the output is unchanged"
+                                       : "run the same command again to start over; output already written remains";
 }
 
 bool is_tuple_error(ErrorId id) {
@@ -27,9 +27,9 @@ Status with_append_warning(const Status& status, const RunFacts& run) {
   const ErrorId id = report.row->id;
   const bool starts_over = id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
                            ((is_tuple_error(id) || id == ErrorId::kMemory) && !run.options.state);
-  if (!starts_over || !run.site.job.sink.on_cluster()) return status;
+  if (!starts_over || !run.site.job.any_sink(&SinkSpec::on_cluster)) return status;
   report.details.emplace_back("warning", std::string("lines already written") +
-                                             (run.site.job.sink.is_external() ? "" : " to the cluster") +
+                                             (run.site.job.any_sink(&SinkSpec::is_external) ? "" : " to the cluster") +
                                              " remain, even with --fresh; to start over, use a new output");
   return make_error(id, report.message, report.details);
 }

@@ -1,7 +1,9 @@
 #include "embedded/run_outputs.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/partitioned/partition_writer.h"
@@ -22,12 +24,12 @@ Status is_foreign(const std::string& path) {
 }  // namespace
 
 // The holder of the lock may be dying, so this waits for a moment.
-Status RunOutputs::take(const std::string& path, std::unique_ptr<OutputLock>* held) {
-  RS_CHECK(*held == nullptr, "a file is locked once");
+Status RunOutputs::take(const std::string& path) {
+  if (path.empty() || locks_.contains(path)) return Ok();
   for (int attempt = 1;; ++attempt) {
     StatusOr<std::unique_ptr<OutputLock>> taken = OutputLock::take(path, random_.next(), directory_);
     if (taken.ok()) {
-      *held = *std::move(taken);
+      locks_[path] = *std::move(taken);
       return Ok();
     }
     if (error_id(taken.status()) != ErrorId::kOutputBusy || attempt == kLockAttempts) return taken.status();
@@ -36,37 +38,45 @@ Status RunOutputs::take(const std::string& path, std::unique_ptr<OutputLock>* he
 }
 
 Status RunOutputs::lock() {
-  if (!site_.quarantine.empty()) RS_RETURN_IF_ERROR(take(site_.quarantine, &quarantine_lock_));
-  if (site_.replaces_file()) RS_RETURN_IF_ERROR(take(site_.job.sink.path, &output_lock_));
-  if (site_.replaces_file() && !site_.job.sink.partitions.empty())
-    RS_RETURN_IF_ERROR(directory_->make_shared(site_.job.sink.path));
+  RS_RETURN_IF_ERROR(take(site_.quarantine));
+  for (const RunSite::Output& output : site_.outputs) {
+    const std::string path = site_.file_of(output);
+    RS_RETURN_IF_ERROR(take(path));
+    if (!path.empty() && !site_.sink(output).partitions.empty()) RS_RETURN_IF_ERROR(directory_->make_shared(path));
+  }
   site_.look_again();
   return Ok();
 }
 
-Status RunOutputs::lock_further_quarantines(const std::vector<std::string>& paths) {
-  for (const std::string& path : paths) {
-    if (path != site_.quarantine) RS_RETURN_IF_ERROR(take(path, &further_locks_.emplace_back()));
-  }
+Status RunOutputs::lock_further(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) RS_RETURN_IF_ERROR(take(path));
   return Ok();
 }
 
 Status RunOutputs::check_foreign() const {
-  if (options_.overwrite || (!site_.output_exists && !site_.quarantine_exists)) return Ok();
-  const std::string foreign = !site_.quarantine_exists ? site_.job.sink.path
-                              : !site_.output_exists   ? site_.quarantine
-                                                       : site_.job.sink.path + " and " + site_.quarantine;
-  return is_foreign(foreign);
+  std::vector<std::string> foreign;
+  for (const RunSite::Output& output : site_.outputs)
+    if (output.exists) foreign.push_back(site_.sink(output).path);
+  if (site_.quarantine_exists) foreign.push_back(site_.quarantine);
+  return options_.overwrite || foreign.empty() ? Ok() : is_foreign(absl::StrJoin(foreign, " and "));
 }
 
 Status RunOutputs::remove_foreign() {
   if (site_.quarantine_exists) RS_RETURN_IF_ERROR(remove_durably(site_.quarantine));
-  return site_.output_exists ? remove_durably(site_.job.sink.path) : Ok();
+  for (const RunSite::Output& output : site_.outputs)
+    if (output.exists) RS_RETURN_IF_ERROR(remove_durably(site_.sink(output).path));
+  return Ok();
 }
 
-Status RunOutputs::claim_quarantine() {
-  if (!site_.quarantine_exists) return Ok();
-  return options_.overwrite ? remove_durably(site_.quarantine) : is_foreign(site_.quarantine);
+Status RunOutputs::claim(const std::string& path, bool exists) {
+  if (!exists) return Ok();
+  return options_.overwrite ? remove_durably(path) : is_foreign(path);
+}
+
+void RunOutputs::forget(const std::string& path) {
+  if (path == site_.quarantine) site_.quarantine_exists = false;
+  for (RunSite::Output& output : site_.outputs)
+    if (path == site_.sink(output).path) output.exists = false;
 }
 
 // A removed output that came back after a power failure would look like bytes that no record explains.
@@ -83,26 +93,27 @@ Status RunOutputs::give_up(StateFolder* state) {
   if (record.ok() && !*record) record = state->discarded();  // An earlier --fresh was interrupted.
   const std::optional<StateJob> job = record.value_or(std::nullopt);
   // The state's own files are not foreign: discard() removes them.
-  if (job && job->quarantine == site_.quarantine && wrote_quarantine(*job, state, directory_))
-    site_.quarantine_exists = false;
-  if (job && job->sink_path == site_.job.sink.path && wrote_output(*job, state, directory_))
-    site_.output_exists = false;
+  const std::vector<StateSink> sinks = job ? job->sinks() : std::vector<StateSink>();
+  if (job && wrote_quarantine(*job, state, directory_)) forget(job->quarantine);
+  for (const StateSink& sink : sinks)
+    if (wrote_output(sink, state, directory_)) forget(sink.path);
   RS_RETURN_IF_ERROR(check_foreign());
-  if (job && !job->sink_config.empty() && watch_.warn)
+  const auto remote = std::ranges::find_if(sinks, [](const StateSink& sink) { return !sink.config.empty(); });
+  if (remote != sinks.end() && watch_.warn)
     watch_.warn("the output of the discarded state remains" +
-                std::string(decode_end(job->sink_config).ok() ? "" : " on the cluster") +
-                ", and this job appends to it");
+                std::string(decode_end(remote->config).ok() ? "" : " on the cluster") + ", and this job appends to it");
   RS_RETURN_IF_ERROR(state->give_up());
-  if (job) end_external_sink(job->sink_config, watch_.warn);
+  for (const StateSink& sink : sinks) end_external_sink(sink.config, watch_.warn);
   return Ok();
 }
 
-// `locked` is the path that this run has locked for the same purpose.
-Status RunOutputs::remove_discarded(const std::string& path, const std::string& locked, bool* exists) {
-  std::unique_ptr<OutputLock> held;
-  if (path != locked) RS_RETURN_IF_ERROR(take(path, &held));
+// A file that this run will not write is locked only while it is removed.
+Status RunOutputs::remove_discarded(const std::string& path) {
+  const bool was_locked = locks_.contains(path);
+  RS_RETURN_IF_ERROR(take(path));
   RS_RETURN_IF_ERROR(remove_durably(path));
-  if (path == locked) *exists = false;
+  if (!was_locked) locks_.erase(path);
+  forget(path);
   return Ok();
 }
 
@@ -112,10 +123,9 @@ Status RunOutputs::discard(StateFolder* state) {
   if (!job) return state->clear();
   RS_RETURN_IF_ERROR(directory_->sync(state->path()));  // The process that gave up may have died before its sync.
   remove_kept_result(*job, directory_);
-  if (wrote_quarantine(*job, state, directory_))
-    RS_RETURN_IF_ERROR(remove_discarded(job->quarantine, site_.quarantine, &site_.quarantine_exists));
-  if (wrote_output(*job, state, directory_))
-    RS_RETURN_IF_ERROR(remove_discarded(job->sink_path, site_.job.sink.path, &site_.output_exists));
+  if (wrote_quarantine(*job, state, directory_)) RS_RETURN_IF_ERROR(remove_discarded(job->quarantine));
+  for (const StateSink& sink : job->sinks())
+    if (wrote_output(sink, state, directory_)) RS_RETURN_IF_ERROR(remove_discarded(sink.path));
   return state->clear();
 }
 }  // namespace rs

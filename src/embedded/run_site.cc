@@ -1,6 +1,7 @@
 #include "embedded/run_site.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
@@ -13,6 +14,7 @@
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
@@ -40,13 +42,25 @@ Status RunSite::look() {
     RS_RETURN_IF_ERROR(look_at_input(job.source_of(input), &listed[input]));
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
-  if (job.sink.parquet) RS_RETURN_IF_ERROR(check_converter());
-  if (job.sink.is_local_file()) {
-    RS_RETURN_IF_ERROR(check_not_input(job.sink.path));
-    return look_at_sink();
+  std::set<std::string> files;
+  for (const uint32_t branch : job.sinks()) {
+    const SinkSpec& spec = job.sink_of(branch);
+    Output& output = outputs.emplace_back(Output{.branch = branch, .is_stream = spec.is_stdout()});
+    if (spec.parquet) RS_RETURN_IF_ERROR(check_converter());
+    if (!spec.is_local_file()) continue;
+    RS_RETURN_IF_ERROR(check_not_input(spec.path));
+    RS_RETURN_IF_ERROR(look_at_sink(&output));
+    if (!output.is_stream && !files.insert(spec.path).second) return sink_named_twice(spec.path);
   }
-  sink_is_stream = job.sink.is_stdout();
   return Ok();
+}
+
+bool RunSite::writes_files() const {
+  return std::ranges::any_of(outputs, [this](const Output& output) { return !file_of(output).empty(); });
+}
+
+bool RunSite::is_output(const std::string& path) const {
+  return job.any_sink([&](const SinkSpec& spec) { return spec.is_local_file() && absolute(spec.path) == path; });
 }
 
 Status RunSite::look_at_input(const SourceSpec& source, Listed* found) {
@@ -112,41 +126,41 @@ Status RunSite::check_streams() const {
   return Ok();
 }
 
-Status RunSite::look_at_sink() {
-  job.sink.path = absolute(job.sink.path);
-  if (StatusOr<std::string> target = io::follow_links_to_new(job.sink.path); target.ok()) job.sink.path = *target;
-  StatusOr<io::FileStat> stat = directory_.stat(job.sink.path);
-  if (absl::IsNotFound(stat.status()) || absl::IsFailedPrecondition(stat.status()))
-    return look_at_folder(job.sink.path);
+Status RunSite::look_at_sink(Output* output) {
+  SinkSpec& spec = job.sink_of(output->branch);
+  spec.path = absolute(spec.path);
+  if (StatusOr<std::string> target = io::follow_links_to_new(spec.path); target.ok()) spec.path = *target;
+  StatusOr<io::FileStat> stat = directory_.stat(spec.path);
+  if (absl::IsNotFound(stat.status()) || absl::IsFailedPrecondition(stat.status())) return look_at_folder(spec.path);
   if (absl::IsPermissionDenied(stat.status()))
     return make_error(ErrorId::kOutputDenied,
-                      absl::StrCat("could not create the output ", job.sink.path, ": ", stat.status().message()),
+                      absl::StrCat("could not create the output ", spec.path, ": ", stat.status().message()),
                       {{"next", "choose an output in a writable directory"}});
   if (!stat.ok()) return stat.status();
-  if (!job.sink.partitions.empty()) return look_at_partitions(*stat);
+  if (!spec.partitions.empty()) return look_at_partitions(spec.path, *stat);
   if (stat->type == io::FileStat::Type::kDirectory) {
-    return make_error(ErrorId::kBadSink, absl::StrCat(job.sink.path, " is a directory"),
+    return make_error(ErrorId::kBadSink, absl::StrCat(spec.path, " is a directory"),
                       {{"next", "specify a file in it"}});
   }
-  output_exists = true;
-  sink_is_stream = stat->type == io::FileStat::Type::kOther;
-  if (sink_is_stream && job.sink.parquet)
+  output->exists = true;
+  output->is_stream = stat->type == io::FileStat::Type::kOther;
+  if (output->is_stream && spec.parquet)
     return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                       {{"next", "write to a regular file"}});
-  if (!sink_is_stream || !options_.state) return Ok();
+  if (!output->is_stream || !options_.state) return Ok();
   return make_error(
       ErrorId::kStateStdout,
-      absl::StrCat("--state guarantees exactly-once output, which is not possible because ", job.sink.path,
+      absl::StrCat("--state guarantees exactly-once output, which is not possible because ", spec.path,
                    " is a device or a pipe"),
       {{"next", job.unbounded() ? "write to a regular file, or omit both --state and the sink to use standard output"
                                 : "write to a regular file, or omit --state"}});
 }
 
-Status RunSite::look_at_partitions(const io::FileStat& root) {
+Status RunSite::look_at_partitions(const std::string& path, const io::FileStat& root) {
   if (root.type != io::FileStat::Type::kDirectory)
-    return make_error(ErrorId::kOutputPath, job.sink.path + " is not a directory, so it cannot hold partitions",
+    return make_error(ErrorId::kOutputPath, path + " is not a directory, so it cannot hold partitions",
                       {{"next", "choose another output"}});
-  const std::string prefix = directory_.real_path(job.sink.path).value_or(job.sink.path) + "/";
+  const std::string prefix = directory_.real_path(path).value_or(path) + "/";
   for (const Listed& input : listed)
     for (const InputFile& file : input.files)
       if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
@@ -164,28 +178,27 @@ Status RunSite::look_at_quarantine() {
 }
 
 void RunSite::look_again() {
-  if (job.sink.is_local_file() && !sink_is_stream)
-    output_exists =
-        job.sink.partitions.empty() ? directory_.stat(job.sink.path).ok() : has_partitions(job.sink.path, &directory_);
+  for (Output& output : outputs)
+    if (const std::string path = file_of(output); !path.empty())
+      output.exists = sink(output).partitions.empty() ? directory_.stat(path).ok() : has_partitions(path, &directory_);
   quarantine_exists = !quarantine.empty() && directory_.stat(quarantine).ok();
 }
 
 Status RunSite::check_quarantine(const std::string& path) const {
   RS_RETURN_IF_ERROR(check_not_input(path));
   const StatusOr<io::FileStat> stat = directory_.stat(path);
-  const bool is_output = job.sink.is_local_file() && absolute(job.sink.path) == path;
-  if (!is_output && (!stat.ok() || stat->type == io::FileStat::Type::kRegular)) return look_at_folder(path);
-  return make_error(
-      ErrorId::kBadSink,
-      absl::StrCat(path, " cannot hold quarantined lines: it is ", is_output ? "the output" : "not a regular file"),
-      {{"next", "use a separate file: --on-error quarantine:refused.tsv"}});
+  if (!is_output(path) && (!stat.ok() || stat->type == io::FileStat::Type::kRegular)) return look_at_folder(path);
+  return make_error(ErrorId::kBadSink,
+                    absl::StrCat(path, " cannot hold quarantined lines: it is ",
+                                 is_output(path) ? "the output" : "not a regular file"),
+                    {{"next", "use a separate file: --on-error quarantine:refused.tsv"}});
 }
 
 // It is written when the job is done, over what is there.
 Status RunSite::look_at_picture() const {
   const std::string path = absolute(options_.picture);
   RS_RETURN_IF_ERROR(check_not_input(path));
-  if (!job.sink.is_local_file() || absolute(job.sink.path) != path) return look_at_folder(path);
+  if (!is_output(path)) return look_at_folder(path);
   return make_error(ErrorId::kBadSink, absl::StrCat("the profile would overwrite the output ", path),
                     {{"next", "use a separate file: --profile=profile.svg"}});
 }

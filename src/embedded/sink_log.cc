@@ -60,14 +60,16 @@ void add_segment(const std::string& folder, uint64_t number, io::Directory* dire
   }
 }
 
-std::optional<TaskHistory> sink_history(const std::string& folder, io::Directory* directory) {
+std::optional<TaskHistory> sink_history(const std::string& folder, uint32_t log, io::Directory* directory) {
   const StatusOr<std::vector<std::string>> names = directory->list(folder);
   if (!names.ok()) return std::nullopt;
   std::map<TaskId, Records> tasks;
   for (const std::string& name : *names) {
     if (const auto number = journal::segment_number(name)) add_segment(folder, *number, directory, &tasks);
   }
-  std::erase_if(tasks, [](const auto& task) { return is_added_quarantine_log(task.first); });
+  std::erase_if(tasks, [log](const auto& task) {
+    return is_added_quarantine_log(task.first) || (log != 0 && task.first.value != log);
+  });
   if (tasks.empty()) return std::nullopt;
   LogContents sink;  // planned last
   auto& [by_position, before] = tasks.rbegin()->second;
@@ -81,19 +83,19 @@ std::optional<TaskHistory> sink_history(const std::string& folder, io::Directory
 }  // namespace
 
 uint64_t last_epoch(const std::string& folder, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, directory);
+  const std::optional<TaskHistory> history = sink_history(folder, 0, directory);
   if (!history) return 0;
   const uint64_t synced = history->synced ? history->synced->inbox.last.value : 0;
   return std::max(synced, history->epochs.empty() ? 0 : history->epochs.back().record.epoch.value);
 }
 
-uint64_t synced_length(const std::string& folder, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, directory);
+uint64_t synced_length(const std::string& folder, uint32_t log, io::Directory* directory) {
+  const std::optional<TaskHistory> history = sink_history(folder, log, directory);
   return history && history->synced ? history->synced->offset : 0;
 }
 
-std::optional<FinalRecord> final_result(const std::string& folder, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, directory);
+std::optional<FinalRecord> final_result(const std::string& folder, uint32_t log, io::Directory* directory) {
+  const std::optional<TaskHistory> history = sink_history(folder, log, directory);
   return history ? history->final : std::nullopt;
 }
 }  // namespace rs

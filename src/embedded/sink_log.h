@@ -12,9 +12,10 @@ namespace rs {
 // and remove segments meanwhile, and damage is for the engine to judge.
 uint64_t last_epoch(const std::string& folder, io::Directory* directory);
 
+// In these two, `log` is StateSink::log.
 // The final values that the sink has sealed, under their name or not; none: it has not, or it can't be told.
-std::optional<FinalRecord> final_result(const std::string& folder, io::Directory* directory);
+std::optional<FinalRecord> final_result(const std::string& folder, uint32_t log, io::Directory* directory);
 
 // The appended output is at least so long: up to there it was synced.
-uint64_t synced_length(const std::string& folder, io::Directory* directory);
+uint64_t synced_length(const std::string& folder, uint32_t log, io::Directory* directory);
 }  // namespace rs

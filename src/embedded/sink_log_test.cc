@@ -50,14 +50,14 @@ TEST(FinalResult, IsThatOfTheSink) {
   ASSERT_TRUE(rig.boot().ok());
   ASSERT_TRUE(rig.open(kSink).ok());
   commit(&rig, kSink, 1);
-  EXPECT_FALSE(final_result("state", rig.process.directory.get()));
+  EXPECT_FALSE(final_result("state", 0, rig.process.directory.get()));
   SectionWriter writer(rig.logs.at(kSink).get());
   writer.begin();
   writer.final({"/o/.out", 4, 5, 6});
   writer.commit({.epoch = Epoch(2), .final = true});
   writer.end();
   rig.run();
-  EXPECT_EQ(final_result("state", rig.process.directory.get()).value_or(FinalRecord{}).inode, 4u);
+  EXPECT_EQ(final_result("state", 0, rig.process.directory.get()).value_or(FinalRecord{}).inode, 4u);
 }
 
 TEST(LastEpoch, AFolderWithoutJournalHasNone) {

@@ -70,7 +70,8 @@ Status remove_state(const std::string& folder) {
   if (record.ok() && *record) remove_kept_result(**record, directory.get());
   const bool has_writer = record.ok() && *record && !(*state)->finished().value_or(std::nullopt);
   RS_RETURN_IF_ERROR((*state)->clear());
-  if (has_writer) end_external_sink((*record)->sink_config, nullptr);
+  for (const StateSink& sink : has_writer ? (*record)->sinks() : std::vector<StateSink>())
+    end_external_sink(sink.config, nullptr);
   RS_RETURN_IF_ERROR((*state)->remove_lock());
   directory->remove(folder).IgnoreError();  // it may hold other things
   return Ok();

@@ -14,8 +14,11 @@ namespace rs {
 namespace {
 constexpr char kLock[] = "/lock", kJob[] = "/job", kFinished[] = "/finished", kDiscarded[] = "/discarded",
                kOutput[] = "/output", kQuarantine[] = "/quarantine", kLateRows[] = "/late-rows";
-const char* name_of(OutputFile which) { return which == OutputFile::kResult ? kOutput : kQuarantine; }
-constexpr size_t kMaxRecord = 64u << 20;
+std::string name_of(OutputFile which) {
+  if (which.is_quarantine) return kQuarantine;
+  return which.sink == 0 ? kOutput : absl::StrCat(kOutput, "-", absl::Hex(which.sink, absl::kZeroPad16));
+}
+constexpr size_t kMaxRecord = INT32_MAX;  // A plan holds the tables of its lookups.
 
 // A state may have been given a folder that holds other things too.
 bool is_left_over(const std::string& name) {
@@ -26,9 +29,11 @@ bool is_left_over(const std::string& name) {
   if (stem == kLateRows || ledger_path(kLateRows) == stem) return true;
   constexpr std::string_view kTable = "/table";  // See pinned_tables.h.
   if (stem.starts_with(kTable) && is_table_pin(stem.substr(kTable.size()))) return true;
-  constexpr std::string_view kJournal = "/journal-";
-  return stem.starts_with(kJournal) && stem.size() == kJournal.size() + 16 &&
-         stem.find_first_not_of("0123456789abcdef", kJournal.size()) == std::string_view::npos;
+  const auto is_numbered = [stem](std::string_view prefix) {
+    return stem.starts_with(prefix) && stem.size() == prefix.size() + 16 &&
+           stem.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos;
+  };
+  return is_numbered("/journal-") || is_numbered("/output-");
 }
 
 constexpr std::string_view kAnyMark = kRecordMark.substr(0, 3);

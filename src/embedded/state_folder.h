@@ -11,7 +11,11 @@
 #include "io/file.h"
 
 namespace rs {
-enum class OutputFile { kResult, kQuarantine };  // which of the files that a state appends to
+// One of the files that a state appends to.
+struct OutputFile {
+  bool is_quarantine = false;
+  uint64_t sink = 0;  // Otherwise its StateSink::id.
+};
 
 class StateFolder {
  public:

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/fields.h"
 #include "base/hash.h"
 
 namespace rs {
@@ -11,7 +12,7 @@ constexpr uint8_t kEmitChanges = 1, kNoChain = 2, kFinalValues = 4, kPackedInput
                   kTextRules = 64, kKeysOfWords = 128;
 // A second byte of options, near the end of the record.
 constexpr uint8_t kQuarantineAdded = 1, kLineLimit = 2, kRowRules = 4, kTableOptions = 8, kJoinedInputs = 16,
-                  kKeepsLateRows = 32, kExactEnds = 64;
+                  kKeepsLateRows = 32, kExactEnds = 64, kStoredPlan = 128;
 
 bool uses_cluster(const StateJob& record) {
   return !record.source_config.empty() || !record.sink_config.empty() ||
@@ -22,7 +23,7 @@ uint8_t late_options(const StateJob& record) {
   return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
          (record.former_tables ? 0 : kRowRules) | (record.table.empty() ? 0 : kTableOptions) |
          (record.joined.empty() ? 0 : kJoinedInputs) | (record.keeps_late_rows ? kKeepsLateRows : 0) |
-         (record.former_ends ? 0 : kExactEnds);
+         (record.former_ends ? 0 : kExactEnds) | (record.plan.empty() ? 0 : kStoredPlan);
 }
 
 void put_files(std::string* body, const std::vector<InputFile>& files) {
@@ -88,6 +89,24 @@ bool take_joined(ByteReader* in, StateInput* input) {
   return take_table(in, &input->table) && packed <= 1;
 }
 
+void put_plan(std::string* body, const StateJob& record) {
+  put_string(body, record.plan);
+  put_varint(body, record.sink_log);
+  put_varint(body, record.branches.size());
+  for (StateSink sink : record.branches)
+    StructWriter{body}(sink.id, sink.identity, sink.path, sink.config, sink.final_values, sink.log);
+}
+
+bool take_plan(ByteReader* in, StateJob* record) {
+  StructReader reader(in);
+  reader(record->plan, record->sink_log);
+  for (uint64_t left = in->varint(); left > 0 && reader.ok(); --left) {
+    StateSink& sink = record->branches.emplace_back();
+    reader(sink.id, sink.identity, sink.path, sink.config, sink.final_values, sink.log);
+  }
+  return reader.ok();
+}
+
 // Returns false unless the bytes are what encode() writes.
 bool take_late_options(ByteReader* in, StateJob* record) {
   const auto options = in->fixed<uint8_t>();
@@ -97,6 +116,7 @@ bool take_late_options(ByteReader* in, StateJob* record) {
   if ((options & kTableOptions) != 0 && !take_table(in, &record->table)) return false;
   for (uint64_t left = (options & kJoinedInputs) != 0 ? in->varint() : 0; left > 0 && in->ok(); --left)
     if (!take_joined(in, &record->joined.emplace_back())) return false;
+  if ((options & kStoredPlan) != 0 && !take_plan(in, record)) return false;
   record->keeps_late_rows = (options & kKeepsLateRows) != 0;
   record->former_ends = (options & kExactEnds) == 0;
   if (record->quarantine_added && record->quarantine.empty()) return false;
@@ -124,6 +144,12 @@ StateJob::InputFields StateJob::input(size_t number) {
   RS_CHECK(number <= joined.size(), "the job has this input");
   StateInput& further = joined[number - 1];
   return {further.files, further.packed, further.config, further.table};
+}
+
+std::vector<StateSink> StateJob::sinks() const {
+  std::vector<StateSink> all = branches;
+  all.push_back({.path = sink_path, .config = sink_config, .final_values = final_values, .log = sink_log});
+  return all;
 }
 
 std::string encode(const StateJob& record) {
@@ -157,6 +183,7 @@ std::string encode(const StateJob& record) {
   if (!record.table.empty()) put_table(&body, record.table);
   if (!record.joined.empty()) put_varint(&body, record.joined.size());
   for (const StateInput& input : record.joined) put_joined(&body, input);
+  if (!record.plan.empty()) put_plan(&body, record);
   return sealed(body);
 }
 

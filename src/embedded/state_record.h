@@ -18,6 +18,16 @@ struct StateInput {
   std::map<std::string, std::string> table = {};
 };
 
+// One sink of a state's job.
+struct StateSink {
+  uint64_t id = 0;            // See SinkSpecPhysical::branch_id.
+  std::string identity = {};  // Of its branch (branch_ids).
+  std::string path = {};      // Absolute. It is empty unless the sink is a local file.
+  std::string config = {};    // What a connector has resolved.
+  bool final_values = false;  // The output appears by a rename, when all is done.
+  uint32_t log = 0;           // Its task's number in the journal. If it is 0, that is the highest number.
+};
+
 // Written at the first start of a state, and again when its job is rescaled or updated, or gains a quarantine.
 struct StateJob {
   uint64_t job_id = 0;
@@ -45,6 +55,11 @@ struct StateJob {
   std::vector<StateInput> joined = {};
   bool keeps_late_rows = false;  // Its quarantine sink writes a file in the state folder (StateFolder::late_rows_path).
   bool former_ends = false;      // See JobSpec.
+  std::string plan = {};  // See plan/stored/stored_plan.h. If it is empty, the job is planned again at each start.
+  std::vector<StateSink> branches = {};  // In the order of JobSpec::sinks().
+  uint32_t sink_log = 0;                 // StateSink::log of the last sink.
+
+  std::vector<StateSink> sinks() const;  // Those of the branches, and then the last one.
 
   struct InputFields {
     std::vector<InputFile>& files;

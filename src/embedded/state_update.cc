@@ -39,6 +39,7 @@ StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint3
   const ComparedJob after{identity, planned.segments[0]};
   RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
   std::optional<Graph> fallback = with_replaced_program(before, after);
+  if (!fallback) fallback = without_removed_programs(before, after);
   return StateUpdate{std::move(job), std::move(identity), std::move(planned), std::move(change), std::move(fallback)};
 }
 }  // namespace
@@ -51,6 +52,7 @@ StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& l
   if (!typed.ok() || typed->stages.size() != recorded.stages.size() || typed->inputs() != job.inputs())
     return update_refused("this version cannot read the job that the state was started with: " + line);
   job.stages = std::move(typed->stages);
+  job.branches = std::move(typed->branches);
   for (size_t i = 0; i < job.stages.size(); ++i) RS_RETURN_IF_ERROR(restore_stage(recorded.stages[i], &job.stages[i]));
   return job;
 }

@@ -20,7 +20,7 @@ struct StateUpdate {
   JobIdentity identity;
   JobPlan plan;
   JobChange change;
-  std::optional<Graph> fallback;  // See with_replaced_program().
+  std::optional<Graph> fallback;  // See with_replaced_program() and without_removed_programs().
 };
 using PlanJob = std::function<StatusOr<JobPlan>(const JobSpec&)>;
 

@@ -39,9 +39,4 @@ bool quarantines_rejected_rows(const Graph& graph) {
   return std::ranges::any_of(graph.tasks, [](const TaskSpec& task) { return task.sink && !task.outputs.empty(); });
 }
 
-const TaskSpec& result_sink(const Graph& graph) {
-  const TaskSpec& task = graph.tasks[graph.tasks.size() - (has_added_quarantine(graph) ? 2 : 1)];
-  RS_CHECK(task.sink && !task.sink->refused, "the sinks of the result follow all stages");
-  return task;
-}
 }  // namespace rs

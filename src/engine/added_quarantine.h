@@ -19,6 +19,4 @@ inline bool is_added_quarantine(const Graph& graph, TaskId task) {
   return task.value + 1 == graph.tasks.size() && has_added_quarantine(graph);
 }
 
-// The last sink of the job's result.
-const TaskSpec& result_sink(const Graph& graph);
 }  // namespace rs

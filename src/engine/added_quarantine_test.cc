@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 #include "engine/task_rig.h"
 
 namespace rs {
@@ -81,7 +81,7 @@ TEST_F(AddedQuarantineTest, ExistingTasksAndChannelsKeepTheirPlaces) {
   EXPECT_FALSE(has_added_quarantine(graph_));
   amend();
   EXPECT_TRUE(is_sound(graph_) && is_added_quarantine(graph_, TaskId(3)));
-  EXPECT_EQ(result_sink(graph_).name, "sink.0");
+  EXPECT_EQ(graph_.tasks[2].name, "sink.0");
   EXPECT_EQ(graph_.tasks[1].outputs[0].channels[0], ChannelId(1));
   EXPECT_TRUE(graph_.tasks[1].outputs[1].refused);
   EXPECT_TRUE(graph_.tasks[2].outputs.empty());

@@ -16,7 +16,7 @@ namespace rs {
 ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes, size_t input)
     : task_(task.name),
       max_made_bytes_(max_line_bytes + kKeyRoom),
-      writes_rows_(input == 0 && !task.chain.empty() && task.chain.back()->traits().writes_rows),
+
       sink_(sink) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
@@ -39,6 +39,36 @@ ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_
     RS_CHECK(refused_group_ == nullptr && group.builders.size() == 1, "what is refused goes one way");
     refused_group_ = &group;
   }
+  add_chain_ends(task, input);
+}
+
+ChunkRouter::~ChunkRouter() = default;
+
+void ChunkRouter::add_chain_ends(const TaskSpec& task, size_t input) {
+  ends_.resize(task.forks.size() + 1);
+  for (uint32_t fork = 0; fork < ends_.size(); ++fork) {
+    if (fork > 0 && task.forks[fork - 1].input != input) continue;
+    ChainEnd& end = *(ends_[fork] = std::make_unique<ChainEnd>());
+    const std::vector<OperatorSpecPtr>& operators = chain_of(task, chain_number(static_cast<uint32_t>(input), fork));
+    end.router = this;
+    end.fork = fork;
+    end.writes_rows = !operators.empty() && operators.back()->traits().writes_rows;
+    if (fork == 0) continue;
+    end.chain = std::make_unique<Chain>(operators, &end);
+    ends_[task.forks[fork - 1].from]->forks.push_back(end.chain.get());
+  }
+  for (Group& group : groups_) {
+    if (group.spec.refused) continue;
+    ChainEnd& end = *ends_[group.spec.fork];
+    end.groups.push_back(&group);
+    end.clock_set = clock_set_index(task, group.spec);
+  }
+}
+
+Chain* ChunkRouter::fork_chain(size_t number) {
+  if (number < kMaxInputs || number - kMaxInputs + 1 >= ends_.size()) return nullptr;
+  const std::unique_ptr<ChainEnd>& end = ends_[number - kMaxInputs + 1];
+  return end ? end->chain.get() : nullptr;
 }
 
 void ChunkRouter::discard() {
@@ -72,23 +102,23 @@ void ChunkRouter::begin(Epoch epoch, Origin origin) {
   }
 }
 
-Status ChunkRouter::emit(const Batch& batch) {
+Status ChunkRouter::ChainEnd::emit(const Batch& batch) {
   if (batch.runs.empty()) return Ok();
   RS_CHECK(batch.runs.back().end <= batch.text.size(), "runs lie in their text");
-  const bool may_be_long =
-      std::any_of(batch.runs.begin(), batch.runs.end(), [&](Run run) { return run.end - run.begin > max_made_bytes_; });
-  if (!may_be_long) return pass(batch);
-  const StatusOr<bool> fits = refuse_long(batch);
-  if (!fits.ok()) return fits.status();
-  return pass(*fits ? batch : selection_.of(batch));
+  for (Chain* const next : forks) RS_RETURN_IF_ERROR(next->process(batch));
+  if (groups.empty()) return Ok();
+  const auto may_be_long = [this](Run run) { return run.end - run.begin > router->max_made_bytes_; };
+  if (std::ranges::none_of(batch.runs, may_be_long)) return router->pass(batch, *this);
+  RS_ASSIGN_OR_RETURN(fits, router->refuse_long(batch, *this));
+  return router->pass(fits ? batch : router->selection_.of(batch), *this);
 }
 
-Status ChunkRouter::pass(const Batch& batch) {
+Status ChunkRouter::pass(const Batch& batch, ChainEnd& end) {
   if (batch.runs.empty()) return Ok();
-  for (Group& group : groups_) {
-    if (group.spec.refused) continue;
+  for (Group* const each : end.groups) {
+    Group& group = *each;
     if (group.combiner) {
-      RS_RETURN_IF_ERROR(group.combiner->add(batch, *this));
+      RS_RETURN_IF_ERROR(group.combiner->add(batch, end));
     } else if (batch.keyed) {
       append_keyed(group, batch);
     } else {
@@ -102,7 +132,7 @@ Status ChunkRouter::pass(const Batch& batch) {
 }
 
 // Sources bound what they read; operators and programs may lengthen it. False: selection_ has the lines that fit.
-StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch) {
+StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch, ChainEnd& end) {
   Status status;
   const bool all = selection_.keep(batch, [&](std::string_view line) {
     if (line.size() <= max_made_bytes_) return true;
@@ -110,18 +140,18 @@ StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch) {
         absl::StrCat("a stage produced a line of ", line.size(), " bytes; the limit is ", max_made_bytes_ - kKeyRoom);
     const Status why = make_error(ErrorId::kLineTooLong, what,
                                   {{"next", "make the stage write shorter lines, splitting them if necessary"}});
-    if (status.ok()) status = line.size() > kLongestMadeLineBytes ? why : refuse(line, why);
+    if (status.ok()) status = line.size() > kLongestMadeLineBytes ? why : end.refuse(line, why);
     return false;
   });
   if (!status.ok()) return status;
   return all;
 }
 
-Status ChunkRouter::refuse(std::string_view line, const Status& why) {
-  if (!has_quarantine() && error_id(why) == ErrorId::kLateRow) return Ok();  // Its clock has counted it.
-  if (refuse_) return refuse_(line, why);
-  if (!keeps(why)) return why;
-  keep(line, why, 0, "task " + absl::StrReplaceAll(task_, {{"\t", "\\t"}, {"\n", "\\n"}}));
+Status ChunkRouter::ChainEnd::refuse(std::string_view line, const Status& why) {
+  if (!router->has_quarantine() && error_id(why) == ErrorId::kLateRow) return Ok();  // Its clock has counted it.
+  if (router->refuse_) return router->refuse_(line, why, fork);
+  if (!router->keeps(why)) return why;
+  router->keep(line, why, 0, "task " + absl::StrReplaceAll(router->task_, {{"\t", "\\t"}, {"\n", "\\n"}}), fork);
   return Ok();
 }
 
@@ -131,21 +161,21 @@ bool ChunkRouter::keeps(const Status& why) const {
   return refused_group_ != nullptr && (keeps_only_late_rows_ ? id == ErrorId::kLateRow : id != ErrorId::kInternal);
 }
 
-void ChunkRouter::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place) {
+void ChunkRouter::keep(std::string_view line, const Status& why, uint64_t at, std::string_view place, uint32_t fork) {
   RS_CHECK(keeps(why), "any other refusal ends the job");
   const ErrorRow& error = *report_of(why).row;
   keep({.place = std::string(place),
         .code = error.number,
         .reason = std::string(error.title),
         .line = std::string(line)},
-       at);
+       at, fork);
 }
 
 // A replay may cut its batches elsewhere and refuse in another order, so the rows of a split are sorted before they
 // leave (E3).
-void ChunkRouter::keep(const QuarantineRow& row, uint64_t at) {
-  if (row.code != error_row(ErrorId::kLateRow).number) sink_->quarantined();
-  refused_.emplace_back(at, quarantine_text(row));
+void ChunkRouter::keep(const QuarantineRow& row, uint64_t at, uint32_t fork) {
+  const bool is_late = row.code == error_row(ErrorId::kLateRow).number;
+  refused_.push_back({at, quarantine_text(row), is_late ? 0 : fork, is_late});
 }
 
 void ChunkRouter::set_place(std::optional<InputPlace> place, std::string_view text) {
@@ -164,7 +194,18 @@ void ChunkRouter::track_place(Builder& builder, std::string_view lines) const {
 void ChunkRouter::flush_refused() {
   RS_CHECK(refused_group_ != nullptr, "else the first one ended the job");
   std::sort(refused_.begin(), refused_.end());
-  for (const auto& [at, row] : refused_) append_lines(*refused_group_, refused_group_->builders[0], row);
+  // Each fork repeats the row stages before it. Equal rows are therefore kept as often as any one fork has refused
+  // them.
+  size_t kept = 0, in_fork = 0;
+  for (const Refused* last = nullptr; const Refused& row : refused_) {
+    if (last == nullptr || last->at != row.at || last->text != row.text) kept = in_fork = 0;
+    if (last != nullptr && last->fork != row.fork) in_fork = 0;
+    last = &row;
+    if (++in_fork <= kept) continue;
+    ++kept;
+    if (!row.is_late) sink_->quarantined();
+    append_lines(*refused_group_, refused_group_->builders[0], row.text);
+  }
   refused_.clear();
 }
 
@@ -214,10 +255,10 @@ void ChunkRouter::close(Group& group, size_t b, PayloadKind kind) {
   std::string payload;
   payload.swap(builder.payload);
   builder.tuples = 0;
-  RS_CHECK(!writes_rows_ || kind == PayloadKind::kLines, "rows for a sink have no keys");
+  const bool writes_rows = !group.spec.refused && ends_[group.spec.fork]->writes_rows;
+  RS_CHECK(!writes_rows || kind == PayloadKind::kLines, "rows for a sink have no keys");
   // Cells get their line feeds back only now, so that no chunk ends within a row.
-  if (writes_rows_ && !group.spec.refused && payload.find(kCellBreak) != payload.npos)
-    std::ranges::replace(payload, kCellBreak, '\n');
+  if (writes_rows && payload.find(kCellBreak) != payload.npos) std::ranges::replace(payload, kCellBreak, '\n');
   Chunk chunk = make_chunk(epoch_, origin, kind, std::move(payload), tuples);
   chunk.place = std::exchange(builder.place, std::nullopt);
   if (chunk.place && kind != PayloadKind::kLines) chunk.place->exact = false;

@@ -1,4 +1,5 @@
-// The end of a chain: turns what operators emit into chunks, and routes them to out-channels.
+// The end of a chain. It passes what the operators emit through the task's forks, turns the results into chunks, and
+// routes those to the out-channels.
 #pragma once
 #include <functional>
 #include <map>
@@ -12,6 +13,7 @@
 #include "engine/graph.h"
 #include "engine/quarantine_row.h"
 #include "engine/selection.h"
+#include "engine/time/clock_sets.h"
 
 namespace rs {
 class ChunkSink {
@@ -25,25 +27,30 @@ class ChunkRouter : public Emitter {
  public:
   // In a source it serves the outputs of one input, and the one for refused lines.
   ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes = kDefaultLineLimitBytes, size_t input = 0);
-  // Operators and combiners see this clock from now on. It may be null, and must otherwise stay valid while they run.
-  void set_clock(PartitionClock* clock) { clock_ = clock; }
-  PartitionClock* clock() override { return clock_; }
+  ~ChunkRouter() override;
+  // Operators and combiners see these clocks from now on. They must stay valid while those run.
+  void set_clocks(SetClocks clocks) { clocks_ = std::move(clocks); }
+  const SetClocks& clocks() const { return clocks_; }
+  PartitionClock* clock() override { return ends_[0]->clock(); }
+  Chain* fork_chain(size_t number);  // By chain_number(). Null unless that is a fork of this input.
   // From now on every refusal but that of a late row fails the job (Graph::quarantines_only_late_rows).
   void keep_only_late_rows() { keeps_only_late_rows_ = true; }
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
-  using Refuse = std::function<Status(std::string_view line, const Status& why)>;
+  using Refuse = std::function<Status(std::string_view line, const Status& why, uint32_t fork)>;
   void set_refuse(Refuse refuse) { refuse_ = std::move(refuse); }
   bool keeps(const Status& why) const;  // a line that is refused for this; else it ends the job
-  void keep(std::string_view line, const Status& why, uint64_t at, std::string_view place);  // `at` is sorted by
-  void keep(const QuarantineRow& row, uint64_t at);
+  // Rows leave in the order of `at`. A row that several forks refuse for the same reason is kept once, unless it is
+  // late.
+  void keep(std::string_view line, const Status& why, uint64_t at, std::string_view place, uint32_t fork = 0);
+  void keep(const QuarantineRow& row, uint64_t at, uint32_t fork = 0);
   bool has_quarantine() const { return refused_group_ != nullptr; }
   bool is_quarantine(size_t out) const { return has_quarantine() && refused_group_->first_out == out; }
   // What is emitted next is made of `text`, which stands at `place`.
   void set_place(std::optional<InputPlace> place, std::string_view text);
   // What follows is of this epoch and origin; pieces are numbered from there.
   void begin(Epoch epoch, Origin origin);
-  Status emit(const Batch& batch) override;
-  Status refuse(std::string_view line, const Status& why) override;
+  Status emit(const Batch& batch) override { return ends_[0]->emit(batch); }
+  Status refuse(std::string_view line, const Status& why) override { return ends_[0]->refuse(line, why); }
   void flush_lines();           // closes the open payloads: at the end of each split or input chunk
   void flush_combined();        // at fixed input positions only (E3)
   void discard();               // drops what is open, in combiners too
@@ -64,8 +71,31 @@ class ChunkRouter : public Emitter {
     std::vector<Builder> builders;  // kHash: one for each channel; else one
     std::vector<uint32_t> owner;    // kHash: key group -> channel
   };
-  StatusOr<bool> refuse_long(const Batch& batch);
-  Status pass(const Batch& batch);
+  // The end of the input's chain, or of a fork's.
+  struct ChainEnd final : Emitter {
+    Status emit(const Batch& batch) override;
+    Status refuse(std::string_view line, const Status& why) override;
+    PartitionClock* clock() override {
+      return clock_set < router->clocks_.size() ? router->clocks_[clock_set] : nullptr;
+    }
+    ChunkRouter* router = nullptr;
+    uint32_t fork = 0;
+    std::unique_ptr<Chain> chain;  // Of a fork.
+    std::vector<Chain*> forks;
+    std::vector<Group*> groups;
+    size_t clock_set = 0;      // An index into clocks_.
+    bool writes_rows = false;  // See OperatorTraits::writes_rows.
+  };
+  struct Refused {
+    uint64_t at = 0;
+    std::string text;
+    uint32_t fork = 0;
+    bool is_late = false;
+    auto operator<=>(const Refused&) const = default;
+  };
+  void add_chain_ends(const TaskSpec& task, size_t input);
+  StatusOr<bool> refuse_long(const Batch& batch, ChainEnd& end);
+  Status pass(const Batch& batch, ChainEnd& end);
   void flush_refused();
   void track_place(Builder& builder, std::string_view lines) const;
   void append_lines(Group& group, Builder& builder, std::string_view lines);
@@ -74,14 +104,15 @@ class ChunkRouter : public Emitter {
   void entries(Group& group, size_t channel, const std::string& payload);
 
   std::vector<Group> groups_;
-  Group* refused_group_ = nullptr;  // none: a refused line ends the job
-  std::vector<std::pair<uint64_t, std::string>> refused_;
+  Group* refused_group_ = nullptr;               // none: a refused line ends the job
+  std::vector<std::unique_ptr<ChainEnd>> ends_;  // By fork. Those of other inputs are null.
+  std::vector<Refused> refused_;
   Refuse refuse_;
-  PartitionClock* clock_ = nullptr;
+  SetClocks clocks_;
   bool keeps_only_late_rows_ = false;
   const std::string task_;
   const size_t max_made_bytes_;
-  const bool writes_rows_;  // See OperatorTraits::writes_rows.
+
   Selection selection_;
   ChunkSink* sink_;
   Epoch epoch_;

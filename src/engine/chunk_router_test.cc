@@ -119,7 +119,7 @@ TEST_F(ChunkRouterTest, RefusedLinesLeaveByTheirOwnWayInTheOrderOfTheInput) {
   std::string kept;
   for (const char* order : {"132", "321"}) {
     ChunkRouter router(spec, this);
-    router.set_refuse([&](std::string_view line, const Status& reason) {
+    router.set_refuse([&](std::string_view line, const Status& reason, uint32_t) {
       router.keep(line, reason, static_cast<uint64_t>(line[0]), "in:" + std::string(line));
       return Ok();
     });

@@ -104,7 +104,7 @@ void DurableTask::close_epoch() {
   if (bytes > spool_.limit_bytes())
     std::ranges::stable_sort(closing_->input, {}, [](const auto& entry) { return entry.second.origin.split; });
   router_.begin(closing_->epoch.epoch, Origin{id_});
-  router_.set_clock(time_.clock());
+  router_.set_clocks(time_.clocks());
 }
 
 // Takes the closing epoch as far as one step allows. When the log is congested, the log wakes the task.
@@ -227,7 +227,7 @@ void DurableTask::commit() {
   RS_CHECK(closing_ && closing_->writer && !commit_, "one commit at a time, of an epoch that is closed");
   const ClosedEpoch& closed = closing_->epoch;
   SectionWriter& writer = *closing_->writer;
-  router_.set_clock(nullptr);
+  router_.set_clocks({});
   EpochRecord record{.epoch = closed.epoch,
                      .final = closed.final,
                      .time_ns = closed.time_ns,

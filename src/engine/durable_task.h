@@ -19,7 +19,7 @@ std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* ch
 class DurableTask : public Task, ChunkSink {
  public:
   DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
-  Chain* chain(size_t input) override { return input == 0 ? &chain_ : nullptr; }
+  Chain* chain(size_t number) override { return number == 0 ? &chain_ : router_.fork_chain(number); }
 
  private:
   struct Commit {  // on its way to the disk

@@ -49,6 +49,10 @@ struct OutputSpec {
   // Until the final epoch, END carries that of the clock, or kNoWatermark if there is none.
   bool ends_with_job = false;
   uint32_t input = 0;  // In a source: the input whose chain feeds it. 0 is the first, and i is joined[i - 1].
+  uint32_t fork = 0;   // The fork whose chain feeds it (TaskSpec::forks), or 0 for the chain of the input itself.
+  // Outputs share their clocks, and wait for each other's idle inputs, only within one set (T8). The number identifies
+  // the set in the task's log, also after an update.
+  uint64_t clock_set = 0;
 };
 
 struct ProgramSpec {
@@ -84,10 +88,19 @@ struct SinkSpecPhysical {
   std::string table_shape = {};     // The columns and the key of JSON lines (connectors/table_shape.h), or empty.
   std::string parquet = {};         // Empty unless the rows become Parquet files (format/parquet/options.h).
   bool rejects_rows = false;        // Its server may refuse single rows (E21). It follows from `connector`.
+  // Zero for the job's last sink and for its quarantine. For the sink of a branch it is drawn when the branch is added.
+  uint64_t branch_id = 0;
+};
+
+// A chain that gets a copy of all that leaves another chain of the same task. Forks are numbered from 1.
+struct Fork {
+  uint32_t input = 0;  // As in OutputSpec.
+  uint32_t from = 0;   // An earlier fork, or 0 for the chain of the input. That chain feeds no output.
+  std::vector<OperatorSpecPtr> chain = {};
 };
 
 struct TaskSpec {
-  std::string name;                 // "grep.1": for people and the log
+  std::string name;                 // For people and for the log, such as "grep.1". Nothing is derived from it.
   std::vector<std::string> stages;  // that it does, as they were written
   TaskKind kind = TaskKind::kTransparent;
   std::vector<OperatorSpecPtr> chain;    // TRANSPARENT operators, applied to what the head yields
@@ -101,15 +114,28 @@ struct TaskSpec {
   std::vector<std::vector<OperatorSpecPtr>> joined_chains = {};
   // In the task of a join: the channels from in[right_from] on are its right input. Zero in every other task.
   uint32_t right_from = 0;
+  std::vector<Fork> forks = {};
+  uint32_t number = 0;  // Its place in its group, from 0.
 };
-inline const std::vector<OperatorSpecPtr>& chain_of_input(const TaskSpec& task, size_t input) {
-  return input == 0 ? task.chain : task.joined_chains[input - 1];
+
+constexpr size_t kMaxInputs = 64;
+// The chains of a task are numbered: first those of the inputs, and from kMaxInputs on those of the forks.
+constexpr uint32_t chain_number(uint32_t input, uint32_t fork) { return fork == 0 ? input : kMaxInputs + fork - 1; }
+template <class Spec>
+auto& chain_of(Spec& task, size_t number) {
+  if (number >= kMaxInputs) return task.forks.at(number - kMaxInputs).chain;
+  return number == 0 ? task.chain : task.joined_chains.at(number - 1);
+}
+inline std::vector<uint32_t> chain_numbers(const TaskSpec& task) {
+  std::vector<uint32_t> numbers;
+  for (uint32_t input = 0; input <= task.joined_chains.size(); ++input) numbers.push_back(input);
+  for (uint32_t fork = 1; fork <= task.forks.size(); ++fork) numbers.push_back(chain_number(0, fork));
+  return numbers;
 }
 inline bool rejects_rows(const TaskSpec& task) { return task.sink && task.sink->rejects_rows; }
 inline bool is_quarantine(const TaskSpec& task) { return task.sink && task.sink->refused; }
-// The sources, each stage and its sinks are groups of tasks that do the same: their ids follow each other, and their
-// names end in .0, .1, .2 and so on.
-inline bool begins_group(const TaskSpec& task) { return task.name.ends_with(".0"); }
+// The sources, each stage and each sink are a group of tasks that do the same, and whose ids follow each other.
+inline bool begins_group(const TaskSpec& task) { return task.number == 0; }
 
 struct ChannelSpec {
   TaskId from, to;
@@ -143,13 +169,12 @@ struct SourceBinding {
   bool resent = false;         // A pipe must give the same records at each start, so a pause never ends one.
 };
 
-// A further input of a job with joins. The members mean what those of Graph mean for the first input.
+// A further input of a job with joins or unions. The members mean what those of Graph mean for the first input.
 struct JoinedInput {
   SourceBinding source;
   std::vector<InputFile> files = {};
   LogFinder find_logs = {};
 };
-constexpr size_t kMaxJoinedInputs = 7;
 
 struct Graph {
   uint64_t job_id = 0;  // names temporary files; a state keeps it
@@ -178,9 +203,19 @@ struct Graph {
   bool has_watermarks = false;  // END and the records of tasks carry watermarks. No earlier release sets it.
   bool quarantines_only_late_rows = false;  // The `refused` outputs take late rows, and a refused line fails the job.
   uint64_t memory_bytes = 0;  // On a cluster: the limit for each task process (`submit --memory`). Zero: the default.
+  // With branches or unions, in place of `source_stages`: for each stage of the segment, the group that lists it.
+  std::vector<uint32_t> stage_groups = {};
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
   const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }
 };
+
+// Returns the first task of each group.
+inline std::vector<TaskId> group_starts(const Graph& graph) {
+  std::vector<TaskId> starts;
+  for (uint32_t id = 0; id < graph.tasks.size(); ++id)
+    if (begins_group(graph.tasks[id])) starts.emplace_back(id);
+  return starts;
+}
 }  // namespace rs

@@ -8,7 +8,7 @@ namespace rs {
 class LinesTask : public Task, ChunkSink {
  public:
   LinesTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
-  Chain* chain(size_t input) override { return input == 0 ? &chain_ : nullptr; }
+  Chain* chain(size_t number) override { return number == 0 ? &chain_ : router_.fork_chain(number); }
 
  private:
   Status recover(LogContents&& contents) override;

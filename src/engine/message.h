@@ -72,8 +72,8 @@ struct PacerClose {
   int64_t time_ns = 0;
   uint64_t splits = 0;
   bool final = false;
-  uint8_t done_inputs = 0;  // In a job with watermarks, bit i is set if no later epoch has a split of input i.
-};                          // pacer's record is durable
+  uint64_t done_inputs = 0;  // In a job with watermarks, bit i is set if no later epoch has a split of input i.
+};                           // pacer's record is durable
 struct ReadProgress {
   uint32_t file = 0;
   int64_t watermark = kNoWatermark;  // Of that file.
@@ -102,14 +102,15 @@ struct SourceReport {
   bool has_input = false;  // It has something to record in that epoch.
   bool full = false;       // It reads no more until that epoch closes.
   bool caught_up = false;
-  bool ended = false;                 // All of its input is durably recorded.
-  std::vector<InputTime> times = {};  // For each input, as of its last record. Empty without clocks.
+  bool ended = false;  // All of its input is durably recorded.
+  std::vector<InputTime> times =
+      {};  // For each set of clocks and each input, as of its last record. Empty without clocks.
   bool operator==(const SourceReport&) const = default;
 };
 // From the pacer to such a source, whenever a member changes.
 struct PacerIntake {
   bool reads = false;                         // False while the job drains.
-  std::vector<int64_t> idle_watermarks = {};  // For each input: the watermark of a source without active partitions.
+  std::vector<int64_t> idle_watermarks = {};  // Indexed like SourceReport::times: what an idle source follows.
   bool operator==(const PacerIntake&) const = default;
 };
 

@@ -302,6 +302,11 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
   if (policy.limits.memory_bytes > 0)
     policy.output_bytes = std::max<uint64_t>(policy.limits.memory_bytes, 2 * kLongestMadeLineBytes);
   policy.stage += graph.stages_before;
+  if (!graph.stage_groups.empty()) {
+    const auto group = std::ranges::count_if(std::span(graph.tasks).first(task.value + 1), begins_group) - 1;
+    policy.stage += static_cast<uint32_t>(std::ranges::find(graph.stage_groups, group) - graph.stage_groups.begin());
+    return policy;
+  }
   for (uint32_t id = 1; id <= task.value; ++id) {
     if (begins_group(graph.tasks[id])) policy.stage += static_cast<uint32_t>(graph.tasks[id - 1].stages.size());
   }

@@ -22,12 +22,12 @@ constexpr size_t kReadBytes = 256u << 10;  // A block of this size stays in the 
 Status line_too_long(const std::string& place, size_t most);
 std::string_view first_lines(std::string_view text, uint64_t lines);  // All of `text` if it has no more lines.
 
-// In a job with several inputs, the high bits of Split::file name the input.
-constexpr int kInputShift = 29;
-constexpr uint32_t input_of_file(uint32_t file) { return file >> kInputShift; }
-constexpr uint32_t file_in_input(uint32_t file) { return file & ((1u << kInputShift) - 1); }
+// In a job with several inputs, the six high bits of Split::file name the input. Its low three bits come first, because
+// released jobs, which have at most eight inputs, store only those.
+constexpr uint32_t input_of_file(uint32_t file) { return file >> 29 | (file >> 26 & 7) << 3; }
+constexpr uint32_t file_in_input(uint32_t file) { return file & ((1u << 26) - 1); }
 constexpr uint32_t file_of_input(size_t input, uint32_t file) {
-  return static_cast<uint32_t>(input) << kInputShift | file;
+  return static_cast<uint32_t>((input & 7) << 29 | (input >> 3) << 26) | file;
 }
 // The source task that reads a file of an input with clocks, unless the source is sequential (T1).
 constexpr size_t reader_of_file(uint32_t file, size_t readers) {
@@ -151,6 +151,9 @@ class SplitReading {
 
   virtual const std::string& name(uint32_t file) = 0;  // Of a partition, for messages.
   virtual std::string place(const Split& split, const Fault& fault);
+  // True if byte offsets mean nothing to users, so that place() also names the lines in a quarantine. It is then called
+  // during read(), and must leave the lines of that call intact.
+  virtual bool names_lines(const Split&) { return false; }
 };
 
 struct SourceTraits {
@@ -159,7 +162,6 @@ struct SourceTraits {
   bool resends = false;     // After a restart the input arrives again from its start, and can't be read at an offset.
   // Every source task, not only the pacer, uses the enumerator to read its own partitions (E20). Implies `sequential`.
   bool partitioned = false;
-  bool names_lines = false;  // Byte offsets mean nothing to users, so place() also names the lines in a quarantine.
 };
 
 class Source : public SplitEnumerator, public SplitReading {

@@ -16,7 +16,7 @@ struct Nowhere : ChunkSink {
 }  // namespace
 
 SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)
-    : router(task, sink, graph.max_line_bytes, input), chain(chain_of_input(task, input), &router) {
+    : router(task, sink, graph.max_line_bytes, input), chain(chain_of(task, input), &router) {
   if (graph.quarantines_only_late_rows) router.keep_only_late_rows();
 }
 
@@ -28,22 +28,29 @@ SourcePipeline::SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSi
 
 std::unique_ptr<SourcePipeline::Path> SourcePipeline::make_path(size_t input, ChunkSink* sink) {
   auto path = std::make_unique<Path>(graph_, task_, input, sink);
-  path->router.set_refuse([this](std::string_view line, const Status& why) { return refuse(line, why); });
+  path->router.set_refuse(std::bind_front(&SourcePipeline::refuse, this));
   return path;
 }
 
-void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, PartitionClock* clock) {
+void SourcePipeline::begin(Epoch epoch, Origin origin, std::string_view name, size_t input, SetClocks clocks) {
   RS_CHECK(input < inputs_.size(), "a split belongs to an input of the job");
   input_ = input;
   name_ = name;
   place_of_ = nullptr;
   first_line_.clear();
-  router().set_clock(clock);
+  router().set_clocks(std::move(clocks));
   router().begin(epoch, origin);
 }
 
+Chain* SourcePipeline::chain(size_t number) {
+  if (number < inputs_.size()) return &inputs_[number].path->chain;
+  for (const Input& input : inputs_)
+    if (Chain* const chain = input.path->router.fork_chain(number)) return chain;
+  return nullptr;
+}
+
 void SourcePipeline::end_split() {
-  router().set_clock(nullptr);
+  router().set_clocks({});
   router().flush_lines();
   if (++inputs_[input_].splits % graph_.policy.combine_splits == 0 || !router().combines()) router().flush_combined();
 }
@@ -70,7 +77,7 @@ uint64_t SourcePipeline::held_bytes() const {
 
 // How many bytes from `offset` on are no data: a byte-order mark, or title and header of a table.
 uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const {
-  const std::vector<OperatorSpecPtr>& chain = chain_of_input(task_, input_);
+  const std::vector<OperatorSpecPtr>& chain = chain_of(task_, input_);
   const uint64_t preamble = chain.empty() ? 0 : chain[0]->preamble_bytes(file);
   if (offset < preamble) return preamble - offset;
   if (offset > 0 || !text.starts_with(kByteOrderMark) || graph_.former_text_rules) return 0;
@@ -106,10 +113,11 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   }
   batch.file = file;
   batch.starts_file = starts_file;
-  const std::optional<PartitionClock> clock = router().clock() ? std::optional(*router().clock()) : std::nullopt;
+  std::vector<std::optional<PartitionClock>> clocks;
+  for (const PartitionClock* clock : router().clocks()) clocks.push_back(clock ? std::optional(*clock) : std::nullopt);
   status = inputs_[input_].path->chain.process(batch);
   const bool of_many = error_id(status) == ErrorId::kNumberOverflow;  // lines, of earlier blocks too
-  return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status, clock) : status;
+  return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status, std::move(clocks)) : status;
 }
 
 Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, const Status& why) {
@@ -120,11 +128,15 @@ Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, con
 }
 
 // Finds where refused lines stand, by passing each line through the chain alone. Operators treat a line alone as they
-// do among others (E3). `clock` is a copy from before the block, so the same rows are late, and none is counted twice.
-Status SourcePipeline::trace(const Batch& batch, const Status& untraced, std::optional<PartitionClock> clock) {
+// do among others (E3). `clocks` are copies from before the block, so the same rows are late, and none is counted
+// twice.
+Status SourcePipeline::trace(const Batch& batch, const Status& untraced,
+                             std::vector<std::optional<PartitionClock>> clocks) {
   std::unique_ptr<Path>& tracer = inputs_[input_].tracer;
   if (!tracer) tracer = make_path(input_, &nowhere);
-  tracer->router.set_clock(clock ? &*clock : nullptr);
+  SetClocks copies;
+  for (std::optional<PartitionClock>& clock : clocks) copies.push_back(clock ? &*clock : nullptr);
+  tracer->router.set_clocks(std::move(copies));
   tracer->router.begin(Epoch(1), Origin());
   Status status;
   for (const Run& run : batch.runs) {
@@ -143,12 +155,12 @@ Status SourcePipeline::trace(const Batch& batch, const Status& untraced, std::op
     });
   }
   traced_.reset();
-  tracer->router.set_clock(nullptr);
+  tracer->router.set_clocks({});
   tracer->router.discard();
   return status.ok() ? untraced : status;
 }
 
-Status SourcePipeline::refuse(std::string_view line, const Status& why) {
+Status SourcePipeline::refuse(std::string_view line, const Status& why, uint32_t fork) {
   const bool unchanged = lies_in(line, text_);
   if (!router().keeps(why)) {
     if (unchanged) fault_ = offset_of(line);
@@ -159,7 +171,7 @@ Status SourcePipeline::refuse(std::string_view line, const Status& why) {
     return Ok();
   }
   const uint64_t at = unchanged ? offset_of(line) : *traced_;
-  router().keep(line, why, at, place(at));
+  router().keep(line, why, at, place(at), fork);
   return Ok();
 }
 

@@ -13,8 +13,8 @@ namespace rs {
 class SourcePipeline {
  public:
   SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink);
-  // Starts a split of one of the job's inputs. `name` is that of its file or stream. `clock` may be null.
-  void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, PartitionClock* clock = nullptr);
+  // Starts a split of one of the job's inputs. `name` is that of its file or stream.
+  void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, SetClocks clocks = {});
   Status lines(uint32_t file, uint64_t offset, std::string_view text);  // whole ones of it, and where they stand
   // Refuses a line that stands for a record which cannot be a tuple. Fails with `why` unless there is a quarantine.
   Status refuse_record(uint64_t offset, std::string_view line, const Status& why);
@@ -24,7 +24,7 @@ class SourcePipeline {
   void end_epoch();
   void discard();  // what is open
   uint64_t held_bytes() const;
-  Chain* chain(size_t input) { return input < inputs_.size() ? &inputs_[input].path->chain : nullptr; }
+  Chain* chain(size_t number);  // See Task::chain().
   // Where the line stands that ended the job; none: it was no line's fault.
   std::optional<uint64_t> fault() const { return fault_; }
 
@@ -42,8 +42,8 @@ class SourcePipeline {
   std::unique_ptr<Path> make_path(size_t input, ChunkSink* sink);
   ChunkRouter& router() { return inputs_[input_].path->router; }
   uint64_t preamble_bytes(uint32_t file, uint64_t offset, std::string_view text) const;
-  Status refuse(std::string_view line, const Status& why);
-  Status trace(const Batch& batch, const Status& untraced, std::optional<PartitionClock> clock);
+  Status refuse(std::string_view line, const Status& why, uint32_t fork = 0);
+  Status trace(const Batch& batch, const Status& untraced, std::vector<std::optional<PartitionClock>> clocks);
   uint64_t offset_of(std::string_view line) const;
   InputPlace block_place();
   std::string place(uint64_t at) const;

@@ -27,16 +27,23 @@ bool SourceReports::has_ended() const {
   return std::ranges::all_of(reports_, [](const auto& of) { return of && of->ended; });
 }
 
+std::vector<int64_t> SourceReports::idle_watermarks() const {
+  std::vector<int64_t> watermarks;
+  for (size_t set = 0; set < clock_sets_; ++set)
+    std::ranges::copy(idle_watermarks_of(set), std::back_inserter(watermarks));
+  return watermarks;
+}
+
 // This is the rule of Clocks::advance(), applied to the partitions of all sources. A source that has not reported its
 // times may have any active partition, so it holds the others back.
-std::vector<int64_t> SourceReports::idle_watermarks() const {
+std::vector<int64_t> SourceReports::idle_watermarks_of(size_t clock_set) const {
   std::vector<int64_t> watermarks(inputs_, kNoWatermark);
   std::vector<int64_t> active(inputs_, kEndOfTime);
   int64_t quiet_from = kNoWatermark, quiet_micros = INT64_MAX;
   for (const std::optional<SourceReport>& report : reports_) {
-    if (!report || report->times.size() != inputs_) return watermarks;
+    if (!report || report->times.size() != clock_sets_ * inputs_) return watermarks;
     for (size_t input = 0; input < inputs_; ++input) {
-      const InputTime& time = report->times[input];
+      const InputTime& time = report->times[clock_set * inputs_ + input];
       active[input] = std::min(active[input], time.lowest_active);
       quiet_from = std::max(quiet_from, time.quiet_from);
       quiet_micros = std::min(quiet_micros, time.quiet_micros);

@@ -10,18 +10,21 @@
 namespace rs {
 class SourceReports {
  public:
-  SourceReports(size_t sources, size_t inputs) : reports_(sources), inputs_(inputs) {}
+  SourceReports(size_t sources, size_t inputs, size_t clock_sets = 1)
+      : reports_(sources), inputs_(inputs), clock_sets_(clock_sets) {}
   void set(size_t source, SourceReport report);
 
   bool has_input(Epoch epoch) const;  // Some source has something to record in this epoch.
   bool is_full(Epoch epoch) const;    // Some source reads no more until this epoch closes.
   bool is_caught_up() const;          // No source has a backlog.
   bool has_ended() const;             // Every source has durably recorded all of its input.
-  // For each input, the watermark of a source that has no active partition in it (T5).
+  // For each set of clocks and each input, the watermark of a source that has no active partition in it (T5).
   std::vector<int64_t> idle_watermarks() const;
 
  private:
+  std::vector<int64_t> idle_watermarks_of(size_t clock_set) const;
+
   std::vector<std::optional<SourceReport>> reports_;
-  const size_t inputs_;
+  const size_t inputs_, clock_sets_;
 };
 }  // namespace rs

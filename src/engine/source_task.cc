@@ -31,7 +31,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       traits_(source_->traits()),
       time_(graph, id, source_.get(), world.clock),
       skew_(graph.sources.size()),
-      reports_(graph.sources.size(), graph.inputs()) {
+      reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
   RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
 }
 
@@ -262,8 +262,8 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   RS_CHECK(epoch > ended_, "what has ended does not grow (E1)");
   enter(epoch);
   const uint64_t before = counters_.tuples_in.get();
-  PartitionClock* const clock = time_.begin_split(epoch, split, offer.appended_ns);
-  RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clock, offer.lines, &counters_.tuples_in));
+  const SetClocks clocks = time_.begin_split(epoch, split, offer.appended_ns);
+  RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clocks, offer.lines, &counters_.tuples_in));
   counters_.bytes_in.add(split.end - split.begin);
   counters_.state_bytes.set(pipeline_.held_bytes());
   if (pacer_ && epoch == pacer_->open() && exceeds_memory(pacer_->made_bytes())) pacer_->close_soon();
@@ -274,14 +274,15 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   return Ok();
 }
 
-Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
+Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks, std::string_view text,
                         Counter* tuples) {
   const Split& split = dealt.split;
   // Tasks that read their own partitions number their splits separately, but origins must order all of them.
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
   const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
-  pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clock);
-  if (traits_.names_lines) pipeline->name_lines([this, split](uint64_t at) { return source_->place(split, {at}); });
+  pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clocks);
+  if (source_->names_lines(split))
+    pipeline->name_lines([this, split](uint64_t at) { return source_->place(split, {at}); });
   const Status refusal = source_->refusal(split);
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
@@ -306,7 +307,7 @@ void SourceTask::report_time() {
   counters_.time.set(std::move(report));
 }
 
-void SourceTask::write_record(SourceRecord record, uint8_t done_inputs) {
+void SourceTask::write_record(SourceRecord record, uint64_t done_inputs) {
   RS_CHECK(!recording_, "one record at a time");
   time_.complete(&record, done_inputs);
   report_time();

@@ -20,7 +20,7 @@ namespace rs {
 class SourceTask : public Task, ChunkSink {
  public:
   SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
-  Chain* chain(size_t input) override { return pipeline_.chain(input); }
+  Chain* chain(size_t number) override { return pipeline_.chain(number); }
 
  private:
   struct Dealt {
@@ -47,7 +47,7 @@ class SourceTask : public Task, ChunkSink {
   };
   struct Closing {  // An epoch that the pacer has closed, but not yet recorded.
     SourceRecord record;
-    uint8_t done_inputs = 0;
+    uint64_t done_inputs = 0;
   };
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
@@ -100,10 +100,10 @@ class SourceTask : public Task, ChunkSink {
   Status work_split();
   Status process(Epoch epoch, const Split& split, const Offer& offer = {});
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
-  Status make(SourcePipeline* pipeline, const Dealt& dealt, PartitionClock* clock, std::string_view text,
+  Status make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks, std::string_view text,
               Counter* tuples);
   void report_time();
-  void write_record(SourceRecord record, uint8_t done_inputs);
+  void write_record(SourceRecord record, uint64_t done_inputs);
   void close_outbox(const SourceRecord& record);
   void enter(Epoch epoch);
   uint64_t combiner_budget() const;

@@ -18,22 +18,32 @@ Status StageTime::restore(const TimeRecord& record) {
   return clocks_ && !record.clocks.empty() ? clocks_->apply(record.clocks) : Ok();
 }
 
+SetClocks StageTime::clocks() {
+  SetClocks clocks;
+  if (!clocks_) return clocks;
+  for (Clocks& set : *clocks_) clocks.push_back(set.any_runs() ? set.open(0, 0) : nullptr);
+  return clocks;
+}
+
 Status StageTime::inherit(std::span<const FormerTime> former) {
-  const TimeRecord* lowest = nullptr;
-  int64_t lowest_watermark = kEndOfTime;
+  for (const FormerTime& task : former) progress_ = after(task.record.progress);
+  for (size_t set = 0; clocks_ && set < clocks_->size(); ++set)
+    if ((*clocks_)[set].any_runs()) RS_RETURN_IF_ERROR(inherit_set(former, set));
+  return Ok();
+}
+
+Status StageTime::inherit_set(std::span<const FormerTime> former, size_t set) {
+  std::optional<Clocks> lowest;
   PartitionClock counts;
   for (const FormerTime& task : former) {
-    progress_ = after(task.record.progress);
-    if (!clocks_ || task.record.clocks.empty()) continue;
-    Clocks clocks(spec_);
-    RS_RETURN_IF_ERROR(clocks.apply(task.record.clocks));
-    if (lowest == nullptr || clocks.watermark(0) < lowest_watermark) lowest = &task.record;
-    lowest_watermark = std::min(lowest_watermark, clocks.watermark(0));
-    if (task.takes_counts) counts.add_counts(*clocks.open(0, 0));
+    if (task.record.clocks.empty()) continue;
+    ClockSets sets(spec_);
+    RS_RETURN_IF_ERROR(sets.apply(task.record.clocks));
+    if (!lowest || sets[set].watermark(0) < lowest->watermark(0)) lowest = sets[set];
+    if (task.takes_counts) counts.add_counts(*sets[set].open(0, 0));
   }
-  if (lowest == nullptr) return Ok();
-  RS_RETURN_IF_ERROR(restore(*lowest));
-  PartitionClock& own = *clock();
+  if (!lowest) return Ok();
+  PartitionClock& own = *(clocks_.value()[set] = *std::move(lowest)).open(0, 0);
   own.late_rows = counts.late_rows;
   own.kept_rows = counts.kept_rows;
   own.ahead_rows = counts.ahead_rows;
@@ -50,10 +60,11 @@ std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::v
     // Idleness is measured in the time of epochs, which is recorded, and never goes back.
     const int64_t epoch_ns = progress_.epoch_micros * 1000;
     const PartitionInfo all_rows{.state = PartitionState::kCaughtUp, .name = spec_.name};
-    clocks_->advance({&all_rows, 1}, epoch_ns, epoch_ns);
+    for (Clocks& set : *clocks_) set.advance({&all_rows, 1}, epoch_ns, epoch_ns);
   }
   for (size_t i = 0; i < watermarks.size(); ++i)
-    if (clocks_ && spec_.outputs[i].clock && watermarks[i] != kEndOfTime) watermarks[i] = clocks_->watermark(0);
+    if (clocks_ && spec_.outputs[i].clock && watermarks[i] != kEndOfTime)
+      watermarks[i] = (*clocks_)[clock_set_index(spec_, spec_.outputs[i])].watermark(0);
   std::optional<TimeRecord> record = for_snapshot();
   if (record) record->watermarks = std::move(watermarks);
   return record;

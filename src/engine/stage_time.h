@@ -8,7 +8,7 @@
 #include "engine/former_state.h"
 #include "engine/graph.h"
 #include "engine/task_log.h"
-#include "engine/time/clocks.h"
+#include "engine/time/clock_sets.h"
 
 namespace rs {
 class StageTime {
@@ -20,7 +20,7 @@ class StageTime {
   Status inherit(std::span<const FormerTime> former);
 
   bool has_clock() const { return clocks_.has_value(); }
-  PartitionClock* clock() { return clocks_ ? clocks_->open(0, 0) : nullptr; }  // It is valid until end_epoch().
+  SetClocks clocks();  // They are valid until end_epoch().
   const TimeProgress& progress() const { return progress_; }
   // The progress after an epoch whose channels have reached `reached`. It never goes back.
   TimeProgress after(const TimeProgress& reached) const { return furthest(progress_, reached); }
@@ -31,9 +31,11 @@ class StageTime {
   TimeReport report() const { return clocks_ ? clocks_->report() : TimeReport(); }
 
  private:
+  Status inherit_set(std::span<const FormerTime> former, size_t set);
+
   const Graph& graph_;
   const TaskSpec& spec_;
   TimeProgress progress_;
-  std::optional<Clocks> clocks_;
+  std::optional<ClockSets> clocks_;
 };
 }  // namespace rs

@@ -28,7 +28,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void post(Message message) { queue_.put(std::move(message)); }  // the caller wakes the task
   // Once all tasks of the job have finished: what was held back until then takes its name. Called by whoever runs them.
   virtual Status publish() { return Ok(); }
-  virtual Chain* chain(size_t /*input*/) { return nullptr; }  // Null if it has none for this input, as in a sink.
+  virtual Chain* chain(size_t /*number*/) { return nullptr; }  // By chain_number(). Null if it has no such chain.
   const TaskCounters& counters() const { return counters_; }
   TaskId id() const { return id_; }
   Incarnation incarnation() const { return self_; }

@@ -50,10 +50,20 @@ TaskSpec task_with(const VerbPtr& verb) {
   return {.chain = {verb}};
 }
 
+std::string operator_bytes(TaskSpec task) {
+  std::string bytes;
+  StructWriter out(&bytes);
+  out(task.chain, StatefulSlot{task.fold});
+  return bytes;
+}
+
 StatusOr<VerbPtr> read_back(const std::string& bytes) {
   Graph graph;
   TaskSpec& task = graph.tasks.emplace_back();
-  if (!read_fields(bytes, &task)) return absl::DataLossError("malformed");
+  ByteReader in(bytes);
+  StructReader reader(&in);
+  reader(task.chain, StatefulSlot{task.fold});
+  if (!reader.ok() || !in.done()) return absl::DataLossError("malformed");
   RS_RETURN_IF_ERROR(check_operators(graph));
   if (!task.fold && task.chain.empty()) return absl::DataLossError("no operator");
   return std::static_pointer_cast<const Verb>(task.fold ? task.fold : task.chain[0]);
@@ -118,10 +128,10 @@ TEST(OperatorContract, TheTraitsOfADescriptorHoldForItsVerbs) {
 TEST(OperatorContract, AStoredVerbIsReadBackAndDoesTheSame) {
   Dice dice(1);
   for (const auto& [argv, verb] : all_examples()) {
-    const std::string bytes = write_fields(task_with(verb)), text = numbered_lines(dice, *verb);
+    const std::string bytes = operator_bytes(task_with(verb)), text = numbered_lines(dice, *verb);
     const StatusOr<VerbPtr> read = read_back(bytes);
     ASSERT_TRUE(read.ok()) << shown(argv) << ": " << read.status();
-    EXPECT_EQ(write_fields(task_with(*read)), bytes) << shown(argv);
+    EXPECT_EQ(operator_bytes(task_with(*read)), bytes) << shown(argv);
     if (verb->traits().stateful) {
       EXPECT_EQ(grouped(**read, {text}), grouped(*verb, {text})) << shown(argv);
     } else {
@@ -195,7 +205,7 @@ std::string step_bytes(OperatorSpecPtr verb) { return absl::CHexEscape(write_fie
 TEST(StoredForm, ANewVerbIsStoredAndRefusedByName) {
   const VerbPtr novel = make_verb<VerbOf<Novel>>({7});
   EXPECT_EQ(step_bytes(novel), "\\xff\\x05novel\\x02\\x01\\x07");
-  const Status status = read_back(write_fields(task_with(novel))).status();
+  const Status status = read_back(operator_bytes(task_with(novel))).status();
   EXPECT_EQ(error_id(status), ErrorId::kJournalFormat);
   EXPECT_EQ(report_of(status).message, "the job needs the verb `novel` from a newer version");
 
@@ -207,7 +217,7 @@ TEST(StoredForm, ANewVerbIsStoredAndRefusedByName) {
 
 TEST(StoredForm, AStatefulVerbInAChainIsDamage) {
   const TaskSpec task{.chain = {built_in({"count"})}};
-  EXPECT_EQ(error_id(read_back(write_fields(task)).status()), ErrorId::kStateDamaged);
+  EXPECT_EQ(error_id(read_back(operator_bytes(task)).status()), ErrorId::kStateDamaged);
 }
 
 TEST(StoredForm, ReleasedVerbsKeepTheirBytes) {

@@ -79,6 +79,11 @@ struct VerbDescriptor {
   // Earlier releases did not reserve its name, so a program of that name in PATH takes precedence.
   bool yields_to_program = false;
   bool arguments_are_key = false;  // It groups by its arguments if it has any, and otherwise by the key or the line.
+  // If it is set, the stage is this verb only if it returns true for the text after the name, and otherwise a program.
+  bool (*claims)(std::string_view arguments) = nullptr;
+  // For an update of a stateful verb whose arguments change. It returns the names of the results that are new, and
+  // which start empty, or an error that says why the state cannot be kept. If it is null, no change keeps the state.
+  StatusOr<std::vector<std::string>> (*added_results)(std::string_view before, std::string_view after) = nullptr;
 
   bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }

@@ -122,9 +122,9 @@ void fields_of(StatefulSlot& slot, StructReader& in) {
 
 Status check_operators(const Graph& graph) {
   for (const TaskSpec& task : graph.tasks) {
-    for (const OperatorSpecPtr& step : task.chain) RS_RETURN_IF_ERROR(check_operator(*step, false));
-    for (const std::vector<OperatorSpecPtr>& chain : task.joined_chains)
-      for (const OperatorSpecPtr& step : chain) RS_RETURN_IF_ERROR(check_operator(*step, false));
+    for (const uint32_t number : chain_numbers(task))
+      for (const OperatorSpecPtr& step : chain_of(task, number))
+        RS_RETURN_IF_ERROR(step ? check_operator(*step, false) : damaged_operator());
     if (task.fold) RS_RETURN_IF_ERROR(check_operator(*task.fold, true));
     for (const OutputSpec& output : task.outputs)
       if (output.combine) RS_RETURN_IF_ERROR(check_operator(*output.combine, true));

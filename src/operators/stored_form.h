@@ -1,10 +1,15 @@
-// Verbs in a stored plan (docs/formats/job.md). These overloads complete engine/graph_fields.h.
+// Verbs in a stored plan (docs/formats/job.md).
 #pragma once
 #include "base/fields.h"
 #include "base/status.h"
-#include "engine/graph_fields.h"
+#include "engine/graph.h"
 
 namespace rs {
+// A place for a stateful operator, which may be empty. It is stored differently from a step of a chain.
+struct StatefulSlot {
+  OperatorSpecPtr& spec;
+};
+
 // Only verbs can be written. What cannot be read becomes a placeholder, which check_operators() reports.
 void fields_of(OperatorSpecPtr& step, StructWriter& out);
 void fields_of(OperatorSpecPtr& step, StructReader& in);

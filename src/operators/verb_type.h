@@ -21,6 +21,8 @@ enum class VerbType : uint8_t {
   kDedup,      // Keeps one row for each key.
   kSort,       // Orders all rows.
   kJoin,       // Pairs its rows with those of a second input.
+  kUnion,      // Adds the rows of a second input to its own.
+  kTee,        // Passes its rows on, and gives a copy of them to a branch.
 };
 
 // True if such a verb only prepares the next stateful stage with respect to time.

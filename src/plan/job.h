@@ -64,17 +64,37 @@ struct StageSpec {
   std::string place = {};  // In a job file: "PATH:LINE:COLUMN: ", for the messages of the planner.
   size_t offset = 0;       // Of `text` in JobSpec::text.
   OperatorTime time = {};
-  uint32_t input = 0;  // The input in whose pipeline it stands (JobSpec::source_of). For a join, the left one.
-  // Of a join: its right input, and the place of that in `arguments`. Its `argv` lacks that input.
-  uint32_t joins = 0;
-  SecondInputSpan second = {};
-  bool is_join() const { return joins != 0; }
+  // The pipeline in which it stands: that of an input (JobSpec::source_of), or a branch of it (JobSpec::branches).
+  uint32_t input = 0, branch = 0;
+  // How it is linked to another pipeline. A join and a union take that one's rows, and a tee begins it.
+  enum class Link : uint8_t { kNone, kJoin, kUnion, kTee };
+  Link link = Link::kNone;
+  uint32_t other_input = 0, other_branch = 0;
+  SecondInputSpan second = {};  // The place of that pipeline in `arguments`. `argv` lacks it.
+  bool is_join() const { return link == Link::kJoin; }
+  bool is_tee() const { return link == Link::kTee; }
+  bool has_second_input() const { return link == Link::kJoin || link == Link::kUnion; }
   std::optional<VerbType> type() const;  // Of its verb, even if a program stands in for that. Empty for a program.
 };
 
+// A pipeline that begins at a tee. Branches are numbered from 1, and 0 stands for the pipeline of an input.
+struct Branch {
+  enum class Kind : uint8_t {
+    kSink,    // It ends in `sink`.
+    kResult,  // It ends in `result:NAME`.
+    kReader,  // It begins with `result:NAME`. Its tee was not typed, and stands at the end of that result's branch.
+  };
+  Kind kind = Kind::kSink;
+  uint32_t input = 0;  // The input from whose pipeline it descends.
+  SinkSpec sink = {};
+  std::string name = {};  // Of the result.
+};
+constexpr size_t kMaxBranches = 256;
+
 struct JobSpec {
   SourceSpec source;
-  // The stages of a join's second input stand right before that join. Without stages, the source is copied.
+  // The stages of a second input stand right before its join or union, and those of a branch right after its tee.
+  // Without stages, the source is copied.
   std::vector<StageSpec> stages;
   SinkSpec sink;
   // The job is planned exactly as the releases before rows planned it, and what they lack is refused.
@@ -85,12 +105,24 @@ struct JobSpec {
   bool reads_results = false;  // The source holds the results of an aggregate, so `top N` ranks by their last column.
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.
-  std::vector<SourceSpec> joined = {};  // The second inputs of its joins, in the order of the text.
+  std::vector<SourceSpec> joined = {};  // The sources of its joins and unions, in the order of the text.
   bool describes_outputs = false;       // Its plan gets `outputs` (plan/bind/stage_output.h). The tasks are the same.
+  std::vector<Branch> branches = {};
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceSpec& source_of(size_t input) const { return input == 0 ? source : joined[input - 1]; }
   SourceSpec& source_of(size_t input) { return input == 0 ? source : joined[input - 1]; }
+  // Pipelines are numbered too: first those of the inputs, and then the branches.
+  size_t pipelines() const { return inputs() + branches.size(); }
+  size_t pipeline(uint32_t input, uint32_t branch) const { return branch == 0 ? input : inputs() + branch - 1; }
+  size_t pipeline_of(const StageSpec& stage) const { return pipeline(stage.input, stage.branch); }
+  size_t other_pipeline(const StageSpec& stage) const { return pipeline(stage.other_input, stage.other_branch); }
+  // Sinks go by the numbers of their branches. The job's last sink has the number 0, and comes last in this list.
+  std::vector<uint32_t> sinks() const;
+  const SinkSpec& sink_of(uint32_t branch) const { return branch == 0 ? sink : branches[branch - 1].sink; }
+  SinkSpec& sink_of(uint32_t branch) { return branch == 0 ? sink : branches[branch - 1].sink; }
+  bool any_sink(const std::function<bool(const SinkSpec&)>& matches) const;
+  bool has_tee_or_union() const;
   // Each of these is true if it holds for any input.
   bool unbounded() const;
   bool reads_stdin() const;

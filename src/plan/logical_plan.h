@@ -1,10 +1,13 @@
 // What a job means, whatever runs it: a directed acyclic graph of nodes, whose edges describe the rows that pass.
 // bind_job() builds it. Lowering to tasks, Spark, the sinks and the displays read it.
 #pragma once
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "operators/table/time_use.h"
@@ -34,15 +37,18 @@ struct LogicalNode {
   enum class Kind : uint8_t { kSource, kStage, kSink };
   Kind kind = Kind::kStage;
   // "source", "sink", or the name of the verb or program. From its second use on, a name has a suffix, as in "where:2".
+  // In a branch, names are counted separately and follow that of the branch, as in "errors/where".
   std::string id;
-  std::vector<size_t> inputs;      // Indexes into LogicalPlan::nodes. The left input of a join comes first.
-  std::optional<size_t> consumer;  // The node that gets its rows. A sink has none.
-  Edge output;                     // For a sink, it is a copy of the incoming edge.
-  // What the user wrote. For a source and a sink, only `input` is set, to the number of the source's input.
+  std::vector<size_t> inputs;     // Indexes into LogicalPlan::nodes. The left input of a join comes first.
+  std::vector<size_t> consumers;  // The nodes that get its rows. Only a tee has two, and a sink has none.
+  Edge output;                    // For a sink, it is a copy of the incoming edge.
+  // What the user wrote. For a source and a sink, only `input` and `branch` are set.
   StageSpec stage;
+  SinkSpec sink = {};  // Of a sink.
 
   // The operators of the node, in the order in which rows pass them.
   std::vector<VerbPtr> before;  // These end or begin a program on rows, and run in the tasks of the first input.
+  std::vector<VerbPtr> before_second = {};  // The same for the second input of a union.
   // The stage's verb, the reader of a source's table, or the writer of a sink. It is null if there is nothing to do, or
   // if a program does the stage.
   VerbPtr verb;
@@ -55,27 +61,51 @@ struct LogicalNode {
   bool keeps_tasks = false;  // It is stateless, and must not have tasks of its own (T7).
   SinkLayout layout;         // Only a sink has one.
 
+  bool is_sink() const { return kind == Kind::kSink; }
   bool is_stateless() const { return kind == Kind::kStage && verb != nullptr && !verb->traits().stateful; }
 };
 
 struct LogicalPlan {
-  // The sources come first, in the order of the inputs. The stages follow in the job's order, and the sink is last, so
-  // each node comes after its inputs.
+  // The sources come first, in the order of the inputs. The stages follow in the job's order, and then the sinks in
+  // that of JobSpec::sinks(), so each node comes after its inputs.
   std::vector<LogicalNode> nodes;
-  size_t sources = 1;
+  size_t sources = 1, sinks = 1;
   std::vector<std::string> notes;    // Warnings that the result may not be what the user means.
   std::vector<StageOutput> outputs;  // See JobPlan. Lowering fills in their tasks and positions.
 
-  LogicalNode& stage(size_t index) { return nodes.at(sources + index); }  // The index after the last is the sink's.
+  LogicalNode& stage(size_t index) { return nodes.at(sources + index); }  // The sinks follow the last stage.
   const LogicalNode& stage(size_t index) const { return nodes.at(sources + index); }
-  LogicalNode& sink() { return nodes.back(); }
+  LogicalNode& sink() { return nodes.back(); }  // The job's last sink.
   const LogicalNode& sink() const { return nodes.back(); }
-  const LogicalNode& consumer_of(const LogicalNode& node) const { return nodes.at(node.consumer.value()); }
-  // Returns the stages that the rows of this node pass through, in that order.
-  std::vector<const LogicalNode*> later_stages(const LogicalNode& node) const {
-    std::vector<const LogicalNode*> later;
-    for (const auto* next = &consumer_of(node); next->consumer; next = &consumer_of(*next)) later.push_back(next);
-    return later;
+  const LogicalNode& sink(uint32_t branch) const {
+    return *std::find_if(nodes.rbegin(), nodes.rend(),
+                         [branch](const auto& node) { return node.stage.branch == branch; });
+  }
+  const LogicalNode& consumer_of(const LogicalNode& node) const {
+    return nodes.at(node.consumers.at(0));
+  }  // The first.
+
+  // Follows the rows of a node along every path, and returns true if any path has the answer true. For each later node
+  // but a tee, step(node, side, &flag) returns the answer of its path, or nothing to go on. `side` is the input by
+  // which the rows arrive. Each path has its own flag, which is false at first. A path that passes its sink answers
+  // false.
+  template <class Step>
+  bool on_any_path(const LogicalNode& first, const Step& step) const {
+    std::vector<std::pair<size_t, bool>> open = {{static_cast<size_t>(&first - nodes.data()), false}};
+    std::set<std::pair<size_t, bool>> seen;
+    while (!open.empty()) {
+      const auto [from, flag_before] = open.back();
+      open.pop_back();
+      for (const size_t next : nodes[from].consumers) {
+        const LogicalNode& node = nodes[next];
+        bool flag = flag_before;
+        std::optional<bool> answer;
+        if (!node.stage.is_tee()) answer = step(node, size_t{node.inputs[0] != from}, &flag);
+        if (answer.value_or(false)) return true;
+        if (!answer && seen.emplace(next, flag).second) open.emplace_back(next, flag);
+      }
+    }
+    return false;
   }
   const Edge& input_of(const LogicalNode& node, size_t side = 0) const { return nodes[node.inputs.at(side)].output; }
 };

@@ -1,6 +1,7 @@
 // From a job as a person wrote it to the tasks that run it: which stages share a task, where tuples are shuffled, what
 // keeps a log, how the output is written. Pure: the same job, files and options give the same plan everywhere.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,13 @@ struct ResolvedInput {
   bool packed = false;      // Some of the files are compressed.
 };
 
+// What a run has found out about one of its sinks.
+struct ResolvedSink {
+  std::string config = {};  // Of a connector in a cluster or in another system.
+  bool is_stream = false;   // It is standard output, or a path that is no regular file.
+  uint64_t id = 0;          // For SinkSpecPhysical::branch_id. Zero: the number of the branch.
+};
+
 struct PlanOptions {
   uint32_t cores = 2;  // default parallelism
   bool state = false;  // exactly once across restarts; else all or nothing
@@ -31,14 +39,16 @@ struct PlanOptions {
   std::string quarantine;  // a file for what stages refuse; empty: it ends the job
   bool packed = false;     // some files are compressed: one task reads them all, in turn
   uint64_t job_id = 0;
-  bool overwrite = false;          // SinkSpecPhysical
-  bool sink_is_stream = false;     // stdout, or a path that is no regular file
+  bool overwrite = false;  // SinkSpecPhysical
+
   bool former_text_rules = false;  // Graph
   ProgramLimits program_limits = {};
-  std::string source_config = {}, sink_config = {};  // What connectors in a cluster have resolved.
-  std::vector<ResolvedInput> joined = {};            // For each of JobSpec::joined. Missing ones have no files.
+  std::string source_config = {};               // What a connector in a cluster has resolved.
+  std::map<uint32_t, ResolvedSink> sinks = {};  // By JobSpec::sinks(). Any of them may be missing.
+  std::vector<ResolvedInput> joined = {};       // For each of JobSpec::joined. Missing ones have no files.
   // Where late rows go if the job has a clock and no quarantine. If it is empty, the plan has no sink for them.
   std::string late_rows = {};
+  bool keeps_late_rows = false;  // That sink stays even without a clock, because an earlier version of the job had it.
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -81,7 +91,8 @@ struct ClusterOptions {
   uint32_t sources = 0;                    // Tasks that read. 0: the planner chooses.
   std::vector<ResolvedInput> joined = {};  // See PlanOptions.
   std::string late_rows = {};              // The same, as a name of HyDFS.
-  uint64_t memory_bytes = 0;               // See Graph.
+  bool keeps_late_rows = false;
+  uint64_t memory_bytes = 0;  // See Graph.
 };
 
 struct ClusterPlan {
@@ -98,4 +109,7 @@ struct ClusterPlan {
 // The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options);
+
+// The first source of `job`, and then each stage. REQUIRES: it was planned with JobSpec::describes_outputs.
+std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan& plan);
 }  // namespace rs

@@ -240,7 +240,7 @@ class Builder {
     auto& group = groups_.emplace_back();
     for (uint32_t i = 0; i < stage.tasks; ++i) {
       TaskId id(static_cast<uint32_t>(job_.graph.tasks.size()));
-      job_.graph.tasks.push_back(make_task(stage, absl::StrCat(stage.name, ".", i)));
+      job_.graph.tasks.emplace_back(make_task(stage, absl::StrCat(stage.name, ".", i))).number = i;
       if (stage.kind == Kind::kSource) job_.graph.sources.push_back(id);
       group.push_back(id);
     }

@@ -111,6 +111,10 @@ Status check_for_spark(const RunOptions& options) {
     bool applies;
     const char *what, *why, *next = "omit it, or use the embedded engine";
   } refusals[] = {
+      {!job.branches.empty(), "`tee`", "a Spark query has one sink",
+       "run a job for each sink, or use the embedded engine"},
+      {job.has_tee_or_union(), "`union`", "it has no translation",
+       "read the files with one pattern, or use the embedded engine"},
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
        "a file descriptor as the sink", "the driver has its own file descriptors", "write to stdout: or to a file"},

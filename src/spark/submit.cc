@@ -31,14 +31,15 @@ class SparkRun {
     RS_ASSIGN_OR_RETURN(launch, prepare_launch());
     io::catch_signals();
     StatusOr<std::unique_ptr<OutputLock>> lock = std::unique_ptr<OutputLock>();
-    if (site_.replaces_file()) lock = OutputLock::take(site_.job.sink.path, driver_.nonce(), directory_.get());
+    if (!site_.last_file().empty()) lock = OutputLock::take(site_.job.sink.path, driver_.nonce(), directory_.get());
     RS_RETURN_IF_ERROR(lock.status());
     const Status status = submit(launch);
     driver_.close();
     RunReport report = driver_.report();
     if (!status.ok() && !(absl::IsCancelled(status) && report.end == RunEnd::kStopped)) return status;
     // A signal that came too late to stop a job over files leaves a complete output.
-    if (driver_.is_done() && !site_.sink_is_stream && !options_.job.unbounded()) report.end = RunEnd::kFinished;
+    if (driver_.is_done() && !site_.outputs.back().is_stream && !options_.job.unbounded())
+      report.end = RunEnd::kFinished;
     return report;
   }
 
@@ -53,7 +54,7 @@ class SparkRun {
     checked_.job.sink.parquet = false;
     RS_RETURN_IF_ERROR(split_directory(&checked_.job.sink));
     RS_RETURN_IF_ERROR(site_.look());
-    if (options_.job.sink.parquet && site_.sink_is_stream)
+    if (options_.job.sink.parquet && site_.outputs.back().is_stream)
       return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                         {{"next", "write to a regular file"}});
     return site_.missing;

@@ -162,7 +162,7 @@ bool read_data(std::string body, Data* data) {
 // Jobs with watermarks add a last field to some messages. It is left out while it has its default value, so the
 // messages of other jobs are those that earlier releases read.
 int64_t& time_field(End& m) { return m.watermark; }
-uint8_t& time_field(PacerClose& m) { return m.done_inputs; }
+uint64_t& time_field(PacerClose& m) { return m.done_inputs; }
 std::optional<ReadProgress>& time_field(PacerDone& m) { return m.progress; }
 template <class Content>
 concept HasTimeField = requires(Content& content) { time_field(content); };

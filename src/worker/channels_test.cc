@@ -15,7 +15,7 @@ constexpr ChannelId kLines{0};
 // Sources 0 (the pacer) and 1, which send lines to task 2. Each is a process.
 SubmittedJob three_tasks() {
   SubmittedJob job{.id = "j1", .key = "a key"};
-  job.graph.tasks = {{.name = "source.0"}, {.name = "source.1"}, {.name = "sink.0"}};
+  job.graph.tasks = {{.name = "source.0"}, {.name = "source.1", .number = 1}, {.name = "sink.0"}};
   job.graph.channels = {{TaskId(1), TaskId(2)}};
   job.graph.sources = {TaskId(0), TaskId(1)};
   job.processes = {{TaskId(0)}, {TaskId(1)}, {TaskId(2)}};

@@ -8,7 +8,7 @@
 namespace rs {
 template <class Fields>
 void fields_of(TapRequest& request, Fields& f) {
-  f(request.layout, request.place.task, request.place.input, request.place.position, request.credit_bytes);
+  f(request.layout, request.place.task, request.place.chain, request.place.position, request.credit_bytes);
 }
 template <class Fields>
 void fields_of(TapSample& sample, Fields& f) {

@@ -15,7 +15,7 @@ constexpr uint32_t kMaxTapLineBytes = 1u << 20;  // Longer lines are skipped.
 
 struct TapPlace {  // See StageOutput.
   TaskId task;
-  uint32_t input = 0, position = 0;
+  uint32_t chain = 0, position = 0;  // See ChainPlace.
   auto operator<=>(const TapPlace&) const = default;
 };
 

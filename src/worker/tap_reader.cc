@@ -21,7 +21,7 @@ TapReader::TapReader(io::Network* network, uint32_t layout, const StageOutput& o
       finish_(output_.finish, this) {
   for (size_t i = 0; i < wanted_; ++i) {
     const TappedTask& task = tasks[i * tasks.size() / wanted_];
-    links_.emplace(network_.connect(task.endpoint), Link{task.task});
+    links_.emplace(network_.connect(task.endpoint), Link{task});
   }
   RS_CHECK(links_.size() == wanted_, "each task has a connection of its own");
 }
@@ -40,7 +40,7 @@ TapReader::Round TapReader::next_round(size_t most_rows) {
   for (const auto& [connection, link] : links_) {
     if (!link.is_connected) continue;
     const uint32_t share = std::max(credit_bytes_ / static_cast<uint32_t>(links_.size()), kLeastTapCreditBytes);
-    const TapRequest request{layout_, {link.task, output_.input, output_.position}, share};
+    const TapRequest request{layout_, {link.tapped.task, link.tapped.chain, link.tapped.position}, share};
     network_.send(connection, encode_tap(request)).IgnoreError();  // The next round repeats it.
   }
   return round;

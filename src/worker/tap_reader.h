@@ -20,7 +20,8 @@ std::unique_ptr<io::Network> real_tap_network(const SubmittedJob& job, const std
 
 struct TappedTask {
   TaskId task;
-  io::Endpoint endpoint;  // Of its process.
+  io::Endpoint endpoint;             // Of its process.
+  uint32_t chain = 0, position = 0;  // See ChainPlace.
 };
 
 class TapReader : private Emitter {
@@ -43,7 +44,7 @@ class TapReader : private Emitter {
 
  private:
   struct Link {
-    TaskId task;
+    TappedTask tapped;
     bool is_connected = false, has_answered = false;
     std::string lines = {};  // The stage's output of this round.
   };

@@ -26,7 +26,7 @@ bool TapServer::grant(io::ConnectionId connection, const TapRequest& request) {
   const TapPlace place = request.place;
   if (request.layout != layout_) return false;
   if (!taps_.contains(connection)) {
-    Chain* const chain = find_chain_(place.task, place.input);
+    Chain* const chain = find_chain_(place.task, place.chain);
     if (chain == nullptr || place.position > chain->size() || taps_.size() == kMaxTaps) return false;
     taps_.emplace(connection, Tap{place});
     chain->observe(place.position, [this, place](const Batch& batch) {
@@ -45,7 +45,7 @@ void TapServer::remove(io::ConnectionId connection) {
   if (removed.empty()) return;
   const TapPlace place = removed.mapped().place;
   if (std::ranges::any_of(taps_, [&](const auto& other) { return other.second.place == place; })) return;
-  Chain* const chain = find_chain_(place.task, place.input);
+  Chain* const chain = find_chain_(place.task, place.chain);
   RS_CHECK(chain != nullptr, "a task keeps its chains");
   chain->observe(place.position, nullptr);
 }

@@ -59,10 +59,14 @@ class Tap : public testing::Test, Emitter {
     for (const Run& run : batch.runs) written += text_of(batch, run);
     return Ok();
   }
-  TapReader open(StageOutput output, size_t tasks = 1, uint32_t layout = 1) {
+  struct Place {
+    uint32_t position = 0;
+    std::vector<OperatorSpecPtr> finish;
+  };
+  TapReader open(const Place& tap, size_t tasks = 1, uint32_t layout = 1) {
     std::vector<TappedTask> all;
-    for (uint32_t task = 0; task < tasks; ++task) all.push_back({TaskId(task)});
-    return {&reader_side, layout, output, all};
+    for (uint32_t task = 0; task < tasks; ++task) all.push_back({.task = TaskId(task), .position = tap.position});
+    return {&reader_side, layout, {.finish = tap.finish}, all};
   }
   TapReader::Round round(TapReader* reader, size_t most_rows = 1000) {
     server.flush();
@@ -157,7 +161,7 @@ TEST_F(Tap, RefusesPlacesThatTheProcessLacksAndTooManyTaps) {
   };
   EXPECT_FALSE(accepts(1, {2, {}}));
   EXPECT_FALSE(accepts(2, {1, {.task = TaskId(2)}}));
-  EXPECT_FALSE(accepts(3, {1, {.input = 1}}));
+  EXPECT_FALSE(accepts(3, {1, {.chain = 1}}));
   EXPECT_FALSE(accepts(4, {1, {.position = 3}}));
   for (uint64_t i = 0; i < TapServer::kMaxTaps; ++i) EXPECT_TRUE(accepts(10 + i, {1, {}}));
   EXPECT_FALSE(accepts(5, {1, {}}));

@@ -15,6 +15,8 @@
 #include "cli/exit_codes.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
+#include "plan/lowering/cluster_check.h"
+#include "plan/table/cluster_table.h"
 
 namespace rs {
 namespace {
@@ -108,6 +110,20 @@ class LifecycleCommand {
     return Ok();
   }
 
+  // The CSV output of a branch that the update adds begins with its header.
+  Status write_new_headers(const JobSpec& job, const JobSpec& before) {
+    for (const uint32_t branch : job.sinks()) {
+      const SinkSpec& sink = job.sink_of(branch);
+      const auto is_same = [&](const SinkSpec& old) { return old.scheme == sink.scheme && old.path == sink.path; };
+      if (branch == 0 || !needs_header(sink) || before.any_sink(is_same)) continue;
+      RS_ASSIGN_OR_RETURN(header, sink_header(job, branch));
+      const uint64_t high = backend_.random();
+      RS_RETURN_IF_ERROR(
+          write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_)));
+    }
+    return Ok();
+  }
+
   // The input stays where it is, but a table is recognized again: the new stages refer to its columns.
   StatusOr<ShippedJob> ship_update(JobDefinition* definition, const Json& before) {
     SubmittedTable table;
@@ -122,6 +138,7 @@ class LifecycleCommand {
       definition->job.sink.scheme = "stdout";
       definition->job.sink.path.clear();
     }
+    RS_RETURN_IF_ERROR(write_new_headers(definition->job, parse_job(text_in(before, "text")).value_or(JobSpec())));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = false;
     return ship_job(definition->line, definition->job, &table, options, console_, backend_, client_, cancelled_);

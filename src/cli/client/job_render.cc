@@ -230,9 +230,11 @@ std::string job_text(const Json& job) {
   if (has(job, "resumable_until")) rows.push_back({"resumable", resume_hint(job)});
   if (flag_in(job, "partial")) rows.push_back({"result", "partial: the job was drained before the end of its input"});
   if (flag_in(job, "changing") && ended.empty()) rows.push_back({"pending", "an update or a rescale"});
-  rows.insert(
-      rows.end(),
-      {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}, {"submitted", text_in(job, "submitted")}});
+  rows.insert(rows.end(), {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}});
+  const JobSpec typed = parse_job(text_in(job, "text")).value_or(JobSpec());
+  for (const Branch& branch : typed.branches)
+    if (branch.kind == Branch::Kind::kSink) rows.push_back({"output", branch.sink.scheme + ":" + branch.sink.path});
+  rows.push_back({"submitted", text_in(job, "submitted")});
   if (!ended.empty()) rows.push_back({"ended", ended});
   rows.insert(rows.end(), {{"time", time_of(job)}, {"in", in}, {"out", count_in(job, "tuples_out") + " tuples"}});
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});

@@ -17,6 +17,7 @@
 #include "control/shipment.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/parquet_ends.h"
@@ -65,8 +66,11 @@ class Shipping {
     if (!options_.inputs || (!has_local_input(job) && !has_table(job))) return Ok();
     for (size_t input = 0; input < job.inputs(); ++input)
       if (job.source_of(input).unbounded() && !job.source_of(input).on_cluster()) return cannot_follow_local_file();
-    if (job.sink.csv && job.sink.on_cluster() && !job.sink.is_external() && job.sink.partitions.empty())
-      RS_RETURN_IF_ERROR(send_header(job.sink, table->header));
+    for (const uint32_t branch : job.sinks()) {
+      if (!needs_header(job.sink_of(branch))) continue;
+      RS_ASSIGN_OR_RETURN(header, branch == 0 ? table->header : sink_header(job, branch));
+      RS_RETURN_IF_ERROR(send_header(job.sink_of(branch), header));
+    }
     for (size_t input = 0; input < job.inputs(); ++input) {
       if (job.source_of(input).on_cluster()) continue;
       RS_ASSIGN_OR_RETURN(name, upload_source(job.source_of(input), table->paths[input], &table->stream));

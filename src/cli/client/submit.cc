@@ -18,9 +18,12 @@
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/notes.h"
+#include "cli/render.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
+#include "control/layout.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
@@ -57,6 +60,7 @@ class Submission {
     client_->set_cancelled(cancelled_);
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     if (has_table(job_)) RS_RETURN_IF_ERROR(read_table());
+    if (command_.plan) return show_plan();
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
@@ -94,7 +98,7 @@ class Submission {
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
-    if (!command_.json && !command_.detach && !command_.classic && command_.emit.empty())
+    if (!command_.json && !command_.detach && !command_.classic && !command_.plan && command_.emit.empty())
       display_ = ResultDisplay::for_job(&job_, console_, backend_);
     if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
     return has_table(job_) ? Ok() : check();
@@ -112,9 +116,36 @@ class Submission {
     return Ok();
   }
 
+  // Prints the plan that a node would make, and uploads and creates nothing.
+  StatusOr<int> show_plan() {
+    RS_ASSIGN_OR_RETURN(members, ask_json({.target = "/api/v1/nodes"}, client_));
+    const auto is_alive = [](const Json& member) { return text_in(member, "state") == "alive"; };
+    const auto nodes = static_cast<size_t>(std::ranges::count_if(list_in(members, "nodes"), is_alive));
+    RS_ASSIGN_OR_RETURN(planned, check_cluster_job(job_, false, !command_.emit.empty(), default_stage_tasks(nodes)));
+    const auto describe = [this](size_t input) {
+      const SourceSpec& source = job_.source_of(input);
+      SourceSpec typed = source;
+      typed.options.clear();  // The description of the table stands for them.
+      return Plan::Joined{one_line({.source = typed}), source.table ? source.table->description : ""};
+    };
+    Plan plan{.source = describe(0).source,
+              .sink = describe_sink(job_, 0),
+              .source_tasks = static_cast<uint32_t>(planned.graph.sources.size()),
+              .stages = std::move(planned.stages),
+              .delivery = command_.at_least_once ? "at least once" : "exactly once",
+              .table = describe(0).table,
+              .source_outputs = std::move(planned.source_outputs),
+              .branches = describe_branches(job_)};
+    for (size_t input = 1; input < job_.inputs(); ++input) plan.joined.push_back(describe(input));
+    plan.may_have_fewer_sources = plan.source_tasks > 1;
+    console_.out(command_.json ? plan_json(plan) : plan_text(plan));
+    return static_cast<int>(Exit::kOk);
+  }
+
   // A named job that exists already has its input and the header of its sink, so neither is uploaded again.
   StatusOr<bool> continues_named_job() {
-    const bool uploads = has_local_input(job_) || (job_.sink.csv && job_.sink.on_cluster());
+    const bool uploads =
+        has_local_input(job_) || job_.any_sink([](const SinkSpec& sink) { return sink.csv && sink.on_cluster(); });
     if (command_.name.empty() || command_.fresh || !uploads) return false;
     const Status found = ask_job(command_.name, client_).status();
     if (!found.ok() && error_id(found) != ErrorId::kNoJob) return found;
@@ -145,7 +176,7 @@ class Submission {
     if (job_.sink.is_local_file() && job_.unbounded())
       return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
                         {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});
-    if (job_.sink.is_local_file()) RS_RETURN_IF_ERROR(open_local_output());
+    if (job_.sink.is_local_file() && !command_.plan) RS_RETURN_IF_ERROR(open_local_output());
     return check();
   }
 

@@ -88,7 +88,8 @@ void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
-  if (!job->sink.csv && !job->sink.parquet) table.parquet_columns.clear();  // Only these sinks use them.
+  if (!job->any_sink([](const SinkSpec& sink) { return sink.csv || sink.parquet; }))
+    table.parquet_columns.clear();  // Only these sinks use them.
   if (table.format == TableFormat::kJson && table.parquet_columns.empty()) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
@@ -104,7 +105,7 @@ void write_options(size_t input, JobSpec* job) {
 
 bool has_table(const JobSpec& job) {
   const auto is_table = [](const SourceSpec& source) { return source.format != TableFormat::kNone; };
-  return is_table(job.source) || std::ranges::any_of(job.joined, is_table) || job.sink.is_table();
+  return is_table(job.source) || std::ranges::any_of(job.joined, is_table) || job.any_sink(&SinkSpec::is_table);
 }
 
 void plan_parquet_as_json(JobSpec* job) {
@@ -113,7 +114,7 @@ void plan_parquet_as_json(JobSpec* job) {
   bool follows_words = false;
   for (auto stage = job->stages.begin(); stage != job->stages.end(); ++stage) {
     const VerbDescriptor* verb = stage->kind == StageSpec::Kind::kVerb ? find_verb(stage->argv[0]) : nullptr;
-    if (stage->input != 0) continue;
+    if (stage->input != 0 || stage->branch != 0) continue;
     if (follows_words && counts_lines(*stage))
       stage = job->stages.insert(stage, parse_job("by line").value().stages[0]) + 1;
     if (verb == nullptr || verb->traits.keys != KeyEffect::kKeeps) follows_words = stage->type() == VerbType::kSplit;

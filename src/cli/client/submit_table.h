@@ -24,6 +24,10 @@ StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_
                                        ApiClient* client, const std::function<bool()>& cancelled);
 bool has_table(const JobSpec& job);  // As one of its sources, or as its sink.
 bool has_local_input(const JobSpec& job);
+// True for a csv: sink on the cluster, whose header the submitter writes.
+inline bool needs_header(const SinkSpec& sink) {
+  return sink.csv && sink.on_cluster() && !sink.is_external() && sink.partitions.empty();
+}
 // The cluster writes the rows of a local parquet: sink as JSON. Before that sink, `words | count` has two columns, and
 // before json: it has them only with a `by`, which this adds.
 void plan_parquet_as_json(JobSpec* job);

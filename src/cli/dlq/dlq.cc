@@ -213,6 +213,12 @@ class DlqCommand {
     if (const size_t done = std::erase_if(entries, std::mem_fn(&DlqEntry::appended)); done > 0)
       tell("skipped " + count_of(done, "line", "lines") + " that an earlier replay has appended");
     if (command_.through.empty()) RS_RETURN_IF_ERROR(set_late_rows_aside(&entries));
+    const auto is_result = [](const DlqEntry* entry) { return entry->row.sink_key.has_value(); };
+    if (!job_.branches.empty() && command_.through.empty() &&
+        !(command_.print && std::ranges::all_of(entries, is_result)))
+      return make_error(
+          ErrorId::kReplayRefused, "a replay cannot tell which sinks of a job with `tee` lack a line",
+          {{"next", "rainstorm dlq replay " + name_ + " --through 'STAGE | ...' prints the result for one of them"}});
     RS_ASSIGN_OR_RETURN(sent, send_rejected(&entries));
     if (sent > 0 && entries.empty()) {
       if (command_.json) console_.out(JsonObject().number("replayed", sent).number("tuples_out", sent).str() + "\n");
@@ -348,16 +354,16 @@ class DlqCommand {
       StatusOr<JobSpec> given = parse_job(command_.through);
       if (given.ok()) resolve_local_programs(&*given, console_, files_);
       if (!given.ok() || (given->source.is_stdin() && given->source.format == TableFormat::kNone &&
-                          given->sink.is_stdout() && !given->sink.is_table()))
+                          given->branches.empty() && given->sink.is_stdout() && !given->sink.is_table()))
         return given;
       return make_error(ErrorId::kUsage, "--through accepts only stages, not a source or a sink",
                         {{"next", "--through 'STAGE | ...' > FILE"}});
     }
     RS_CHECK(stage <= job_.stages.size(), "the job has this stage");
     JobSpec rest{.stages = {job_.stages.begin() + stage - 1, job_.stages.end()}};
-    if (std::ranges::any_of(rest.stages, &StageSpec::is_join))
+    if (std::ranges::any_of(rest.stages, &StageSpec::has_second_input))
       return make_error(
-          ErrorId::kReplayRefused, "a replay cannot pass lines through a join, whose other input is gone",
+          ErrorId::kReplayRefused, "a replay cannot pass lines through a join or a union, whose other input is gone",
           {{"next", "rainstorm dlq replay " + name_ + " --through 'STAGE | ...' prints their own result"}});
     // Each quarantined line is a whole record, whose line feeds the sink has to restore.
     if (job_.source.settings.contains("multiline")) rest.source.settings["multiline"] = "^";

@@ -80,10 +80,9 @@ class Draft {
     json.update({{"endless", job_->unbounded()}, {"columns", result_shape(*job_).columns}, {"stages", Json::array()}});
     for (size_t i = 0; i < planned->stages.size(); ++i) {
       const PlannedStage& stage = planned->stages[i];
-      const auto tasks = std::span(planned->graph.tasks).first(planned->outputs.at(i + 1).task.value + 1);
-      const auto groups = std::ranges::count_if(tasks, begins_group);
+      const uint32_t group = planned->outputs.at(i + 1).places.at(0).group;
       json["stages"].push_back(
-          {{"text", stage.text}, {"stage", groups - 1}, {"kind", stage.kind}, {"shuffled", stage.shuffled}});
+          {{"text", stage.text}, {"stage", group}, {"kind", stage.kind}, {"shuffled", stage.shuffled}});
     }
     return json;
   }

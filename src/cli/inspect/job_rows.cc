@@ -29,10 +29,10 @@ JobSpec job_with_known_tables(const Json& listed, const InspectorContext& contex
   JobSpec job = (plan.ok() ? job_of_plan(*plan, 1) : parse_job(text)).value_or(JobSpec());
   fetch_lookup_tables(&job, storage_calls(context.client)).IgnoreError();
   const bool has_options = plan.ok() && !plan->planned_text.empty();
-  const bool needs_header = job.source.format == TableFormat::kCsv || !job.joined.empty();
+  const bool needs_sample_of_table = job.source.format == TableFormat::kCsv || job.pipelines() > 1;
   if (has_options)
     read_table_options(&job).IgnoreError();
-  else if (needs_header && !has_local_input(job))
+  else if (needs_sample_of_table && !has_local_input(job))
     recognize_tables(text, &job, context).IgnoreError();
   return job;
 }

@@ -12,6 +12,8 @@
 #include "cli/inspect/inspector.h"
 #include "cli/inspect/row_table.h"
 #include "cli/inspect/stored_plan.h"
+#include "cli/released/replanned_stages.h"
+#include "control/layout.h"
 #include "format/text/scan.h"
 #include "worker/tap_reader.h"
 
@@ -26,17 +28,21 @@ constexpr double kTapBurstSeconds = 5;  // A followed tap saves its rate for thi
 StatusOr<size_t> find_tasks(const SubmittedJob& plan, const TappableStage& stage, ApiClient* client,
                             std::vector<TappedTask>* found) {
   RS_ASSIGN_OR_RETURN(listed, ask_json({.target = "/api/v1/tasks?job=" + encode_component(plan.id)}, client));
-  const std::vector<TaskSpec>& tasks = plan.graph.tasks;
-  const uint32_t first = stage.output.task.value;
-  const auto size =
-      static_cast<size_t>(std::find_if(tasks.begin() + first + 1, tasks.end(), begins_group) - (tasks.begin() + first));
-  for (const Json& task : list_in(listed, "tasks")) {
-    const uint64_t number = number_in(task, "task");
-    const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text_in(task, "address"));
-    if (number_in(task, "stage") == stage.number && number >= 1 && number <= size && endpoint.ok())
-      found->push_back({TaskId(first + static_cast<uint32_t>(number) - 1), *endpoint});
+  const std::vector<TaskId> starts = group_starts(plan.graph);
+  const std::vector<uint32_t> sizes = group_sizes(plan.graph);
+  size_t all = 0;
+  for (const ChainPlace& place : stage.output.places) {
+    all += sizes.at(place.group);
+    for (const Json& task : list_in(listed, "tasks")) {
+      const uint64_t number = number_in(task, "task");
+      const StatusOr<io::Endpoint> endpoint = io::parse_endpoint(text_in(task, "address"));
+      if (number_in(task, "stage") != place.group || number < 1 || number > sizes[place.group] || !endpoint.ok())
+        continue;
+      const TaskId id(starts[place.group].value + static_cast<uint32_t>(number) - 1);
+      found->push_back({id, *endpoint, place.chain, place.position});
+    }
   }
-  return size;
+  return all;
 }
 
 class TapSession {
@@ -104,7 +110,7 @@ class TapSession {
       for_each_line(round.lines, [&](std::string_view line) { table["lines"].push_back(line); });
     table["stage"] = stage_.name;
     for (const TappableStage& stage : stages_)
-      table["stages"].push_back({{"name", stage.name}, {"stage", stage.number}, {"text", stage.text}});
+      table["stages"].push_back({{"name", stage.name}, {"stage", stage.number()}, {"text", stage.text}});
     if (reports_silence && reader_.answering() < wanted_tasks_)
       table["note"] = absl::StrCat("no answer from ", wanted_tasks_ - reader_.answering(), " of the stage's ",
                                    wanted_tasks_, " tasks; they may be starting, or run an older release");
@@ -129,7 +135,7 @@ StatusOr<Json> inspect_tap(const InspectorContext& context) {
     return make_error(ErrorId::kJobEnded, "job " + text_in(listed, "job") + " has ended, so no rows pass its stages",
                       {{"next", "read its output: " + output_text(listed)}});
   RS_ASSIGN_OR_RETURN(plan, read_stored_plan(context));
-  RS_ASSIGN_OR_RETURN(stages, tappable_stages(plan, context));
+  RS_ASSIGN_OR_RETURN(stages, plan.stages.empty() ? replan_stages(plan, context) : plan.stages);
   RS_ASSIGN_OR_RETURN(stage, find_stage(stages, start.order.stage));
   std::vector<TappedTask> tasks;
   RS_ASSIGN_OR_RETURN(all_tasks, find_tasks(plan, stage, context.client, &tasks));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "cli/released/replanned_stages.h"
 #include "control/layout.h"
 #include "engine/chunk_router.h"
 #include "plan/plan.h"
@@ -23,8 +24,8 @@ std::string names_of(const SubmittedJob& job) {
   std::string names;
   const std::vector<TappableStage> stages = stages_of(job).value();
   for (const TappableStage& stage : stages) {
-    EXPECT_TRUE(begins_group(job.graph.tasks.at(stage.output.task.value)));
-    names += stage.name + "@" + std::to_string(stage.number) + " ";
+    EXPECT_LT(stage.number(), group_starts(job.graph).size());
+    names += stage.name + "@" + std::to_string(stage.number()) + " ";
   }
   return names;
 }
@@ -40,7 +41,7 @@ std::string tapped_lines(const SubmittedJob& job, const std::string& stage, std:
   } collector;
   const StageOutput output = find_stage(stages_of(job).value(), stage).value().output;
   const std::vector<OperatorSpecPtr>& chain = job.graph.tasks[0].chain;
-  std::vector<OperatorSpecPtr> operators(chain.begin(), chain.begin() + output.position);
+  std::vector<OperatorSpecPtr> operators(chain.begin(), chain.begin() + output.places.at(0).position);
   operators.insert(operators.end(), output.finish.begin(), output.finish.end());
   const rs::Run all{0, static_cast<uint32_t>(lines.size())};
   EXPECT_TRUE(Chain(operators, &collector).process({lines, {&all, 1}}).ok());

@@ -240,11 +240,14 @@ std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Consol
   const auto is_stats = [](const StageSpec& stage) {
     return stage.type() == VerbType::kAggregate && is_new_stage(stage);
   };
-  const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_stats).base();
+  const auto is_own_stats = [&](const StageSpec& stage) { return stage.branch == 0 && is_stats(stage); };
+  const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_own_stats).base();
   if (after_stats == stages.begin()) return nullptr;
   if (!job->unbounded()) return std::make_unique<GrowingDisplay>(console, false);
   const bool moves_cursor = console.environment("TERM").value_or("dumb") != "dumb";
-  if (!moves_cursor || !std::all_of(after_stats, stages.end(), can_be_final_stage)) return nullptr;
+  if (!moves_cursor || std::ranges::any_of(after_stats, stages.end(), &StageSpec::is_tee) ||
+      !std::all_of(after_stats, stages.end(), can_be_final_stage))
+    return nullptr;
   std::vector<StageSpec> moved(after_stats, stages.end());
   stages.erase(after_stats, stages.end());
   return std::make_unique<LiveDisplay>(std::move(moved), console, backend);

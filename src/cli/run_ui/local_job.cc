@@ -24,8 +24,8 @@ class ReadyAnswer final : public JobOperation {
 };
 
 TaskId result_sink_of(const Graph& graph) {
-  const auto sink =
-      std::ranges::find_if(graph.tasks, [](const TaskSpec& task) { return task.sink && !task.sink->refused; });
+  const auto sink = std::ranges::find_if(
+      graph.tasks, [](const TaskSpec& task) { return task.sink && !task.sink->refused && task.sink->branch_id == 0; });
   RS_CHECK(sink != graph.tasks.end(), "every segment writes a result");
   return TaskId(static_cast<uint32_t>(sink - graph.tasks.begin()));
 }
@@ -63,7 +63,7 @@ void LocalJob::describe(const RunView::Segment& segment, bool is_first) {
     report.incarnation = Incarnation(described_.size() + 1);
     report.stage += first_stage;
     for (OutputFacts& output : report.metrics->outputs) output.stage += first_stage;
-    if (!is_first) report.metrics->input.clear();
+    if (!is_first && !job.graph.tasks[task].sink) report.metrics->input.clear();
     described_.push_back(std::move(report));
   }
   ProcessReport& sink = described_[first_task + result_sink_of(job.graph).value];

@@ -180,7 +180,8 @@ Status SinkTask::close_epoch() {
   sort_by_split(&chunks);
   ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);
-  const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1);
+  // A sink that an update has added begins with a later epoch.
+  const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1) || (appends() && end_ == 0);
   RS_CHECK(spec().sink->header.empty() || !is_first || end_ == 0, "nothing stands before a header");
   if (is_first && !spec().sink->header.empty())  // Its origin names no task: this one's number changes with the layout.
     chunks.insert(chunks.begin(), make_chunk(closed.epoch, Origin(), PayloadKind::kLines, spec().sink->header, 0));

@@ -118,7 +118,7 @@ constexpr ExternalSink kExternalKafkaSink = {
 const SourceConnector kKafkaSource = {
     .scheme = "kafka",
     .argument = "//HOST/TOPIC",
-    .summary = "a Kafka topic; never ends unless until=end is given",
+    .summary = "Kafka topics (a,b or a-*); endless without until=end",
     .location = Location::kExternal,
     .names = SourceConnector::Names::kOne,
     .repeatable = false,

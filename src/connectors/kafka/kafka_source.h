@@ -20,7 +20,8 @@ class KafkaSource final : public Source {
  public:
   KafkaSource(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access);
 
-  SourceTraits traits() const override { return {.sequential = true, .partitioned = true, .names_lines = true}; }
+  SourceTraits traits() const override { return {.sequential = true, .partitioned = true}; }
+  bool names_lines(const Split&) override { return true; }
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;

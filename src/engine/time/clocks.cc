@@ -25,10 +25,10 @@ std::optional<HoldReason> hold_reason(const PartitionInfo& partition, const Cloc
 }
 }  // namespace
 
-Clocks::Clocks(const TaskSpec& task) : inputs_(1 + task.joined_chains.size()) {
+Clocks::Clocks(const TaskSpec& task, uint64_t set) : inputs_(1 + task.joined_chains.size()) {
   for (const OutputSpec& output : task.outputs) {
     RS_CHECK(output.input < inputs_.size(), "an output is fed by an input of its task");
-    if (output.clock) inputs_[output.input].spec = output.clock;
+    if (output.clock && output.clock_set == set) inputs_[output.input].spec = output.clock;
     keeps_late_rows_ |= output.refused;
   }
 }

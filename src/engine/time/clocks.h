@@ -22,7 +22,8 @@ constexpr int64_t kMostAheadMicros = int64_t{3600} * 1'000'000;
 
 class Clocks {
  public:
-  explicit Clocks(const TaskSpec& task);  // The clock of each input is that of its output.
+  // The clock of each input is that of its output in this set.
+  explicit Clocks(const TaskSpec& task, uint64_t set = 0);
   bool runs(size_t input) const { return inputs_[input].spec.has_value(); }
   bool any_runs() const;
 

@@ -10,7 +10,7 @@
 
 namespace rs {
 namespace {
-constexpr std::string_view kSourceClocksMark = "ETR1";
+constexpr std::string_view kSourceClocksMark = "ETR1", kWideClocksMark = "ETR2";  // The second has 64 bits for inputs.
 // Without a clock, the rows of a split are numbered from its offset times this. They then follow those of the split
 // before it, whichever task reads that.
 constexpr uint64_t kNumbersPerByte = 4096;
@@ -32,8 +32,9 @@ bool can_share_files(const Graph& graph, const TaskSpec& task) {
 }  // namespace
 
 std::string encode_source_clocks(const SourceClocks& record) {
-  std::string out(kSourceClocksMark);
-  put_fixed(&out, record.done_inputs);
+  const bool is_wide = record.done_inputs > UINT8_MAX;
+  std::string out(is_wide ? kWideClocksMark : kSourceClocksMark);
+  is_wide ? put_fixed(&out, record.done_inputs) : put_fixed(&out, static_cast<uint8_t>(record.done_inputs));
   put_varint(&out, record.watermarks.size());
   for (const int64_t watermark : record.watermarks) put_fixed(&out, watermark);
   put_varint(&out, record.read_times.size());
@@ -45,8 +46,9 @@ StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes) {
   SourceClocks record;
   if (bytes.empty()) return record;
   ByteReader in(bytes);
-  const bool marked = in.raw(kSourceClocksMark.size()) == kSourceClocksMark;
-  record.done_inputs = in.fixed<uint8_t>();
+  const std::string_view mark = in.raw(kSourceClocksMark.size());
+  record.done_inputs = mark == kWideClocksMark ? in.fixed<uint64_t>() : in.fixed<uint8_t>();
+  const bool marked = mark == (record.done_inputs > UINT8_MAX ? kWideClocksMark : kSourceClocksMark);
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.watermarks.push_back(in.fixed<int64_t>());
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.read_times.push_back(in.varint());
   record.clocks = in.raw(in.remaining());
@@ -54,7 +56,7 @@ StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes) {
   return record;
 }
 
-uint8_t done_inputs_of(const SourceRecord& record) { return checked_source_clocks(record).done_inputs; }
+uint64_t done_inputs_of(const SourceRecord& record) { return checked_source_clocks(record).done_inputs; }
 
 SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Clock* clock)
     : graph_(graph),
@@ -63,9 +65,11 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
       clock_(*clock),
       pins_files_(!source->traits().sequential || (!source->traits().partitioned && can_share_files(graph, task_))),
       lists_partitions_(!pins_files_ && (task == graph.sources[0] || source->traits().partitioned)),
-      clocks_(task_) {
+      clocks_(task_),
+      numbering_(clocks_.size()) {
   RS_CHECK(graph.has_watermarks || !has_clocks(), "a job with clocks has watermarks");
-  if (source->traits().partitioned && graph.sources.size() > 1) idle_watermarks_.assign(graph.inputs(), kNoWatermark);
+  if (source->traits().partitioned && graph.sources.size() > 1)
+    idle_watermarks_.assign(watermark_count(), kNoWatermark);
   const auto reader = static_cast<size_t>(std::ranges::find(graph.sources, task) - graph.sources.begin());
   for (uint32_t input = 0; input < graph.inputs() && pins_files_; ++input) {
     const std::vector<InputFile>& files = graph.files_of(input);
@@ -78,7 +82,7 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
 }
 
 Status SourceTime::restore(const SourceRecords& records, Epoch last) {
-  clocks_ = Clocks(task_);
+  clocks_ = ClockSets(task_);
   drafts_.clear();
   advanced_ = false;
   by_watermark_.assign(graph_.inputs(), {});
@@ -102,7 +106,7 @@ Status SourceTime::restore(const SourceRecords& records, Epoch last) {
 Epoch SourceTime::oldest_needed(const SourceRecords& records, Epoch last) const {
   if (!has_clocks()) return last.next();
   for (auto logged = std::make_reverse_iterator(records.upper_bound(last)); logged != records.rend(); ++logged)
-    if (Clocks::is_complete(checked_source_clocks(logged->second.record).clocks)) return logged->first;
+    if (ClockSets::is_complete(checked_source_clocks(logged->second.record).clocks)) return logged->first;
   return Epoch(0);
 }
 
@@ -117,31 +121,33 @@ bool SourceTime::is_live(size_t input) const {
   return graph_.source_of(input).endless || std::ranges::any_of(task_.outputs, idles);
 }
 
-PartitionClock* SourceTime::begin_split(Epoch epoch, const Split& split, int64_t appended_ns) {
-  if (!has_clocks()) return graph_.has_watermarks ? clock_of(split, 0) : nullptr;
+SetClocks SourceTime::begin_split(Epoch epoch, const Split& split, int64_t appended_ns) {
+  if (!has_clocks()) return graph_.has_watermarks ? clocks_of(split, 0) : SetClocks();
   RS_CHECK(epoch > ended_, "splits come in the order of their epochs");
   end_epochs(Epoch(epoch.value - 1));
-  if (!lists_partitions_) return clock_of(split, 0);
+  if (!lists_partitions_) return clocks_of(split, 0);
   const int64_t read_ns = appended_ns == 0 && is_live(input_of(split)) ? clock_.wall_ns() : appended_ns;
   const auto read_time = static_cast<uint64_t>((std::max<int64_t>(read_ns, 0) + kSecond - 1) / kSecond);
   drafts_[epoch].read_times.push_back(read_time);
-  return clock_of(split, read_time);
+  return clocks_of(split, read_time);
 }
 
-PartitionClock* SourceTime::replay_split(const SourceClocks& record, size_t index, const Split& split) {
-  if (!graph_.has_watermarks) return nullptr;
-  return clock_of(split, index < record.read_times.size() ? record.read_times[index] : 0);
+SetClocks SourceTime::replay_split(const SourceClocks& record, size_t index, const Split& split) {
+  if (!graph_.has_watermarks) return {};
+  return clocks_of(split, index < record.read_times.size() ? record.read_times[index] : 0);
 }
 
 // A `read_time` of zero sets no limit.
-PartitionClock* SourceTime::clock_of(const Split& split, uint64_t read_time) {
+SetClocks SourceTime::clocks_of(const Split& split, uint64_t read_time) {
   const size_t input = input_of(split);
   const uint64_t partition = source_.partition_of(split);
-  if (clocks_.runs(input))
-    return clocks_.open(input, partition,
-                        read_time == 0 ? kEndOfTime : static_cast<int64_t>(read_time) * 1'000'000 + kMostAheadMicros);
-  numbering_ = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
-  return &numbering_;
+  const int64_t latest = read_time == 0 ? kEndOfTime : static_cast<int64_t>(read_time) * 1'000'000 + kMostAheadMicros;
+  SetClocks clocks;
+  for (size_t set = 0; set < clocks_.size(); ++set) {
+    numbering_[set] = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
+    clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering_[set]);
+  }
+  return clocks;
 }
 
 std::optional<ReadProgress> SourceTime::end_split(const Split& split) {
@@ -149,7 +155,8 @@ std::optional<ReadProgress> SourceTime::end_split(const Split& split) {
   if (!pins_files_ || !clocks_.runs(input)) return std::nullopt;
   const std::vector<InputFile>& files = graph_.files_of(input);
   RS_CHECK(file_in_input(split.file) < files.size(), "splits with clocks are dealt only from files");
-  if (split.end >= files[file_in_input(split.file)].at_start.size) clocks_.finish(input, split.file);
+  for (Clocks& set : clocks_)
+    if (set.runs(input) && split.end >= files[file_in_input(split.file)].at_start.size) set.finish(input, split.file);
   ReadProgress progress{split.file, clocks_.watermark_of(input, split.file), kEndOfTime};
   for (size_t each = 0; each < graph_.inputs(); ++each) progress.lowest = std::min(progress.lowest, lowest_file(each));
   return progress;
@@ -175,19 +182,26 @@ void SourceTime::end_epochs(Epoch last) {
     if (lists_partitions_) source_.partitions([&listed](const PartitionInfo& each) { listed.push_back(each); });
     for (size_t input = 0; input < graph_.inputs(); ++input) {
       if (!clocks_.runs(input)) continue;
-      if (lists_partitions_ ? source_.is_input_done(input) : lowest_file(input) == kEndOfTime) clocks_.end_input(input);
+      if (!(lists_partitions_ ? source_.is_input_done(input) : lowest_file(input) == kEndOfTime)) continue;
+      for (Clocks& set : clocks_)
+        if (set.runs(input)) set.end_input(input);
     }
-    clocks_.advance(lists_partitions_ ? listed : files_, clock_.now_ns(), clock_.wall_ns(), idle_watermarks_);
+    for (Clocks& set : clocks_) {
+      std::span<const int64_t> idle = idle_watermarks_;
+      if (!idle.empty()) idle = idle.subspan(record.watermarks.size(), graph_.inputs());
+      set.advance(lists_partitions_ ? listed : files_, clock_.now_ns(), clock_.wall_ns(), idle);
+      for (size_t input = 0; input < graph_.inputs(); ++input)
+        record.watermarks.push_back(set.runs(input) ? set.watermark(input) : kNoWatermark);
+    }
     advanced_ = true;
-    for (size_t input = 0; input < graph_.inputs(); ++input)
-      record.watermarks.push_back(clocks_.runs(input) ? clocks_.watermark(input) : kNoWatermark);
     record.clocks = clocks_.encode_changes();
   }
 }
 
 std::vector<InputTime> SourceTime::input_times() const {
   std::vector<InputTime> times;
-  for (size_t input = 0; input < graph_.inputs() && advanced_; ++input) times.push_back(clocks_.input_time(input));
+  for (size_t i = 0; i < watermark_count() && advanced_; ++i)
+    times.push_back(clocks_[i / graph_.inputs()].input_time(i % graph_.inputs()));
   return times;
 }
 
@@ -197,38 +211,44 @@ void SourceTime::follow(const std::vector<int64_t>& idle_watermarks) {
 }
 
 bool SourceTime::lags_behind(const std::vector<int64_t>& idle_watermarks) const {
-  for (size_t input = 0; input < idle_watermarks.size() && advanced_; ++input) {
-    const bool is_idle = clocks_.runs(input) && clocks_.input_time(input).lowest_active == kEndOfTime;
-    if (is_idle && clocks_.watermark(input) < idle_watermarks[input]) return true;
+  for (size_t i = 0; i < idle_watermarks.size() && advanced_; ++i) {
+    const Clocks& set = clocks_[i / graph_.inputs()];
+    const size_t input = i % graph_.inputs();
+    const bool is_idle = set.runs(input) && set.input_time(input).lowest_active == kEndOfTime;
+    if (is_idle && set.watermark(input) < idle_watermarks[i]) return true;
   }
   return false;
 }
 
-uint8_t SourceTime::done_inputs() {
+uint64_t SourceTime::done_inputs() {
   for (size_t input = 0; input < graph_.inputs() && graph_.has_watermarks; ++input)
-    if (source_.is_input_done(input)) done_inputs_ |= static_cast<uint8_t>(1u << input);
+    if (source_.is_input_done(input)) done_inputs_ |= uint64_t{1} << input;
   return done_inputs_;
 }
 
-void SourceTime::complete(SourceRecord* record, uint8_t done_inputs) {
+void SourceTime::complete(SourceRecord* record, uint64_t done_inputs) {
   if (!graph_.has_watermarks) return;
   end_epochs(record->epoch);
   RS_CHECK(!drafts_.empty() && drafts_.begin()->first == record->epoch, "epochs are recorded once, and in order");
   SourceClocks time = std::move(drafts_.extract(drafts_.begin()).mapped());
   time.done_inputs = done_inputs;
-  time.watermarks.resize(graph_.inputs(), kNoWatermark);
-  for (size_t input = 0; input < graph_.inputs(); ++input)
-    if (record->shares[0].final || (done_inputs >> input & 1) != 0) time.watermarks[input] = kEndOfTime;
+  time.watermarks.resize(watermark_count(), kNoWatermark);
+  for (size_t i = 0; i < watermark_count(); ++i)
+    if (record->shares[0].final || (done_inputs >> i % graph_.inputs() & 1) != 0) time.watermarks[i] = kEndOfTime;
   record->clocks = encode_source_clocks(time);
 }
 
 std::vector<int64_t> SourceTime::output_watermarks(const SourceRecord& record) const {
   if (!graph_.has_watermarks) return {};
   SourceClocks time = checked_source_clocks(record);
-  time.watermarks.resize(graph_.inputs(), kNoWatermark);
+  time.watermarks.resize(watermark_count(), kNoWatermark);
   std::vector<int64_t> watermarks;
   watermarks.reserve(task_.outputs.size());
-  for (const OutputSpec& output : task_.outputs) watermarks.push_back(time.watermarks[output.input]);
+  for (const OutputSpec& output : task_.outputs) {
+    const int64_t watermark = time.watermarks[clock_set_index(task_, output) * graph_.inputs() + output.input];
+    // The clock of another branch says nothing about these rows, except that their input has ended.
+    watermarks.push_back(output.clock || output.refused || watermark == kEndOfTime ? watermark : kNoWatermark);
+  }
   return watermarks;
 }
 }  // namespace rs

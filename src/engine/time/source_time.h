@@ -12,20 +12,20 @@
 
 #include "engine/message.h"
 #include "engine/source.h"
-#include "engine/time/clocks.h"
+#include "engine/time/clock_sets.h"
 
 namespace rs {
 // The content of SourceRecord::clocks (docs/formats/task-log.md).
 struct SourceClocks {
-  uint8_t done_inputs = 0;                // As in PacerClose.
-  std::vector<int64_t> watermarks = {};   // For each input: what END carries.
+  uint64_t done_inputs = 0;               // As in PacerClose.
+  std::vector<int64_t> watermarks = {};   // For each set of clocks and each input: what END carries.
   std::vector<uint64_t> read_times = {};  // For each split of live input: when it was stored or read, in Unix seconds.
-  std::string clocks = {};                // Clocks::encode_changes(), or empty if the task has none.
+  std::string clocks = {};                // ClockSets::encode_changes(), or empty if the task has none.
 };
 std::string encode_source_clocks(const SourceClocks& record);
 // The empty text, which a job had before an update gave it watermarks, yields an empty record.
 StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes);
-uint8_t done_inputs_of(const SourceRecord& record);  // The record must have passed SourceTime::restore(), or be new.
+uint64_t done_inputs_of(const SourceRecord& record);  // The record must have passed SourceTime::restore(), or be new.
 
 using SourceRecords = std::map<Epoch, LoggedSource>;
 
@@ -44,10 +44,10 @@ class SourceTime {
   // The oldest record that restore() needs for `last`.
   Epoch oldest_needed(const SourceRecords& records, Epoch last) const;
 
-  // The clock for the lines of a split, which is valid until the next call of a method. Null without watermarks.
-  PartitionClock* begin_split(Epoch epoch, const Split& split, int64_t appended_ns);
+  // The clocks for the lines of a split, which are valid until the next call of a method. None without watermarks.
+  SetClocks begin_split(Epoch epoch, const Split& split, int64_t appended_ns);
   // The same for the split with this index in `record`, which must follow the epoch that was restored.
-  PartitionClock* replay_split(const SourceClocks& record, size_t index, const Split& split);
+  SetClocks replay_split(const SourceClocks& record, size_t index, const Split& split);
   std::optional<ReadProgress> end_split(const Split& split);  // A result only for a dealt file with a clock.
 
   // These serve a task that reads its own partitions (E20). See SourceReport::times and PacerIntake::idle_watermarks.
@@ -55,9 +55,9 @@ class SourceTime {
   void follow(const std::vector<int64_t>& idle_watermarks);
   bool lags_behind(const std::vector<int64_t>& idle_watermarks) const;  // True if an epoch would raise a watermark.
 
-  uint8_t done_inputs();  // For a task that uses the enumerator, when it closes an epoch.
+  uint64_t done_inputs();  // For a task that uses the enumerator, when it closes an epoch.
   // Fills in the clocks of a record, after all of this task's splits of its epoch. The first share is this task's.
-  void complete(SourceRecord* record, uint8_t done_inputs);
+  void complete(SourceRecord* record, uint64_t done_inputs);
   std::vector<int64_t> output_watermarks(const SourceRecord& record) const;  // For Outbox::close().
 
   int64_t watermark_of(size_t input, uint64_t partition) const { return clocks_.watermark_of(input, partition); }
@@ -67,9 +67,10 @@ class SourceTime {
 
  private:
   bool is_live(size_t input) const;
-  PartitionClock* clock_of(const Split& split, uint64_t read_time);
+  SetClocks clocks_of(const Split& split, uint64_t read_time);
   int64_t lowest_file(size_t input);
   void end_epochs(Epoch last);
+  size_t watermark_count() const { return clocks_.size() * graph_.inputs(); }
 
   const Graph& graph_;
   const TaskSpec& task_;
@@ -78,11 +79,11 @@ class SourceTime {
   const bool pins_files_, lists_partitions_;
   std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
   std::vector<std::set<std::pair<int64_t, uint64_t>>> by_watermark_;  // For each input: the same files, lowest first.
-  Clocks clocks_;
-  PartitionClock numbering_;              // For the split at hand, if its input has no clocks.
-  std::vector<int64_t> idle_watermarks_;  // Empty unless other tasks read further partitions of the same inputs.
-  bool advanced_ = false;                 // The clocks have been advanced since restore().
-  uint8_t done_inputs_ = 0;
+  ClockSets clocks_;
+  std::vector<PartitionClock> numbering_;  // For the split at hand, in each set in which its input has no clocks.
+  std::vector<int64_t> idle_watermarks_;   // Empty unless other tasks read further partitions of the same inputs.
+  bool advanced_ = false;                  // The clocks have been advanced since restore().
+  uint64_t done_inputs_ = 0;
   Epoch ended_;                           // The clocks of all epochs up to here have been taken.
   std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.
 };

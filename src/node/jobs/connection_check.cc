@@ -12,7 +12,7 @@
 namespace rs {
 namespace {
 // The table of a source that is not external is known only if the text describes it.
-StatusOr<SinkContent> content_of_sink(JobSpec job, const std::string& given) {
+StatusOr<SinkContent> content_of_sink(JobSpec job, uint32_t branch, const std::string& given) {
   if (!given.empty()) {
     if (std::optional<SinkContent> content = decode_sink_content(given)) return *std::move(content);
     return make_error(ErrorId::kApiRequest, "invalid sink_content: expected what rainstorm check sends");
@@ -23,7 +23,7 @@ StatusOr<SinkContent> content_of_sink(JobSpec job, const std::string& given) {
     if (StatusOr<SourceTable> table = table_of(source.format, source.options); table.ok())
       source.table = *std::move(table);
   }
-  return sink_content(job);
+  return sink_content(job, branch);
 }
 
 // `submit` sends a CSV source alone to learn its columns. That is part of a start, so it is not checked any further.
@@ -38,9 +38,11 @@ StatusOr<std::string> try_connections(const std::string& text, const std::string
     RS_ASSIGN_OR_RETURN(table, recognize_external(input_job(job, input), std::move(found.sample)));
     source.options = words_of(table);
   }
-  if (!job.sink.is_external()) return one_line(job);
-  RS_ASSIGN_OR_RETURN(content, content_of_sink(job, given_content));
-  RS_RETURN_IF_ERROR(resolve_external(sink_to_resolve(job), content, shared).status());
+  for (const uint32_t branch : job.sinks()) {
+    if (!job.sink_of(branch).is_external()) continue;
+    RS_ASSIGN_OR_RETURN(content, content_of_sink(job, branch, branch == 0 ? given_content : ""));
+    RS_RETURN_IF_ERROR(resolve_external(sink_to_resolve(job, branch), content, shared).status());
+  }
   return one_line(job);
 }
 }  // namespace

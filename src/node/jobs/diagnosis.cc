@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 #include <map>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -96,6 +97,7 @@ class Diagnostician {
   bool keeps_up() const;
   std::optional<JobDiagnosis> held_watermark() const;
   JobDiagnosis limited_by_intake() const;
+  std::optional<JobDiagnosis> lagging_sink() const;
   std::optional<JobDiagnosis> bottleneck() const;
   JobDiagnosis slow(const StageCondition& stage) const;
   JobDiagnosis without_bottleneck() const;
@@ -129,6 +131,7 @@ Diagnostician::Diagnostician(const JobCondition& condition) : condition_(conditi
 JobDiagnosis Diagnostician::diagnose() const {
   if (job_.state == "FINISHED" || job_.state == "FAILED" || job_.state == "CANCELED") return ended();
   if (condition_.wait) return waiting(*condition_.wait);
+  if (const std::optional<JobDiagnosis> sink = lagging_sink()) return *sink;
   if (keeps_up()) return held_watermark().value_or(limited_by_intake());
   return bottleneck().value_or(without_bottleneck());
 }
@@ -226,6 +229,23 @@ JobDiagnosis Diagnostician::limited_by_intake() const {
   if (pacer_->quiet_ms < kNoticeableMs) return {JobCause::kKeepingUp, "The job keeps up with its input."};
   return {JobCause::kNoInput, absl::StrCat(name_of(0), " has had no input for ", rough_duration(pacer_->quiet_ms), "."),
           "if you expect input, check its producer", 0};
+}
+
+// A sink that waits for its output need not be busy. All sinks share the job's epochs, so the others then wait for it.
+std::optional<JobDiagnosis> Diagnostician::lagging_sink() const {
+  const TaskCondition* slowest = nullptr;
+  std::set<uint32_t> sinks;
+  for (const TaskCondition& task : condition_.tasks) {
+    if (!task.writes_output) continue;
+    sinks.insert(task.stage);
+    if (slowest == nullptr || task.pending_ms > slowest->pending_ms) slowest = &task;
+  }
+  if (sinks.size() < 2 || slowest->pending_ms < kNoticeableMs) return std::nullopt;
+  return JobDiagnosis{
+      JobCause::kSlowStorage,
+      absl::StrCat(name_of(slowest->stage), " holds the job back: its results have waited ",
+                   rough_duration(slowest->pending_ms), " to be written, and the other sinks wait for it."),
+      "check that output, or move its branch to a job of its own", slowest->stage, true};
 }
 
 // A saturated task sets the pace. Without one, the last stage that is blocked stands right before the culprit.

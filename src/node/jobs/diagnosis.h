@@ -30,6 +30,8 @@ struct TaskCondition {
   bool rescalable = true;
   std::vector<uint32_t> receivers = {};     // The stages that get its results. Empty if it writes them itself.
   std::optional<uint32_t> most_tasks = {};  // The upper end of its stage's range, if that stage is autoscaled.
+  bool writes_output = false;
+  uint64_t pending_ms = 0;  // The age of the oldest epoch that it has received but not committed.
 };
 
 struct JobCondition {

@@ -90,6 +90,15 @@ TEST_F(DiagnosisTest, BackpressurePointsAtTheNextStageOrTheOutput) {
   EXPECT_EQ(why().text, "Stage 2 (count) limits the job: it is waiting for its results to be written.");
 }
 
+TEST_F(DiagnosisTest, TheSinkThatHoldsTheOthersBackIsNamed) {
+  tasks.push_back({.stage = 3, .operation = "> slow", .writes_output = true, .pending_ms = 9'000});
+  EXPECT_EQ(why().cause, JobCause::kKeepingUp);
+  tasks.push_back({.stage = 4, .operation = "> fast", .writes_output = true, .pending_ms = 10});
+  EXPECT_EQ(why().text,
+            "Stage 3 (> slow) holds the job back: its results have waited 9 s to be written, and the other sinks wait "
+            "for it.");
+}
+
 TEST_F(DiagnosisTest, AStallWithoutABusyStageIsRetriesOrStorage) {
   pacer().delay_ms = 8'000;
   EXPECT_EQ(why().cause, JobCause::kSlowStorage);

@@ -1,5 +1,6 @@
 #include "node/jobs/external_fences.h"
 
+#include <set>
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -19,10 +20,19 @@ void ExternalFences::add(const SinkSpecPhysical& sink, uint32_t layout, uint32_t
                        .wall_ns = wall_ns});
 }
 
+void ExternalFences::end_sink(const SinkSpecPhysical& sink) {
+  const StatusOr<ExternalEnd> end = decode_end(sink.config);
+  if (end.ok() && !requests_.empty() && requests_.back().end.job == end->job)
+    requests_.back().ending = FenceRequest::Ending::kJobDone;
+}
+
 bool ExternalFences::start(bool job_is_done) {
   if (requests_.empty()) return false;
   RS_CHECK(access_.threads != nullptr, "a node can reach other systems");
-  if (job_is_done) requests_.back().ending = FenceRequest::Ending::kJobDone;
+  // Each sink goes by an id of its own, and its last request removes what its server keeps.
+  std::set<Uuid> ended;
+  for (auto request = requests_.rbegin(); job_is_done && request != requests_.rend(); ++request)
+    if (ended.insert(request->end.job).second) request->ending = FenceRequest::Ending::kJobDone;
   call(0);
   return true;
 }

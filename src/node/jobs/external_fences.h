@@ -20,7 +20,8 @@ class ExternalFences {
   // With `paused_at` the writer keeps its token, and later incarnations may open it. Otherwise it is fenced for good.
   void add(const SinkSpecPhysical& sink, uint32_t layout, uint32_t task, std::optional<Incarnation> paused_at,
            int64_t wall_ns);
-  bool start(bool job_is_done);       // Returns false if there is nothing to fence.
+  void end_sink(const SinkSpecPhysical& sink);  // After add(): the sink will never have another writer.
+  bool start(bool job_is_done);                 // Returns false if there is nothing to fence.
   bool step(const std::string& job);  // Returns true once, when all is done or given up. `job` is for the log.
 
  private:

@@ -116,15 +116,28 @@ class JobCleanup::Removal {
   void remove_former(const SubmittedJob& job) {
     for (const FormerTask& task : former_tasks(job)) {
       remove_log(job, task.id);
+      const auto removed = std::ranges::find(job.removed_sinks, task.group, &RemovedSink::group);
+      if (removed != job.removed_sinks.end()) close_removed(job, *removed, task.id);
       if (task.sink == nullptr) continue;
       const SinkSpecPhysical& sink = *task.sink->sink;
       if (!writes_file(*task.sink))
         close_writer(job, sink, task.id);
+      else if (sink.refused || sink.branch_id != 0)
+        end_session(job, *output_of(job, *task.sink), task.id);
       else
-        end_session(job, sink.refused ? *job.quarantine : job.outputs[task.number % job.outputs.size()], task.id);
+        end_session(job, job.outputs[task.number % job.outputs.size()], task.id);
     }
     ++left_;
     remove(spec_name(record_, record_.layout - 1, record_.loads_from), record_.loads_from, [this] { one_less(); });
+  }
+
+  void close_removed(const SubmittedJob& job, const RemovedSink& removed, TaskId task) {
+    if (removed.output) return end_session(job, *removed.output, task);
+    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = removed.path, .connector = removed.connector};
+    sink.config = removed.config;
+    sink.partitioning = removed.partitioning;
+    close_writer(job, sink, task);
+    fences_.end_sink(sink);
   }
 
   // A log that can't be made anew is gone: an earlier leader has begun this.

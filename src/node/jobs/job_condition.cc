@@ -100,9 +100,11 @@ std::vector<TaskCondition> task_conditions(const AnswerFacts& facts, const JobRe
       task.busy = is_in_long_step(*report, *pace, facts.on_cluster) ? 1 : std::clamp(pace->steady.busy, 0.0, 1.0);
       task.blocked = std::clamp(pace->steady.blocked, 0.0, 1.0 - task.busy);
     }
+    task.writes_output = report->writes_output;
     if (!report->tasks.empty()) task.symptoms = report->tasks.front().symptoms;
     if (report->metrics) {
       task.rescalable = report->metrics->rescalable;
+      task.pending_ms = static_cast<uint64_t>(report->metrics->pending_ns / kMillisecond);
       for (const OutputFacts& output : report->metrics->outputs)
         if (!output.refused && output.stage != report->stage) task.receivers.push_back(output.stage);
     } else if (!report->writes_output) {  // Its node runs an older release.

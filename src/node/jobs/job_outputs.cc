@@ -12,7 +12,9 @@ namespace {
 constexpr int64_t kOutputPatienceMs = 15'000;
 
 Status check_output_names(const SubmittedJob& job) {
-  for (const JobOutput& output : job.outputs) {
+  std::vector<JobOutput> outputs = job.outputs;
+  outputs.insert(outputs.end(), job.branch_outputs.begin(), job.branch_outputs.end());
+  for (const JobOutput& output : outputs) {
     RS_RETURN_IF_ERROR(hydfs::check_name(output.name));
     for (size_t number = 0; number < job.graph.inputs(); ++number)
       for (const InputFile& input : job.graph.files_of(number))
@@ -30,8 +32,9 @@ JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
     finish(status);
     return;
   }
-  for (JobOutput& output : job->outputs)
-    if (output.file == Uuid()) look_up(&output);
+  for (std::vector<JobOutput>* outputs : {&job->outputs, &job->branch_outputs})
+    for (JobOutput& output : *outputs)
+      if (output.file == Uuid()) look_up(&output);
   if (job->quarantine && job->quarantine->file == Uuid()) look_up(&*job->quarantine);
   found();
 }

@@ -9,6 +9,7 @@
 #include "base/variants.h"
 #include "control/job_life.h"
 #include "control/layout.h"
+#include "control/released/job_formats.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
@@ -68,6 +69,7 @@ void PlanUpdate::finish(StatusOr<JobAnswer> answer) {
 // An update waits for a pending change of a healthy job, so it is always planned from the plan that runs.
 void PlanUpdate::step() {
   if (!finished_ && attempt_ && attempt_->checking) return check_outputs();
+  if (!finished_ && attempt_ && attempt_->sinks) return resolve_sinks();
   if (finished_ || !shipment_ || (attempt_ && !attempt_->overtaken)) return;
   attempt_.reset();
   const KnownJob* known = host_.jobs().find(job_);
@@ -124,6 +126,9 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
     RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_connectors));
   if (has_exact_ends(planned.job.graph))
     RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_release_6));
+  const Status numbered = host_.check_releases("this update", &ClusterNode::lacks_release_7);
+  if (needs_release_7(planned.job) || job.is_numbered) RS_RETURN_IF_ERROR(numbered);
+  planned.job.is_numbered = numbered.ok();
   attempt.plan = std::move(planned);
   host_.quarantine_rejected_rows(&attempt.plan.job);
   const bool failing = cannot_drain(attempt.seen);
@@ -148,6 +153,8 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   if (fallback) {
     amended.graph = *fallback;
     amended.text = attempt.plan.job.text;
+  } else if (attempt.plan.without_removed && cannot_drain(attempt.seen)) {
+    amended.graph = *attempt.plan.without_removed;
   }
   JobRequest options = request_;
   // Such a line limit would change what recorded epochs contain, so it applies only to the next plan.
@@ -158,8 +165,9 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   host_.quarantine_rejected_rows(&amended);
   if (cannot_drain(attempt.seen))
     attempt.warnings.emplace_back(
-        fallback
-            ? "the new job takes over the input that the old one did not finish"
+        fallback ? "the new job takes over the input that the old one did not finish"
+        : attempt.plan.without_removed
+            ? "the removed branches drop the input that their programs did not finish"
             : "the old job must first finish the input that it had recorded; if it fails again, use an update that "
               "changes only the failing program, add --on-error quarantine to get past a bad line, or start over with "
               "submit --fresh");
@@ -191,6 +199,17 @@ void PlanUpdate::store_amended() {
 
 void PlanUpdate::store_next() {
   if (attempt_->plan.changes.empty()) return swap();
+  UpdatedPlan& plan = attempt_->plan;
+  attempt_->sinks.emplace(&host_.deps(), &client_, SinkResolution::Request{plan.spec, plan.added_sinks, job_},
+                          &plan.job.graph);
+  resolve_sinks();
+}
+
+void PlanUpdate::resolve_sinks() {
+  const std::optional<Status> resolved = attempt_->sinks.value().step();
+  if (!resolved) return;
+  attempt_->sinks.reset();
+  if (!resolved->ok()) return finish(*resolved);
   attempt_->next_outputs.emplace(host_.deps().files, &attempt_->plan.job, [this](const Status& found) {
     if (!found.ok()) return finish(found);
     Attempt& attempt = *attempt_;

@@ -15,6 +15,7 @@
 #include "node/jobs/plan_amendment.h"
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
+#include "node/jobs/sink_resolution.h"
 #include "node/jobs/updated_plan.h"
 
 namespace rs {
@@ -38,7 +39,8 @@ class PlanUpdate {
     std::vector<std::string> warnings;
     std::unique_ptr<WholeFile> reading;
     SubmittedJob current;
-    std::optional<Resolver> checking;  // Set while the outputs of an ended job are looked up.
+    std::optional<SinkResolution> sinks;  // Set while the sinks that the update adds are resolved.
+    std::optional<Resolver> checking;     // Set while the outputs of an ended job are looked up.
     std::optional<JobOutputs> amended_outputs, next_outputs;
     std::optional<SpecWriter> amended_writer, next_writer;
     bool overtaken = false;
@@ -50,6 +52,7 @@ class PlanUpdate {
   void check_outputs();
   void store_amended();
   void store_next();
+  void resolve_sinks();
   void swap();
   void swap_again();
   void start_over();

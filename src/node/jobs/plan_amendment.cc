@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "control/added_quarantine.h"
 #include "control/job_life.h"
+#include "control/released/job_formats.h"
 #include "engine/added_quarantine.h"
 
 namespace rs {

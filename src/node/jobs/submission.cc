@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "control/layout.h"
+#include "control/released/job_formats.h"
 #include "hydfs/name.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/job_answers.h"
@@ -24,6 +25,11 @@ namespace rs {
 namespace {
 constexpr int64_t kPatienceMs = 15'000;
 constexpr int64_t kNewNodeNs = 3 * kSecond;  // A node that has just joined may not have announced its release yet.
+
+// The submitter has just created a CSV output, with its header.
+bool is_replaced_by_fresh(const SinkSpec& sink) {
+  return sink.on_cluster() && !sink.is_external() && (!sink.csv || !sink.partitions.empty());
+}
 
 Status no_member() { return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster"); }
 }  // namespace
@@ -101,7 +107,7 @@ void Submission::step() {
   if (choosing_since_ns_ != kNever && !finished_) choose_rules();
   if (planned_ && !finished_) check_releases();
   if (output_resolver_ && !finished_) check_output();
-  if ((sink_resolver_ || sink_call_) && !finished_) resolve_sink();
+  if (sinks_ && !finished_) resolve_sink();
 }
 
 Resolver Submission::new_resolver() {
@@ -149,16 +155,10 @@ void Submission::take_source(StatusOr<ResolvedSource> resolved) {
 
 // The output is created last, when the job has been planned and nothing else can refuse it.
 void Submission::resolve_sink() {
-  const SinkSpec& sink = parsed_.sink;
-  const auto resolve = [&](Resolver* asked) { return sink.connector().resolve(sink, asked); };
-  const std::optional<StatusOr<std::string>> config = sink_call_ ? sink_call_->take() : sink_resolver_->run(resolve);
-  if (!config) return;
-  sink_resolver_.reset();
-  sink_call_.reset();
-  if (!config->ok()) return finish(config->status());
-  for (TaskSpec& task : job_.graph.tasks)
-    if (task.sink && !writes_file(task)) task.sink->config = **config;
-  find_files();
+  const std::optional<Status> resolved = sinks_.value().step();
+  if (!resolved) return;
+  sinks_.reset();
+  resolved->ok() ? find_files() : finish(*resolved);
 }
 
 void Submission::look_up_shipment() {
@@ -177,7 +177,7 @@ void Submission::look_up_shipment() {
 void Submission::choose_rules() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
-    return node.lacks_release_6 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+    return node.lacks_release_7 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
   });
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
@@ -210,22 +210,24 @@ void Submission::plan() {
   const bool named = parsed_.sink.on_cluster();
   if (named) record_.sink = parsed_.sink.scheme;
   record_.endless = parsed_.unbounded();
-  record_.output = named ? parsed_.sink.path : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
-  // The slash of a prefix does not ask for one output for each task.
-  while (parsed_.sink.is_external() && record_.output.ends_with('/')) record_.output.pop_back();
+  record_.output = named ? output_name(parsed_.sink) : absl::StrCat(std::string(kJobFolder), job_.id, "/output");
+
   if (request_.classic && record_.output.ends_with('/'))
     return finish(make_error(ErrorId::kBadSink, "the classic command writes one file", {{"next", "name a file"}}));
-  if (record_.output == quarantine_name(job_.id))
-    return finish(
-        make_error(ErrorId::kBadSink, record_.output + " is the job's quarantine", {{"next", "choose another file"}}));
+  if (parsed_.any_sink([this](const SinkSpec& sink) { return sink.path == quarantine_name(job_.id); }))
+    return finish(make_error(ErrorId::kBadSink, quarantine_name(job_.id) + " is the job's quarantine",
+                             {{"next", "choose another file"}}));
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
+  parsed_.describes_outputs = has_small_tables(shipment_.tables);
   StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, sources_[0].files, cluster_options(living));
   if (!plan.ok()) return finish(plan.status());
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
   job_.text = request_.typed.empty() ? request_.text : request_.typed;
-  if (!parsed_.joined.empty()) job_.planned_text = request_.text;
+  if (parsed_.pipelines() > 1) job_.planned_text = request_.text;
+  if (parsed_.describes_outputs) job_.stages = tappable_stages(parse_job(job_.text).value_or(parsed_), *plan);
+  job_.former_ends = parsed_.former_ends;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
   if (parsed_.sink.csv) job_.header = bind_sink(parsed_).value_or(SinkLayout()).header;
@@ -252,6 +254,9 @@ void Submission::check_releases() {
   if (needs_release_2(job_)) same.Update(check_rows());
   if (needs_release_3(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_time));
   if (needs_release_5(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_connectors));
+  const Status numbered = host_.check_releases("this job", &ClusterNode::lacks_release_7);
+  if (needs_release_7(job_)) same.Update(numbered);
+  job_.is_numbered = numbered.ok();
   const bool awaits_release = request_.quarantine && std::ranges::any_of(job_.graph.tasks, rejects_rows) &&
                               !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
   // A node that has just joined announces its release soon, and step() then calls this again.
@@ -259,10 +264,7 @@ void Submission::check_releases() {
   planned_ = false;
   if (!same.ok()) return finish(same);
   host_.quarantine_rejected_rows(&job_);
-  // The submitter has just created a CSV output, with its header.
-  if (!request_.fresh || !parsed_.sink.on_cluster() || parsed_.sink.is_external() ||
-      (parsed_.sink.csv && parsed_.sink.partitions.empty()))
-    return open_output();
+  if (!request_.fresh || !parsed_.any_sink(is_replaced_by_fresh)) return open_output();
   output_resolver_.emplace(new_resolver());
   check_output();
 }
@@ -271,8 +273,16 @@ void Submission::check_releases() {
 void Submission::check_output() {
   std::vector<InputFile> inputs;
   for (const ResolvedSource& source : sources_) inputs.insert(inputs.end(), source.files.begin(), source.files.end());
-  const FreshStart start{parsed_.sink, inputs, host_.jobs(), request_.overwrite, claim_.replaces_job()};
-  auto doomed = output_resolver_->run([&](Resolver* asked) { return outputs_to_replace(start, asked); });
+  auto doomed = output_resolver_->run([&](Resolver* asked) -> StatusOr<std::vector<storage::FileChange>> {
+    std::vector<storage::FileChange> all;
+    for (const uint32_t branch : parsed_.sinks()) {
+      if (!is_replaced_by_fresh(parsed_.sink_of(branch))) continue;
+      const FreshStart start{parsed_.sink_of(branch), inputs, host_.jobs(), request_.overwrite, claim_.replaces_job()};
+      RS_ASSIGN_OR_RETURN(files, outputs_to_replace(start, asked));
+      all.insert(all.end(), files.begin(), files.end());
+    }
+    return all;
+  });
   if (!doomed) return;
   output_resolver_.reset();
   if (!doomed->ok()) return finish(doomed->status());
@@ -297,17 +307,8 @@ void Submission::delete_outputs(std::vector<storage::FileChange> doomed) {
 }
 
 void Submission::open_output() {
-  if (writes_file(job_.graph.tasks.back())) return find_files();
-  if (parsed_.sink.is_external()) {
-    const StatusOr<SinkContent> content = sink_content(parsed_);
-    if (!content.ok()) return finish(content.status());
-    const auto resolve = [address = sink_to_resolve(parsed_), content = *content, job = external_.value()] {
-      return resolve_external(address, content, job);
-    };
-    sink_call_.emplace(host_.deps().external.threads, resolve, host_.deps().wake);
-  } else {
-    sink_resolver_.emplace(new_resolver());
-  }
+  sinks_.emplace(&host_.deps(), &client_, SinkResolution::Request{parsed_, parsed_.sinks(), request_.name, external_},
+                 &job_.graph);
   resolve_sink();
 }
 
@@ -329,9 +330,9 @@ Status Submission::scale(const std::vector<PlannedStage>& stages) {
 
 // The quarantine is made like an output, and then kept apart from them.
 void Submission::find_files() {
-  for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
-    if (writes_file(job_.graph.tasks[task]) && output_of(job_, TaskId(task)) == nullptr)
-      job_.outputs.push_back({.name = job_.graph.tasks[task].sink->path});
+  for (const TaskSpec& task : job_.graph.tasks)
+    if (task.sink && writes_file(task) && output_of(job_, task) == nullptr)
+      (task.sink->branch_id == 0 ? job_.outputs : job_.branch_outputs).push_back({.name = task.sink->path});
   outputs_.emplace(files(), &job_, [this](const Status& status) {
     if (!status.ok()) return finish(status);
     if (!job_.outputs.empty() && job_.outputs[0].name == quarantine_name(job_.id)) {  // Its sink comes first.

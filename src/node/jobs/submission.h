@@ -16,6 +16,7 @@
 #include "node/jobs/plan_amendment.h"
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
+#include "node/jobs/sink_resolution.h"
 #include "plan/job.h"
 #include "plan/lowering/planned_stage.h"
 #include "plan/plan.h"
@@ -66,10 +67,10 @@ class Submission {
   SubmittedJob job_;
   JobRecord record_;
   ServiceClient client_;
-  std::optional<Resolver> source_resolver_, output_resolver_, sink_resolver_;  // Each is set while it waits.
-  std::optional<ExternalJob> external_;                                        // Set if the job has an external end.
+  std::optional<Resolver> source_resolver_, output_resolver_;  // Each is set while it waits.
+  std::optional<ExternalJob> external_;                        // Set if the job has an external end.
   std::optional<OneCall<StatusOr<ExternalInput>>> source_call_;
-  std::optional<OneCall<StatusOr<std::string>>> sink_call_;
+  std::optional<SinkResolution> sinks_;
   std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
   std::optional<ShipmentLookup> lookup_;

@@ -8,19 +8,22 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "control/layout.h"
+#include "control/released/job_formats.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/inputs.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
+#include "plan/update/continued_clocks.h"
 #include "plan/update/job_change.h"
 
 namespace rs {
 namespace {
 // The source and the sink are compared as they were typed, because the client renames the files that it uploads.
 JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>& stages) {
-  JobSpec job{.source = typed.source, .stages = stages, .sink = typed.sink, .joined = typed.joined};
+  JobSpec job{
+      .source = typed.source, .stages = stages, .sink = typed.sink, .joined = typed.joined, .branches = typed.branches};
   fix_parallelism(nullptr, 1, &job);
   return identity_of(job, "/");
 }
@@ -47,14 +50,6 @@ void keep_sampled_names(const std::string& old_text, JobSpec* job) {
 }
 
 bool emits_changes(const Graph& graph) { return std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes); }
-
-std::vector<const TaskSpec*> result_sinks(const Graph& graph) {
-  std::vector<const TaskSpec*> sinks;
-  for (const TaskSpec& task : graph.tasks)
-    if (task.sink && !task.sink->refused) sinks.push_back(&task);
-  RS_CHECK(!sinks.empty(), "a job has a result");
-  return sinks;
-}
 
 std::string scaling_text(const std::optional<Scaling>& scaling) {
   if (!scaling) return "none";
@@ -84,6 +79,10 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
     UpdatedPlan update{
         .job = next_layout(planned, change), .changes = change.lines, .fallback = fallback(before, after)};
+    update.without_removed = without_removed_programs(before, after);
+    update.spec = parsed_;
+    continue_sinks(&update);
+    continue_clocks(old_.graph, change.groups, record_.layout, &update.job.graph);
     RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
     RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
     // The text identifies a named job, so it must follow even if the plan does the same.
@@ -105,7 +104,8 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(old, stored_job(old_));
     RS_ASSIGN_OR_RETURN(job, parse_job(request_.text));
     RS_ASSIGN_OR_RETURN(typed, parse_job(typed_text()));
-    if (job.inputs() != typed.inputs()) return make_error(ErrorId::kBadValue, "text and typed name different inputs");
+    if (job.inputs() != typed.inputs() || job.branches.size() != typed.branches.size())
+      return make_error(ErrorId::kBadValue, "text and typed name different inputs");
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
     RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
@@ -114,7 +114,8 @@ class UpdatePlanner {
     parsed_ = std::move(job);
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     parsed_.sink = typed.sink;
-    old.former_ends = parsed_.former_ends = !has_exact_ends(old_.graph);
+    old.former_ends = parsed_.former_ends = old_.former_ends;
+    parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     for (size_t input = 0; input < parsed_.inputs(); ++input) {
       parsed_.source_of(input).scheme = old_.graph.source_of(input).connector;
@@ -173,6 +174,7 @@ class UpdatePlanner {
     options.rate = rate();
     options.output = record_.output;
     options.late_rows = quarantine_name(old_.id);
+    options.keeps_late_rows = old.quarantines_only_late_rows;
     options.memory_bytes = old.memory_bytes;
     for (const JoinedInput& input : old.joined) options.joined.push_back({input.files});
     options.quarantine =
@@ -217,7 +219,9 @@ class UpdatePlanner {
   SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
     job.text = typed_text();
-    if (!parsed_.joined.empty()) job.planned_text = planned_text();
+    job.planned_text = parsed_.pipelines() > 1 ? planned_text() : "";
+    job.stages =
+        parsed_.describes_outputs ? tappable_stages(parse_job(job.text).value(), plan) : std::vector<TappableStage>();
     job.header = header_;
     job.graph = plan.graph;
     job.processes = plan.processes;
@@ -226,30 +230,54 @@ class UpdatePlanner {
     for (const std::optional<uint32_t> origin : change.groups) job.origins.push_back(origin.value_or(kNewGroup));
     if (std::ranges::any_of(job.graph.tasks, is_quarantine) && !job.quarantine)
       job.quarantine = JobOutput{.name = quarantine_name(job.id)};
-    const std::vector<const TaskSpec*> old_sinks = result_sinks(old_.graph);
-    const std::string config = old_sinks[0]->sink.value_or(SinkSpecPhysical()).config;
-    size_t number = 0;
+
     for (TaskSpec& task : job.graph.tasks) {
       if (task.kind == TaskKind::kSource && parsed_.source.table)
         task.chain[0] = with_files_of(task.chain[0], old_.graph.tasks[0].chain[0]);
       for (size_t i = 0; i < task.joined_chains.size(); ++i)
         if (parsed_.joined[i].table)
           task.joined_chains[i][0] = with_files_of(task.joined_chains[i][0], old_.graph.tasks[0].joined_chains[i][0]);
-      if (!task.sink || task.sink->refused) continue;
-      task.sink->config = config;
-      // A part file that no sink was writing is looked up again, because it may have been removed.
-      if (++number <= old_sinks.size() || !record_.output.ends_with('/')) continue;
-      job.outputs.resize(std::max(job.outputs.size(), number));
-      job.outputs[number - 1] = {.name = task.sink->path};
     }
     return job;
   }
 
+  // A sink that continues another takes over what that one has resolved. The others are noted as added or removed.
+  void continue_sinks(UpdatedPlan* update) const {
+    SubmittedJob& job = update->job;
+    const std::vector<TaskId> old_starts = group_starts(old_.graph);
+    job.branch_outputs.clear();
+    job.removed_sinks.clear();
+    for (size_t groups = 0; TaskSpec & task : job.graph.tasks) {
+      groups += begins_group(task) ? 1 : 0;
+      if (!task.sink || task.sink->refused) continue;
+      const uint32_t origin = job.origins[groups - 1];
+      const TaskSpec* const old = origin == kNewGroup ? nullptr : &old_.graph.tasks[old_starts[origin].value];
+      if (old != nullptr) task.sink->config = old->sink.value().config;
+      if (old == nullptr) update->added_sinks.push_back(static_cast<uint32_t>(task.sink->branch_id));
+      if (task.sink->branch_id != 0 && writes_file(task))
+        job.branch_outputs.push_back(old != nullptr ? *output_of(old_, *old) : JobOutput{.name = task.sink->path});
+      // A part file that no sink was writing is looked up again, because it may have been removed.
+      if (task.sink->branch_id != 0 || !record_.output.ends_with('/') || task.number < job.former[origin]) continue;
+      job.outputs.resize(std::max<size_t>(job.outputs.size(), task.number + 1));
+      job.outputs[task.number] = {.name = task.sink->path};
+    }
+    for (uint32_t group = 0; group < old_starts.size(); ++group) {
+      const TaskSpec& task = old_.graph.tasks[old_starts[group].value];
+      if (!task.sink || std::ranges::count(job.origins, group) > 0) continue;
+      job.removed_sinks.push_back(
+          {group, task.sink->connector, task.sink->path, task.sink->config, task.sink->partitioning});
+      if (const JobOutput* output = output_of(old_, task)) job.removed_sinks.back().output = *output;
+    }
+  }
+
   std::optional<Graph> fallback(const ComparedJob& before, const ComparedJob& after) const {
     const auto same = [](const StageIdentity& a, const StageIdentity& b) {
-      return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv && a.input == b.input;
+      return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv && a.input == b.input &&
+             a.branch == b.branch;
     };
-    if (std::ranges::equal(old_identity_.stages, identity_.stages, same)) return old_.graph;
+    if (old_identity_.branches == identity_.branches &&
+        std::ranges::equal(old_identity_.stages, identity_.stages, same))
+      return old_.graph;
     return with_replaced_program(before, after);
   }
 
@@ -294,7 +322,7 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
   if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
   if (!job.planned_text.empty()) {  // The stages of several inputs do not form one line.
     StatusOr<JobSpec> planned = parse_job(job.planned_text);
-    if (!planned.ok() || planned->inputs() != typed->inputs())
+    if (!planned.ok() || planned->inputs() != typed->inputs() || planned->branches.size() != typed->branches.size())
       return update_refused("this version cannot read the stages of the job: " + job.planned_text);
     typed->stages = std::move(planned->stages);
     return typed;

@@ -19,6 +19,9 @@ struct UpdatedPlan {
   // A graph with the tasks of the old plan that treats each line as the new job does, if there is one. It can finish
   // the recorded epochs on which the old job fails.
   std::optional<Graph> fallback;
+  std::optional<Graph> without_removed = {};  // For use if there is no fallback. See without_removed_programs().
+  JobSpec spec = {};                          // What `job` was planned from.
+  std::vector<uint32_t> added_sinks = {};     // Those of JobSpec::sinks() that have to be resolved.
 };
 
 // The job with its source and sink as they were typed, and its stages as they were planned. Errors: kUpdateRefused.

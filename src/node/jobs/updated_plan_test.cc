@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "control/added_quarantine.h"
 #include "control/layout.h"
+#include "control/released/job_formats.h"
 #include "plan/plan.h"
 
 namespace rs {

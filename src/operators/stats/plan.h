@@ -8,6 +8,8 @@
 
 namespace rs {
 StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
+// See VerbDescriptor::added_results.
+StatusOr<std::vector<std::string>> added_aggregates(std::string_view before, std::string_view after);
 // count, sum, avg, min and max, and distinct if it has a key.
 StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows);
 StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows);

@@ -276,4 +276,25 @@ StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
     return wrong_use("stats", "expected a list of aggregates", "stats n=count(), total=sum(bytes)");
   return StatsPlanner(call.arguments, rows).plan();
 }
+
+// The state of an aggregate is stored under its number, so the old ones must keep their numbers.
+StatusOr<std::vector<std::string>> added_aggregates(std::string_view before, std::string_view after) {
+  const auto calls_in = [](std::string_view text) {
+    std::vector<std::string> calls;
+    for (const rows::ListItem& item : rows::parse_list(text).value_or(std::vector<rows::ListItem>())) {
+      if (item.value.kind == Syntax::Kind::kColumn && item.value.text == "count" && calls.empty())
+        calls.emplace_back("count()");
+      for (const Syntax* call : rows::aggregates_in(item.value))
+        if (const std::string typed(text.substr(call->begin, call->end - call->begin));
+            std::ranges::count(calls, typed) == 0)
+          calls.push_back(typed);
+    }
+    return calls;
+  };
+  const std::vector<std::string> old_calls = calls_in(before), calls = calls_in(after);
+  const auto [lost, added] = std::ranges::mismatch(old_calls, calls);
+  if (lost == old_calls.end()) return std::vector(added, calls.end());
+  return absl::FailedPreconditionError(
+      absl::StrCat("it must keep ", *lost, " in its place, and new aggregates go last"));
+}
 }  // namespace rs

@@ -300,6 +300,17 @@ void RowBuilder::read_results(std::vector<RowColumn> columns, size_t keys) {
   read_typed(packed_slots());
 }
 
+void RowBuilder::read_union(std::vector<RowColumn> columns, const RowBuilder& right) {
+  if (from_lines_ || facts.aggregated) dialect_ = right.dialect_;
+  const bool same_width = columns.size() == columns_.size() && columns.size() == right.columns_.size();
+  facts = {.aggregated = facts.aggregated && right.facts.aggregated,
+           .ranked = facts.ranked && right.facts.ranked && same_width};
+
+  from_lines_ &= right.from_lines_;
+  select(std::move(columns));
+  read_typed(packed_slots());
+}
+
 // Text has no types, so changed rows become records of the format in which they were written.
 void RowBuilder::read_lines_from(rows::Slot text) {
   if (!record_ && is_open()) {

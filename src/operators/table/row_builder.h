@@ -126,6 +126,10 @@ class RowBuilder {
   // A join ends the programs of both inputs later, in the next take_program(), when it is known which of their columns
   // the job uses (row_join.h). From now on the builder describes the joined rows.
   void read_join(RowJoin join);
+  // Must be called before the builder is copied for a branch. If the rows come from a join, that carries all columns.
+  void prepare_fork();
+  // After the programs of both inputs of a union have been taken: the rows are typed lines with these columns.
+  void read_union(std::vector<RowColumn> columns, const RowBuilder& right);
   size_t joins() const { return joins_; }                 // How many joins the rows have passed.
   bool follows_join() const { return join_ != nullptr; }  // The current program reads the lines of a join.
   // For a copy that was made while follows_join(), after the original has ended its program. The join emits only the
@@ -155,6 +159,7 @@ class RowBuilder {
   // line() is a JSON object.
   bool is_json() const { return is_open() && (!record_ || record_->format->kind == rows::InputFormat::Kind::kJson); }
   bool accepts_any_name() const;                   // Nothing is known about the keys of the records.
+  bool knows_all_names() const;                    // No row has a column that known_names() lacks.
   CsvDialect dialect() const { return dialect_; }  // Of line(), unless is_open().
   void forget_decimal_marks();
   std::vector<std::string> known_names() const;

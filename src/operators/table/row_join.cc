@@ -319,6 +319,18 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
   pending.join.complete(std::move(inputs));
 }
 
+void RowBuilder::prepare_fork() {
+  if (join_ == nullptr) return;
+  std::vector<rows::Slot> all = join_->window_bounds;
+  for (const std::vector<PendingJoin::Carried>& side : join_->carried)
+    for (const PendingJoin::Carried& value : side) all.push_back(value.after);
+  rows::Program reader;
+  reader.slots = program_.slots;
+  reader.steps = {program_.steps.front()};
+  complete_join(&reader, all);
+  program_.steps.front() = std::move(reader.steps.front());
+}
+
 // Returns a step that reads every value of the join's lines, and then the steps whose arguments follow from those.
 // *members receives the values that are members of records, and *known marks the slots that the steps write.
 std::vector<rows::Step> RowBuilder::computable_join_steps(std::vector<RowColumn>* members, std::vector<bool>* known) {

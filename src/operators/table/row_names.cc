@@ -69,6 +69,10 @@ std::vector<std::string> RowBuilder::known_names() const {
   return names;
 }
 
+bool RowBuilder::knows_all_names() const {
+  return std::ranges::all_of(objects_, [](const Object& object) { return object.sample.complete; });
+}
+
 bool RowBuilder::has_column(std::string_view name) const {
   const auto has_name = [&](const RowColumn& column) {
     return is_open() ? column.name == name : absl::EqualsIgnoreCase(column.name, std::string(name));

@@ -13,28 +13,9 @@
 
 namespace rs {
 namespace {
-// Returns the nodes and their connections, without operators or properties.
-LogicalPlan connect_nodes(const JobSpec& job) {
-  LogicalPlan plan{.sources = job.inputs()};
-  std::map<std::string, int> uses;
-  std::vector<size_t> last_of_input(job.inputs());
-  const auto add = [&](LogicalNode::Kind kind, const std::string& name, const StageSpec& stage) {
-    const int use = ++uses[name];
-    LogicalNode node{.kind = kind, .id = use == 1 ? name : absl::StrCat(name, ":", use), .stage = stage};
-    if (kind != LogicalNode::Kind::kSource) node.inputs.push_back(last_of_input.at(stage.input));
-    if (stage.is_join()) node.inputs.push_back(last_of_input.at(stage.joins));
-    for (const size_t input : node.inputs) {
-      RS_CHECK(!plan.nodes[input].consumer, "the rows of a node go to one other node");
-      plan.nodes[input].consumer = plan.nodes.size();
-    }
-    last_of_input[stage.input] = plan.nodes.size();
-    plan.nodes.push_back(std::move(node));
-  };
-  for (uint32_t input = 0; input < job.inputs(); ++input) add(LogicalNode::Kind::kSource, "source", {.input = input});
-  for (const StageSpec& stage : job.stages)
-    add(LogicalNode::Kind::kStage, stage.argv[0].substr(stage.argv[0].rfind('/') + 1), stage);
-  add(LogicalNode::Kind::kSink, "sink", {});
-  return plan;
+std::string last_path_part(std::string path) {
+  while (path.ends_with('/')) path.pop_back();
+  return path.substr(path.rfind('/') + 1);
 }
 
 Status bind_line_verb(const JobSpec& job, const BindOptions& options, LogicalNode* node) {
@@ -73,8 +54,43 @@ void derive_flow(const LogicalPlan& plan, bool emits_changes, LogicalNode* node)
   output.partitions = traits.stateful ? Edge::Partitions::kByKey
                       : node->verb    ? input.partitions
                                       : Edge::Partitions::kNone;
+  if (type != VerbType::kUnion) return;
+  const Edge& second = plan.input_of(*node, 1);
+  if (output.only_appends()) output.updated_at = second.updated_at;
+  output.windowed &= second.windowed;
+  if (output.partitions != second.partitions) output.partitions = Edge::Partitions::kNone;
 }
 }  // namespace
+
+LogicalPlan connect_nodes(const JobSpec& job) {
+  using Kind = LogicalNode::Kind;
+  LogicalPlan plan{.sources = job.inputs(), .sinks = job.sinks().size()};
+  std::map<std::string, int> uses;
+  const auto unused_name = [&](const std::string& name) {
+    const int use = ++uses[name];
+    return use == 1 ? name : absl::StrCat(name, ":", use);
+  };
+  std::vector<std::string> prefixes = {""};
+  for (const Branch& branch : job.branches)
+    prefixes.push_back((branch.kind == Branch::Kind::kSink ? last_path_part(branch.sink.path) : branch.name) + "/");
+  std::vector<size_t> last(job.pipelines());
+  const auto add = [&](Kind kind, const std::string& name, const StageSpec& stage) {
+    LogicalNode node{.kind = kind, .id = unused_name(prefixes[stage.branch] + name), .stage = stage};
+    if (kind != Kind::kSource) node.inputs.push_back(last[job.pipeline_of(stage)]);
+    if (stage.has_second_input()) node.inputs.push_back(last[job.other_pipeline(stage)]);
+    if (kind == Kind::kSink) node.sink = job.sink_of(stage.branch);
+    for (const size_t input : node.inputs) plan.nodes[input].consumers.push_back(plan.nodes.size());
+    last[job.pipeline_of(stage)] = plan.nodes.size();
+    if (stage.is_tee()) last[job.other_pipeline(stage)] = plan.nodes.size();
+    plan.nodes.push_back(std::move(node));
+  };
+  for (uint32_t input = 0; input < job.inputs(); ++input) add(Kind::kSource, "source", {.input = input});
+  for (const StageSpec& stage : job.stages)
+    add(Kind::kStage, stage.argv[0].substr(stage.argv[0].rfind('/') + 1), stage);
+  for (const uint32_t branch : job.sinks())
+    add(Kind::kSink, "sink", {.input = branch == 0 ? 0 : job.branches[branch - 1].input, .branch = branch});
+  return plan;
+}
 
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
   LogicalPlan plan = connect_nodes(job);
@@ -90,12 +106,12 @@ StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
       RS_RETURN_IF_ERROR(bind_line_verb(job, options, &node));
     derive_flow(plan, options.emit_changes || job.unbounded(), &node);
   }
-  plan.sink().output = plan.input_of(plan.sink());
+  for (LogicalNode& sink : std::span(plan.nodes).last(plan.sinks)) sink.output = plan.input_of(sink);
   return plan;
 }
 
-StatusOr<SinkLayout> bind_sink(const JobSpec& job) {
+StatusOr<SinkLayout> bind_sink(const JobSpec& job, uint32_t branch) {
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
-  return std::move(plan.sink().layout);
+  return plan.sink(branch).layout;
 }
 }  // namespace rs

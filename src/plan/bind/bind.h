@@ -16,6 +16,8 @@ struct BindOptions {
 // the job, and is never run. Errors: kNoColumn, kVerbUse, kBadSink, kExpression, kIgnoredStage.
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options = {});
 
-// Returns the layout of the job's sink. Errors: those of bind_job().
-StatusOr<SinkLayout> bind_sink(const JobSpec& job);
+LogicalPlan connect_nodes(const JobSpec& job);  // The nodes and their connections, without operators or properties.
+
+// Returns the layout of one of the job's sinks (JobSpec::sinks). Errors: those of bind_job().
+StatusOr<SinkLayout> bind_sink(const JobSpec& job, uint32_t branch = 0);
 }  // namespace rs

@@ -1,7 +1,7 @@
 #include "plan/bind/bind_rows.h"
 
 #include <algorithm>
-#include <set>
+
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,14 +17,13 @@
 #include "operators/table/run_rows.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/bind/partitioned_output.h"
 #include "plan/bind/pending_time.h"
-#include "plan/bind/sink_table.h"
 #include "plan/bind/unique_key.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/columns.h"
 #include "plan/table/ends.h"
-#include "plan/table/parquet_ends.h"
+
+#include "operators/branch/union.h"
+#include "plan/bind/bind_sink.h"
 
 namespace rs {
 namespace {
@@ -43,59 +42,64 @@ void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_k
 class RowBinder {
  public:
   RowBinder(const JobSpec& job, bool no_chain, LogicalPlan* plan)
-      : job_(job), no_chain_(no_chain), inputs_(job.inputs()), plan_(*plan), layout_(plan->sink().layout) {}
+      : job_(job), no_chain_(no_chain), pipelines_(job.pipelines()), parsed_next_(job.inputs()), plan_(*plan) {}
 
   Status bind() {
-    for (size_t input = 0; input < inputs_.size(); ++input) {
+    for (uint32_t input = 0; input < job_.inputs(); ++input) {
       begin(input);
       describe_rows(builder(), {}, &plan_.nodes[input].output);
     }
-    input_ = 0;
+    pipeline_ = 0;
     note_output();
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(bind_stage(job_.stages[index_]));
-    input_ = 0;
-    RS_RETURN_IF_ERROR(check_time_taken(nullptr));
-    RS_RETURN_IF_ERROR(finish());
+    for (; plan_.sources + index_ < plan_.nodes.size(); ++index_) RS_RETURN_IF_ERROR(bind_sink());
     if (job_.describes_outputs) plan_.outputs = describe_outputs(plan_, noted_rows_);
-    for (size_t input = 0; input < inputs_.size(); ++input) plan_.nodes[input].verb = reader(input);
-    for (Input& input : inputs_) {
-      for (std::string& note : input.rows.notes)
-        if (!unknown_ && (&input == inputs_.data() || std::ranges::count(plan_.notes, note) == 0))
+    for (size_t input = 0; input < job_.inputs(); ++input) plan_.nodes[input].verb = reader(input);
+    for (Pipeline& each : pipelines_) {
+      for (std::string& note : each.rows.notes)
+        if (!unknown_ && (&each == pipelines_.data() || std::ranges::count(plan_.notes, note) == 0))
           plan_.notes.push_back(std::move(note));
     }
     return Ok();
   }
 
  private:
-  // The pipeline of one source, up to the join that takes it or up to the sink.
-  struct Input {
+  // The rows of a source or a branch, up to the join or union that takes them or up to the sink. A branch begins as a
+  // copy, so it repeats the row stages that no program has taken yet, for the columns that it uses.
+  struct Pipeline {
     RowBuilder rows;
+    uint32_t input = 0;                 // The source from which it descends.
     std::vector<RowColumn> batch_keys;  // The keys of a `by`, while they travel beside the lines as keys of batches.
-    std::optional<bool> parsed_next;    // Whether the first operator after the source parses each line.
+    bool has_reader = false;            // The first operator after the source is known.
     bool ragged = false;
+    bool has_only_line_verbs = false;        // No stage since its last plain lines needs rows by itself.
     std::string lost_at;                     // The last stage that turned rows into plain lines.
     const StageSpec* time_setter = nullptr;  // The last `window` or `expire`.
   };
   LogicalNode& node() { return plan_.stage(index_); }  // That of the current stage, or the sink.
-  Input& input() { return inputs_[input_]; }
-  RowBuilder& builder() { return inputs_[input_].rows; }
-  const RowBuilder& builder() const { return inputs_[input_].rows; }
-  const SourceSpec& source() const { return job_.source_of(input_); }
-  bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
-  // A sink with the setting key= is told the key of its JSON rows, as the default.
-  bool sink_has_key() const {
-    return job_.sink.json && std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
+  Pipeline& pipeline() { return pipelines_[pipeline_]; }
+  const Pipeline& pipeline() const { return pipelines_[pipeline_]; }
+  RowBuilder& builder() { return pipeline().rows; }
+  const RowBuilder& builder() const { return pipeline().rows; }
+  const SourceSpec& source() const { return job_.source_of(pipeline().input); }
+
+  Status bind_sink() {
+    pipeline_ = job_.pipeline_of(node().stage);
+    RS_RETURN_IF_ERROR(check_time_taken(nullptr));
+    if (node().sink.connector().takes_rows && node().sink.json && !unknown_) restore_keys();
+    const SinkRows rows{&builder(), unknown_, pipeline().lost_at, [this](rows::Slot line) { flush(line); }};
+    return bind_sink_rows(sink_job(job_, node().stage.branch), plan_.nodes[node().inputs[0]], rows, &node());
   }
 
   Status bind_stage(const StageSpec& stage) {
-    input_ = stage.input;
+    pipeline_ = job_.pipeline_of(stage);
     const Edge& from = plan_.input_of(node());
     Edge output{.unique_key = from.unique_key, .key_recurs = from.key_recurs, .key_lost_at = from.key_lost_at};
     std::optional<RowBuilder> before;
     if (key_depends_on_input(stage, from)) before = builder();
     if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
-    follow_unique_key(stage, before, builder(), &output);
-    describe_rows(builder(), input().batch_keys, &output);
+    if (!stage.is_tee()) follow_unique_key(stage, before, builder(), &output);
+    describe_rows(builder(), pipeline().batch_keys, &output);
     node().output = std::move(output);
     note_output();
     return Ok();
@@ -103,7 +107,7 @@ class RowBinder {
 
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
-    return table_reader(input_job(job_, input), inputs_[input].parsed_next.value_or(false));
+    return table_reader(input_job(job_, input), parsed_next_[input].value_or(false));
   }
 
   void note_output() {
@@ -116,8 +120,8 @@ class RowBinder {
     return rows;
   }
 
-  void begin(size_t number) {
-    input_ = number;
+  void begin(uint32_t number) {
+    pipeline_ = pipelines_[number].input = number;
     builder() = plain_rows();
     const std::optional<SourceTable>& found = source().table;
     if (source().format == TableFormat::kNone) return;
@@ -125,7 +129,7 @@ class RowBinder {
     const SourceTable& table = *found;
     RS_CHECK(table.format == source().format, "the table is this source's");
     builder().notes = table.notes;
-    input().ragged = table.ragged;
+    pipeline().ragged = table.ragged;
     if (table.format == TableFormat::kJson) return builder().read_source({}, {}, {table.names, table.has_all_names});
     RS_CHECK(table.decimals.size() == table.names.size(), "each column has its decimal mark");
     std::vector<RowColumn> columns;
@@ -151,11 +155,13 @@ class RowBinder {
   }
   bool has_pending_time() const { return builder().window() || builder().expiry_micros(); }
   Status check_time_taken(const StageSpec* stage) const {
-    return check_time_is_taken(job_, builder(), inputs_[input_].time_setter, stage);
+    return check_time_is_taken(job_, builder(), pipeline().time_setter, stage);
   }
 
   // Adds a verb after the stages so far, and before the current one.
-  void emit(VerbPtr verb) { node().before.push_back(std::move(verb)); }
+  void emit(VerbPtr verb) {
+    (pipeline_ == job_.pipeline_of(node().stage) ? node().before : node().before_second).push_back(std::move(verb));
+  }
 
   // Ends the program. Nothing runs if its lines are its input and no stage has asked for anything.
   void flush(rows::Slot line, std::optional<rows::Slot> key = {}) {
@@ -164,8 +170,10 @@ class RowBinder {
     note_first_reader(needed && builder().parsed_input());
     if (needed) emit(run_rows_verb({std::move(program), line, key}));
   }
-  void note_first_reader(bool parses) {
-    if (!input().parsed_next) input().parsed_next = parses;
+  void note_first_reader(bool parses) { note_first_reader(&pipeline(), parses); }
+  void note_first_reader(Pipeline* of, bool parses) {
+    std::optional<bool>& in_all = parsed_next_[of->input];
+    if (!std::exchange(of->has_reader, true)) in_all = in_all.value_or(true) && parses;
   }
 
   bool begins_task(const StageSpec& stage) const {
@@ -174,21 +182,52 @@ class RowBinder {
 
   // A `by` on plain lines sets the key of a batch, which only line verbs and `where` pass on. It becomes a column
   // instead if its key goes to a verb on rows, or if the columns of the aggregate's result need names.
-  bool key_reaches_rows() const {
-    bool aggregated = false;
-    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index_))) {
-      const StageSpec& stage = later->stage;
-      const VerbDescriptor* verb = verb_of_stage(stage);
-      if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
-        return takes_rows(stage);
-      if (verb == nullptr) continue;
-      if (is_new_on_lines(stage) ? aggregated || verb->type != VerbType::kFilter
-                                 : verb->type == VerbType::kTop && !aggregated)
-        return true;
-      if (verb->traits.keys == KeyEffect::kSplits) return false;
-      aggregated |= verb->traits.stateful;
-    }
-    return job_.sink.is_table();
+  bool key_reaches_rows() const { return plan_.on_any_path(plan_.stage(index_), needs_named_key); }
+  static std::optional<bool> needs_named_key(const LogicalNode& later, size_t, bool* aggregated) {
+    if (later.is_sink()) return later.sink.is_table();
+    const StageSpec& stage = later.stage;
+    const VerbDescriptor* verb = verb_of_stage(stage);
+    if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
+      return takes_rows(stage);
+    if (verb == nullptr) return std::nullopt;
+    if (is_new_on_lines(stage) ? *aggregated || verb->type != VerbType::kFilter
+                               : verb->type == VerbType::kTop && !*aggregated)
+      return true;
+    if (verb->traits.keys == KeyEffect::kSplits) return false;
+    *aggregated |= verb->traits.stateful;
+    return std::nullopt;
+  }
+
+  // The results of an aggregate on plain lines are rows if any branch needs that. For the other branches they become
+  // plain lines again, so that a branch never changes what the stages of another one mean.
+  void restore_plain_lines(const StageSpec& stage) {
+    const bool is_keyed = !builder().keys().empty() || !pipeline().batch_keys.empty() || has_pending_time();
+    if (builder().is_plain() && !is_keyed) pipeline().has_only_line_verbs = !source().settings.contains("multiline");
+    if (stage.is_tee() || job_.branches.empty()) return;
+    const bool is_result = builder().facts.aggregated;
+    if (takes_rows(stage) || (is_new_on_lines(stage) && (is_result || stage.type() != VerbType::kFilter)))
+      pipeline().has_only_line_verbs = false;
+    if (!pipeline().has_only_line_verbs || !is_result || is_keyed) return;
+    const auto step = [](const LogicalNode& later, size_t side, bool*) {
+      bool aggregated = true;
+      return needs_named_key(later, side, &aggregated);
+    };
+    const std::optional<bool> own = step(node(), 0, nullptr);
+    if (own ? *own : plan_.on_any_path(node(), step)) return;
+    flush(builder().line());
+    read_plain_lines();
+  }
+
+  void read_plain_lines() {
+    std::vector<std::string> notes = std::move(builder().notes);
+    builder() = plain_rows();
+    builder().notes = std::move(notes);
+  }
+
+  bool reaches_sink(const std::function<bool(const SinkSpec&)>& matches) const {
+    return plan_.on_any_path(plan_.stage(index_), [&](const LogicalNode& later, size_t, bool*) {
+      return later.is_sink() ? std::optional(matches(later.sink)) : std::nullopt;
+    });
   }
 
   static bool takes_rows(const StageSpec& program) { return program.rows || !program.time.column.empty(); }
@@ -196,22 +235,24 @@ class RowBinder {
   // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows
   // or before a sink that takes rows.
   bool words_reach_rows() const {
-    bool named = sink_takes_rows() || job_.sink.parquet;
-    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index_))) {
-      const StageSpec& stage = later->stage;
+    const bool named = reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.parquet; });
+    const auto step = [named](const LogicalNode& later, size_t, bool* timed) -> std::optional<bool> {
+      const StageSpec& stage = later.stage;
+      if (later.is_sink() || stage.link == StageSpec::Link::kUnion) return false;
       const VerbDescriptor* verb = verb_of_stage(stage);
       if (verb == nullptr) return takes_rows(stage);
-      if (verb->traits.keys != KeyEffect::kKeeps) return named && counts_lines(stage);
-      named |= sets_time(stage);
-    }
-    return false;
+      if (verb->traits.keys != KeyEffect::kKeeps) return (named || *timed) && counts_lines(stage);
+      *timed |= sets_time(stage);
+      return std::nullopt;
+    };
+    return plan_.on_any_path(plan_.stage(index_), step);
   }
 
   bool works_on_rows(const StageSpec& stage, const VerbDescriptor& verb) const {
     if (is_new_stage(stage)) return true;
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
     if (has_pending_time() || builder().inherited_window()) return true;
-    const bool has_keys = !builder().keys().empty() || !inputs_[input_].batch_keys.empty();
+    const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
     if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys) return false;
     // The fields of a record end at its line breaks, which line verbs do not know.
     const bool names_field =
@@ -223,18 +264,58 @@ class RowBinder {
 
   // `count` takes each plain line as its key, and a table needs that key and the count as two columns.
   bool counts_lines_for_table(const StageSpec& stage) {
-    const bool has_keys = !builder().keys().empty() || !input().batch_keys.empty();
-    return sink_takes_rows() && counts_lines(stage) && builder().is_plain() && !has_keys && !has_pending_time();
+    const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
+    return counts_lines(stage) && builder().is_plain() && !has_keys && !has_pending_time() &&
+           reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows; });
+  }
+
+  Status bind_tee(const StageSpec& tee) {
+    builder().prepare_fork();
+    pipelines_[job_.other_pipeline(tee)] = pipeline();
+    return fuse();
+  }
+
+  Status bind_union(const StageSpec& stage) {
+    const std::array sides = {pipeline_, job_.other_pipeline(stage)};
+    for (const size_t side : sides) {
+      const Pipeline& input = pipelines_[side];
+      RS_RETURN_IF_ERROR(check_time_is_taken(job_, input.rows, input.time_setter, &stage));
+      if (!input.rows.keys().empty() || !input.batch_keys.empty())
+        return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass `union`",
+                          {{"next", "move `by` after it"}});
+    }
+    Pipeline &first = pipelines_[sides[0]], &second = pipelines_[sides[1]];
+    const auto has_records = [this](const Pipeline& of) {
+      return job_.source_of(of.input).settings.contains("multiline");
+    };
+    if (first.rows.is_plain() && second.rows.is_plain() && has_records(first) != has_records(second))
+      return make_error(ErrorId::kVerbUse,
+                        "union: only one of its inputs has multiline=", {{"next", "give it to both"}});
+    const Status united = plan_union({&first.rows, &second.rows}, [&](size_t side, rows::Slot line) {
+      pipeline_ = sides[side];
+      flush(line);
+    });
+    pipeline_ = sides[0];
+    first.ragged |= second.ragged;
+    if (united.ok()) return fuse();
+    if (!unknown_) return united;
+    second.rows.take_program({});  // This completes an earlier join.
+    read_unknown();
+    return fuse();
   }
 
   Status follow(const StageSpec& stage) {
+    restore_plain_lines(stage);
+    if (stage.is_tee()) return bind_tee(stage);
+    if (stage.link == StageSpec::Link::kUnion) return bind_union(stage);
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb != nullptr && counts_lines_for_table(stage)) builder().set_keys(builder().columns());
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
     if (!on_rows || verb->type == VerbType::kSort || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
     if (verb == nullptr) return program(stage);
-    if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(job_, index_))) node().keeps_tasks = true;
-    if (sets_time(stage)) input().time_setter = &stage;
+    if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(plan_, node())))
+      node().keeps_tasks = true;
+    if (sets_time(stage)) pipeline().time_setter = &stage;
     if (!on_rows) {
       line_verb(stage, *verb);
       return Ok();
@@ -247,19 +328,20 @@ class RowBinder {
       forget_pending_time();
       return Ok();
     }
-    if (error_id(status) != ErrorId::kNoColumn || stage.is_join() || input().lost_at.empty() || !builder().is_plain())
+    if (error_id(status) != ErrorId::kNoColumn || stage.is_join() || pipeline().lost_at.empty() ||
+        !builder().is_plain())
       return status;
     return make_error(ErrorId::kNoColumn,
-                      "`" + stage.text + "`: after `" + input().lost_at + "` the columns have no names",
+                      "`" + stage.text + "`: after `" + pipeline().lost_at + "` the columns have no names",
                       {{"next",
                         "name them again with `parse`, refer to a field of the line (csv:2, tsv:2, json:.user), or "
                         "move this stage before that one"}});
   }
 
   void restore_keys() {
-    if (input().batch_keys.empty()) return;
+    if (pipeline().batch_keys.empty()) return;
     emit(keys_into_lines_verb());
-    builder().read_keyed_lines(std::exchange(input().batch_keys, {}));
+    builder().read_keyed_lines(std::exchange(pipeline().batch_keys, {}));
   }
 
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
@@ -274,9 +356,9 @@ class RowBinder {
       note_first_reader(false);
     }
     const bool expires = builder().expiry_micros().has_value();
-    RS_ASSIGN_OR_RETURN(planned, stage.is_join()
-                                     ? plan_join(call_of(stage), stage.second, &builder(), &inputs_[stage.joins].rows)
-                                     : verb.plan_rows(call_of(stage), &builder()));
+    RS_ASSIGN_OR_RETURN(planned, stage.is_join() ? plan_join(call_of(stage), stage.second, &builder(),
+                                                             &pipelines_[job_.other_pipeline(stage)].rows)
+                                                 : verb.plan_rows(call_of(stage), &builder()));
     if (builder().slots() > rows::kMaxSlots)
       return make_error(ErrorId::kVerbUse, absl::StrCat("the job uses more than ", rows::kMaxSlots, " columns"),
                         {{"next", "use fewer columns, or split the job in two"}});
@@ -291,8 +373,8 @@ class RowBinder {
   }
 
   Status end_joined_input(const StageSpec& join) {
-    Input& right = inputs_[join.joins];
-    if (!right.parsed_next) right.parsed_next = right.rows.parsed_input();
+    Pipeline& right = pipelines_[job_.other_pipeline(join)];
+    note_first_reader(&right, right.rows.parsed_input());
     node().timed->uses.push_back(right.rows.time_use);
     return check_time_is_taken(job_, right.rows, right.time_setter, &join);
   }
@@ -314,12 +396,12 @@ class RowBinder {
 
   void line_verb(const StageSpec& stage, const VerbDescriptor& verb) {
     const bool keeps_keys = verb.traits.keys == KeyEffect::kKeeps;
-    if (!keeps_keys) input().batch_keys.clear();
+    if (!keeps_keys) pipeline().batch_keys.clear();
     const RowBuilder before = builder();
     if (keeps_keys && !builder().keys().empty()) {
       if (builder().is_input() && verb.traits.keeps_lines) return postpone();
-      input().batch_keys = builder().take_keys();
-      const rows::Slot key = builder().write(rows::Write::Kind::kTyped, input().batch_keys);
+      pipeline().batch_keys = builder().take_keys();
+      const rows::Slot key = builder().write(rows::Write::Kind::kTyped, pipeline().batch_keys);
       flush(builder().line(), key);
     } else {
       flush(builder().line());
@@ -383,115 +465,29 @@ class RowBinder {
     if (builder().is_plain() || rule != ColumnRule::kLoses) {
       builder().read_line_form();
     } else {
-      input().lost_at = stage.text;
-      std::vector<std::string> notes = std::move(builder().notes);
-      builder() = plain_rows();
-      builder().notes = std::move(notes);
+      pipeline().lost_at = stage.text;
+      read_plain_lines();
     }
     if (rule != ColumnRule::kEdits || !builder().is_csv()) return;
     // An edit may change the width of rows, or what their points and commas mean.
     node().after = read_rows_verb({.names = builder().known_names(),
                                    .dialect = builder().dialect(),
-                                   .ragged = input().ragged,
+                                   .ragged = pipeline().ragged,
                                    .only_checks = true});
     const auto has = [&](char c) { return stage.text.find(c) != std::string::npos; };
     if (has(',') && has('.')) builder().forget_decimal_marks();
   }
 
-  // Ends the last program. The line of a partitioned sink begins with its partition.
-  void flush_result(rows::Slot line) { flush(partition_ ? with_partition(*partition_, line, &builder()) : line); }
-
-  Status finish() {
-    if (!job_.sink.partitions.empty() && !unknown_) {
-      RS_ASSIGN_OR_RETURN(partition, plan_partition(job_, &builder()));
-      partition_ = std::move(partition);
-      layout_.partitioning = partitioning_of(job_, "");
-    }
-    if (job_.sink.json) return finish_json();
-    if (job_.sink.csv && !unknown_) return finish_csv();
-    if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
-      layout_.separator = options->separator.value_or(',');
-    if (builder().is_csv() && builder().dialect().separator == '\t') {
-      const LogicalNode& last = plan_.nodes[node().inputs[0]];
-      const bool ends_with_aggregate = last.verb != nullptr && last.stage.type() == VerbType::kAggregate;
-      layout_.result = {.columns = builder().known_names(),
-                        .keys = ends_with_aggregate ? builder().facts.keys : 0,
-                        .quoted = builder().dialect().quote != '\0'};
-    }
-    flush_result(builder().line());
-    return Ok();
-  }
-
-  Status finish_json() {
-    std::set<std::string_view> names;
-    for (const RowColumn& column : builder().columns())
-      if (!names.insert(column.name).second)
-        return make_error(ErrorId::kBadSink,
-                          absl::StrCat(sink_takes_rows() ? "a table needs distinct names" : "json: needs distinct keys",
-                                       ", but two columns are named `", column.name, "`"),
-                          {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
-    StatusOr<std::vector<std::string>> key = std::vector<std::string>();
-    if (sink_takes_rows() && !unknown_) {
-      restore_keys();
-      key = key_for_sink(plan_.input_of(node()), job_.sink, &builder());
-    } else if (sink_has_key() && !unknown_) {
-      RowBuilder copy = builder();  // The rows stay as they are, and may have no key.
-      key = key_for_sink(plan_.input_of(node()), {}, &copy).value_or(*key);
-    }
-    RS_RETURN_IF_ERROR(key.status());
-    if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
-    if (sink_has_key()) layout_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
-    if (job_.sink.parquet) {
-      RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
-      layout_.parquet = std::move(options);
-    }
-    flush_result(builder().json());
-    if (const auto types = job_.sink.options.find("types"); types != job_.sink.options.end() && !job_.former_ends)
-      node().verb = check_parquet_types_verb({types->second, partition_.has_value()});
-    return Ok();
-  }
-
-  Status finish_csv() {
-    RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
-    if (builder().is_open())
-      return make_error(ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",
-                        {{"columns", names_text(builder().known_names())},
-                         {"next", "select the columns: ... | select A,B > csv:FILE"}});
-    if (builder().is_plain())
-      return make_error(ErrorId::kBadSink,
-                        "csv: writes a header, but " +
-                            (input().lost_at.empty() ? "plain lines have no columns"
-                                                     : "after `" + input().lost_at + "` the columns have no names"),
-                        {{"next", "use > file:PATH to write the lines unchanged, or name columns with `parse`"}});
-    RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
-    // Rows of CSV keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
-    const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
-    const char separator = options.separator.value_or(keeps_separator ? builder().dialect().separator : ',');
-    layout_.separator = separator;
-    const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
-    const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
-    layout_.columns = builder().known_names();
-    const WriteRows writer{dialect, separator, options.guards_formulas};
-    layout_.header = csv_header_of(job_, writer, layout_.columns);
-    std::vector<RowColumn> columns = builder().columns();
-    if (partition_) {
-      columns.insert(columns.begin(), *partition_);
-      layout_.partitioning = partitioning_of(job_, std::exchange(layout_.header, {}));
-    }
-    flush(is_record ? rows::kLineSlot : builder().write(rows::Write::Kind::kCsv, columns, dialect));
-    node().verb = csv_writer(job_, writer, layout_.columns);
-    return Ok();
-  }
-
   const JobSpec& job_;
   const bool no_chain_;
-  std::vector<Input> inputs_;
-  size_t input_ = 0;  // That of the current stage.
+  std::vector<Pipeline> pipelines_;
+  size_t pipeline_ = 0;  // That of the current stage.
+  // For each input: whether the first operator after the source parses each line, in every branch.
+  std::vector<std::optional<bool>> parsed_next_;
   LogicalPlan& plan_;
-  SinkLayout& layout_;
   size_t index_ = 0;
-  bool unknown_ = false;                // A table has not been looked at, so its columns are not known.
-  std::optional<RowColumn> partition_;  // Of a partitioned sink.
+  bool unknown_ = false;  // A table has not been looked at, so its columns are not known.
+
   std::vector<RowBuilder> noted_rows_;  // With JobSpec::describes_outputs: after the source, and after each stage.
 };
 }  // namespace

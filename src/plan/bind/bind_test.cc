@@ -30,7 +30,7 @@ TEST(Bind, NodesFollowTheirInputsAndHaveDistinctIds) {
     std::string& text = nodes.emplace_back(node.id);
     for (const size_t input : node.inputs) {
       EXPECT_LT(input, index);
-      EXPECT_EQ(plan.nodes[input].consumer, index);
+      EXPECT_EQ(plan.nodes[input].consumers, std::vector{index});
       absl::StrAppend(&text, " < ", plan.nodes[input].id);
     }
   }

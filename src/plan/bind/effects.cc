@@ -32,17 +32,21 @@ class EffectChecker {
   EffectChecker(const JobSpec& job, bool has_state, std::vector<std::string>* notes)
       : job_(job), has_state_(has_state), notes_(*notes) {}
 
-  Status check(size_t input) {
+  Status check(size_t pipeline) {
     for (const StageSpec& stage : job_.stages)
-      if (stage.input == input || (stage.is_join() && stage.joins == input)) RS_RETURN_IF_ERROR(follow(stage));
-    const SinkSpec& sink = job_.sink;
-    const bool sink_uses_key = input == 0 && sink.connector().takes_rows && sink.settings.empty();
+      if (job_.pipeline_of(stage) == pipeline || (stage.has_second_input() && job_.other_pipeline(stage) == pipeline))
+        RS_RETURN_IF_ERROR(follow(stage));
+    const auto branch = static_cast<uint32_t>(pipeline < job_.inputs() ? 0 : pipeline - job_.inputs() + 1);
+    const SinkSpec& sink = job_.sink_of(branch);
+    const bool sink_uses_key = (pipeline == 0 || branch > 0) && sink.connector().takes_rows && sink.settings.empty();
     if (!sink_uses_key || dropped_at_ != nullptr) end_key();
     return Ok();
   }
 
  private:
   Status follow(const StageSpec& stage) {
+    // A branch may use the key or the order, and the binder refuses a key before a union.
+    if (stage.is_tee() || stage.link == StageSpec::Link::kUnion) by_ = dropped_at_ = sort_ = nullptr;
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (only_orders(stage)) {
       if (sort_ != nullptr && stage.as_typed)
@@ -143,8 +147,8 @@ class EffectChecker {
 }  // namespace
 
 Status check_effects(const JobSpec& job, bool has_state, std::vector<std::string>* notes) {
-  for (size_t input = 0; input < job.inputs(); ++input)
-    RS_RETURN_IF_ERROR(EffectChecker(job, has_state, notes).check(input));
+  for (size_t pipeline = 0; pipeline < job.pipelines(); ++pipeline)
+    RS_RETURN_IF_ERROR(EffectChecker(job, has_state, notes).check(pipeline));
   return Ok();
 }
 }  // namespace rs

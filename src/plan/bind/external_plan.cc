@@ -40,13 +40,13 @@ void fields_of(SinkContent& content, Fields& f) {
 }
 
 bool has_external_end(const JobSpec& job) {
-  return job.source.is_external() || job.sink.is_external() ||
+  return job.source.is_external() || job.any_sink(&SinkSpec::is_external) ||
          std::ranges::any_of(job.joined, &SourceSpec::is_external);
 }
 
 bool reaches_cluster(const JobSpec& job) {
   const auto is_there = [](const auto& end) { return end.connector().location == Location::kCluster; };
-  return is_there(job.source) || is_there(job.sink) || std::ranges::any_of(job.joined, is_there);
+  return is_there(job.source) || job.any_sink(is_there) || std::ranges::any_of(job.joined, is_there);
 }
 
 bool needs_sample(const SourceSpec& source) { return source.format == TableFormat::kCsv; }
@@ -72,11 +72,12 @@ RecordLayout csv_layout(const SourceTable& table) {
           .backslashes = table.syntax.backslashes};
 }
 
-StatusOr<SinkContent> sink_content(const JobSpec& job) {
+StatusOr<SinkContent> sink_content(const JobSpec& job, uint32_t branch) {
   using Format = SinkContent::Format;
-  RS_CHECK(job.sink.is_external(), "other sinks are told nothing");
-  RS_ASSIGN_OR_RETURN(layout, bind_sink(job));
-  SinkContent content{.format = job.sink.csv ? Format::kCsv : job.sink.json ? Format::kJson : Format::kLines};
+  const SinkSpec& sink = job.sink_of(branch);
+  RS_CHECK(sink.is_external(), "other sinks are told nothing");
+  RS_ASSIGN_OR_RETURN(layout, bind_sink(job, branch));
+  SinkContent content{.format = sink.csv ? Format::kCsv : sink.json ? Format::kJson : Format::kLines};
   content.header = std::move(layout.header);
   content.table_shape = std::move(layout.table_shape);
   content.parquet = std::move(layout.parquet);
@@ -91,5 +92,11 @@ std::optional<SinkContent> decode_sink_content(std::string_view text) {
   SinkContent content;
   if (!absl::Base64Unescape(std::string(text), &bytes) || !read_fields(bytes, &content)) return std::nullopt;
   return content;
+}
+
+std::string output_name(const SinkSpec& sink) {
+  std::string name = sink.path;
+  while (sink.is_external() && name.ends_with('/')) name.pop_back();
+  return name;
 }
 }  // namespace rs

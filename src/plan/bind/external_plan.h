@@ -17,8 +17,11 @@ bool needs_sample(const SourceSpec& source);
 StatusOr<SourceTable> recognize_external(const JobSpec& job, std::string sample);
 RecordLayout csv_layout(const SourceTable& table);
 
-StatusOr<SinkContent> sink_content(const JobSpec& job);
+StatusOr<SinkContent> sink_content(const JobSpec& job, uint32_t branch = 0);
 // For a node that checks a job without the tables of its lookups, and so cannot work out the content itself.
 std::string encode_sink_content(SinkContent content);
 std::optional<SinkContent> decode_sink_content(std::string_view text);
+
+// The name of a sink's output on a cluster. It ends in a slash only if each task writes a file of its own.
+std::string output_name(const SinkSpec& sink);
 }  // namespace rs

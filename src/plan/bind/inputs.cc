@@ -1,20 +1,29 @@
 #include "plan/bind/inputs.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/check.h"
 #include "base/error.h"
 
 namespace rs {
-size_t next_stage(const JobSpec& job, size_t index) {
-  RS_CHECK(index < job.stages.size(), "the job has this stage");
-  const uint32_t input = job.stages[index].input;
-  const auto takes_rows = [&](const StageSpec& stage) {
-    return stage.input == input || (stage.is_join() && stage.joins == input);
-  };
-  ++index;
-  while (index < job.stages.size() && !takes_rows(job.stages[index])) ++index;
-  return index;
+JobSpec sink_job(const JobSpec& job, uint32_t branch) {
+  if (job.branches.empty()) return job;
+  const uint32_t input = branch == 0 ? 0 : job.branches[branch - 1].input;
+  JobSpec alone = input_job(job, input);
+  alone.sink = job.sink_of(branch);
+  for (size_t other = 0; other < job.inputs(); ++other)
+    if (other != input) alone.joined.push_back(job.source_of(other));
+  std::optional<size_t> last;
+  for (size_t index = 0; index < job.stages.size(); ++index) {
+    const StageSpec& stage = job.stages[index];
+    if (stage.input == input && (stage.branch == branch || (branch != 0 && stage.other_branch == branch))) last = index;
+  }
+  alone.stages.clear();
+  for (const auto previous = previous_stages(job.stages); last; last = previous[*last])
+    if (!job.stages[*last].is_tee()) alone.stages.push_back(job.stages[*last]);
+  std::ranges::reverse(alone.stages);
+  return alone;
 }
 
 JobSpec input_job(const JobSpec& job, size_t input) {
@@ -24,8 +33,8 @@ JobSpec input_job(const JobSpec& job, size_t input) {
                 .former_tables = job.former_tables,
                 .former_ends = job.former_ends};
   for (const StageSpec& stage : job.stages) {
-    if (stage.input != input) continue;
-    if (stage.is_join()) break;
+    if (stage.input != input || stage.branch != 0 || stage.is_tee()) continue;
+    if (stage.has_second_input()) break;
     alone.stages.push_back(stage);
     alone.stages.back().input = 0;
   }
@@ -46,8 +55,44 @@ Status check_inputs(const JobSpec& job) {
   if (job.source.is_stdin() + std::ranges::count_if(job.joined, &SourceSpec::is_stdin) > 1)
     return make_error(ErrorId::kBadSource, "a job can read standard input only once",
                       {{"next", "read one of the inputs from a file"}});
-  for (const SourceSpec& source : job.joined) RS_RETURN_IF_ERROR(check_no_feedback(source, job.sink));
+  std::set<std::string> targets;
+  for (const uint32_t branch : job.sinks()) {
+    const SinkSpec& sink = job.sink_of(branch);
+    for (size_t input = 0; input < job.inputs(); ++input)
+      RS_RETURN_IF_ERROR(check_no_feedback(job.source_of(input), sink));
+    if (!targets.insert(sink.scheme + ":" + sink.path).second && sink.path != "/dev/null")
+      return sink_named_twice(sink.scheme + ":" + sink.path);
+  }
+  for (const Branch& branch : job.branches) {
+    const auto reads = [&](const Branch& other) {
+      return other.kind == Branch::Kind::kReader && other.name == branch.name;
+    };
+    if (branch.kind == Branch::Kind::kResult && std::ranges::none_of(job.branches, reads))
+      return make_error(ErrorId::kIgnoredStage, "no stage reads result:" + branch.name,
+                        {{"next", "use it in a later stage, as in `union result:" + branch.name + "`, or remove it"}});
+  }
   return Ok();
+}
+
+Status sink_named_twice(const std::string& name) {
+  return make_error(ErrorId::kBadSink, "two sinks of the job write to " + name,
+                    {{"next", "give each its own output, or combine their rows with `union` before one sink"}});
+}
+
+std::vector<uint32_t> JobSpec::sinks() const {
+  std::vector<uint32_t> numbers;
+  for (uint32_t branch = 1; branch <= branches.size(); ++branch)
+    if (branches[branch - 1].kind == Branch::Kind::kSink) numbers.push_back(branch);
+  numbers.push_back(0);
+  return numbers;
+}
+
+bool JobSpec::any_sink(const std::function<bool(const SinkSpec&)>& matches) const {
+  return std::ranges::any_of(sinks(), [&](uint32_t branch) { return matches(sink_of(branch)); });
+}
+
+bool JobSpec::has_tee_or_union() const {
+  return !branches.empty() || std::ranges::count(stages, StageSpec::Link::kUnion, &StageSpec::link) > 0;
 }
 
 bool JobSpec::unbounded() const { return source.unbounded() || std::ranges::any_of(joined, &SourceSpec::unbounded); }

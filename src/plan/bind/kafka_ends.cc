@@ -42,10 +42,10 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
   return source;
 }
 
-SinkAddress sink_to_resolve(const JobSpec& job) {
-  SinkAddress sink = job.sink;
-  if (job.former_ends || sink.scheme != "kafka" || !job.sink.csv) return sink;
-  if (const StatusOr<SinkLayout> layout = bind_sink(job); layout.ok())
+SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
+  SinkAddress sink = job.sink_of(branch);
+  if (job.former_ends || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
+  if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok())
     sink.settings[kKafkaSeparator] = std::string(1, layout->separator);
   return sink;
 }

@@ -9,7 +9,8 @@
 namespace rs {
 // These return an end as it is resolved when the job first starts. Ends outside Kafka are returned unchanged.
 SourceSpec source_to_resolve(const JobSpec& job, size_t input);
-SinkAddress sink_to_resolve(const JobSpec& job);  // REQUIRES: the job's tables have been recognized.
+SinkAddress sink_to_resolve(const JobSpec& job,
+                            uint32_t branch = 0);  // REQUIRES: the job's tables have been recognized.
 
 // Adds a warning if the job copies a topic to a topic, and loses parts of the messages.
 void note_kafka_copy(const JobSpec& job, std::vector<std::string>* notes);

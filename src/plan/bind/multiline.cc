@@ -20,8 +20,8 @@ Status bind_multiline(const SourceSpec& input, bool has_state, SourceBinding* so
 
 // A table writes line feeds in its own way. In a stream a record stays one line, so that it is one tuple for its
 // readers.
-VerbPtr record_writer(const JobSpec& job) {
-  const bool needed = job.source.settings.contains("multiline") && !job.sink.is_table() && job.sink.scheme != "stream";
+VerbPtr record_writer(const SourceSpec& source, const SinkSpec& sink) {
+  const bool needed = source.settings.contains("multiline") && !sink.is_table() && sink.scheme != "stream";
   return needed ? write_records_verb() : nullptr;
 }
 }  // namespace rs

@@ -10,5 +10,5 @@ namespace rs {
 Status bind_multiline(const SourceSpec& input, bool has_state, SourceBinding* source);
 
 // The last step before the sink, which gives records their line feeds back. Null if the job needs none.
-VerbPtr record_writer(const JobSpec& job);
+VerbPtr record_writer(const SourceSpec& source, const SinkSpec& sink);
 }  // namespace rs

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
 #include "operators/table/event_time.h"
-#include "plan/bind/inputs.h"
+#include "plan/bind/bind.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {
@@ -32,21 +32,24 @@ void note_arrival_times(const JobSpec& job, std::vector<std::string>* notes) {
 }
 
 bool needs_time_release(const JobSpec& job) {
+  const LogicalPlan plan = connect_nodes(job);
   for (size_t index = 0; index < job.stages.size(); ++index)
-    if (leads_to_timed_stage(job, index)) return true;
-  return !job.sink.partitions.empty();
+    if (leads_to_timed_stage(plan, plan.stage(index))) return true;
+  return !job.sink.partitions.empty() || job.has_tee_or_union();
 }
 
-bool leads_to_timed_stage(const JobSpec& job, size_t index) {
-  for (; index < job.stages.size(); index = next_stage(job, index)) {
-    const StageSpec& stage = job.stages[index];
+bool leads_to_timed_stage(const LogicalPlan& plan, const LogicalNode& node) {
+  const auto step = [](const LogicalNode& next, size_t, bool*) -> std::optional<bool> {
+    if (next.is_sink()) return false;
+    const StageSpec& stage = next.stage;
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb == nullptr) return !stage.time.column.empty();
     if (sets_time(stage) || stage.is_join()) return true;
-    if (verb->traits.stateful || verb->type == VerbType::kSort)
-      return verb->type == VerbType::kDedup && has_within_clause(stage.arguments);
-  }
-  return false;
+    if (!verb->traits.stateful && verb->type != VerbType::kSort) return std::nullopt;
+    return verb->type == VerbType::kDedup && has_within_clause(stage.arguments);
+  };
+  const std::optional<bool> own = step(node, 0, nullptr);
+  return own ? *own : plan.on_any_path(node, step);
 }
 
 Status check_time_is_taken(const JobSpec& job, const RowBuilder& rows, const StageSpec* setter,

@@ -7,6 +7,7 @@
 #include "base/status.h"
 #include "operators/table/row_builder.h"
 #include "plan/job.h"
+#include "plan/logical_plan.h"
 
 namespace rs {
 bool sets_time(const StageSpec& stage);  // It is `window` or `expire`.
@@ -20,8 +21,8 @@ void note_arrival_times(const JobSpec& job, std::vector<std::string>* notes);
 // True if the job has a stage or a sink that the releases before event time lack, or would take for something else.
 bool needs_time_release(const JobSpec& job);
 
-// True if the first stateful stage from this one on follows time or joins. The words alone decide.
-bool leads_to_timed_stage(const JobSpec& job, size_t index);
+// True if the first stateful stage from this one on follows time or joins, on any path. The words alone decide.
+bool leads_to_timed_stage(const LogicalPlan& plan, const LogicalNode& node);
 
 // Fails with kIgnoredStage if `rows` has a window or an expiry that `stage` will not take, or has not taken. A null
 // stage stands for the sink. `setter` is the last stage for which sets_time() is true.

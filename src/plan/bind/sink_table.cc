@@ -8,7 +8,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/partitioned_output.h"
 #include "plan/bind/unique_key.h"
+#include "plan/syntax/job_text.h"
 #include "rows/expr/bind.h"
 
 namespace rs {
@@ -86,11 +88,25 @@ TableShape table_shape_of(const RowBuilder& rows, std::vector<std::string> key) 
   return shape;
 }
 
-std::string describe_table_sink(const JobSpec& job) {
-  RS_CHECK(job.sink.connector().takes_rows, "the sink is a table");
-  const std::string bytes = bind_sink(job).value_or(SinkLayout()).table_shape;
+std::string describe_table_sink(const JobSpec& job, uint32_t branch) {
+  const SinkSpec& sink = job.sink_of(branch);
+  RS_CHECK(sink.connector().takes_rows, "the sink is a table");
+  const std::string bytes = bind_sink(job, branch).value_or(SinkLayout()).table_shape;
   const std::vector<std::string> key = decode_table_shape(bytes).value().key;
   const std::string how = key.empty() ? "appends" : "upserts by " + absl::StrJoin(key, ", ");
-  return absl::StrCat(job.sink.scheme, ":", job.sink.path, " (", how, ")");
+  return absl::StrCat(sink.scheme, ":", sink.path, " (", how, ")");
+}
+
+std::string describe_sink(const JobSpec& job, uint32_t branch) {
+  const SinkSpec& sink = job.sink_of(branch);
+  if (sink.connector().takes_rows) return describe_table_sink(job, branch);
+  return sink.is_table() ? table_place(sink) : sink.scheme + ":" + typed_path(sink);
+}
+
+std::vector<Branch> describe_branches(const JobSpec& job) {
+  std::vector<Branch> branches = job.branches;
+  for (const uint32_t branch : job.sinks())
+    if (branch != 0) branches[branch - 1].name = describe_sink(job, branch);
+  return branches;
 }
 }  // namespace rs

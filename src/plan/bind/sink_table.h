@@ -19,5 +19,8 @@ void spell_non_finite_keys(const std::vector<std::string>& key, RowBuilder* rows
 TableShape table_shape_of(const RowBuilder& rows, std::vector<std::string> key);
 
 // For --plan: the URL of a sink that takes rows, and whether they are appended or replace others.
-std::string describe_table_sink(const JobSpec& job);
+std::string describe_table_sink(const JobSpec& job, uint32_t branch = 0);
+// For --plan: any of the job's sinks, and the job's branches with that description as the name of each that has a sink.
+std::string describe_sink(const JobSpec& job, uint32_t branch);
+std::vector<Branch> describe_branches(const JobSpec& job);
 }  // namespace rs

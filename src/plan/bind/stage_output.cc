@@ -20,7 +20,9 @@ RowShape cells_shape(const std::vector<RowColumn>& columns, CsvDialect dialect) 
 
 StageOutput output_of_join(RowBuilder rows) {
   RowBuilder::JoinSample sample = rows.take_join_sample();
-  StageOutput output{.shape = {RowShape::Format::kJson}, .lacks_columns = sample.lacks_columns};
+  StageOutput output;
+  output.shape.format = RowShape::Format::kJson;
+  output.lacks_columns = sample.lacks_columns;
   if (!sample.columns.empty()) output.shape = cells_shape(sample.columns, rows.dialect());
   output.finish = {run_rows_verb({std::move(sample.program), sample.line})};
   return output;
@@ -51,7 +53,8 @@ void mark_totals(const LogicalNode& node, const RowShape& before, RowShape* shap
   const std::optional<VerbType> type = node.stage.type();
   if (type == VerbType::kAggregate)
     *shape = {RowShape::Format::kTotals, {"key", node.stage.argv[0]}, {}, {"key"}, true};
-  if (type && selects_rows(*type) && before.format == RowShape::Format::kTotals) *shape = before;
+  if (type && (selects_rows(*type) || type == VerbType::kTee) && before.format == RowShape::Format::kTotals)
+    *shape = before;
 }
 
 // If the rows have lost their unique key, the columns that remain of it still count as keys.
@@ -64,7 +67,8 @@ void mark_keys(const Edge& edge, const RowShape& before, RowShape* shape) {
 }  // namespace
 
 std::vector<StageOutput> describe_outputs(const LogicalPlan& plan, const std::vector<RowBuilder>& rows) {
-  RS_CHECK(rows.size() + plan.sources == plan.nodes.size(), "the first source and each stage have an output");
+  RS_CHECK(rows.size() + plan.sources + plan.sinks == plan.nodes.size() + 1,
+           "the first source and each stage have an output");
   std::vector<StageOutput> outputs = {output_of_rows(rows[0])};
   for (size_t i = 1; i < rows.size(); ++i) {
     const LogicalNode& node = plan.stage(i - 1);
@@ -74,7 +78,8 @@ std::vector<StageOutput> describe_outputs(const LogicalPlan& plan, const std::ve
     if (shape.format == RowShape::Format::kLines)
       mark_totals(node, before, &shape);
     else
-      mark_keys(node.output, node.stage.is_join() || before.format == RowShape::Format::kTotals ? RowShape() : before,
+      mark_keys(node.output,
+                node.stage.has_second_input() || before.format == RowShape::Format::kTotals ? RowShape() : before,
                 &shape);
   }
   return outputs;
@@ -85,7 +90,8 @@ RowShape result_shape(JobSpec job) {
   const StatusOr<LogicalPlan> plan = bind_job(job);
   if (!plan.ok() || plan->outputs.empty()) return job.sink.json ? RowShape{RowShape::Format::kJson} : RowShape();
   RS_CHECK(plan->outputs.size() == job.stages.size() + 1, "the source and each stage have an output");
-  const StageOutput& last = plan->outputs.back();
+  const size_t last_node = plan->sink().inputs[0];
+  const StageOutput& last = plan->outputs[last_node < plan->sources ? 0 : last_node - plan->sources + 1];
   RowShape shape = last.shape;
   if (job.sink.json) shape.format = RowShape::Format::kJson;
   if (job.sink.csv) shape.dialect = {.separator = plan->sink().layout.separator};

@@ -29,15 +29,27 @@ struct RowShape {
   bool has_whole_key = false;          // The keys identify a row, so a later row with the same ones replaces it.
 };
 
+// The lines that enter the operator with this index, or that leave the last one, in one chain (chain_number) of each
+// task of a group. Groups are numbered as in `rainstorm tasks`, so a place stays valid when the job is rescaled.
+struct ChainPlace {
+  uint32_t group = 0, chain = 0, position = 0;
+};
+
 struct StageOutput {
-  // The lines that enter the operator with this index, or that leave the last one, in the chain for `input` of each
-  // task of the group that begins with `task`.
-  TaskId task = {};
-  uint32_t input = 0, position = 0;
+  std::vector<ChainPlace> places = {};       // There are several after a union.
   std::vector<OperatorSpecPtr> finish = {};  // These turn those lines into the output. The job does not run them.
   RowShape shape = {};                       // Of the output.
   bool is_written = true;                    // A plain sink after this stage would write exactly these lines.
   bool lacks_columns = false;                // A join has dropped the columns that no later stage uses.
+};
+
+// The source or a stage, as `rainstorm tap` offers it.
+struct TappableStage {
+  std::string name;  // The id of its node in the logical plan.
+
+  std::string text;
+  StageOutput output;
+  uint32_t number() const { return output.places.at(0).group; }
 };
 
 // `rows` has copies of the builder after the source and after each stage. The planner fills in the places.

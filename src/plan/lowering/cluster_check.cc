@@ -4,16 +4,18 @@
 #include "plan/plan.h"
 
 namespace rs {
-StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes) {
+StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes, uint32_t tasks) {
   for (size_t input = 0; input < job.inputs(); ++input)
     if (!job.source_of(input).on_cluster()) job.source_of(input).scheme = "hydfs";  // Local input is uploaded.
-  const ClusterOptions options{.classic = classic, .emit_changes = emit_changes, .output = "output"};
-  return plan_cluster_job(job, {InputFile{.path = "input"}}, options);
+  const std::vector<InputFile> files(tasks, InputFile{.path = "input"});
+  ClusterOptions options{.tasks = tasks, .classic = classic, .emit_changes = emit_changes, .output = "output"};
+  options.joined.assign(job.joined.size(), {files});
+  return plan_cluster_job(job, files, options);
 }
 
-StatusOr<std::string> sink_header(const JobSpec& job) {
-  if (!job.sink.csv) return std::string();
-  RS_ASSIGN_OR_RETURN(layout, bind_sink(job));
+StatusOr<std::string> sink_header(const JobSpec& job, uint32_t branch) {
+  if (!job.sink_of(branch).csv) return std::string();
+  RS_ASSIGN_OR_RETURN(layout, bind_sink(job, branch));
   return std::move(layout.header);
 }
 }  // namespace rs

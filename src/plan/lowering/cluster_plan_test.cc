@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 #include "operators/aggregate/aggregate.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "engine/chunk.h"
+#include "plan/bind/external_plan.h"
 
 namespace rs {
 namespace {
@@ -41,24 +42,24 @@ class SegmentFinisher {
   SegmentFinisher(PlannedSegment segment, const ClusterOptions* cluster, JobPlan* plan)
       : job_(segment.job),
         options_(segment.options),
-        layout_(segment.layout),
         traits_(segment.traits),
-        end_(std::move(segment.end)),
+        sinks_(std::move(segment.sinks)),
         graph_(std::move(segment.graph)),
         cluster_(cluster),
         plan_(*plan) {
-    RS_CHECK(!end_.tasks.empty() && end_.input == 0, "all inputs have been joined into the first one");
+    RS_CHECK(!sinks_.empty(), "a segment has a result");
   }
 
-  void finish(const SinkSpecPhysical& sink) {
-    RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
+  void finish_in_process() {
     if (!traits_.aggregates || graph_.has_watermarks)
       graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
     if (!graph_.joined.empty() && traits_.has_clock) graph_.policy.split_bytes = kTimedJoinSplitBytes;
     if (plan_.segments.empty()) pace_followed_cluster();
     add_quarantine();
-    link_groups(end_, add_group(TaskKind::kSink, 1, "sink", &graph_), {}, &graph_);
-    graph_.tasks.back().sink = sink;
+    std::vector<std::vector<TaskId>> processes;
+    for (const PlannedSink& sink : sinks_)
+      add_sinks(
+          sink.ends, false, [&](size_t) { return sink_in_process(sink); }, &graph_, &processes);
     const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
     graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
     fit_epochs_to_sink();
@@ -69,14 +70,20 @@ class SegmentFinisher {
   // own process. Else one sink puts their lines in order.
   std::vector<std::vector<TaskId>> finish_on_cluster() {
     add_quarantine();
-    const bool to_folder = cluster_->output.ends_with('/');
-    const auto sink_of = [&](size_t number) {
-      const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
-      return token_sink(cluster_->output + part);
-    };
-    const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
-    const bool paired = cluster_->classic || to_folder || (end_.tasks.size() == 1 && !grows);
-    std::vector<std::vector<TaskId>> processes = add_cluster_sinks(end_, paired, sink_of, &graph_);
+    std::vector<std::vector<TaskId>> processes;
+    for (uint32_t id = 0; id < graph_.tasks.size(); ++id) processes.push_back({TaskId(id)});
+    for (const PlannedSink& sink : sinks_) {
+      const bool is_last = &sink == &sinks_.back(), to_folder = is_last && cluster_->output.ends_with('/');
+      const auto sink_of = [&](size_t number) {
+        const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
+        return token_sink(*sink.node, is_last ? cluster_->output + part : output_name(sink.node->sink));
+      };
+      // With several sinks each has a process of its own, so that the job's metrics tell them apart.
+      const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
+      const bool is_single = sinks_.size() == 1 && sink.ends[0].tasks.size() == 1 && !grows;
+      const bool paired = sink.ends.size() == 1 && (cluster_->classic || to_folder || is_single);
+      add_sinks(sink.ends, paired, sink_of, &graph_, &processes);
+    }
     graph_.memory_bytes = cluster_->memory_bytes;
     pace_on_cluster();
     fit_epochs_to_sink();
@@ -84,26 +91,35 @@ class SegmentFinisher {
     return processes;
   }
 
-  void finish_with_sink() {
-    if (job_.sink.on_cluster()) return finish(token_sink(job_.sink.path));
-    SinkSpecPhysical sink{.path = job_.sink.path, .overwrite = options_.overwrite, .header = layout_.header};
-    sink.partitioning = layout_.partitioning;
-    sink.parquet = layout_.parquet;
-    if (job_.sink.is_stdout() || options_.sink_is_stream) {
+ private:
+  ResolvedSink resolved(const LogicalNode& sink) const {
+    const auto found = options_.sinks.find(sink.stage.branch);
+    ResolvedSink known = found != options_.sinks.end() ? found->second : ResolvedSink();
+    if (known.id == 0) known.id = sink.stage.branch;
+    return known;
+  }
+
+  SinkSpecPhysical sink_in_process(const PlannedSink& planned) const {
+    if (planned.node == nullptr) return {.mode = SinkMode::kStream};
+    const LogicalNode& node = *planned.node;
+    if (node.sink.on_cluster()) return token_sink(node, node.sink.path);
+    SinkSpecPhysical sink{.path = node.sink.path, .overwrite = options_.overwrite, .header = node.layout.header};
+    sink.partitioning = node.layout.partitioning;
+    sink.parquet = node.layout.parquet;
+    sink.branch_id = resolved(node).id;
+    if (node.sink.is_stdout() || resolved(node).is_stream) {
       sink.mode = SinkMode::kStream;
     } else if (!options_.state) {
       sink.mode = SinkMode::kTemporary;
-    } else if (traits_.aggregates && !emits_changes() && sink.partitioning.empty()) {
+    } else if (planned.is_aggregated && !emits_changes() && sink.partitioning.empty()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      const bool again = !traits_.aggregates && !traits_.batch_programs && !traits_.operators && !traits_.passes_rows &&
-                         job_.source.connector().repeatable;
-      sink.mode = again ? SinkMode::kAppendLean : SinkMode::kAppend;
+      sink.mode = planned.is_repeatable ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
-    finish(sink);
+    RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
+    return sink;
   }
 
- private:
   bool emits_changes() const { return options_.emit_changes || job_.unbounded(); }
 
   // All tasks send there what they refuse, and the rows that are late. After a program that is one process, the next
@@ -111,7 +127,7 @@ class SegmentFinisher {
   void add_quarantine() {
     const bool only_late = options_.quarantine.empty();
     const std::string& base = only_late ? options_.late_rows : options_.quarantine;
-    if (base.empty() || (only_late && !traits_.has_clock)) return;
+    if (base.empty() || (only_late && !traits_.has_clock && !options_.keeps_late_rows)) return;
     const size_t part = plan_.segments.size() + 1;
     const SinkMode stateless = only_late ? SinkMode::kStream : SinkMode::kTemporary;
     const SinkMode local = options_.state ? SinkMode::kAppend : stateless;
@@ -124,18 +140,22 @@ class SegmentFinisher {
   }
 
   void fit_epochs_to_sink() {
-    const uint64_t of_each_source = job_.sink.connector().epoch_bytes / graph_.sources.size();
-    graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, of_each_source);
+    for (const uint32_t branch : job_.sinks()) {
+      const uint64_t of_each_source = job_.sink_of(branch).connector().epoch_bytes / graph_.sources.size();
+      graph_.policy.epoch_bytes = std::min(graph_.policy.epoch_bytes, of_each_source);
+    }
   }
 
-  SinkSpecPhysical token_sink(std::string name) const {
-    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = options_.sink_config};
-    sink.partitioning = layout_.partitioning;
-    sink.table_shape = layout_.table_shape;
-    sink.parquet = layout_.parquet;
-    if (job_.sink.on_cluster()) sink.connector = job_.sink.scheme;
-    sink.rejects_rows = job_.sink.connector().rejects_rows;
-    if (job_.sink.is_external() && !cluster_) sink.header = layout_.header;  // An update must keep it.
+  SinkSpecPhysical token_sink(const LogicalNode& node, std::string name) const {
+    SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = resolved(node).config};
+    sink.partitioning = node.layout.partitioning;
+    sink.table_shape = node.layout.table_shape;
+    sink.parquet = node.layout.parquet;
+    if (node.sink.on_cluster()) sink.connector = node.sink.scheme;
+    sink.rejects_rows = node.sink.connector().rejects_rows;
+    if ((node.sink.is_external() && !cluster_) || node.stage.branch != 0)
+      sink.header = node.layout.header;  // An update must keep it.
+    sink.branch_id = resolved(node).id;
     return sink;
   }
 
@@ -169,21 +189,17 @@ class SegmentFinisher {
 
   const JobSpec& job_;
   const PlanOptions& options_;
-  const SinkLayout& layout_;
+
   const SegmentTraits traits_;
-  const PipelineEnd end_;
+  const std::vector<PlannedSink> sinks_;
   Graph graph_;
   const ClusterOptions* const cluster_;  // Null if the job runs in one process.
   JobPlan& plan_;
 };
 }  // namespace
 
-void finish_before_program(PlannedSegment segment, JobPlan* plan) {
-  SegmentFinisher(std::move(segment), nullptr, plan).finish({.mode = SinkMode::kStream});
-}
-
-void finish_with_sink(PlannedSegment segment, JobPlan* plan) {
-  SegmentFinisher(std::move(segment), nullptr, plan).finish_with_sink();
+void finish_in_process(PlannedSegment segment, JobPlan* plan) {
+  SegmentFinisher(std::move(segment), nullptr, plan).finish_in_process();
 }
 
 std::vector<std::vector<TaskId>> finish_on_cluster(PlannedSegment segment, const ClusterOptions& cluster,

@@ -9,24 +9,30 @@
 namespace rs {
 // Which kinds of stages a segment has.
 struct SegmentTraits {
-  bool aggregates = false;   // A stage whose result comes at the end, or consists of changes.
-  bool passes_rows = false;  // A stateful verb that emits final rows in each epoch.
+  bool aggregates = false;  // A stage whose result comes at the end, or consists of changes.
+
   bool batch_programs = false, operators = false;
   bool has_clock = false;  // Rows can be late.
+};
+
+// The rows that go to a sink, or to the program after the segment.
+struct PlannedSink {
+  const LogicalNode* node = nullptr;  // Null for a program.
+  std::vector<PipelineEnd> ends;      // There are several after a union.
+  bool is_aggregated = false;         // They all come from SegmentTraits::aggregates.
+  bool is_repeatable = false;         // A replay of the source gives the same bytes in the same order.
 };
 
 struct PlannedSegment {
   const JobSpec& job;
   const PlanOptions& options;
-  const SinkLayout& layout;
   SegmentTraits traits;
-  PipelineEnd end;
+  std::vector<PlannedSink> sinks;  // In the order of JobSpec::sinks().
   Graph graph;
 };
 
-// Each of these appends the graph to plan->segments.
-void finish_before_program(PlannedSegment segment, JobPlan* plan);
-void finish_with_sink(PlannedSegment segment, JobPlan* plan);
+// Both of these append the graph to plan->segments.
+void finish_in_process(PlannedSegment segment, JobPlan* plan);
 // Returns ClusterPlan::processes.
 std::vector<std::vector<TaskId>> finish_on_cluster(PlannedSegment segment, const ClusterOptions& cluster,
                                                    JobPlan* plan);

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hash.h"
+#include "base/variants.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/external/external.h"
 #include "engine/chunk.h"
@@ -27,6 +31,7 @@
 #include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
 #include "plan/table/ends.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 namespace {
@@ -34,7 +39,8 @@ constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a s
 constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
 constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives timers and `expire` an epoch.
 constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
-constexpr uint64_t kClusterMemoryBytes = 1u << 30;   // Half of it is for `sort`, which spills into the job's directory.
+constexpr size_t kMaxForks = 2048;
+constexpr uint64_t kClusterMemoryBytes = 1u << 30;  // Half of it is for `sort`, which spills into the job's directory.
 
 class Planner {
  public:
@@ -45,6 +51,9 @@ class Planner {
   }
 
   StatusOr<JobPlan> plan() {
+    if (is_classic() && job_.has_tee_or_union())
+      return make_error(ErrorId::kBadStage, "the classic command has neither `tee` nor `union`",
+                        {{"next", "use rainstorm submit"}});
     plan_.notes = job_.notes;
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
     note_kafka_copy(job_, &plan_.notes);
@@ -60,14 +69,12 @@ class Planner {
     RS_RETURN_IF_ERROR(start_inputs());
     place_output(0);
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
-    input_ = 0;
-    append_row_verbs();
-    if (sink.verb) append(sink.verb);
-    if (const VerbPtr writer = record_writer(job_); writer && sink.layout.partitioning.empty()) append(writer);
+    std::vector<PlannedSink> sinks;
+    for (; sinks.size() < logical_.sinks; ++index_) sinks.push_back(lower_sink());
     if (cluster_) {
-      processes_ = finish_on_cluster(segment(), *cluster_, &plan_);
+      processes_ = finish_on_cluster(segment(std::move(sinks)), *cluster_, &plan_);
     } else {
-      finish_with_sink(segment(), &plan_);
+      finish_in_process(segment(std::move(sinks)), &plan_);
     }
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
@@ -75,48 +82,122 @@ class Planner {
   std::vector<std::vector<TaskId>> processes() const { return processes_; }
 
  private:
-  // The rows of one source, up to the join that takes them or up to the sink.
-  struct Pipeline {
+  // One of the chains that hold the present end of a pipeline.
+  struct Sender {
     PipelineEnd end;
     TimeFlow time;
-    bool keyed = false;   // Its batches bring keys of their own.
-    FieldSpec key = {};   // Where the next aggregate finds its key.
-    bool sorted = false;  // A program that gets the whole input has been planned.
   };
-  Pipeline& pipeline() { return pipelines_[input_]; }
-  const Pipeline& pipeline() const { return pipelines_[input_]; }
-  const std::vector<TaskId>& group() const { return pipelines_[input_].end.tasks; }
+  // The rows of a source or a branch, up to the join or union that takes them or up to the sink.
+  struct Pipeline {
+    std::vector<Sender> senders;                        // There are several from a union until the next group of tasks.
+    bool keyed = false;                                 // Its batches bring keys of their own.
+    FieldSpec key = {};                                 // Where the next aggregate finds its key.
+    bool sorted = false;                                // A program that gets the whole input has been planned.
+    bool is_aggregated = false, is_repeatable = false;  // See PlannedSink.
+  };
+  Pipeline& pipeline() { return pipelines_[pipeline_]; }
+  const Pipeline& pipeline() const { return pipelines_[pipeline_]; }
+  const PipelineEnd& first_end() const { return pipeline().senders.at(0).end; }
+  const std::vector<TaskId>& group() const { return first_end().tasks; }
 
-  const LogicalNode& node() const { return logical_.stage(index_); }  // That of the current stage, or the sink.
+  const LogicalNode& node() const { return logical_.stage(index_); }  // That of the current stage or sink.
 
-  PlannedSegment segment() {
-    return {job_, options_, logical_.sink().layout, segment_, pipeline().end, std::move(graph_)};
+  PlannedSegment segment(std::vector<PlannedSink> sinks) {
+    return {job_, options_, segment_, std::move(sinks), std::move(graph_)};
+  }
+
+  PlannedSink rows_for(const LogicalNode* sink) const {
+    PlannedSink rows{
+        .node = sink, .is_aggregated = pipeline().is_aggregated, .is_repeatable = pipeline().is_repeatable};
+    for (const Sender& sender : pipeline().senders) rows.ends.push_back(sender.end);
+    return rows;
+  }
+
+  PlannedSink lower_sink() {
+    pipeline_ = job_.pipeline_of(node().stage);
+    append_row_verbs(node().before);
+    if (node().verb) append(node().verb);
+    const VerbPtr writer = record_writer(job_.source_of(node().stage.input), node().sink);
+    if (writer && node().layout.partitioning.empty()) append(writer);
+    return rows_for(&node());
   }
 
   Status lower_stage() {
     const StageSpec& spec = node().stage;
-    input_ = spec.input;
-    plan_.stages.push_back(
-        {.text = spec.text, .input = spec.input, .joins = spec.joins, .id = node().id, .output = node().output});
-    append_row_verbs();
+    pipeline_ = job_.pipeline_of(spec);
+    plan_.stages.push_back({.text = spec.is_tee() ? spec.argv[0] : spec.text,
+                            .input = spec.input,
+                            .branch = spec.branch,
+                            .other_input = spec.other_input,
+                            .other_branch = spec.other_branch,
+                            .link = spec.link,
+                            .id = node().id,
+                            .output = node().output});
+    append_row_verbs(node().before);
     const size_t segments = plan_.segments.size();
     RS_RETURN_IF_ERROR(stage(spec));
     if (node().after) append(node().after);
     place_output(index_ + 1);
     if (plan_.segments.size() > segments) return Ok();  // The stage is a program between two segments, and has no task.
-    for (TaskId id : group()) task(id).stages.push_back(spec.is_join() ? "join " + spec.argv[1] : spec.text);
-    if (!graph_.joined.empty() && group() == graph_.sources)
+    const bool is_linked = spec.link != StageSpec::Link::kNone;
+    for (TaskId id : group()) task(id).stages.push_back(is_linked ? absl::StrJoin(spec.argv, " ") : spec.text);
+    if (job_.has_tee_or_union()) {
+      graph_.stage_groups.push_back(group_number(first_end()));
+    } else if (!graph_.joined.empty() && group() == graph_.sources) {
       graph_.source_stages.push_back(static_cast<uint32_t>(index_));
+    }
     return Ok();
+  }
+
+  // Both the branch and the rest of the pipeline continue in forks of the present chains.
+  Status lower_tee(const StageSpec& tee) {
+    Pipeline& branch = pipelines_[job_.other_pipeline(tee)] = pipeline();
+    for (Pipeline* each : {&branch, &pipeline()})
+      for (Sender& sender : each->senders) sender.end = add_fork(sender.end, &graph_);
+    return plan_link(tee, 2 * branch.senders.size());
+  }
+
+  // A union has no tasks. The stages after it run in the chains of both inputs, and the next tasks receive from both.
+  Status lower_union(const StageSpec& stage) {
+    const size_t own = pipeline_, other = job_.other_pipeline(stage);
+    pipeline_ = other;
+    append_row_verbs(node().before_second);
+    const Pipeline second = pipeline();
+    pipeline_ = own;
+    Pipeline& first = pipeline();
+    first.senders.insert(first.senders.end(), second.senders.begin(), second.senders.end());
+    first.keyed |= second.keyed;
+    if (first.keyed) append(by_verb({}));  // The lines of both inputs are their own keys.
+    first.is_aggregated &= second.is_aggregated;
+    first.sorted = first.is_repeatable = false;
+    return plan_link(stage, 0);
+  }
+
+  // A result that is used twice doubles the chains after it, so a short job could have very many.
+  Status plan_link(const StageSpec& stage, size_t added_forks) {
+    planned().kind = "verb";
+    planned().tasks = static_cast<uint32_t>(group().size());
+    planned().chained = true;
+    if ((forks_ += added_forks) <= kMaxForks) return Ok();
+    return at_stage(
+        job_, stage,
+        make_error(ErrorId::kBadStage, absl::StrCat("the plan would have more than ", kMaxForks / 2, " paths"),
+                   {{"next", "use fewer branches after a union, or split the job in two"}}));
   }
 
   // Records that this output, or what it is computed from, passes at the present end of the chain.
   void place_output(size_t number) {
     if (!job_.describes_outputs) return;
-    StageOutput& output = plan_.outputs[number];
-    output.task = group().front();
-    output.input = pipeline().end.input;
-    output.position = static_cast<uint32_t>(chain_of_input(task(output.task), output.input).size());
+    for (const Sender& sender : pipeline().senders) {
+      const uint32_t chain = chain_number(sender.end.input, sender.end.fork);
+      const auto position = static_cast<uint32_t>(chain_of(task(sender.end.tasks[0]), chain).size());
+      plan_.outputs[number].places.push_back({group_number(sender.end), chain, position});
+    }
+  }
+
+  uint32_t group_number(const PipelineEnd& end) const {
+    return static_cast<uint32_t>(
+        std::ranges::count_if(std::span(graph_.tasks).first(end.tasks[0].value), begins_group));
   }
 
   ResolvedInput resolved(size_t input) const {
@@ -144,36 +225,40 @@ class Planner {
   }
 
   Status start_inputs() {
+    pipelines_.resize(job_.pipelines());
     for (size_t input = 0; input < job_.inputs(); ++input) {
-      pipelines_.push_back({{}, TimeFlow(job_.source_of(input))});
+      pipelines_[input].senders.push_back({{}, TimeFlow(job_.source_of(input))});
+      pipelines_[input].is_repeatable = job_.source_of(input).connector().repeatable;
       plan_.source_outputs.push_back(logical_.nodes[input].output);
     }
-    const bool has_timed_stage =
-        std::ranges::any_of(logical_.nodes, [](const LogicalNode& each) { return each.timed.has_value(); });
+    const auto keeps_logs = [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
+      if (later.timed) return false;
+      return later.is_sink() ? std::optional(later.sink.connector().keeps_logs) : std::nullopt;
+    };
     RS_ASSIGN_OR_RETURN(first, bind_input(0));
     plan_.source_tasks = source_count();
     start_segment(std::move(first.source), plan_.source_tasks);
     graph_.files = std::move(first.files);
-    graph_.sink_keeps_logs = job_.sink.connector().keeps_logs && job_.source.connector().names_logs && !has_timed_stage;
+    graph_.sink_keeps_logs = job_.source.connector().names_logs && logical_.on_any_path(logical_.nodes[0], keeps_logs);
     if (const VerbPtr& read = logical_.nodes[0].verb) append(read);
     for (const TaskId id : graph_.sources) task(id).joined_chains.resize(job_.joined.size());
-    for (input_ = 1; input_ < job_.inputs(); ++input_) {
-      RS_ASSIGN_OR_RETURN(joined, bind_input(input_));
+    for (pipeline_ = 1; pipeline_ < job_.inputs(); ++pipeline_) {
+      RS_ASSIGN_OR_RETURN(joined, bind_input(pipeline_));
       graph_.joined.push_back(std::move(joined));
-      pipeline().end = {graph_.sources, input_};
-      if (const VerbPtr& read = logical_.nodes[input_].verb) append(read);
+      pipeline().senders[0].end = {graph_.sources, static_cast<uint32_t>(pipeline_)};
+      if (const VerbPtr& read = logical_.nodes[pipeline_].verb) append(read);
     }
-    input_ = 0;
+    pipeline_ = 0;
     return Ok();
   }
 
-  // True if the tasks of this node keep a clock for the next stateful stage, to which only stateless verbs lead (T7).
+  // True if the tasks of this node keep a clock for a next stateful stage, to which only stateless verbs lead (T7).
   bool has_clock(const LogicalNode& first) const {
-    const LogicalNode* from = &first;
-    while (logical_.consumer_of(*from).is_stateless()) from = &logical_.consumer_of(*from);
-    const LogicalNode& next = logical_.consumer_of(*from);
-    const size_t side = from == &logical_.nodes[next.inputs[0]] ? 0 : 1;
-    return next.timed && TimeFlow::needs_clock(from->output, next.timed->uses.at(side));
+    return logical_.on_any_path(first, [&](const LogicalNode& next, size_t side, bool*) -> std::optional<bool> {
+      if (next.is_stateless()) return std::nullopt;
+      return next.timed &&
+             TimeFlow::needs_clock(first.output.ends, logical_.input_of(next, side), next.timed->uses.at(side));
+    });
   }
 
   // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
@@ -213,18 +298,42 @@ class Planner {
     graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
     graph_.source = std::move(source);
     if (plan_.segments.empty()) graph_.policy.rate = options_.rate;
-    pipeline().end = add_group(TaskKind::kSource, sources, "source", &graph_);
+    merge_senders(add_group(TaskKind::kSource, sources, "source", &graph_));
     graph_.sources = group();
     segment_ = {};
     pipeline().keyed = false;
     pipeline().key = {};
   }
 
-  // Adds a group of tasks after the present one, and connects every task with every one.
-  void connect(TaskKind kind, uint32_t count, const OutputSpec& shape, const std::string& name) {
+  // From now on these tasks hold all rows of the pipeline.
+  void merge_senders(PipelineEnd end) {
+    std::vector<Sender>& senders = pipeline().senders;
+    for (; senders.size() > 1; senders.pop_back()) senders[0].time.merge(senders.back().time);
+    senders[0].end = std::move(end);
+  }
+
+  // Adds a group of tasks after the present ones, and connects every task with every one. `shapes` has an output for
+  // each sender, or one for all.
+  void connect(TaskKind kind, uint32_t count, const std::vector<OutputSpec>& shapes, const std::string& name) {
     const PipelineEnd next = add_group(kind, count, name, &graph_);
-    link_groups(pipeline().end, next, shape, &graph_);
-    pipeline().end = next;
+    link_senders(pipeline(), next, shapes);
+    merge_senders(next);
+    pipeline().is_repeatable &= kind != TaskKind::kDurable;
+  }
+
+  void link_senders(const Pipeline& from, const PipelineEnd& to, const std::vector<OutputSpec>& shapes) {
+    for (size_t i = 0; i < from.senders.size(); ++i)
+      link_groups(from.senders[i].end, to, shapes[i % shapes.size()], &graph_);
+  }
+
+  // Returns the set of the current stage's branch, unless another output of these tasks has that for the same input
+  // (T8).
+  uint64_t clock_set_for(const PipelineEnd& end) {
+    if (broken(Variant::kBranchesShareClocks)) return 0;
+    const uint32_t branch = node().stage.branch;
+    uint64_t set = branch == 0 ? 0 : hash64(branch_ids_[branch - 1]);
+    while (!clock_sets_.emplace(plan_.segments.size(), end.tasks[0], end.input, set).second) ++set;
+    return set;
   }
 
   void tick_every(int64_t ns) {
@@ -232,26 +341,33 @@ class Planner {
     tick_ns = tick_ns == 0 ? ns : std::min(tick_ns, ns);
   }
 
-  // Completes the output that feeds one input of the current stage. `side` is 1 for the right input of a join.
-  StatusOr<OutputSpec> feed(OutputSpec output, size_t side, bool prompt) {
+  // Returns the outputs that feed one input of the current stage, for each sender. `side` is 1 for the right input of a
+  // join.
+  StatusOr<std::vector<OutputSpec>> feed(const OutputSpec& shape, size_t side, bool prompt) {
     const StageSpec& stage = node().stage;
-    Pipeline& from = pipelines_[side == 0 ? stage.input : stage.joins];
-    if (const std::optional<TimedStage>& timed = node().timed) {
-      const Edge& input = logical_.input_of(node(), side);
-      if (!input.only_appends() && !timed->takes_updates) return refuse_updates(input.updated_at, stage);
-      const std::optional<TimeUse>& use = timed->uses.at(side);
-      const std::string note = from.time.enter_timed_stage(input, use, &output);
-      if (!note.empty()) planned().time.push_back((!stage.is_join() ? "" : side == 0 ? "left: " : "right: ") + note);
-      if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
-        plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
-                              "`, because its watermark comes from an earlier stage");
-      graph_.has_watermarks = true;
-      segment_.has_clock |= output.clock.has_value();
-      const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
-      if (waits) tick_every(timed->takes_updates ? kTimerTickNs : kWindowTickNs);
+    const std::optional<TimedStage>& timed = node().timed;
+    const Edge& input = logical_.input_of(node(), side);
+    if (timed && !input.only_appends() && !timed->takes_updates) return refuse_updates(input.updated_at, stage);
+    const std::optional<TimeUse> use = timed ? timed->uses.at(side) : std::nullopt;
+    if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
+      plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
+                            "`, because its watermark comes from an earlier stage");
+    std::vector<OutputSpec> outputs;
+    for (Sender& from : pipelines_[side == 0 ? pipeline_ : job_.other_pipeline(stage)].senders) {
+      OutputSpec& output = outputs.emplace_back(shape);
+      if (timed) {
+        std::string note = from.time.enter_timed_stage(input, use, &output);
+        if (!note.empty() && stage.is_join()) note.insert(0, side == 0 ? "left: " : "right: ");
+        if (!note.empty() && std::ranges::count(planned().time, note) == 0) planned().time.push_back(std::move(note));
+        output.clock_set = clock_set_for(from.end);
+        graph_.has_watermarks = true;
+        segment_.has_clock |= output.clock.has_value();
+        const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
+        if (waits) tick_every(timed->takes_updates ? kTimerTickNs : kWindowTickNs);
+      }
+      from.time.pass_task(prompt);
     }
-    from.time.pass_task(prompt);
-    return output;
+    return outputs;
   }
 
   Status refuse_updates(const std::string& updating, const StageSpec& stage) const {
@@ -270,6 +386,8 @@ class Planner {
   }
 
   Status stage(const StageSpec& stage) {
+    if (stage.is_tee()) return lower_tee(stage);
+    if (stage.link == StageSpec::Link::kUnion) return lower_union(stage);
     if (stage.framed) return framed_operator(stage);
     if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
     if (const std::optional<StandIn>& stand_in = node().stand_in) {
@@ -321,7 +439,7 @@ class Planner {
                                            " before it, because a window or a join needs the rows in their order"));
       alone = false;
     }
-    if (alone) connect(TaskKind::kTransparent, wanted, {.routing = spread(stage, wanted)}, stage.argv[0]);
+    if (alone) connect(TaskKind::kTransparent, wanted, {{.routing = spread(stage, wanted)}}, stage.argv[0]);
     planned().tasks = static_cast<uint32_t>(group().size());
     planned().chained = !alone;
     if (node().fused) {
@@ -348,22 +466,22 @@ class Planner {
   bool value_is_key() {
     pipeline().keyed = is_classic();  // there it is spread by key at once
     if (pipeline().keyed) return false;
-    for (const LogicalNode* next : logical_.later_stages(node())) {
-      pipeline().keyed = next->stage.framed;
-      if (pipeline().keyed) return false;
-      const VerbPtr& verb = next->verb;
-      if (!verb || verb->traits().keys != KeyEffect::kKeeps) return true;
-      pipeline().keyed = !verb->traits().keeps_lines || verb->traits().planned_as_edit;
-      if (pipeline().keyed) return false;
-    }
-    return true;
+    pipeline().keyed = logical_.on_any_path(node(), [](const LogicalNode& next, size_t, bool*) -> std::optional<bool> {
+      if (next.is_sink() || next.stage.framed) return next.stage.framed;
+      if (!next.verb || next.verb->traits().keys != KeyEffect::kKeeps) return false;
+      const OperatorTraits traits = next.verb->traits();
+      return !traits.keeps_lines || traits.planned_as_edit ? std::optional(true) : std::nullopt;
+    });
+    return !pipeline().keyed;
   }
 
-  void append(const VerbPtr& verb) { append_operator(pipeline().end, verb, &graph_); }
+  void append(const VerbPtr& verb) {
+    for (const Sender& sender : pipeline().senders) append_operator(sender.end, verb, &graph_);
+  }
 
   // Appends what ends or begins a program on rows between the previous stage and the current one.
-  void append_row_verbs() {
-    for (const VerbPtr& verb : node().before) {
+  void append_row_verbs(const std::vector<VerbPtr>& verbs) {
+    for (const VerbPtr& verb : verbs) {
       append(verb);
       if (const KeyEffect keys = verb->traits().keys; keys != KeyEffect::kKeeps)
         pipeline().keyed = keys == KeyEffect::kSets;
@@ -399,8 +517,8 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
     }
     const OperatorTraits traits = spec->traits();
-    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = spec}, 0, traits.passes_rows));
-    if (stage.is_join()) output.combine = join_input_verb(*spec, 0);
+    const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0, traits.passes_rows));
     if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
       plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
                                          "` takes each of them as a new row; for a result over the final values, ",
@@ -416,17 +534,18 @@ class Planner {
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
-    (traits.passes_rows ? segment_.passes_rows : segment_.aggregates) = true;
+    if (!traits.passes_rows) segment_.aggregates = pipeline().is_aggregated = true;
     pipeline().keyed = false;
     pipeline().key = {};
     return Ok();
   }
 
   Status connect_right_input(const StageSpec& stage, const Verb& join) {
-    Pipeline& right = pipelines_[stage.joins];
+    Pipeline& right = pipelines_[job_.other_pipeline(stage)];
     const JoinFacts facts = join_facts(join);
     const Edge& right_rows = logical_.input_of(node(), 1);
-    const bool right_ends = !job_.unbounded() || right.time.ends_before_job(right_rows);
+    const auto ends_early = [](const Sender& sender) { return sender.time.ends_before_job(); };
+    const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, ends_early);
     if (facts.is_left && facts.keeps_all_rows && !right_ends)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
@@ -434,11 +553,12 @@ class Planner {
                                  {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = join_input_verb(join, 1)}, 1, true));
     for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
-    link_groups(right.end, pipeline().end, output, &graph_);
+    link_senders(right, first_end(), output);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
     if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends)
       plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
-    pipeline().time.join(right.time);
+    for (const Sender& sender : right.senders) pipeline().senders[0].time.merge(sender.time);
+    pipeline().is_aggregated |= right.is_aggregated;
     pipeline().sorted = false;
     return Ok();
   }
@@ -462,14 +582,18 @@ class Planner {
 
   const char* final_result_advice() const { return job_.unbounded() ? bounded_input_advice() : "omit --emit changes"; }
 
-  // The inputs of a join share their epochs, so no program before it can end one segment and begin another.
+  // All inputs and branches share their epochs, so no program can end one segment and begin another while there are
+  // several.
   bool precedes_join() const {
-    return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::is_join);
+    return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::has_second_input);
   }
+  bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
 
   // How to run a program that needs all of its input in one process.
   std::string whole_input_advice(const std::string& program) const {
-    if (precedes_join()) return "move it after the last join, or run it first and join its output";
+    if (follows_tee())
+      return "run it on the output afterwards; in a job with `tee`, programs get their input in batches";
+    if (precedes_join()) return "move it after the last join or union, or run it first and read its output";
     const std::string how =
         cluster_
             ? "pipe the result into the program: rainstorm submit '...' | " + program
@@ -484,14 +608,14 @@ class Planner {
     spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (program_traits(argv[0]).is_grep) spec.ok_exits = {0, 1};
-    const bool in_batches = options_.state || precedes_join();
+    const bool in_batches = options_.state || precedes_join() || follows_tee();
     if (!in_batches && stage.parallel == 0) {
       planned().kind = "program, one process";
-      finish_before_program(segment(), &plan_);
+      finish_in_process(segment({rows_for(nullptr)}), &plan_);
       plan_.programs.push_back(spec);
       start_segment({.connector = "stdin"}, 1);
       graph_.stream = "the output of " + argv[0];
-      pipeline().time.pass_program();
+      pipeline().senders[0].time.pass_program();
       return Ok();
     }
     const bool sorts = in_batches && !job_.former_tables && (spec.spills || pipeline().sorted);
@@ -515,9 +639,9 @@ class Planner {
 
   // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
   Status whole_input_program(ProgramSpec spec, const std::string& name) {
-    spec.whole_input = pipeline().sorted = segment_.aggregates = true;
-    connect(TaskKind::kDurable, 1, {}, name);
-    pipeline().time.pass_task(false);
+    spec.whole_input = pipeline().sorted = segment_.aggregates = pipeline().is_aggregated = true;
+    connect(TaskKind::kDurable, 1, {OutputSpec()}, name);
+    pipeline().senders[0].time.pass_task(false);
     task(group()[0]).program = std::move(spec);
     planned().kind = "program, one process at the end of the input";
     planned().durable = true;
@@ -561,6 +685,8 @@ class Planner {
     const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
     if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
       return "write join left, in this order";
+    if (const VerbDescriptor* verb = find_verb(argv[0]); verb != nullptr && verb->type == VerbType::kUnion)
+      return "for the verb, begin with a source, as in union csv:FILE or union file:FILE";
     if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
     const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
     return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
@@ -574,8 +700,11 @@ class Planner {
   LogicalPlan logical_;
   JobPlan plan_;
   Graph graph_;
-  std::vector<Pipeline> pipelines_;  // For each input.
-  uint32_t input_ = 0;               // That of the current stage.
+  std::vector<Pipeline> pipelines_;  // By JobSpec::pipeline().
+  size_t pipeline_ = 0;              // That of the current stage.
+  size_t forks_ = 0;
+  const std::vector<std::string> branch_ids_ = branch_ids(job_, "/");
+  std::set<std::tuple<size_t, TaskId, uint32_t, uint64_t>> clock_sets_;  // Those in use, by segment, group and input.
   SegmentTraits segment_;
   size_t index_ = 0;
 };
@@ -613,14 +742,31 @@ StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& fil
   return Planner(job, files, options).plan();
 }
 
+std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan& plan) {
+  RS_CHECK(plan.outputs.size() == plan.stages.size() + 1, "the source and each stage have an output");
+  const std::string source = job.source.scheme + ":" + (job.source.paths.empty() ? "" : job.source.paths.front().text);
+  std::vector<TappableStage> stages = {{"source", source, plan.outputs[0]}};
+  for (size_t i = 0; i < plan.stages.size(); ++i) {
+    // The planned text of a second input names the files that were uploaded for it.
+    const bool is_typed = job.stages.size() == plan.stages.size() && job.stages[i].has_second_input();
+    stages.push_back({plan.stages[i].id, is_typed ? job.stages[i].text : plan.stages[i].text, plan.outputs[i + 1]});
+  }
+  return stages;
+}
+
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
                                        const ClusterOptions& options) {
   RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
   RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
-  const std::string& output = job.sink.path;
-  if (job.sink.scheme == "hydfs" && (output.starts_with(".streams/") || output.starts_with(".stream-data/")))
-    return make_error(ErrorId::kFileName, "the name " + output + " is reserved for streams",
-                      {{"next", "write to the stream instead: > stream:NAME"}});
+  for (const uint32_t branch : job.sinks()) {
+    const SinkSpec& sink = job.sink_of(branch);
+    if (sink.scheme == "hydfs" && (sink.path.starts_with(".streams/") || sink.path.starts_with(".stream-data/")))
+      return make_error(ErrorId::kFileName, "the name " + sink.path + " is reserved for streams",
+                        {{"next", "write to the stream instead: > stream:NAME"}});
+    if (branch != 0 && !sink.on_cluster())
+      return make_error(ErrorId::kBadSink, "a branch of a cluster job cannot write the local file " + sink.path,
+                        {{"next", "use > hydfs:NAME or > stream:NAME, or rainstorm run"}});
+  }
   const PlanOptions common{.cores = options.tasks,
                            .state = true,
                            .emit_changes = options.emit_changes || options.classic,
@@ -634,7 +780,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .program_limits = options.program_limits,
                            .source_config = options.source_config,
                            .joined = options.joined,
-                           .late_rows = options.late_rows};
+                           .late_rows = options.late_rows,
+                           .keeps_late_rows = options.keeps_late_rows};
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

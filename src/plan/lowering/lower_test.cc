@@ -149,7 +149,7 @@ TEST(Plan, HowTheOutputIsWritten) {
   EXPECT_EQ(sink_mode("file:a", {}), SinkMode::kStream);
   EXPECT_EQ(sink_mode("file:a > file:o", {}), SinkMode::kTemporary);
   EXPECT_EQ(sink_mode("file:a | count > file:o", {}), SinkMode::kTemporary);
-  EXPECT_EQ(sink_mode("file:a > file:o", {.state = true, .sink_is_stream = true}), SinkMode::kStream);
+  EXPECT_EQ(sink_mode("file:a > file:o", {.state = true, .sinks = {{0, {.is_stream = true}}}}), SinkMode::kStream);
   EXPECT_EQ(sink_mode("file:a > file:o", kState), SinkMode::kAppendLean);
   EXPECT_EQ(sink_mode("file:a | grep x | words | by 2 > file:o", kState), SinkMode::kAppendLean);
   EXPECT_EQ(sink_mode("tail:a | grep x > file:o", kState), SinkMode::kAppend) << "the log may be gone after a crash";

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/framed/operator_work.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 #include "io/sim/world.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"

@@ -1,5 +1,5 @@
-// A local state is planned again at each start, and its replays are compared by digest. The task graph of a job must
-// therefore never change. This test plans seeded random jobs, and compares their graphs with recorded digests.
+// A local state without a stored plan is planned again at each start, and its replays are compared by digest. The task
+// graph of its job must therefore never change. This test compares those of seeded random jobs with recorded digests.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -13,6 +13,7 @@
 #include "operators/stored_form.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
+#include "plan/released/graph_fields.h"
 
 namespace rs {
 namespace {

@@ -11,7 +11,7 @@ PipelineEnd add_group(TaskKind kind, uint32_t count, const std::string& name, Gr
   PipelineEnd group;
   for (uint32_t number = 0; number < count; ++number) {
     group.tasks.emplace_back(static_cast<uint32_t>(graph->tasks.size()));
-    graph->tasks.push_back({.name = absl::StrCat(name, ".", number), .kind = kind});
+    graph->tasks.push_back({.name = absl::StrCat(name, ".", number), .kind = kind, .number = number});
   }
   return group;
 }
@@ -21,6 +21,7 @@ void link_groups(const PipelineEnd& from, const PipelineEnd& to, const OutputSpe
   for (const TaskId sender : from.tasks) {
     OutputSpec output = shape;
     output.input = from.input;
+    output.fork = from.fork;
     for (const TaskId receiver : to.tasks) {
       const ChannelId channel(static_cast<uint32_t>(graph->channels.size()));
       graph->channels.push_back({sender, receiver});
@@ -32,11 +33,12 @@ void link_groups(const PipelineEnd& from, const PipelineEnd& to, const OutputSpe
 }
 
 void append_operator(const PipelineEnd& end, const OperatorSpecPtr& spec, Graph* graph) {
-  for (const TaskId id : end.tasks) {
-    TaskSpec& task = graph->tasks[id.value];
-    RS_CHECK(end.input <= task.joined_chains.size(), "only a source has several chains");
-    (end.input == 0 ? task.chain : task.joined_chains[end.input - 1]).push_back(spec);
-  }
+  for (const TaskId id : end.tasks) chain_of(graph->tasks[id.value], chain_number(end.input, end.fork)).push_back(spec);
+}
+
+PipelineEnd add_fork(const PipelineEnd& end, Graph* graph) {
+  for (const TaskId id : end.tasks) graph->tasks[id.value].forks.push_back({end.input, end.fork});
+  return {end.tasks, end.input, static_cast<uint32_t>(graph->tasks[end.tasks.at(0).value].forks.size())};
 }
 
 void add_quarantine_sink(SinkSpecPhysical sink, Graph* graph) {
@@ -47,17 +49,18 @@ void add_quarantine_sink(SinkSpecPhysical sink, Graph* graph) {
   graph->tasks.back().sink = std::move(sink);
 }
 
-std::vector<std::vector<TaskId>> add_cluster_sinks(const PipelineEnd& last, bool paired,
-                                                   const std::function<SinkSpecPhysical(size_t)>& sinks, Graph* graph) {
-  std::vector<std::vector<TaskId>> processes;
-  for (uint32_t id = 0; id < graph->tasks.size(); ++id) processes.push_back({TaskId(id)});
+void add_sinks(const std::vector<PipelineEnd>& last, bool paired, const std::function<SinkSpecPhysical(size_t)>& sinks,
+               Graph* graph, std::vector<std::vector<TaskId>>* processes) {
+  RS_CHECK(!paired || last.size() == 1, "a sink is paired with one task");
   const PipelineEnd added =
-      add_group(TaskKind::kSink, paired ? static_cast<uint32_t>(last.tasks.size()) : 1, "sink", graph);
+      add_group(TaskKind::kSink, paired ? static_cast<uint32_t>(last[0].tasks.size()) : 1, "sink", graph);
   for (size_t i = 0; i < added.tasks.size(); ++i) {
     graph->tasks[added.tasks[i].value].sink = sinks(i);
-    link_groups(paired ? PipelineEnd{{last.tasks[i]}} : last, {{added.tasks[i]}}, {}, graph);
-    (paired ? processes[last.tasks[i].value] : processes.emplace_back()).push_back(added.tasks[i]);
+    for (PipelineEnd from : last) {
+      if (paired) from.tasks = {from.tasks[i]};
+      link_groups(from, {{added.tasks[i]}}, {}, graph);
+    }
+    (paired ? processes->at(last[0].tasks[i].value) : processes->emplace_back()).push_back(added.tasks[i]);
   }
-  return processes;
 }
 }  // namespace rs

@@ -14,8 +14,8 @@ std::string span_text(int64_t micros) {
 }
 }  // namespace
 
-bool TimeFlow::needs_clock(const Edge& rows, const std::optional<TimeUse>& use) {
-  return use && use->is_event_time && !use->lag_micros && (!rows.ends || use->options.delay_micros);
+bool TimeFlow::needs_clock(bool ends, const Edge& rows, const std::optional<TimeUse>& use) {
+  return use && use->is_event_time && !use->lag_micros && (!ends || (rows.ends && use->options.delay_micros));
 }
 
 void TimeFlow::pass_program() {
@@ -45,8 +45,8 @@ std::string TimeFlow::enter_timed_stage(const Edge& rows, const std::optional<Ti
     output->hold_back_micros = *use->lag_micros;
     note = "watermark of the previous stage" + (*use->lag_micros == 0 ? "" : " less " + span_text(*use->lag_micros)) +
            "; no row is late here";
-  } else if (use && needs_clock(rows, use)) {
-    const int64_t idle_micros = !rows.ends || piped_ ? kDefaultIdleMicros : 0;
+  } else if (use && needs_clock(ends_, rows, use)) {
+    const int64_t idle_micros = !ends_ || piped_ ? kDefaultIdleMicros : 0;
     output->clock = ClockSpec{.delay_micros = use->options.delay_micros.value_or(kDefaultDelayMicros),
                               .idle_micros = use->options.idle_micros.value_or(idle_micros)};
     has_clock_ = true;
@@ -54,16 +54,19 @@ std::string TimeFlow::enter_timed_stage(const Edge& rows, const std::optional<Ti
   } else if (use && use->is_event_time) {
     output->ends_with_job |= has_clock_;  // That watermark is about another time.
     has_clock_ = false;
-    note = "no watermark without delay=: no row is late, and rows are kept until their input ends";
+    note = rows.ends ? "no watermark without delay=: no row is late, and rows are kept until their input ends"
+                     : "finite inputs hold the watermark back until they end, so none of their rows is late";
   }
   in_source_ = false;
   prompt_ = true;
   return note;
 }
 
-void TimeFlow::join(const TimeFlow& right) {
-  RS_CHECK(!in_source_ && !right.in_source_, "both inputs have reached the join");
-  piped_ |= right.piped_;
-  has_clock_ |= right.has_clock_;
+void TimeFlow::merge(const TimeFlow& other) {
+  in_source_ &= other.in_source_;
+  piped_ |= other.piped_;
+  ends_ &= other.ends_;
+  prompt_ &= other.prompt_;
+  has_clock_ |= other.has_clock_;
 }
 }  // namespace rs

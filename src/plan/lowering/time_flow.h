@@ -11,11 +11,13 @@
 namespace rs {
 class TimeFlow {
  public:
-  explicit TimeFlow(const SourceSpec& source) : piped_(source.is_stdin()) {}
+  explicit TimeFlow(const SourceSpec& source) : piped_(source.is_stdin()), ends_(!source.unbounded()) {}
 
   // True if the stage that gets these rows learns of their end.
-  bool ends_before_job(const Edge& rows) const { return rows.ends && prompt_; }
-  static bool needs_clock(const Edge& rows, const std::optional<TimeUse>& use);
+  bool ends_before_job() const { return ends_ && prompt_; }
+  // `ends` describes the part of `rows` that comes by one path. A finite part of endless rows, such as a backfill, gets
+  // no clock: it holds the watermark back until it ends, so none of it is late.
+  static bool needs_clock(bool ends, const Edge& rows, const std::optional<TimeUse>& use);
 
   void pass_program();  // One that runs for the whole stream, and is the source of the next segment.
   // A task that is no source. With `prompt` it emits in each epoch all that follows from the input so far.
@@ -23,12 +25,12 @@ class TimeFlow {
   // Sets the watermark of the output that feeds a timed stage, and passes that stage. Returns a sentence for --plan,
   // or an empty one.
   std::string enter_timed_stage(const Edge& rows, const std::optional<TimeUse>& use, OutputSpec* output);
-  void join(const TimeFlow& right);  // Both have entered the join.
+  void merge(const TimeFlow& other);  // Both have entered the same tasks.
 
  private:
   std::string describe(const ClockSpec& clock) const;
 
-  bool piped_;
+  bool piped_, ends_;
   bool in_source_ = true, after_program_ = false;
   bool prompt_ = true;      // No row follows the end of the input, or the last timed stage's end of time.
   bool has_clock_ = false;  // The watermark takes other values than kNoWatermark and kEndOfTime.

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
@@ -98,7 +98,8 @@ TEST(TimePlan, TheStagesOfASecondInputStandBeforeItsJoin) {
       parse_job("file:a | grep x | join left (csv:b separator=tab | cat | join json:c on j) as b on k | join - on i");
   ASSERT_TRUE(job.ok()) << job.status();
   std::string order;
-  for (const StageSpec& stage : job->stages) absl::StrAppend(&order, stage.argv[0], stage.input, stage.joins, " ");
+  for (const StageSpec& stage : job->stages)
+    absl::StrAppend(&order, stage.argv[0], stage.input, stage.other_input, " ");
   EXPECT_EQ(order, "grep00 cat10 join12 join01 join03 ");
   EXPECT_EQ(job->stages[3].argv[1], "left as b on k");
   EXPECT_EQ(job->joined[0].options.at("separator"), "tab");
@@ -136,7 +137,7 @@ TEST(TimePlan, RandomJobsSurviveBeingWrittenDown) {
     size_t joins = 0;
     const std::string line = random_pipeline(random, &joins);
     const StatusOr<JobSpec> job = parse_job(line);
-    ASSERT_EQ(job.ok(), joins <= kMaxJoinedInputs) << line << job.status();
+    ASSERT_EQ(job.ok(), joins < kMaxInputs) << line << job.status();
     parse_job(line.substr(0, random() % line.size())).IgnoreError();  // A prefix may be refused, but must not abort.
     if (!job.ok()) continue;
     EXPECT_EQ(identity(parse_job(one_line(*job)).value()), identity(*job)) << line;

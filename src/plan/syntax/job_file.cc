@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/suggest.h"
 #include "io/yaml_document.h"
+#include "plan/bind/inputs.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/table/parquet_ends.h"
 
@@ -17,7 +18,8 @@ namespace {
 constexpr std::string_view kVersion = "rainstorm/v1";
 constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages", "sink", "options"};
 constexpr std::string_view kLaterFields[] = {"env", "tests"};
-constexpr std::string_view kStageFields[] = {"name", "run", "exec", "by", "aggregate", "parallel", "protocol"};
+constexpr std::string_view kStageFields[] = {"name",      "run",      "exec",   "by",
+                                             "aggregate", "parallel", "result", "protocol"};
 constexpr std::string_view kLaterStageFields[] = {"on_error", "limits", "files", "batch"};
 
 // The keys that can name the source or the sink, each with the options that may stand beside it.
@@ -75,6 +77,7 @@ class JobFileReader {
       read_job(document);
     }
     file_.job = parser_.job();
+    if (file_.faults.empty()) add(check_inputs(file_.job));
     return std::move(file_);
   }
 
@@ -120,7 +123,10 @@ class JobFileReader {
     read_source(map["source"]);
     if (const YAML::Node stages = map["stages"]; stages && !stages.IsNull()) {
       if (!stages.IsSequence()) fault(stages.Mark(), "stages must be a list", "- run: [grep, -i, science]");
-      for (size_t i = 0; stages.IsSequence() && i < stages.size(); ++i) read_stage(stages[i]);
+      for (size_t i = 0; stages.IsSequence() && i < stages.size(); ++i) {
+        read_stage(stages[i]);
+        if (stages[i].IsMap() && stages[i]["result"]) read_result(stages[i]["result"]);
+      }
     }
     read_sink(map["sink"]);
     if (const YAML::Node options = map["options"]; options && !options.IsNull()) read_options(options);
@@ -284,6 +290,11 @@ class JobFileReader {
                    near.empty() ? "aggregate: count, or aggregate: [sum, csv:5]" : "did you mean `" + near + "`?");
     }
     add_stage(words, false, std::move(stage));
+  }
+
+  void read_result(const YAML::Node& name) {
+    if (!name.IsScalar()) return fault(name.Mark(), "the name of a result must be a string", "result: paid_orders");
+    add(parser_.name_result(token(name)));
   }
 
   bool read_protocol(const YAML::Node& node, bool runs_program, StageSpec* stage) {

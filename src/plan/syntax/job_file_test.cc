@@ -122,8 +122,9 @@ TEST(JobFile, TakesEveryRegisteredVerb) {
         parse_job_file("j", "apiVersion: rainstorm/v1\nsource: {csv: a}\nstages: [run: ['" + words + "']]");
     ASSERT_TRUE(file.faults.empty()) << name;
     EXPECT_EQ(file.job.stages.at(0).kind, StageSpec::Kind::kVerb) << name;
-    const std::vector<std::string> without_input = {"join", "on ad"};
-    EXPECT_EQ(file.job.stages.at(0).argv, name == "join" ? without_input : example);
+    std::vector<std::string> argv = name == "join" ? std::vector<std::string>{"join", "on ad"} : example;
+    if (name == "tee" || name == "union") argv.resize(1);  // A stage's words lack its other pipeline.
+    EXPECT_EQ(file.job.stages.at(0).argv, argv);
   }
 }
 

@@ -52,8 +52,9 @@ std::string quote_pattern(const std::string& pattern) {
 bool needs_exec(const StageSpec& stage) {
   const std::string& name = stage.argv[0];
   const bool digits = name[0] >= '0' && name[0] <= '9';
-  return stage.kind == StageSpec::Kind::kProgram && (is_verb(name) || name == "exec" || name == "operator" || digits ||
-                                                     name.find_first_of(":=") != std::string::npos);
+  return stage.kind == StageSpec::Kind::kProgram &&
+         (is_verb(name, stage.argv.size() > 1 ? stage.argv[1] : "") || name == "exec" || name == "operator" || digits ||
+          name.find_first_of(":=") != std::string::npos);
 }
 
 std::string options_text(const Settings& options) {
@@ -75,22 +76,38 @@ std::string source_words(const SourceSpec& source) {
   return line + options_text(source.options) + options_text(source.settings);
 }
 
-std::string pipeline_text(const JobSpec& job, size_t input);
+// " > SINK", or nothing for plain lines on standard output.
+std::string sink_words(const SinkSpec& sink) {
+  const std::string place = shows_format(sink) ? " > " + table_place(sink)
+                            : sink.is_stdout() ? ""
+                                               : " > " + sink.scheme + ":" + quote_word(typed_path(sink));
+  return place + options_text(sink.options) + options_text(sink.settings);
+}
 
-// The second input of a join is written anew, because its source and its stages may have changed since it was typed.
+std::string stages_text(const JobSpec& job, size_t pipeline);
+
+// The pipeline within a stage is written anew, because its ends and its stages may have changed since it was typed.
 StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
-  if (!stage.is_join()) return stage;
-  const std::string input = pipeline_text(job, stage.joins);
-  const bool has_stages = std::ranges::count(job.stages, stage.joins, &StageSpec::input) > 0;
+  if (stage.link == StageSpec::Link::kNone) return stage;
+  const std::string stages = stages_text(job, job.other_pipeline(stage));
+  const Branch* branch = stage.other_branch == 0 ? nullptr : &job.branches[stage.other_branch - 1];
+  std::string text;
+  if (stage.is_tee()) {
+    text = stages + (branch->kind == Branch::Kind::kSink ? sink_words(branch->sink) : " > result:" + branch->name);
+    text.erase(0, stages.empty() ? 1 : 3);
+  } else {
+    text = (branch != nullptr ? "result:" + branch->name : source_words(job.source_of(stage.other_input))) + stages;
+  }
   stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin,
-                          has_stages ? "(" + input + ")" : input);
+                          stage.is_tee() || !stages.empty() ? "(" + text + ")" : text);
   return stage;
 }
 
-std::string pipeline_text(const JobSpec& job, size_t input) {
-  std::string line = source_words(job.source_of(input));
+// Each stage follows " | ".
+std::string stages_text(const JobSpec& job, size_t pipeline) {
+  std::string line;
   for (const StageSpec& stage : job.stages) {
-    if (stage.input != input) continue;
+    if (job.pipeline_of(stage) != pipeline || is_untyped(job, stage)) continue;
     absl::StrAppend(&line, " |");
     if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
     if (stage.parallel_most > 0) absl::StrAppend(&line, "-", stage.parallel_most);
@@ -147,6 +164,7 @@ Status check_utf8(const JobSpec& job) {
   for (const PathPattern& path : job.source.paths) words.push_back(path.text);
   for (const StageSpec& stage : job.stages) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
   for (const SourceSpec& source : job.joined) words.push_back(source_words(source));
+  for (const Branch& branch : job.branches) words.push_back(typed_path(branch.sink));
   for (const auto& [name, value] : job.source.options) words.push_back(value);
   for (const std::string& word : words)
     if (!is_utf8(word))
@@ -162,14 +180,12 @@ std::string table_place(const SinkSpec& sink) {
          (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(typed_path(sink)));
 }
 
+bool is_untyped(const JobSpec& job, const StageSpec& stage) {
+  return stage.is_tee() && job.branches[stage.other_branch - 1].kind == Branch::Kind::kReader;
+}
+
 std::string one_line(const JobSpec& job) {
-  std::string line = pipeline_text(job, 0);
-  if (shows_format(job.sink)) {
-    absl::StrAppend(&line, " > ", table_place(job.sink));
-  } else if (!job.sink.is_stdout()) {
-    absl::StrAppend(&line, " > ", job.sink.scheme, ":", quote_word(typed_path(job.sink)));
-  }
-  return line + options_text(job.sink.options) + options_text(job.sink.settings);
+  return source_words(job.source) + stages_text(job, 0) + sink_words(job.sink);
 }
 
 StatusOr<std::string> job_file_text(const JobSpec& job,
@@ -196,7 +212,7 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
-    if (stage.input != 0) continue;
+    if (job.pipeline_of(stage) != 0) continue;
     std::vector<std::string> words = stage.framed ? stage.time.words() : stage_words(with_second_input(job, stage));
     if (stage.framed) words.insert(words.end(), stage.argv.begin(), stage.argv.end());
     absl::StrAppend(&text, "  - ", needs_exec(stage) ? "exec" : "run", ": ", yaml_list(words), "\n");

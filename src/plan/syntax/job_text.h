@@ -14,4 +14,6 @@ std::string table_place(const SinkSpec& sink);  // A csv: or json: sink as one_l
 // `options`: of `run`, by their long names. kSaveJob: a word is no UTF-8, which YAML can't hold.
 StatusOr<std::string> job_file_text(const JobSpec& job,
                                     const std::vector<std::pair<std::string, std::string>>& options);
+
+bool is_untyped(const JobSpec& job, const StageSpec& stage);  // True for the tee that begins a Branch::Kind::kReader.
 }  // namespace rs

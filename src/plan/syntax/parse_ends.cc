@@ -112,6 +112,7 @@ Status JobParser::first(TokenSpan element) {
   const Token& word = element.front();
   if (word.text == "-" && element.size() == 1) return Ok();
   const std::string_view scheme = scheme_of(word.text);
+  if (scheme == "result") return read_result(element);
   if (!scheme.empty()) return source(element, scheme);
   if (!looks_like_data(word)) return stage(element);
   const bool folder = word.text == "." || word.text == ".." || word.text.ends_with('/');
@@ -140,18 +141,18 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   const size_t equals = word.text.find('=');
   RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
   const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
-  const TableFormat format = !of_sink ? job_.source.format : job_.sink.csv ? TableFormat::kCsv : TableFormat::kJson;
-  const bool is_parquet = of_sink && job_.sink.parquet;
+  const TableFormat format = !of_sink ? own_source().format : own_sink().csv ? TableFormat::kCsv : TableFormat::kJson;
+  const bool is_parquet = of_sink && own_sink().parquet;
   RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
                                               : parse_table_options(option, of_sink, format).status()));
-  if ((of_sink ? job_.sink.options : job_.source.options).insert(*option.begin()).second) return Ok();
+  if ((of_sink ? own_sink().options : own_source().options).insert(*option.begin()).second) return Ok();
   return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
 
 Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   const std::string head = std::string(scheme) + ":";
-  job_.source.format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
-  job_.source.parquet = scheme == "parquet";
+  own_source().format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
+  own_source().parquet = scheme == "parquet";
   std::vector<Token> rest;
   const SourceConnector* connector = nullptr;
   for (const Token& word : element) {
@@ -171,14 +172,14 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   }
   RS_CHECK(!rest.empty(), "the first word names a file");
   RS_RETURN_IF_ERROR(source(rest, scheme_of(rest.front().text)));
-  return job_.source.parquet ? at_word(element.front(), check_parquet_source(job_.source)) : Ok();
+  return own_source().parquet ? at_word(element.front(), check_parquet_source(own_source())) : Ok();
 }
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
-  job_.sink.csv = word.text.starts_with("csv:");
-  job_.sink.json = !job_.sink.csv;
-  job_.sink.parquet = word.text.starts_with("parquet:");
+  own_sink().csv = word.text.starts_with("csv:");
+  own_sink().json = !own_sink().csv;
+  own_sink().parquet = word.text.starts_with("parquet:");
   std::vector<Token> rest = {place_of_table(word, true)};
   const SinkConnector* connector = sink_named(scheme_of(rest[0].text));
   const auto is_table_option = [connector](const Token& more) {
@@ -188,29 +189,29 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
   };
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_table_option);
   RS_RETURN_IF_ERROR(sink(rest, into));
-  if (job_.sink.csv && job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !job_.sink.is_external() &&
-      !job_.sink.is_local_file())
+  if (own_sink().csv && own_sink().partitions.empty() && own_sink().path.ends_with('/') && !own_sink().is_external() &&
+      !own_sink().is_local_file())
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
-  return job_.sink.parquet ? at_word(word, check_parquet_sink(job_.sink)) : Ok();
+  return own_sink().parquet ? at_word(word, check_parquet_sink(own_sink())) : Ok();
 }
 
 Status JobParser::source(TokenSpan element, std::string_view scheme) {
   if (is_table_format(scheme)) return table_source(element, scheme);
   const SourceConnector* connector = source_of(element.front().text);
   if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
-  job_.source.scheme = connector->scheme;
+  own_source().scheme = connector->scheme;
   size_t names = 0;
   for (const Token& word : element) {
     if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
     if (!connector->settings.empty() && is_assignment(word)) {
-      RS_RETURN_IF_ERROR(setting(word, connector->settings, &job_.source.settings));
+      RS_RETURN_IF_ERROR(setting(word, connector->settings, &own_source().settings));
       continue;
     }
     RS_RETURN_IF_ERROR(add_path(word, *connector));
     if (++names > 1 && connector->names != SourceConnector::Names::kSeveral)
-      return fail(ErrorId::kBadSource, word, job_.source.scheme + ": must be the only source",
+      return fail(ErrorId::kBadSource, word, own_source().scheme + ": must be the only source",
                   "only file:, tail: and hydfs: may be given several times");
   }
   return Ok();
@@ -234,8 +235,8 @@ Status JobParser::add_path(const Token& word, const SourceConnector& connector) 
   const std::string head = std::string(connector.scheme) + ":";
   if (word.text.starts_with(head) && source_of(word.text) != &connector)
     return fail(ErrorId::kBadSource, word,
-                "a job reads only one kind of source, and this job's source starts with `" + head + "`",
-                "run a separate job for each kind");
+                "a source has only one kind of path, and this one starts with `" + head + "`",
+                "add the other kind in a stage: | union SOURCE");
   if (!word.text.starts_with(head)) {
     std::string next = "quote a path that contains a space; start a stage with `|`";
     if (connector.names == SourceConnector::Names::kSeveral) next = "start every path with " + head + "; " + next;
@@ -263,7 +264,7 @@ Status JobParser::add_path(const Token& word, const SourceConnector& connector) 
                     ? head + "PREFIX/ reads all files under that prefix; quote the name if it is meant literally"
                     : "quote the name if it is meant literally");
   if (connector.check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
-  job_.source.paths.push_back(std::move(path));
+  own_source().paths.push_back(std::move(path));
   return Ok();
 }
 
@@ -279,15 +280,16 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   for (const Token& more : words.subspan(1)) {
     if (is_external && sets_secret(more)) return at_word(more, password_in_job());
     if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
-      RS_RETURN_IF_ERROR(setting(more, connector->settings, &job_.sink.settings));
+      RS_RETURN_IF_ERROR(setting(more, connector->settings, &own_sink().settings));
       continue;
     }
     const bool lacks_path = connector != nullptr && connector->location != Location::kStandardStream &&
                             word.text.size() == scheme.size() + 1;
     if (lacks_path) break;  // As in `> file: out`. It is reported below.
     const bool second = more.kind == Token::Kind::kInto;
-    return fail(ErrorId::kBadSink, more, second ? "a job can have only one sink" : "nothing may follow the sink",
-                second ? "remove one of them" : "put the sink last; quote a path that contains a space");
+    return fail(ErrorId::kBadSink, more, second ? "a pipeline can have only one sink" : "nothing may follow the sink",
+                second ? "remove one of them, or make it a branch: ... | tee (> SINK) > SINK"
+                       : "put the sink last; quote a path that contains a space");
   }
   if (word.text == "-") return Ok();
   if (scheme.empty())
@@ -306,20 +308,20 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",
                 "write the path directly after the colon, without a space");
-  if (connector->takes_rows && job_.sink.csv)
+  if (connector->takes_rows && own_sink().csv)
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": takes rows, not CSV", "remove csv: before it");
-  job_.sink.json |= connector->takes_rows;
-  job_.sink.scheme = connector->scheme;
-  job_.sink.path = std::move(path);
-  RS_RETURN_IF_ERROR(at_word(word, split_partitions(&job_.sink)));
-  if (job_.sink.parquet) RS_RETURN_IF_ERROR(at_word(word, split_directory(&job_.sink)));
-  if (job_.sink.partitions.empty() && is_partitioned_path(job_.sink.path + "/") && scheme == "file")
-    job_.notes.push_back("the braces in " + job_.sink.path +
+  own_sink().json |= connector->takes_rows;
+  own_sink().scheme = connector->scheme;
+  own_sink().path = std::move(path);
+  RS_RETURN_IF_ERROR(at_word(word, split_partitions(&own_sink())));
+  if (own_sink().parquet) RS_RETURN_IF_ERROR(at_word(word, split_directory(&own_sink())));
+  if (own_sink().partitions.empty() && is_partitioned_path(own_sink().path + "/") && scheme == "file")
+    job_.notes.push_back("the braces in " + own_sink().path +
                          " are part of the file's name; for a file for each value, end the path with a slash");
-  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(job_.sink.path)));
-  if (job_.sink.partitions.empty() && job_.sink.path.ends_with('/') && !connector->folders && !is_external &&
-      !job_.sink.is_local_file())
+  if (connector->check_name != nullptr) RS_RETURN_IF_ERROR(at_word(word, connector->check_name(own_sink().path)));
+  if (own_sink().partitions.empty() && own_sink().path.ends_with('/') && !connector->folders && !is_external &&
+      !own_sink().is_local_file())
     return fail(ErrorId::kBadSink, word, "a directory cannot be a sink", "specify a file in it");
-  return at_word(word, check_no_feedback(job_.source, job_.sink));
+  return at_word(word, check_no_feedback(own_source(), own_sink()));
 }
 }  // namespace rs

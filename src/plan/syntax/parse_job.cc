@@ -17,7 +17,7 @@ namespace {
 // Whether a Python program is an operator on rows is known only once its file has been read.
 bool may_yield_rows(const StageSpec& stage) {
   const auto is_script = [](const std::string& word) { return word.ends_with(".py"); };
-  return is_new_on_lines(stage) || stage.framed ||
+  return (is_new_on_lines(stage) && !stage.is_tee()) || stage.framed ||
          (stage.kind == StageSpec::Kind::kProgram &&
           (stage.argv[0].find('/') != std::string::npos || std::ranges::any_of(stage.argv, is_script)));
 }
@@ -26,6 +26,11 @@ bool may_yield_rows(const StageSpec& stage) {
 // A reserved word is a verb too: parse_verb refuses it, so that it is not taken for a program by accident.
 bool is_verb(std::string_view word) {
   return find_verb(word) != nullptr || std::ranges::count(reserved_words(), word) > 0;
+}
+
+bool is_verb(std::string_view word, std::string_view arguments) {
+  const VerbDescriptor* verb = find_verb(word);
+  return verb != nullptr && verb->claims != nullptr ? verb->claims(arguments) : is_verb(word);
 }
 
 StatusOr<JobSpec> JobParser::parse() {
@@ -46,8 +51,8 @@ StatusOr<JobSpec> JobParser::parse() {
   return std::move(job_);
 }
 
-Status JobParser::elements(TokenSpan words) {
-  bool is_first = true;
+Status JobParser::elements(TokenSpan words, bool has_source) {
+  bool is_first = has_source;
   for (size_t begin = 0; begin <= words.size();) {
     size_t end = begin;
     while (end < words.size() && words[end].kind == Token::Kind::kWord) ++end;
@@ -131,7 +136,10 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
   if (!path_.empty()) stage.place = report_of(fail(ErrorId::kBadStage, words.front(), "", "")).message;
   RS_RETURN_IF_ERROR(named(words, forced, &stage));
   RS_CHECK(!stage.argv.empty(), "a stage has a name");
-  if (stage.type() == VerbType::kJoin) RS_RETURN_IF_ERROR(join(words, &stage));
+  stage.input = input_;
+  stage.branch = branch_;
+  if (stage.type() == VerbType::kJoin || stage.type() == VerbType::kUnion) return add_merge(words, std::move(stage));
+  if (stage.type() == VerbType::kTee) return add_tee(words, std::move(stage));
   job_.stages.push_back(std::move(stage));
   return Ok();
 }
@@ -148,7 +156,7 @@ Status JobParser::named(TokenSpan rest, bool forced, StageSpec* stage) const {
   if (is_assignment(name) && !name.quoted)
     return fail(ErrorId::kBadStage, name, "`" + name.text + "` sets a variable, which is shell syntax",
                 "env " + name.text + " PROGRAM");
-  return is_verb(name.text) ? verb(rest, stage) : Ok();
+  return is_verb(name.text) && is_verb(name.text, arguments(rest)) ? verb(rest, stage) : Ok();
 }
 
 // What follows the verb. In a job file that is the words with spaces between them.
@@ -160,7 +168,8 @@ std::string JobParser::arguments(TokenSpan words) const {
                                {{"\\\n", "  "}});
   const std::string text =
       absl::StrJoin(words.subspan(1), " ", [](std::string* out, const Token& word) { out->append(word.text); });
-  return find_verb(words[0].text)->type == VerbType::kParse ? with_quoted_pattern(text) : text;
+  const VerbDescriptor* verb = find_verb(words[0].text);
+  return verb != nullptr && verb->type == VerbType::kParse ? with_quoted_pattern(text) : text;
 }
 
 // A verb on plain lines is tried at once, so that a mistake is shown at its place. Only the plan knows the columns of
@@ -171,7 +180,8 @@ Status JobParser::verb(TokenSpan words, StageSpec* stage) const {
   const VerbDescriptor* verb = find_verb(name.text);
   if (verb != nullptr && verb->reads_text) read_arguments(*verb, arguments(words), !words.back().typed, stage);
   if (stage->as_typed) return Ok();
-  const bool has_rows = job_.source.format != TableFormat::kNone || std::ranges::any_of(job_.stages, may_yield_rows);
+  const bool has_rows = job_.source_of(input_).format != TableFormat::kNone ||
+                        std::ranges::any_of(std::span(job_.stages).subspan(first_stage_), may_yield_rows);
   if (verb != nullptr && verb->takes_columns() && (has_rows || verb->parse == nullptr))
     return verb->column_names == nullptr ? Ok() : at_word(name, verb->column_names(stage->argv).status());
   const StatusOr<ParsedVerb> parsed = parse_verb(stage->argv);

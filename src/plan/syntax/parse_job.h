@@ -9,7 +9,9 @@
 namespace rs {
 using TokenSpan = std::span<const Token>;
 
-bool is_verb(std::string_view word);           // also one of a later version
+bool is_verb(std::string_view word);  // also one of a later version
+// The same for the first word of a stage, given the text after it.
+bool is_verb(std::string_view word, std::string_view arguments);
 bool is_assignment(const Token& word);         // NAME=VALUE
 bool has_known_scheme(std::string_view word);  // It begins like a source or a sink.
 
@@ -23,11 +25,13 @@ class JobParser {
   Status source(TokenSpan element, std::string_view scheme);
   Status add_stage(TokenSpan words, bool forced, StageSpec stage);  // `forced`: words[0] is a program, never a verb
   Status sink(TokenSpan words, size_t into);                        // `into`: where the sink begins, if it has no words
+  // Gives the rows after the stages so far a name, as `tee (> result:NAME)` does.
+  Status name_result(const Token& name);
   const JobSpec& job() const { return job_; }
 
  private:
-  Status elements(TokenSpan words);  // all that stands before `>`
-  Status first(TokenSpan element);   // the source, or the first stage
+  Status elements(TokenSpan words, bool has_source = true);  // All that stands before `>`.
+  Status first(TokenSpan element);                           // the source, or the first stage
   Status table_source(TokenSpan element, std::string_view scheme);
   Status table_sink(TokenSpan words, size_t into);
   Status table_option(const Token& word, bool of_sink);
@@ -38,8 +42,20 @@ class JobParser {
   Status parallel(const Token& word, StageSpec* stage) const;
   Status named(TokenSpan rest, bool forced, StageSpec* stage) const;
   Status verb(TokenSpan words, StageSpec* stage) const;
-  Status join(TokenSpan words, StageSpec* stage);  // Adds the second input and its stages to the job.
-  Status second_input(size_t begin, size_t end);   // Parses these bytes of the text as all of this parser's job.
+  // These are defined in parse_pipelines.cc. The first two add the stage, and the pipeline that it links, to the job.
+  Status add_merge(TokenSpan words, StageSpec stage);
+  Status add_tee(TokenSpan words, StageSpec stage);
+  template <class Parse>
+  Status nested(TokenSpan words, const StageSpec& stage, const Parse& parse);
+  StatusOr<std::vector<Token>> nested_words(size_t begin, size_t end) const;
+  Status second_input(size_t begin, size_t end, StageSpec* stage);
+  Status read_result(TokenSpan element);
+  Status branch(size_t begin, size_t end);
+  Status branch_sink(TokenSpan words, size_t into);
+  Status define_result(const Token& word, std::string name);
+  Status open_branch(const Token& at, Branch branch, StageSpec tee);
+  SourceSpec& own_source() { return job_.source_of(input_); }
+  SinkSpec& own_sink() { return job_.sink_of(branch_); }
   StatusOr<TokenSpan> operator_options(TokenSpan words, StageSpec* stage) const;  // Returns the words after them.
   std::string arguments(TokenSpan words) const;
   Status unknown_scheme(const Token& word, std::string_view scheme, bool source) const;
@@ -51,8 +67,9 @@ class JobParser {
   }
 
   std::string_view text_, path_;
-  bool is_line_ = false;      // `text_` is a one-liner and not a job file.
-  size_t inputs_before_ = 0;  // Those of the enclosing pipelines, if this one is the second input of a join.
+  bool is_line_ = false;             // `text_` is a one-liner and not a job file.
+  uint32_t input_ = 0, branch_ = 0;  // The pipeline that is being parsed.
+  size_t first_stage_ = 0;           // No earlier stage affects the rows of that pipeline.
   JobSpec job_;
 };
 }  // namespace rs

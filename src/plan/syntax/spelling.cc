@@ -122,6 +122,7 @@ bool is_new_on_lines(const StageSpec& stage) {
 
 bool needs_rows(const JobSpec& job) {
   if (!new_feature_of_ends(job).empty() || job.source.settings.contains("multiline")) return true;
+  if (job.has_tee_or_union()) return true;
   if (job.source.format == TableFormat::kNone) return std::ranges::any_of(job.stages, is_new_on_lines);
   return std::ranges::any_of(job.stages, [&](const StageSpec& stage) {
     return is_new_stage(stage) || (job.source.table && is_expression_on_table(stage, *job.source.table));

@@ -138,7 +138,9 @@ const VerbDescriptor* Splitter::typed_verb() const {
   if (stage_begin_ > 0 && tokens_[stage_begin_ - 1].kind == Token::Kind::kInto) return nullptr;
   if (!stage_so_far().empty()) return nullptr;
   const VerbDescriptor* verb = find_verb(line_.substr(at_, line_.find_first_of(" \t\n(", at_) - at_));
-  return verb != nullptr && verb->reads_text ? verb : nullptr;
+  if (verb == nullptr || !verb->reads_text) return nullptr;
+  const size_t arguments = std::min(line_.find_first_not_of(" \t", at_ + verb->name.size()), line_.size());
+  return verb->claims == nullptr || verb->claims(line_.substr(arguments)) ? verb : nullptr;
 }
 
 // Splits the stage into words if a release could have, apart from a `>` that compares. Otherwise its arguments are one

@@ -46,7 +46,7 @@ std::vector<std::string> names_in_job(const JobSpec& job) {
   for (const StageSpec& stage : job.stages) {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr) continue;
-    if (verb->type == VerbType::kParse || verb->type == VerbType::kLookup || verb->type == VerbType::kJoin) break;
+    if (verb->type == VerbType::kParse || verb->type == VerbType::kLookup || stage.has_second_input()) break;
     if (stage.as_typed) {
       add_expression_names(stage, &names, &given);
     } else if (verb->column_names != nullptr) {

@@ -74,7 +74,7 @@ bool has_exact_ends(const Graph& graph) {
     return std::ranges::any_of(chain, is_exact);
   };
   return std::ranges::any_of(graph.tasks, [&](const TaskSpec& task) {
-    return has_exact(task.chain) || std::ranges::any_of(task.joined_chains, has_exact);
+    return std::ranges::any_of(chain_numbers(task), [&](uint32_t number) { return has_exact(chain_of(task, number)); });
   });
 }
 }  // namespace rs

@@ -158,7 +158,8 @@ Status check_parquet_sink(const SinkSpec& sink) {
 
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
   const ParquetType source = source_columns(job.source);
-  if (!rows->is_open() || source.children.empty() || !job.joined.empty()) return Ok();
+  if (!rows->is_open() || source.children.empty() || std::ranges::any_of(job.stages, &StageSpec::has_second_input))
+    return Ok();
   std::vector<RowColumn> columns;
   for (const ParquetType& column : source.children) {
     if (!rows->has_column(column.name)) return Ok();  // A stage has replaced the rows.

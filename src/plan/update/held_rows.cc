@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
+#include "plan/bind/inputs.h"
 #include "plan/table/columns.h"
 #include "plan/update/time_change.h"
 #include "rows/expr/syntax.h"
@@ -25,6 +26,26 @@ std::string listed_columns(const StageIdentity& stage, bool only_new) {
   return names;
 }
 
+// Marks the stages whose rows reach this one. An input that is nested in another has a higher number.
+std::vector<bool> stages_before(const JobIdentity& job, size_t stage) {
+  const std::vector<std::optional<size_t>> previous = previous_stages(job.stages);
+  std::vector<bool> marks(stage + 1);
+  marks[stage] = true;
+  for (size_t index = stage; index > 0; --index) {
+    if (!marks[index]) continue;
+    if (previous[index]) marks[*previous[index]] = true;
+    const StageIdentity& own = job.stages[index];
+    if (own.type() != VerbType::kJoin && own.type() != VerbType::kUnion) continue;
+    for (size_t other = 0; other < index; ++other) {
+      const StageIdentity& earlier = job.stages[other];
+      if (own.other_branch != 0 ? earlier.branch == own.other_branch || earlier.other_branch == own.other_branch
+                                : earlier.input > own.input && earlier.branch == 0)
+        marks[other] = true;
+    }
+  }
+  return marks;
+}
+
 // Empty if the stage leaves the columns as they are.
 std::string shape_after(const StageIdentity& stage, const VerbDescriptor& verb) {
   if (selects_rows(verb.type)) return "";
@@ -40,8 +61,10 @@ std::string form_of_rows(const JobIdentity& job, size_t stage) {
   RS_CHECK(stage < job.stages.size(), "the job has this stage");
   std::string form;
   bool is_text = true;  // Unchanged records travel as they are, and other rows as typed values.
-  for (const StageIdentity& earlier : std::span(job.stages).first(stage)) {
-    if (earlier.input < job.stages[stage].input) continue;  // It belongs to an enclosing pipeline.
+  const std::vector<bool> is_before = stages_before(job, stage);
+  for (size_t index = 0; index < stage; ++index) {
+    const StageIdentity& earlier = job.stages[index];
+    if (!is_before[index] || earlier.is_tee()) continue;
     const VerbDescriptor* verb = earlier.kind == StageSpec::Kind::kVerb ? find_verb(earlier.argv[0]) : nullptr;
     if (verb != nullptr && verb->use_of_rows(earlier.argv) != RowUse::kNever) {
       const std::string shape = shape_after(earlier, *verb);

@@ -79,10 +79,22 @@ std::string_view kind_name(const StageIdentity& stage) {
   return stage.kind == StageSpec::Kind::kVerb ? "verb" : "program";
 }
 
-std::string stage_word(uint32_t input) { return input == 0 ? "stage" : "stage@" + std::to_string(input); }
+// stage[@INPUT][/BRANCH][+OTHER_BRANCH]
+std::string stage_word(const StageIdentity& stage) {
+  const auto part = [](char sign, uint32_t number) { return number == 0 ? "" : sign + std::to_string(number); };
+  return "stage" + part('@', stage.input) + part('/', stage.branch) + part('+', stage.other_branch);
+}
+
+bool read_stage_word(const std::string& word, const JobIdentity& job, StageIdentity* stage) {
+  for (const auto& [sign, number] : {std::pair('@', &stage->input), {'/', &stage->branch}, {'+', &stage->other_branch}})
+    if (const size_t at = word.find(sign); at != word.npos)
+      std::from_chars(&word[at] + 1, word.data() + word.size(), *number);
+  return word == stage_word(*stage) && stage->input <= std::ranges::count(job.sources, "join") &&
+         std::max(stage->branch, stage->other_branch) <= job.branches.size();
+}
 
 std::string line_of(const StageIdentity& stage) {
-  std::string line = stage_word(stage.input) + " " + encode(stage.name) + " " + std::string(kind_name(stage)) + " " +
+  std::string line = stage_word(stage) + " " + encode(stage.name) + " " + std::string(kind_name(stage)) + " " +
                      std::to_string(stage.parallel) + "x key " + encode(stage.key) + " run";
   for (const std::string& word : stage.argv) line += " " + encode(word);
   return line;
@@ -91,6 +103,7 @@ std::string line_of(const StageIdentity& stage) {
 std::vector<std::string> lines_of(const JobIdentity& job) {
   std::vector<std::string> lines;
   for (const std::string& source : job.sources) lines.push_back("source " + encode(source));
+  for (const std::string& branch : job.branches) lines.push_back("branch " + encode(branch));
   for (const StageIdentity& stage : job.stages) lines.push_back(line_of(stage));
   lines.push_back("sink " + encode(job.sink));
   return lines;
@@ -113,20 +126,17 @@ bool read_stage(const std::vector<std::string>& fields, StageIdentity* stage) {
   return true;
 }
 
-// Sources, stages, one sink, in this order.
+// Sources, branches, stages, one sink, in this order.
 bool read_line(const std::vector<std::string>& fields, JobIdentity* job) {
   if (fields.size() < 2 || !job->sink.empty()) return false;
-  for (uint32_t input = 0; input <= std::ranges::count(job->sources, "join"); ++input) {
-    if (fields[0] != stage_word(input)) continue;
-    StageIdentity stage;
-    stage.input = input;
+  if (StageIdentity stage; read_stage_word(fields[0], *job, &stage)) {
     if (!read_stage(fields, &stage)) return false;
     job->stages.push_back(std::move(stage));
     return true;
   }
   if (fields.size() != 2 || fields[1].empty()) return false;
-  if (fields[0] == "source" && job->stages.empty()) {
-    job->sources.push_back(fields[1]);
+  if ((fields[0] == "branch" || (fields[0] == "source" && job->branches.empty())) && job->stages.empty()) {
+    (fields[0] == "source" ? job->sources : job->branches).push_back(fields[1]);
     return true;
   }
   if (fields[0] != "sink") return false;
@@ -156,6 +166,17 @@ void add_source(const SourceSpec& source, std::string_view working_directory, st
     lines->push_back(std::string("as parquet ") + kParquetProtocol);
   else if (source.format != TableFormat::kNone)
     lines->push_back(table_text(source.format, source.options));
+}
+
+std::string sink_id(const SinkSpec& sink, std::string_view working_directory) {
+  RS_CHECK(sink.is_stdout() == sink.path.empty(), "all sinks but stdout have a name");
+  const std::string place = sink.scheme + ":" +
+                            (sink.is_local_file() ? io::absolute_path(sink.path, working_directory) : sink.path) +
+                            (sink.partitions.empty() ? "" : "/" + sink.partitions) + settings_text(sink.settings);
+  // The options of a Parquet sink apply only to files that are not written yet, so they may change between starts.
+  if (sink.parquet) return "as parquet " + place;
+  return sink.is_table() ? table_text(sink.csv ? TableFormat::kCsv : TableFormat::kJson, sink.options) + " " + place
+                         : place;
 }
 
 std::string program_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
@@ -208,9 +229,27 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
     if (parallel > 0) continue;
     job->stages[i].by_default = true;
     const bool known = recorded != nullptr && i < recorded->stages.size();
-    parallel = known ? recorded->stages[i].parallel : default_parallel;
+    const bool has_tasks = job->stages[i].link == StageSpec::Link::kNone || job->stages[i].is_join();
+    parallel = known ? recorded->stages[i].parallel : has_tasks ? default_parallel : 1;
   }
 }
+
+// A reader of a result is identified by the pipeline that it joins.
+std::vector<std::string> branch_ids(const JobSpec& job, std::string_view working_directory) {
+  std::vector<std::string> ids;
+  for (const Branch& branch : job.branches)
+    ids.push_back(branch.kind == Branch::Kind::kSink ? sink_id(branch.sink, working_directory)
+                                                     : "result:" + branch.name);
+  for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage)
+    if (stage->has_second_input() && stage->other_branch != 0)
+      ids[stage->other_branch - 1] +=
+          " for " + (stage->branch == 0 ? "input " + std::to_string(stage->input) : ids[stage->branch - 1]);
+  for (auto id = ids.begin(); id != ids.end(); ++id)
+    while (std::find(ids.begin(), id, *id) != id) *id += " again";
+  return ids;
+}
+
+bool is_sink_branch(std::string_view id) { return !id.starts_with("result:"); }
 
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) {
   JobIdentity identity;
@@ -220,7 +259,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     add_source(source, working_directory, &identity.sources);
   }
 
-  std::vector<std::string> keys(job.inputs(), "line");
+  std::vector<std::string> keys(job.pipelines(), "line");
   for (const StageSpec& stage : job.stages) {
     RS_CHECK(stage.parallel > 0 && !stage.argv.empty(), "a stage whose parallelism is fixed");
     StageIdentity id;
@@ -231,21 +270,18 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     id.rows = stage.rows;
     id.parallel = stage.parallel;
     id.input = stage.input;
-    id.key = keys[stage.input];
+    id.branch = stage.branch;
+    id.other_branch = stage.other_branch;
+    std::string& key = keys[job.pipeline_of(stage)];
+    id.key = key;
     id.argv = stage.argv;
     if (!stage.reads.empty()) id.argv.push_back(stage.reads);
     identity.stages.push_back(std::move(id));
-    keys[stage.input] = key_behind(stage, keys[stage.input]);
+    key = key_behind(stage, key);
+    if (stage.is_tee()) keys[job.other_pipeline(stage)] = key;
   }
-  RS_CHECK(job.sink.is_stdout() == job.sink.path.empty(), "all sinks but stdout have a name");
-  identity.sink = job.sink.scheme + ":" +
-                  (job.sink.is_local_file() ? io::absolute_path(job.sink.path, working_directory) : job.sink.path) +
-                  (job.sink.partitions.empty() ? "" : "/" + job.sink.partitions) + settings_text(job.sink.settings);
-  if (job.sink.csv) identity.sink = table_text(TableFormat::kCsv, job.sink.options) + " " + identity.sink;
-  // The options of a Parquet sink apply only to files that are not written yet, so they may change between starts.
-  if (job.sink.parquet) identity.sink = "as parquet " + identity.sink;
-  if (job.sink.json && !job.sink.parquet)
-    identity.sink = table_text(TableFormat::kJson, job.sink.options) + " " + identity.sink;
+  identity.sink = sink_id(job.sink, working_directory);
+  identity.branches = branch_ids(job, working_directory);
   return identity;
 }
 

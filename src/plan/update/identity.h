@@ -17,17 +17,20 @@ struct StageIdentity {
   uint32_t parallel = 1;
   std::string key;  // what the last `by` or `words` before it made, else "line"
   std::vector<std::string> argv;
-  bool framed = false;  // The program is an operator.
-  bool rows = false;    // That operator takes rows instead of lines.
-  uint32_t input = 0;   // See StageSpec.
+  bool framed = false;             // The program is an operator.
+  bool rows = false;               // That operator takes rows instead of lines.
+  uint32_t input = 0, branch = 0;  // See StageSpec.
+  uint32_t other_branch = 0;       // The same. A stage that has one is a tee, or reads a named result.
   bool operator==(const StageIdentity&) const = default;
   std::optional<VerbType> type() const { return StageSpec{.kind = kind, .argv = {argv[0]}}.type(); }
+  bool is_tee() const { return type() == VerbType::kTee; }
 };
 
 struct JobIdentity {
   std::vector<std::string> sources;  // "file:/data/*.gz", "stdin:". The word "join" precedes each further input.
   std::vector<StageIdentity> stages;
   std::string sink;
+  std::vector<std::string> branches = {};  // See branch_ids().
   bool operator==(const JobIdentity&) const = default;
 
   std::string text() const;
@@ -37,6 +40,10 @@ struct JobIdentity {
 // Gives each stage without a written parallelism the one that was recorded at the first start (`recorded` may be
 // null), else `default_parallel`: the machine may have changed since, the job has not.
 void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, JobSpec* job);
+
+// For each branch, a text that identifies it in every version of the job: its sink, or the name of its result.
+std::vector<std::string> branch_ids(const JobSpec& job, std::string_view working_directory);
+bool is_sink_branch(std::string_view id);
 
 // `working_directory` is absolute. Each stage's parallelism must be fixed.
 JobIdentity identity_of(const JobSpec& job, std::string_view working_directory);

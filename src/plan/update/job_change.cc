@@ -1,6 +1,8 @@
 #include "plan/update/job_change.h"
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,20 +14,27 @@
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/program_traits.h"
+#include "operators/registry.h"
 #include "operators/rows/rows.h"
 #include "operators/stats/specs.h"
+#include "plan/bind/inputs.h"
+#include "plan/update/continued_clocks.h"
 #include "plan/update/held_rows.h"
+#include "plan/update/lineage.h"
 #include "plan/update/time_change.h"
 
 namespace rs {
 namespace {
 struct Stage {
   const StageIdentity* identity = nullptr;
+  std::string pipeline;   // Identifies its pipeline in every version of the job.
+  std::string follows;    // The text of the stage before it.
   std::string text;       // As written, in backquotes.
   std::string key;        // What decides its key, if it has state.
   std::string_view form;  // The name of its verb's stored form, which decides the layout of its state.
   std::string rows;       // If its state holds whole rows: their form.
   std::string time;       // The `window` or `expire` that it takes, in backquotes, or nothing.
+  uint64_t lineage = 0;   // See lineages_of().
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
@@ -41,44 +50,40 @@ struct Stage {
 using Stages = std::vector<Stage>;
 using Matches = std::vector<std::optional<size_t>>;
 
-// The first task of each group.
-std::vector<uint32_t> group_starts(const Graph& graph) {
-  std::vector<uint32_t> starts;
-  for (uint32_t id = 0; id < graph.tasks.size(); ++id)
-    if (id == 0 || begins_group(graph.tasks[id])) starts.push_back(id);
-  return starts;
-}
-
-// The first stages of every input run in the source tasks, so the graph lists them first.
-Stages in_job_order(const Stages& stages, const std::vector<uint32_t>& source_stages) {
-  RS_CHECK(source_stages.size() <= stages.size(), "the sources have these stages");
+// The graph lists the stages group by group, whereas those of several inputs or branches alternate in the job.
+Stages in_job_order(Stages stages, const Graph& graph) {
   Stages ordered;
-  size_t in_source = 0, other = source_stages.size();
-  for (uint32_t place = 0; place < stages.size(); ++place) {
-    const bool is_next = in_source < source_stages.size() && source_stages[in_source] == place;
-    ordered.push_back(stages.at(is_next ? in_source++ : other++));
+  for (uint32_t place = 0; !stages.empty(); ++place) {
+    const bool in_source = std::ranges::binary_search(graph.source_stages, place);
+    const auto next = std::ranges::find_if(stages, [&](const Stage& stage) {
+      if (!graph.stage_groups.empty()) return stage.group == graph.stage_groups.at(place);
+      return graph.joined.empty() || (stage.group == 0) == in_source;
+    });
+    RS_CHECK(next != stages.end(), "each stage has its tasks");
+    ordered.push_back(std::move(*next));
+    stages.erase(next);
   }
   return ordered;
 }
 
 Stages stages_of(const Graph& graph) {
   Stages stages;
-  const std::vector<uint32_t> starts = group_starts(graph);
+  const std::vector<TaskId> starts = group_starts(graph);
   for (uint32_t group = 0; group < starts.size(); ++group) {
-    const TaskSpec& task = graph.tasks[starts[group]];
-    const auto end = static_cast<uint32_t>(group + 1 < starts.size() ? starts[group + 1] : graph.tasks.size());
+    const TaskSpec& task = graph.tasks[starts[group].value];
+    const auto end = static_cast<uint32_t>(group + 1 < starts.size() ? starts[group + 1].value : graph.tasks.size());
     for (size_t i = 0; i < task.stages.size(); ++i) {
       Stage& stage = stages.emplace_back();
       stage.text = "`" + task.stages[i] + "`";
       stage.group = group;
-      stage.tasks = end - starts[group];
+      stage.tasks = end - starts[group].value;
       if (i > 0 || task.kind == TaskKind::kSource) continue;
       stage.head = &task;
-      stage.stateful = stage.is_aggregate() || has_keyed_operator(graph, TaskId(starts[group]));
+      stage.stateful = stage.is_aggregate() || has_keyed_operator(graph, starts[group]);
       if (const auto* verb = dynamic_cast<const Verb*>(task.fold.get())) stage.form = verb->form().name;
     }
   }
-  return graph.joined.empty() ? stages : in_job_order(stages, graph.source_stages);
+  return in_job_order(std::move(stages), graph);
 }
 
 bool holds_rows(const Stage& stage) {
@@ -99,12 +104,19 @@ bool keys_whole_rows(const StageIdentity& stage) {
 Stages stages_of(const ComparedJob& job) {
   Stages stages = stages_of(job.graph);
   RS_CHECK(stages.size() == job.identity.stages.size(), "the graph was planned from these stages");
-  std::vector<std::string> fields_of_input(job.graph.inputs()), time_of_input(job.graph.inputs());
+  const std::vector<std::optional<size_t>> previous = previous_stages(job.identity.stages);
+  const std::vector<uint64_t> lineages = lineages_of(job.identity);
+  std::vector<std::string> fields_after(stages.size()), time_after(stages.size());
   for (size_t i = 0; i < stages.size(); ++i) {
     const StageIdentity& identity = job.identity.stages[i];
-    std::string &fields = fields_of_input.at(identity.input), &time = time_of_input.at(identity.input);
+    std::string& fields = fields_after[i] = previous[i] ? fields_after[*previous[i]] : "";
+    std::string& time = time_after[i] = previous[i] ? time_after[*previous[i]] : "";
+    stages[i].pipeline =
+        identity.branch == 0 ? absl::StrCat(identity.input) : job.identity.branches[identity.branch - 1];
+    stages[i].follows = previous[i] ? stages[*previous[i]].text : "the source";
     if (stages[i].stateful) stages[i].time = std::exchange(time, {});
     stages[i].identity = &identity;
+    stages[i].lineage = lineages[i];
     stages[i].key = identity.key == "line" ? "the whole line" + fields : "`" + identity.key + "`";
     const bool on_rows = stages[i].sorts() || (!stages[i].form.empty() && stages[i].form != AggregateSpec::kForm.name);
     if (on_rows && identity.key == "line" && !keys_whole_rows(identity)) stages[i].key = "no key";
@@ -122,20 +134,33 @@ Stages stages_of(const ComparedJob& job) {
 bool is_operator(const Stage& stage) { return stage.is_program() && stage.head->program->framed; }
 
 bool same_command(const Stage& a, const Stage& b) {
-  return a.identity->kind == b.identity->kind && a.identity->input == b.identity->input &&
+  return a.identity->kind == b.identity->kind && a.pipeline == b.pipeline &&
          without_time_options(a.identity->argv) == without_time_options(b.identity->argv) &&
          is_operator(a) == is_operator(b) && (!is_operator(a) || a.head->program->env == b.head->program->env);
+}
+
+// Returns the results that `after` adds to those of `before`, which is the same verb. Nothing if it has no such rule.
+std::optional<StatusOr<std::vector<std::string>>> added_results(const Stage& before, const Stage& after) {
+  const std::vector<std::string>&old_words = before.identity->argv, &words = after.identity->argv;
+  const VerbDescriptor* verb = before.identity->type() && after.identity->type() ? find_verb(words[0]) : nullptr;
+  if (verb == nullptr || verb->added_results == nullptr || old_words[0] != words[0]) return std::nullopt;
+  return verb->added_results(old_words.back(), words.back());
+}
+
+bool extends(const Stage& before, const Stage& after) {
+  const auto added = added_results(before, after);
+  return added && added->ok();
 }
 
 // How well `after` continues `before`; 0 if it cannot. Keeping a state outweighs all stateless stages together.
 uint64_t likeness(const Stage& before, const Stage& after) {
   constexpr uint64_t kState = uint64_t{1} << 32;
-  if (before.identity->input != after.identity->input) return 0;
+  if (before.pipeline != after.pipeline) return 0;
   const bool same = same_command(before, after);
   if (before.stateful || after.stateful) {
     if (before.stateful != after.stateful || before.key != after.key) return 0;
     if (same) return 3 * kState;
-    return is_operator(before) && is_operator(after) ? 2 * kState : 0;
+    return (is_operator(before) && is_operator(after)) || extends(before, after) ? 2 * kState : 0;
   }
   if (before.has_clock() && after.has_clock()) return kState;
   if (same) return 3;
@@ -143,7 +168,7 @@ uint64_t likeness(const Stage& before, const Stage& after) {
 }
 
 // The order-preserving pairing with the greatest total likeness.
-Matches match_stages(const Stages& before, const Stages& after) {
+Matches align_stages(const Stages& before, const Stages& after) {
   std::vector<std::vector<uint64_t>> best(before.size() + 1, std::vector<uint64_t>(after.size() + 1));
   for (size_t i = before.size(); i-- > 0;)
     for (size_t j = after.size(); j-- > 0;)
@@ -162,29 +187,55 @@ Matches match_stages(const Stages& before, const Stages& after) {
   return matches;
 }
 
+// Stages are matched within their pipelines, so branches may be added, removed or reordered.
+Matches match_stages(const Stages& before, const Stages& after) {
+  std::map<std::string, std::array<std::vector<size_t>, 2>> pipelines;
+  for (size_t i = 0; i < before.size(); ++i) pipelines[before[i].pipeline][0].push_back(i);
+  for (size_t j = 0; j < after.size(); ++j) pipelines[after[j].pipeline][1].push_back(j);
+  Matches matches(after.size());
+  for (const auto& [id, indexes] : pipelines) {
+    std::array<Stages, 2> own;
+    for (const size_t i : indexes[0]) own[0].push_back(before[i]);
+    for (const size_t j : indexes[1]) own[1].push_back(after[j]);
+    for (size_t j = 0; const std::optional<size_t> match : align_stages(own[0], own[1]))
+      matches[indexes[1][j++]] = match ? std::optional(indexes[0][*match]) : std::nullopt;
+  }
+  return matches;
+}
+
 bool is_continued(size_t stage, const Matches& matches) {
   return std::ranges::count(matches, std::optional(stage)) > 0;
 }
 
-// `added` is the first new stage with state that continues nothing, if there is one.
-Status lost_state(const Stage& lost, const Stage* added) {
+// Returns the first new stage with state in this pipeline that continues nothing, or null.
+const Stage* first_added(const Stages& after, const Matches& matches, const std::string& pipeline) {
+  for (size_t j = 0; j < after.size(); ++j)
+    if (after[j].stateful && !matches[j] && after[j].pipeline == pipeline) return &after[j];
+  return nullptr;
+}
+
+// An aggregate may be removed, and any stage together with its branch. A stage that seems to replace one is more likely
+// a mistake than a wish to lose the state.
+Status check_removal(const Stage& lost, const Stage* added, bool keeps_pipeline) {
+  if (added == nullptr && (lost.is_aggregate() || !keeps_pipeline)) return Ok();
   if (added == nullptr) return update_refused(lost.text + " has state, so it cannot be removed or lose its key");
-  if (!same_command(lost, *added) && !(is_operator(lost) && is_operator(*added)))
+  if (const auto results = added_results(lost, *added); results && !results->ok())
+    return update_refused(absl::StrCat(lost.text, " has state, so ", results->status().message()));
+  if (!same_command(lost, *added) && !(is_operator(lost) && is_operator(*added)) && !extends(lost, *added))
     return update_refused(absl::StrCat(lost.text, " has state, so it cannot be replaced by ", added->text));
   if (lost.key == added->key) return update_refused(lost.text + " has state, so it cannot be moved");
   return update_refused(absl::StrCat("the key of ", lost.text, " cannot change from ", lost.key, " to ", added->key));
 }
 
-Status check_state_is_kept(const Stages& before, const Stages& after, const Matches& matches) {
-  const Stage* added = nullptr;
-  for (size_t j = after.size(); j-- > 0;)
-    if (after[j].stateful && !matches[j]) added = &after[j];
-  for (size_t i = 0; i < before.size(); ++i)
-    if (before[i].stateful && !is_continued(i, matches)) return lost_state(before[i], added);
+Status check_state_is_kept(const Stages& before, const Stages& after, const Matches& matches, const JobIdentity& job) {
+  for (size_t i = 0; i < before.size(); ++i) {
+    if (!before[i].stateful || is_continued(i, matches)) continue;
+    const bool keeps_pipeline =
+        before[i].identity->branch == 0 || std::ranges::count(job.branches, before[i].pipeline) > 0;
+    RS_RETURN_IF_ERROR(check_removal(before[i], first_added(after, matches, before[i].pipeline), keeps_pipeline));
+  }
   for (size_t j = 0; j < after.size(); ++j) {
     const std::optional<size_t> match = matches[j];
-    if (!match && after[j].is_aggregate())
-      return update_refused(after[j].text + " cannot be added, because it would miss the input that was already read");
     if (!match || !after[j].stateful) continue;
     const Stage& old = before[*match];
     if (old.head->emit_changes != after[j].head->emit_changes)
@@ -193,6 +244,8 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
       return update_refused(
           absl::StrCat(old.text, " has state, so ", old.time.empty() ? after[j].time : old.time,
                        old.time.empty() ? " cannot be added" : " cannot change, except for delay= and idle="));
+    if (old.lineage != after[j].lineage)
+      return update_refused(old.text + " has state, so the sources and results that reach it cannot change");
     if (old.form != after[j].form)
       return update_refused(old.text + " has state, so it cannot switch between plain lines and rows");
     if (old.rows != after[j].rows)
@@ -200,7 +253,7 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
     if (same_command(old, after[j])) continue;
     if (std::ranges::any_of(after, [&](const Stage& other) { return other.stateful && same_command(old, other); }))
       return update_refused(old.text + " has state, so it cannot be moved");
-    if (added != nullptr)
+    if (const Stage* added = first_added(after, matches, old.pipeline))
       return update_refused(absl::StrCat("the state of ", old.text, " could belong to ", after[j].text, " or to ",
                                          added->text, "; change one operator in each update"));
   }
@@ -216,9 +269,18 @@ Status check_time_is_kept(const ComparedJob& before, const Stages& old_stages, c
     const Stage& old = old_stages[*match];
     RS_RETURN_IF_ERROR(check_same_time({before.graph, *old.head}, {after.graph, *new_stages[j].head}, old.text));
   }
+  // A clock matters as long as a stage that it feeds is continued.
+  const auto keeps_used_clock = [&](size_t keeper) {
+    for (size_t i = 0; i < old_stages.size() && old_stages[keeper].has_clock(); ++i) {
+      if (!old_stages[i].stateful || !is_continued(i, matches)) continue;
+      for (const OutputSpec& output : old_stages[keeper].head->outputs)
+        if (output.clock && std::ranges::count(old_stages[i].head->in, output.channels[0]) > 0) return true;
+    }
+    return false;
+  };
   for (size_t i = 0; i < old_stages.size(); ++i) {
     const auto next = static_cast<size_t>(std::ranges::find(matches, std::optional(i)) - matches.begin());
-    if (old_stages[i].has_clock() && (next == matches.size() || !new_stages[next].has_clock()))
+    if (keeps_used_clock(i) && (next == matches.size() || !new_stages[next].has_clock()))
       return update_refused(
           old_stages[i].text +
           " keeps the watermark, so it must stay the last stage with tasks before the one that uses it");
@@ -236,50 +298,106 @@ std::vector<std::string> table_form(const Graph& graph) {
   return forms;
 }
 
-// The group of sinks that writes the quarantine, or the result.
-std::optional<uint32_t> sink_group(const Graph& graph, bool quarantine) {
-  const std::vector<uint32_t> starts = group_starts(graph);
+std::optional<uint32_t> quarantine_group(const Graph& graph) {
+  const std::vector<TaskId> starts = group_starts(graph);
   for (uint32_t group = 0; group < starts.size(); ++group)
-    if (const auto& sink = graph.tasks[starts[group]].sink; sink && sink->refused == quarantine) return group;
+    if (is_quarantine(graph.tasks[starts[group].value])) return group;
   return std::nullopt;
 }
-std::optional<uint32_t> quarantine_group(const Graph& graph) { return sink_group(graph, true); }
-
 bool quarantines_lines(const Graph& graph) { return quarantine_group(graph) && !graph.quarantines_only_late_rows; }
 
-const SinkSpecPhysical& sink_of(const Graph& graph) {
-  const std::optional<SinkSpecPhysical>& sink = result_sink(graph).sink;
-  RS_CHECK(sink.has_value(), "a job has a result");
-  return *sink;
+struct ComparedSink {
+  std::string id;  // That of its branch, or empty for the job's last sink.
+  uint32_t group = 0;
+  const SinkSpecPhysical* spec = nullptr;
+};
+
+std::vector<ComparedSink> sinks_of(const ComparedJob& job) {
+  std::vector<ComparedSink> sinks;
+  for (const std::string& id : job.identity.branches)
+    if (is_sink_branch(id)) sinks.push_back({id});
+  sinks.emplace_back();
+  const std::vector<TaskId> starts = group_starts(job.graph);
+  size_t next = 0;
+  for (uint32_t group = 0; group < starts.size(); ++group) {
+    const std::optional<SinkSpecPhysical>& sink = job.graph.tasks[starts[group].value].sink;
+    if (!sink || sink->refused) continue;
+    sinks.at(next).group = group;
+    sinks[next++].spec = &*sink;
+  }
+  RS_CHECK(next == sinks.size(), "each sink has its tasks");
+  return sinks;
 }
 
-Status check_same_form(const Graph& before, const Graph& after) {
-  if (table_form(before) != table_form(after))
-    return update_refused("the columns or the format of the source would be read differently");
-  if (sink_of(before).header != sink_of(after).header)
-    return update_refused("the columns of the output cannot change, because it has only one header");
-  if ((sink_of(before).mode == SinkMode::kFinal) != (sink_of(after).mode == SinkMode::kFinal))
-    return update_refused("the output cannot switch between final values and appended lines");
-  if (quarantine_group(before) && !quarantine_group(after)) return update_refused("the quarantine cannot be removed");
+Status check_same_sink(const ComparedSink& before, const ComparedSink& after) {
+  const std::string output = before.id.empty() ? "the output" : "`" + before.id + "`";
+  if (before.spec->header != after.spec->header)
+    return update_refused("the columns of " + output + " cannot change, because it has only one header");
+  if ((before.spec->mode == SinkMode::kFinal) != (after.spec->mode == SinkMode::kFinal))
+    return update_refused(output + " cannot switch between final values and appended lines");
   return Ok();
+}
+
+// Fills in the groups of the sinks, and lists those that are added or removed.
+Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChange* change) {
+  const std::vector<ComparedSink> old_sinks = sinks_of(before), sinks = sinks_of(after);
+  for (const ComparedSink& old : old_sinks) {
+    if (std::ranges::count(sinks, old.id, &ComparedSink::id) > 0) continue;
+    const auto same_output = [&](const ComparedSink& sink) {
+      return sink.spec->path == old.spec->path && sink.spec->connector == old.spec->connector;
+    };
+    if (const auto other = std::ranges::find_if(sinks, same_output); other != sinks.end())
+      return update_refused(absl::StrCat("the sink cannot change from `", old.id, "` to `", other->id, "`"));
+    const bool is_written =
+        old.spec->mode != SinkMode::kFinal &&
+        (old.spec->parquet.empty() || !old.spec->partitioning.empty() || old.spec->mode == SinkMode::kToken);
+    change->lines.push_back(
+        absl::StrCat("remove the sink `", old.id,
+                     is_written ? "`; its output stays as it is" : "`; its output will not be written"));
+  }
+  for (const ComparedSink& sink : sinks) {
+    const auto old = std::ranges::find(old_sinks, sink.id, &ComparedSink::id);
+    if (old == old_sinks.end()) {
+      change->lines.push_back("add the sink `" + sink.id + "`, which gets only the rows from now on");
+      continue;
+    }
+    RS_RETURN_IF_ERROR(check_same_sink(*old, sink));
+    change->groups[sink.group] = old->group;
+  }
+  if (quarantine_group(before.graph) && !quarantine_group(after.graph))
+    return update_refused("the quarantine cannot be removed");
+  if (const std::optional<uint32_t> group = quarantine_group(after.graph))
+    change->groups[*group] = quarantine_group(before.graph);
+  return Ok();
+}
+
+std::string replacement_text(const Stage& old, const Stage& stage) {
+  if (old.text == stage.text) return "reload " + stage.text;
+  const std::string text =
+      absl::StrCat("replace ", old.text, " with ", stage.text, stage.stateful ? ", which keeps its state" : "");
+  const std::vector<std::string> added =
+      extends(old, stage) ? added_results(old, stage).value().value() : std::vector<std::string>();
+  return added.empty()
+             ? text
+             : absl::StrCat(text, "; ", absl::StrJoin(added, ", "), added.size() == 1 ? " starts" : " start", " empty");
 }
 
 void list_stages(const Stages& before, const Stages& after, const Matches& matches, std::vector<std::string>* lines) {
   for (size_t i = 0; i < before.size(); ++i)
-    if (!is_continued(i, matches)) lines->push_back("remove " + before[i].text);
+    if (!is_continued(i, matches) && !before[i].identity->is_tee())
+      lines->push_back("remove " + before[i].text + (before[i].stateful ? ", and discard its state" : ""));
   for (size_t j = 0; j < after.size(); ++j) {
     const Stage& stage = after[j];
     const std::optional<size_t> match = matches[j];
     if (!match) {
-      lines->push_back(absl::StrCat("add ", stage.text, " after ", j == 0 ? "the source" : after[j - 1].text));
+      if (!stage.identity->is_tee())
+        lines->push_back(absl::StrCat("add ", stage.text, " after ", stage.follows,
+                                      stage.stateful ? "; its state starts empty" : ""));
       continue;
     }
     const Stage& old = before[*match];
-    if (!same_command(old, stage) || old.identity->argv != stage.identity->argv) {
-      lines->push_back(old.text == stage.text ? "reload " + stage.text
-                                              : absl::StrCat("replace ", old.text, " with ", stage.text,
-                                                             stage.stateful ? ", which keeps its state" : ""));
-    }
+    if (!same_command(old, stage) || old.identity->argv != stage.identity->argv)
+      lines->push_back(replacement_text(old, stage));
     if (old.tasks != stage.tasks && (old.head != nullptr || stage.head != nullptr))
       lines->push_back(absl::StrCat("change the tasks of ", stage.text, " from ", old.tasks, " to ", stage.tasks));
   }
@@ -309,9 +427,13 @@ Status update_refused(const std::string& why) {
 }
 
 Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
+  const auto text_of = [](std::vector<std::string> sources) {
+    std::ranges::replace(sources, "join", "and");  // That word precedes each further source.
+    return absl::StrJoin(sources, " ");
+  };
   if (before.sources != after.sources)
-    return update_refused(absl::StrCat("the source cannot change from `", absl::StrJoin(before.sources, " "), "` to `",
-                                       absl::StrJoin(after.sources, " "), "`"));
+    return update_refused(absl::StrCat("the source cannot change from `", text_of(before.sources), "` to `",
+                                       text_of(after.sources), "`"));
   if (before.sink != after.sink)
     return update_refused(absl::StrCat("the sink cannot change from `", before.sink, "` to `", after.sink, "`"));
   return Ok();
@@ -322,23 +444,32 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
   JobChange change{.stages = match_stages(old_stages, new_stages)};
-  RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages));
+  RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages, after.identity));
   RS_RETURN_IF_ERROR(check_time_is_kept(before, old_stages, after, new_stages, change.stages));
-  RS_RETURN_IF_ERROR(check_same_form(before.graph, after.graph));
-  list_stages(old_stages, new_stages, change.stages, &change.lines);
-  list_limits(before.graph, after.graph, &change.lines);
-
+  if (table_form(before.graph) != table_form(after.graph))
+    return update_refused("the columns or the format of the source would be read differently");
   change.groups.resize(group_starts(after.graph).size());
   RS_CHECK(change.groups.size() >= 2, "a job has sources and sinks");
   change.groups.front() = 0;
-  for (const bool quarantine : {false, true})
-    if (const std::optional<uint32_t> group = sink_group(after.graph, quarantine))
-      change.groups[*group] = sink_group(before.graph, quarantine);
+  RS_RETURN_IF_ERROR(match_sinks(before, after, &change));
+  list_stages(old_stages, new_stages, change.stages, &change.lines);
+  const auto links = [](const JobIdentity& job) {
+    std::vector<std::tuple<uint32_t, uint32_t, uint32_t>> places;
+    for (const StageIdentity& stage : job.stages) places.emplace_back(stage.input, stage.branch, stage.other_branch);
+    return std::pair(places, job.branches);
+  };
+  if (change.lines.empty() && links(before.identity) != links(after.identity))
+    change.lines.emplace_back("move a branch");
+  list_limits(before.graph, after.graph, &change.lines);
   for (size_t j = 0; j < new_stages.size(); ++j) {
     const std::optional<size_t> match = change.stages[j];
     if (match && (new_stages[j].stateful || new_stages[j].has_clock()) && !broken(Variant::kUpdateForgetsState))
       change.groups[new_stages[j].group] = old_stages[*match].group;
   }
+  for (const Stage& stage : new_stages)
+    if (stage.stateful && !keeps_time_senders(before.graph, after.graph, change.groups, stage.group))
+      return update_refused(stage.text +
+                            " has state that depends on its watermark, so that cannot come from another place");
   return change;
 }
 
@@ -348,7 +479,21 @@ std::vector<uint32_t> stage_sizes(const Graph& graph) {
   return sizes;
 }
 
+std::optional<Graph> without_removed_programs(const ComparedJob& before, const ComparedJob& after) {
+  std::optional<Graph> graph;
+  for (const Stage& stage : stages_of(before)) {
+    if (stage.identity->branch == 0 || std::ranges::count(after.identity.branches, stage.pipeline) > 0) continue;
+    if (!stage.is_program() || stage.stateful || stage.head->program->whole_input) continue;
+    if (!graph) graph = before.graph;
+    const uint32_t first = group_starts(*graph)[stage.group].value;
+    for (TaskSpec& task : std::span(graph->tasks).subspan(first, stage.tasks))
+      task.program = {.argv = {"sed", "d"}, .stage = task.stages[0]};
+  }
+  return graph;
+}
+
 std::optional<Graph> with_replaced_program(const ComparedJob& before, const ComparedJob& after) {
+  if (before.identity.branches != after.identity.branches) return std::nullopt;
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
   const auto [lost, next] = std::ranges::mismatch(old_stages, new_stages, same_command);
   if (lost == old_stages.end() || !lost->is_program()) return std::nullopt;
@@ -363,7 +508,7 @@ std::optional<Graph> with_replaced_program(const ComparedJob& before, const Comp
     program = next->head->program.value_or(program);
   }
   Graph graph = before.graph;
-  const uint32_t first = group_starts(graph)[lost->group];
+  const uint32_t first = group_starts(graph)[lost->group].value;
   for (uint32_t i = 0; i < lost->tasks; ++i) {
     graph.tasks[first + i].stages[0] = program.stage;
     graph.tasks[first + i].program = program;

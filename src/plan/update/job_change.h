@@ -27,7 +27,7 @@ struct JobChange {
 
 // Fails with kUpdateRefused, which names the difference, if the positions or the state would lose their meaning.
 StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after);
-// The part of compare_jobs() that needs no plans: the source and the sink must be the same.
+// The part of compare_jobs() that needs no plans: the sources and the last sink must be the same.
 Status check_same_ends(const JobIdentity& before, const JobIdentity& after);
 Status update_refused(const std::string& why);
 
@@ -38,4 +38,7 @@ std::vector<uint32_t> stage_sizes(const Graph& graph);
 // graph treats each line exactly as the new job does, so it can finish the recorded epochs on which the old program
 // fails. Returns nothing if the stages differ in any other way.
 std::optional<Graph> with_replaced_program(const ComparedJob& before, const ComparedJob& after);
+// Returns the old graph, in which the programs of the branches that `after` removes drop all lines. A failing branch
+// can then be removed. Returns nothing if there is no such program.
+std::optional<Graph> without_removed_programs(const ComparedJob& before, const ComparedJob& after);
 }  // namespace rs

@@ -68,6 +68,22 @@ TEST(JobChange, BothInputsOfAJoinMayChangeWhileItStoresTheSameColumns) {
   EXPECT_TRUE(outcome(before, planned("parse json | select k")).starts_with("refused: the source cannot change"));
 }
 
+TEST(JobChange, AStageWithStateKeepsItsInputs) {
+  const std::string window = "window 1m on t delay=1s | count", second = "union (file:b | parse json)";
+  const std::string branch = "tee (" + window + " > file:w)", twice = "tee (> result:r) | union result:r";
+  const std::string refusal = "refused: `count` has state, so the sources and results that reach it cannot change";
+  const auto change = [](const std::string& before, const std::string& after) {
+    return outcome("parse json | " + before, "parse json | " + after);
+  };
+  EXPECT_EQ(change(branch + " | " + second, second + " | " + branch), refusal);
+  EXPECT_EQ(change(window, twice + " | " + window), refusal);
+  EXPECT_EQ(change(twice + " | " + window, window), refusal);
+  EXPECT_TRUE(change("tee (top 3 t > file:w) | " + second, "union (file:b | parse json | tee (top 3 t > file:w))")
+                  .ends_with("reach it cannot change"));
+  EXPECT_EQ(change("dedup a | " + branch + " | dedup b", "dedup a | dedup b | " + branch).substr(0, 9), "refused: ");
+  EXPECT_EQ(change(branch + " | where a > 1", "where a > 1 | " + branch), "move a branch");
+}
+
 TEST(JobChange, StatelessStepsBeforeRowStateMayChange) {
   EXPECT_EQ(outcome("parse json | by a | stats sum(b)", "parse json | where b > 1 | by a | stats sum(b)"),
             "add `where b > 1` after `parse json`");
@@ -120,9 +136,12 @@ TEST(JobChange, RefusesWhatWouldMakeTheStateMeaningless) {
             "refused: the key of `count` cannot change from the whole line after `cut -f1` to the whole line after "
             "`cut -f2`");
   EXPECT_EQ(outcome("by 1 | sum 2", "by 1 | sum 3"), "refused: `sum 2` has state, so it cannot be replaced by `sum 3`");
-  EXPECT_EQ(outcome("count", "grep a"), "refused: `count` has state, so it cannot be removed or lose its key");
+  EXPECT_EQ(outcome("count", "grep a"), "refused: the output cannot switch between final values and appended lines");
   EXPECT_TRUE(outcome("count | distinct", "distinct | count").ends_with("cannot be moved"));
-  EXPECT_TRUE(outcome("count", "count | top 3").starts_with("refused: `top 3` cannot be added"));
+  EXPECT_EQ(outcome("count", "count | top 3"), "add `top 3` after `count`; its state starts empty");
+  EXPECT_EQ(outcome("count | top 3", "count"), "remove `top 3`, and discard its state");
+  EXPECT_EQ(outcome("parse json | stats n=count()", "parse json | stats sum(a), n=count()"),
+            "refused: `stats n=count()` has state, so it must keep count() in its place, and new aggregates go last");
   EXPECT_EQ(outcome(planned("count"), planned("count", {.emit_changes = true})),
             "refused: `count` cannot switch between final values and --emit changes");
   EXPECT_EQ(outcome(planned("count", {.quarantine = "/q"}), planned("count")),

@@ -1,6 +1,7 @@
 #include "plan/update/time_change.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/check.h"
 #include "operators/join/join.h"
@@ -15,7 +16,7 @@ namespace {
 struct WatermarkOrigin {
   bool has_clock = false, in_source = false;
   int64_t hold_back_micros = 0;
-  bool operator==(const WatermarkOrigin&) const = default;
+  auto operator<=>(const WatermarkOrigin&) const = default;
 };
 
 WatermarkOrigin origin_of(const Graph& graph, ChannelId channel) {
@@ -52,8 +53,14 @@ std::vector<std::string> without_time_options(std::vector<std::string> argv) {
 
 Status check_same_time(const ComparedTask& before, const ComparedTask& after, const std::string& text) {
   const TaskSpec &old_task = before.task, &new_task = after.task;
-  if (origin_of(before.graph, old_task.in.front()) != origin_of(after.graph, new_task.in.front()) ||
-      origin_of(before.graph, old_task.in.back()) != origin_of(after.graph, new_task.in.back()))
+  const auto origins = [](const ComparedTask& of) {
+    std::set<std::pair<bool, WatermarkOrigin>>
+        all;  // By the side of a join. A rescale reorders the channels of a union.
+    for (size_t i = 0; i < of.task.in.size(); ++i)
+      all.emplace(i < of.task.right_from, origin_of(of.graph, of.task.in[i]));
+    return all;
+  };
+  if (origins(before) != origins(after))
     return update_refused(text + " has state that depends on its watermark, so that cannot come from another place");
   if (!old_task.fold || !new_task.fold) return Ok();
   const TimedSpec *old_time = options_of<TimedSpec>(*old_task.fold), *new_time = options_of<TimedSpec>(*new_task.fold);

@@ -20,11 +20,14 @@ class InputWatch final : public TaskObserver {
   // it can include an epoch that never becomes durable.
   std::vector<InputText> read_by(const std::string& job, std::vector<InputText> inputs) const;
 
+  using Epochs = std::map<Epoch, std::vector<Split>>;
+  Epochs epochs_of(const std::string& job) const { return jobs_.contains(job) ? jobs_.at(job).epochs : Epochs(); }
+
  private:
   struct Job {
     Graph graph;
     Incarnation pacer;  // The newest one that has appended an epoch. It has fenced the older ones.
-    std::map<Epoch, std::vector<Split>> epochs;
+    Epochs epochs;
   };
   std::map<std::string, Job> jobs_;
 };

@@ -17,7 +17,6 @@ namespace {
 using Coverage = VersionedResult::Coverage;
 using Fold = VersionedJob::Fold;
 
-constexpr const char* kOwnedOutput = "owned";
 constexpr int64_t kOwnerPauseNs = 200 * kMillisecond;
 constexpr int64_t kLongestStopNs = kSecond;
 
@@ -204,8 +203,8 @@ void JobOwner::look() {
   if (phase_ == Phase::kChecked) return look_for_files();
   if (phase_ == Phase::kEnded) {
     busy_ = true;
-    return read(output_, "", [this](const std::string& output) {
-      read({storage::Target::Kind::kFile, quarantine_name(record_->id)}, "",
+    return read(output_, [this](const std::string& output) {
+      read({storage::Target::Kind::kFile, quarantine_name(record_->id)},
            [this, output](const std::string& quarantine) { check_result(output, quarantine); });
     });
   }
@@ -273,7 +272,7 @@ void JobOwner::update(const std::string& text, bool compatible) {
 void JobOwner::finish_endless() {
   if (!std::exchange(last_line_sent_, true)) return feeds_.front().extend(job_.lines.back() + "\n");
   busy_ = true;
-  read(output_, "", [this](const std::string& output) {
+  read(output_, [this](const std::string& output) {
     busy_ = false;
     last_answer_ = "its output has not caught up";
     next_ns_ = world_.clock.now_ns() + kOwnerPauseNs;
@@ -375,19 +374,10 @@ void JobOwner::order(JobOrder order, const Answered& answered) {
   });
 }
 
-// A file that does not exist counts as empty.
-void JobOwner::read(const storage::Target& target, const std::string& so_far,
-                    const std::function<void(std::string)>& done) {
-  const auto next = [=, this](const StatusOr<storage::Reply>& reply) {
-    if (!reply.ok())
-      return absl::IsNotFound(reply.status()) ? done("") : breach(Invariant::kResult, reply.status().ToString());
-    if (const auto* info = std::get_if<storage::Info>(&*reply))
-      return read({target.kind, target.name, info->id}, "", done);
-    const std::string& more = std::get<storage::Bytes>(*reply).text;
-    more.empty() ? done(so_far) : read(target, so_far + more, done);
-  };
-  if (target.id == Uuid()) return storage_.insist(storage::Stat{target}, next);
-  storage_.insist(storage::Read{target, so_far.size(), storage::kMaxTextBytes}, next);
+void JobOwner::read(const storage::Target& target, const std::function<void(std::string)>& done) {
+  storage_.read_all(target, [this, done](const StatusOr<std::string>& text) {
+    text.ok() ? done(*text) : breach(Invariant::kResult, text.status().ToString());
+  });
 }
 
 void JobOwner::wait_up_to(int64_t ns) {

@@ -19,7 +19,8 @@
 #include "sim/weather.h"
 
 namespace rs::sim {
-bool is_owned(const JobRecord& record);  // True for the job of a JobOwner.
+constexpr const char* kOwnedOutput = "owned";
+bool is_owned(const JobRecord& record);  // True for the job of a JobOwner or a BranchingOwner.
 
 class JobOwner {
  public:
@@ -61,7 +62,7 @@ class JobOwner {
 
   // Until the answer has come, look() does nothing else.
   void order(JobOrder order, const Answered& answered);
-  void read(const storage::Target& target, const std::string& so_far, const std::function<void(std::string)>& done);
+  void read(const storage::Target& target, const std::function<void(std::string)>& done);
   void wait_up_to(int64_t ns);
   void breach(Invariant invariant, const std::string& what);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/time.h"
 #include "sim/faulty_operators.h"
+#include "sim/jobs/branching_owner.h"
 #include "sim/jobs/job_clients.h"
 #include "sim/jobs/job_faults.h"
 #include "sim/jobs/job_owner.h"
@@ -49,11 +50,13 @@ class JobsRun {
       verdict_.breach(Invariant::kEnds, "the cluster does not form");
     prepare_feeds();
     prepare_owner();
+    prepare_branching();
     if (over()) return outcome();
     const auto weather_ns = static_cast<int64_t>(knob("weather_s")) * kSecond;
     for (RandomJob& job : jobs_)
       clients_.submit(std::move(job), static_cast<int64_t>(knobs_.below(static_cast<uint64_t>(weather_ns / 2))));
     if (owner_) owner_->begin();
+    if (branching_) branching_->begin();
     make_weather();
     faults_.begin(weather_ns);
     run(weather_ns, [] { return false; });
@@ -81,6 +84,7 @@ class JobsRun {
     out.counts["jobs that were drained early"] = clients_.drained_early();
     out.counts["lines quarantined"] = clients_.quarantined();
     if (owner_) out.counts.insert(owner_->counts().begin(), owner_->counts().end());
+    if (branching_) out.counts.insert(branching_->counts().begin(), branching_->counts().end());
     return out;
   }
   Verdict& verdict() { return verdict_; }
@@ -120,7 +124,9 @@ class JobsRun {
     cluster_.meta().faults.late = static_cast<double>(knob("meta_late")) / 100;
   }
 
-  std::string waits_for() const { return clients_.waits_for() + (owner_ ? owner_->waits_for() : ""); }
+  std::string waits_for() const {
+    return clients_.waits_for() + (owner_ ? owner_->waits_for() : "") + (branching_ ? branching_->waits_for() : "");
+  }
   bool all_ended() { return cluster_.tasks().living().empty() && waits_for().empty(); }
 
   bool all_alive() {
@@ -241,6 +247,14 @@ class JobsRun {
       verdict_.breach(Invariant::kEnds, "the inputs can't be created");
   }
 
+  void prepare_branching() {
+    if (workload_.knob("branching").high == 0 || over()) return;
+    BranchingOwner& owner = branching_.emplace(workload_, &world_, &cluster_, input_watch_, &verdict_);
+    cluster_.tasks().observers.push_back(&owner);
+    if (!run(kFormsNs, [&owner] { return owner.is_prepared(); }) && !over())
+      verdict_.breach(Invariant::kEnds, "the inputs can't be created");
+  }
+
   const Weather workload_;
   io::SimWorld world_;
   io::SimRandom knobs_;
@@ -255,6 +269,7 @@ class JobsRun {
   std::optional<StreamPort> port_;
   std::deque<Feed> feeds_;
   std::optional<JobOwner> owner_;
+  std::optional<BranchingOwner> branching_;
   bool finished_ = false;
 
   // true: it came about in time.
@@ -270,6 +285,7 @@ class JobsRun {
       next_look_ns = world_.clock.now_ns() + kLookNs;
       clients_.look();
       if (owner_) owner_->look();
+      if (branching_) branching_->look();
       if (until()) return true;
     }
     return false;

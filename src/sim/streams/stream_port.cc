@@ -52,4 +52,17 @@ void StreamPort::insist(const storage::Request& request, const storage::Service:
     later(static_cast<int64_t>(random_.between(5, 200)) * kMillisecond, [=, this] { insist(request, done); });
   });
 }
+
+void StreamPort::read_all(const storage::Target& target, const std::function<void(const StatusOr<std::string>&)>& done,
+                          const std::string& so_far) {
+  const auto next = [=, this](const StatusOr<storage::Reply>& reply) {
+    if (!reply.ok()) return absl::IsNotFound(reply.status()) ? done("") : done(reply.status());
+    if (const auto* info = std::get_if<storage::Info>(&*reply))
+      return read_all({target.kind, target.name, info->id}, done);
+    const std::string& more = std::get<storage::Bytes>(*reply).text;
+    more.empty() ? done(so_far) : read_all(target, done, so_far + more);
+  };
+  if (target.id == Uuid()) return insist(storage::Stat{target}, next);
+  insist(storage::Read{target, so_far.size(), storage::kMaxTextBytes}, next);
+}
 }  // namespace rs::sim

@@ -18,6 +18,9 @@ class StreamPort {
   void send(storage::Request request, storage::Service::Done done);
   // Repeats the request until its outcome is not a transient error.
   void insist(const storage::Request& request, const storage::Service::Done& done);
+  // Reads a file or a stream to its end, and gives `done` that text after `so_far`. One that does not exist is empty.
+  void read_all(const storage::Target& target, const std::function<void(const StatusOr<std::string>&)>& done,
+                const std::string& so_far = "");
   void later(int64_t ns, std::function<void()> event);
 
  private:

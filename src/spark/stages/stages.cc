@@ -124,7 +124,7 @@ class StageTranslator {
     if (node.kind == LogicalNode::Kind::kSink) return;
     const Verb* verb = node.on_rows ? node.verb.get() : nullptr;
     if (const auto* join = dynamic_cast<const JoinVerb*>(verb)) {
-      actions_.push_back({index, node.stage.joins, join->inputs[kRightSide].get(), false, kRightSide});
+      actions_.push_back({index, node.stage.other_input, join->inputs[kRightSide].get(), false, kRightSide});
       verb = join->inputs[kLeftSide].get();
     }
     actions_.push_back({index, input, verb, true});
@@ -215,12 +215,12 @@ class StageTranslator {
   }
 
   bool key_is_used(size_t index) const {
-    for (const LogicalNode* later : plan_.later_stages(plan_.stage(index))) {
-      const VerbDescriptor* const verb = verb_of_stage(later->stage);
+    return plan_.on_any_path(plan_.stage(index), [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
+      if (later.is_sink()) return later.sink.scheme == "kafka";
+      const VerbDescriptor* const verb = verb_of_stage(later.stage);
       if (verb == nullptr || verb->type == VerbType::kSort) return false;
-      if (verb->traits.stateful) return true;
-    }
-    return job_.sink.scheme == "kafka";
+      return verb->traits.stateful ? std::optional(true) : std::nullopt;
+    });
   }
 
   Status perform(size_t number) {

@@ -1,11 +1,20 @@
-#include "engine/graph_fields.h"
+#include "engine/graph_check.h"
 
 #include <algorithm>
 
 namespace rs {
 namespace {
+bool is_fork_of_input(const TaskSpec& task, uint32_t fork, uint32_t input) {
+  return fork == 0 || (fork <= task.forks.size() && task.forks[fork - 1].input == input);
+}
+
 bool is_sound(const Graph& graph, uint32_t id) {
   const TaskSpec& task = graph.tasks[id];
+  if (task.number != 0 && (id == 0 || task.number != graph.tasks[id - 1].number + 1)) return false;
+  for (uint32_t earlier = 0; const Fork& fork : task.forks)
+    if (fork.input > task.joined_chains.size() || fork.from > earlier++ ||
+        !is_fork_of_input(task, fork.from, fork.input))
+      return false;
   const auto known = [&](ChannelId channel) { return channel.value < graph.channels.size(); };
   for (const ChannelId in : task.in)
     if (!known(in) || graph.channels[in.value].to != TaskId(id)) return false;
@@ -15,6 +24,7 @@ bool is_sound(const Graph& graph, uint32_t id) {
     if (output.clock && (!graph.has_watermarks || output.clock->delay_micros < 0 || output.clock->idle_micros < 0))
       return false;
     if (output.combine && output.routing != Routing::kHash) return false;
+    if (!is_fork_of_input(task, output.fork, output.input)) return false;
     for (const ChannelId out : output.channels)
       if (!known(out) || graph.channels[out.value].from != TaskId(id)) return false;
   }
@@ -36,7 +46,9 @@ bool is_sound(const Graph& graph, uint32_t id) {
 
 bool is_sound(const Graph& graph) {
   if (graph.sources.empty() || graph.window_epochs == 0 || graph.credit_bytes == 0) return false;
-  if (graph.joined.size() > kMaxJoinedInputs) return false;
+  if (graph.inputs() > kMaxInputs) return false;
+  const size_t groups = group_starts(graph).size();
+  if (std::ranges::any_of(graph.stage_groups, [groups](uint32_t group) { return group >= groups; })) return false;
   for (const TaskId source : graph.sources)
     if (source.value >= graph.tasks.size() || graph.tasks[source.value].kind != TaskKind::kSource) return false;
   for (const ChannelSpec& channel : graph.channels)

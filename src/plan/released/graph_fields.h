@@ -1,14 +1,10 @@
-// A job's graph as bytes (base/fields.h): part of what is kept of a submitted job (docs/formats/job.md). The engine
-// knows no verbs, so code that reads or writes a graph also includes operators/stored_form.h.
+// The positional layout in which releases up to 0.4.0 store the graph of a submitted job (docs/formats/job.md).
 #pragma once
 #include "base/fields.h"
 #include "engine/graph.h"
+#include "operators/stored_form.h"
 
 namespace rs {
-// A place for a stateful operator, which may be empty. It is stored differently from a step of a chain.
-struct StatefulSlot {
-  OperatorSpecPtr& spec;
-};
 
 template <class Fields>
 void fields_of(OutputSpec& output, Fields& f) {
@@ -51,7 +47,4 @@ void fields_of(Graph& graph, Fields& f) {
     graph.credit_bytes, graph.max_line_bytes, graph.read_line_bytes, graph.window_epochs);
 }
 
-// Do all ids of a graph that was read name something, and do tasks and channels agree on who speaks to whom? Whatever
-// runs a graph relies on it.
-bool is_sound(const Graph& graph);
 }  // namespace rs

@@ -1,0 +1,130 @@
+#include "plan/bind/bind_sink.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "operators/rows/rows.h"
+#include "plan/bind/partitioned_output.h"
+#include "plan/bind/sink_table.h"
+#include "plan/table/columns.h"
+#include "plan/table/ends.h"
+#include "plan/table/parquet_ends.h"
+
+namespace rs {
+namespace {
+class SinkBinder {
+ public:
+  SinkBinder(const JobSpec& job, const LogicalNode& last, const SinkRows& rows, LogicalNode* sink)
+      : job_(job), last_(last), rows_(rows), layout_(sink->layout), writer_(sink->verb) {}
+
+  Status finish() {
+    if (!job_.sink.partitions.empty() && !rows_.unknown) {
+      RS_ASSIGN_OR_RETURN(partition, plan_partition(job_, &builder()));
+      partition_ = std::move(partition);
+      layout_.partitioning = partitioning_of(job_, "");
+    }
+    if (job_.sink.json) return finish_json();
+    if (job_.sink.csv && !rows_.unknown) return finish_csv();
+    if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
+      layout_.separator = options->separator.value_or(',');
+    if (builder().is_csv() && builder().dialect().separator == '\t') {
+      const bool ends_with_aggregate = last_.verb != nullptr && last_.stage.type() == VerbType::kAggregate;
+      layout_.result = {.columns = builder().known_names(),
+                        .keys = ends_with_aggregate ? builder().facts.keys : 0,
+                        .quoted = builder().dialect().quote != '\0'};
+    }
+    flush_result(builder().line());
+    return Ok();
+  }
+
+ private:
+  RowBuilder& builder() { return *rows_.builder; }
+  bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
+  // A sink with the setting key= is told the key of its JSON rows, as the default.
+  bool sink_has_key() const {
+    return job_.sink.json && std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
+  }
+
+  // Ends the last program. The line of a partitioned sink begins with its partition.
+  void flush_result(rows::Slot line) { rows_.flush(partition_ ? with_partition(*partition_, line, &builder()) : line); }
+
+  Status finish_json() {
+    std::set<std::string_view> names;
+    for (const RowColumn& column : builder().columns())
+      if (!names.insert(column.name).second)
+        return make_error(ErrorId::kBadSink,
+                          absl::StrCat(sink_takes_rows() ? "a table needs distinct names" : "json: needs distinct keys",
+                                       ", but two columns are named `", column.name, "`"),
+                          {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
+    StatusOr<std::vector<std::string>> key = std::vector<std::string>();
+    if (sink_takes_rows() && !rows_.unknown) {
+      key = key_for_sink(last_.output, job_.sink, &builder());
+    } else if (sink_has_key() && !rows_.unknown) {
+      RowBuilder copy = builder();  // The rows stay as they are, and may have no key.
+      key = key_for_sink(last_.output, {}, &copy).value_or(*key);
+    }
+    RS_RETURN_IF_ERROR(key.status());
+    if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
+    if (sink_has_key()) layout_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    if (job_.sink.parquet) {
+      RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
+      layout_.parquet = std::move(options);
+    }
+    flush_result(builder().json());
+    if (const auto types = job_.sink.options.find("types"); types != job_.sink.options.end() && !job_.former_ends)
+      writer_ = check_parquet_types_verb({types->second, partition_.has_value()});
+    return Ok();
+  }
+
+  Status finish_csv() {
+    RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
+    if (builder().is_open())
+      return make_error(ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",
+                        {{"columns", names_text(builder().known_names())},
+                         {"next", "select the columns: ... | select A,B > csv:FILE"}});
+    if (builder().is_plain())
+      return make_error(ErrorId::kBadSink,
+                        "csv: writes a header, but " +
+                            (rows_.lost_at.empty() ? "plain lines have no columns"
+                                                   : "after `" + rows_.lost_at + "` the columns have no names"),
+                        {{"next", "use > file:PATH to write the lines unchanged, or name columns with `parse`"}});
+    RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
+    // Rows of CSV keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
+    const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
+    char kept = keeps_separator ? builder().dialect().separator : ',';
+    // A join has the dialect of its left input, and that of an aggregate's results is not the source's.
+    if (kept == '\t' && builder().joins() > 0 && !job_.former_ends && job_.source.table)
+      kept = job_.source.table->dialect.separator;
+    const char separator = options.separator.value_or(kept);
+    layout_.separator = separator;
+    const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
+    const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
+    layout_.columns = builder().known_names();
+    const WriteRows writer{dialect, separator, options.guards_formulas};
+    layout_.header = csv_header_of(job_, writer, layout_.columns);
+    std::vector<RowColumn> columns = builder().columns();
+    if (partition_) {
+      columns.insert(columns.begin(), *partition_);
+      layout_.partitioning = partitioning_of(job_, std::exchange(layout_.header, {}));
+    }
+    rows_.flush(is_record ? rows::kLineSlot : builder().write(rows::Write::Kind::kCsv, columns, dialect));
+    writer_ = csv_writer(job_, writer, layout_.columns);
+    return Ok();
+  }
+
+  const JobSpec& job_;
+  const LogicalNode& last_;
+  const SinkRows& rows_;
+  SinkLayout& layout_;
+  VerbPtr& writer_;
+  std::optional<RowColumn> partition_;  // Of a partitioned sink.
+};
+}  // namespace
+
+Status bind_sink_rows(const JobSpec& job, const LogicalNode& last, const SinkRows& rows, LogicalNode* sink) {
+  return SinkBinder(job, last, rows, sink).finish();
+}
+}  // namespace rs

@@ -1,0 +1,115 @@
+// Seeded random jobs with branches are written as text and as stored plans, and read back.
+#include "plan/stored/stored_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "plan/plan.h"
+#include "plan/syntax/job_file.h"
+#include "plan/syntax/job_text.h"
+#include "plan/update/identity.h"
+
+namespace rs {
+namespace {
+// Each stage follows " | ". *names counts the names that were given to sinks and results.
+std::string random_branches(std::mt19937* random, int depth, int* names) {
+  std::string text;
+  for (auto left = (*random)() % 4; left > 0; --left) {
+    const std::string name = absl::StrCat("n", ++*names);
+    const auto choice = (*random)() % (depth < 2 ? 7 : 3);
+    const std::string inner = choice < 3 ? "" : random_branches(random, depth + 1, names);
+    const std::string stages[] = {
+        "where (a != 'x | (y')",
+        "2x dedup a",
+        "window 1m on t delay=1s | by a | stats t=max(t)",
+        absl::StrCat("tee (identity", inner, " > json:hydfs:", name, ")"),
+        absl::StrCat("union (hydfs:", name, " | parse json", inner, ")"),
+        absl::StrCat("tee (> result:", name, ") | union (result:", name, inner, ")"),
+        absl::StrCat("tee (> result:", name, ") | join (result:", name, inner, ") as ", name, " on a | select a, t")};
+    absl::StrAppend(&text, " | ", stages[choice]);
+  }
+  return text;
+}
+
+JobSpec random_branching_job(uint32_t seed) {
+  std::mt19937 random(seed);
+  int names = 0;
+  JobSpec job = parse_job("hydfs:in | parse json" + random_branches(&random, 0, &names) + " > hydfs:out").value();
+  fix_parallelism(nullptr, 2, &job);
+  return job;
+}
+
+std::string stored_bytes_of(JobSpec job) {
+  job.describes_outputs = true;
+  const std::vector<InputFile> files = {{.path = "in"}};
+  ClusterOptions options{.tasks = 2, .output = "out", .late_rows = "late"};
+  options.joined.assign(job.joined.size(), {files});
+  const StatusOr<ClusterPlan> plan = plan_cluster_job(job, files, options);
+  EXPECT_TRUE(plan.ok()) << one_line(job) << ": " << plan.status();
+  return plan.ok() ? encode_plan({plan->graph, tappable_stages(job, *plan)}) : "";
+}
+
+TEST(StoredPlan, AJobKeepsItsIdentityAsALineAndAsAFile) {
+  const auto identity_text = [](JobSpec job) {
+    fix_parallelism(nullptr, 2, &job);
+    return identity_of(job, "/").text();
+  };
+  for (uint32_t seed = 0; seed < 300; ++seed) {
+    const JobSpec job = random_branching_job(seed);
+    const JobIdentity identity = identity_of(job, "/");
+    EXPECT_EQ(parse_identity(identity.text()).value(), identity) << identity.text();
+    EXPECT_EQ(identity_text(parse_job(one_line(job)).value()), identity.text());
+    EXPECT_EQ(identity_text(parse_job_file("job.yaml", job_file_text(job, {}).value()).job), identity.text());
+  }
+}
+
+TEST(StoredPlan, AChangedCharacterOfAJobIsAcceptedOrLocated) {
+  for (uint32_t seed = 0; seed < 3000; ++seed) {
+    std::mt19937 random(seed);
+    std::string text = one_line(random_branching_job(seed / 10));
+    text[random() % text.size()] = "()|> ':"[random() % 7];
+    const Status status = parse_job(text).status();
+    EXPECT_TRUE(status.ok() || report_of(status).row->exit_code == 2) << text;
+  }
+}
+
+TEST(StoredPlan, IsReadBackAndSurvivesDamage) {
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    const std::string bytes = stored_bytes_of(random_branching_job(seed));
+    ASSERT_EQ(encode_plan(decode_plan(bytes).value()), bytes) << seed;
+    std::mt19937 random(seed);
+    for (int attempt = 0; attempt < 20; ++attempt) {
+      std::string damaged = bytes;
+      damaged[random() % damaged.size()] = static_cast<char>(random());
+      const Status status = decode_plan(damaged).status();
+      EXPECT_TRUE(status.ok() || error_id(status) == ErrorId::kStateDamaged ||
+                  error_id(status) == ErrorId::kJournalFormat)
+          << status;
+    }
+  }
+}
+
+TEST(StoredPlan, AnUnknownFieldAsksForTheNewerVersion) {
+  const std::string bytes = stored_bytes_of(random_branching_job(1));
+  const std::string unknown_field = "\xf8\x07\x01", policy_field = "\x32\x03";  // Field 127 has the value 1.
+  for (const std::string& more : {unknown_field, policy_field + unknown_field})
+    EXPECT_EQ(error_id(decode_plan(bytes + more).status()), ErrorId::kJournalFormat);
+}
+
+TEST(StoredPlan, AStateRunsItsStoredTasksWithTheLimitsOfThisStart) {
+  const auto graph_of = [](const std::string& text, uint64_t max_line_bytes) {
+    const PlanOptions options{.state = true, .max_line_bytes = max_line_bytes};
+    return plan_job(parse_job(text).value(), {{.path = "/in"}}, options).value().segments.at(0);
+  };
+  const Graph stored = graph_of("file:in | 3x count > file:out", 1000);
+  Graph later = graph_of("file:in | grep x | 1x count > file:out", 2000);
+  use_stored_tasks(decode_plan(encode_plan({stored})).value().graph, &later);
+  EXPECT_EQ(later.tasks.size(), stored.tasks.size());
+  EXPECT_TRUE(later.tasks[0].chain.empty());
+  EXPECT_EQ(later.max_line_bytes, 2000U);
+}
+}  // namespace
+}  // namespace rs
