@@ -4,7 +4,7 @@ import functools
 import os
 
 from real_cluster import Cluster
-from rerun_job import JOB_FILE, NEEDS_WHOLE_INPUT, check_success
+from rerun_job import JOB_FILE, NEEDS_WHOLE_INPUT, LeftOut, check_success
 
 ONLY_OF_RUN = ["--no-chain", "--temp-dir", "--grace", "--on-error"]
 # Every command of a test has these variables. Any others were set for the job, and are sent with it.
@@ -18,6 +18,8 @@ def rerun_on_cluster(cluster, job):
         options += [f"--env={name}" for name in sorted(set(space.environment) - set(os.environ) - OF_THE_RUNNER)]
         options += ["--env=PATH"] * job.has_programs()  # A test may have added a directory for its programs.
         done = space.rainstorm("submit", "-q", "--cluster", cluster.folder, *options, JOB_FILE)
+        if b"a branch of a cluster job cannot write the local file" in done.stderr:
+            raise LeftOut("refused: a branch writes a local file")
         check_success(done, *NEEDS_WHOLE_INPUT)
         job.compare(done.stdout)
     return "in order" if job.is_ordered else "in any order"
