@@ -25,7 +25,10 @@ class Topics:
         self.plain = None
 
     def producer(self, **settings):
-        producer = self.kafka.Producer(self.server.client_settings(linger_ms=0, enable_idempotence=True, **settings))
+        """Sends one request at a time. A broker that is still opening a new partition can refuse the first batch
+        and accept the second, and then the first is reported as delivered although the topic never holds it."""
+        producer = self.kafka.Producer(self.server.client_settings(
+            linger_ms=0, enable_idempotence=True, max_in_flight=1, **settings))
         producer.list_topics(timeout=PATIENCE_S)
         if "transactional_id" in settings:
             producer.init_transactions(PATIENCE_S)
