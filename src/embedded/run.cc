@@ -304,8 +304,9 @@ class EmbeddedRun {
       record_.quarantine_added = !record_.keeps_late_rows;
     }
     RS_RETURN_IF_ERROR(check_same_options());
-    if (!finished_ && !record_.former_ends && !record_.quarantine.empty())
-      RS_RETURN_IF_ERROR(check_same_parquet_types(site_.job.sink, record_.line));
+    const Status same_types = check_same_parquet_types(site_.job, record_.line, updates_);
+    if (!finished_ && !record_.former_ends && !record_.quarantine.empty()) RS_RETURN_IF_ERROR(same_types);
+    has_new_types_ = !updates_ && !same_types.ok();
     return inputs_.compare_with_record();
   }
 
@@ -541,7 +542,8 @@ class EmbeddedRun {
     other.joined = recognized.joined;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
-    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ ? fixed_ : site_.job, plan_options(), record_.plan));
+    RS_ASSIGN_OR_RETURN(planned,
+                        plan_with(state_ ? fixed_ : site_.job, plan_options(), has_new_types_ ? "" : record_.plan));
     plan_ = std::move(planned);
     return check_further_quarantines();
   }
@@ -729,6 +731,7 @@ class EmbeddedRun {
   bool updates_ = false;             // It is an update, and not only a rescale.
   bool draining_ = false;            // The old plan runs without new input.
   bool settled_ = false;             // The drain is complete.
+  bool has_new_types_ = false;       // The stored plan checks other types= of a Parquet sink than the command has.
   bool describes_ = false;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;

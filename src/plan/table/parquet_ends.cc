@@ -115,13 +115,19 @@ StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Direc
                     {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
 }
 
-Status check_same_parquet_types(const SinkSpec& sink, const std::string& line) {
+Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update) {
   const StatusOr<JobSpec> recorded = parse_job(line);
-  if (!sink.parquet || !recorded.ok() || declared_types(recorded->sink) == declared_types(sink)) return Ok();
-  const std::string types = declared_types(recorded->sink);
-  return make_error(ErrorId::kJobChanged, "with a quarantine, types= must be as when the state was created",
-                    {{"next", (types.empty() ? "omit it" : "use " + quote_word("types=" + types)) +
-                                  ", or add --fresh to discard the state and its output"}});
+  if (!recorded.ok()) return Ok();
+  for (const uint32_t branch : job.sinks()) {
+    const bool is_compared = branch == 0 || (!is_update && branch <= recorded->branches.size());
+    if (!is_compared || !job.sink_of(branch).parquet) continue;
+    const std::string types = declared_types(recorded->sink_of(branch));
+    if (types == declared_types(job.sink_of(branch))) continue;
+    return make_error(ErrorId::kJobChanged, "with a quarantine, types= must be as when the state was created",
+                      {{"next", (types.empty() ? "omit it" : "use " + quote_word("types=" + types)) +
+                                    ", or add --fresh to discard the state and its output"}});
+  }
+  return Ok();
 }
 
 std::span<const std::string_view> parquet_option_names() {

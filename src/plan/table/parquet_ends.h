@@ -21,8 +21,8 @@ Status check_parquet_sink(const SinkSpec& sink);
 StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files);
 
 // The types decide which rows a quarantine gets, so they must not change once a state has one. `line` is the state's
-// job. Errors: kJobChanged.
-Status check_same_parquet_types(const SinkSpec& sink, const std::string& line);
+// job. An update may add and remove branches, so then only the last sink is compared. Errors: kJobChanged.
+Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update);
 
 // Gives open rows the columns of the job's Parquet source, so that a csv: sink can write them.
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);
