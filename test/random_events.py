@@ -98,14 +98,16 @@ class Case:
         # With a zone, a tick is an hour, and no border falls into an hour that is repeated.
         step = self.span(6, 12, 24, 24) if self.zone else self.span(1, 2, 5, 10, 30)
         size = self.pick.choice([step, step, 2 * step, 5 * step, step + self.span(6, 12)])
+        offset = self.pick.choice([0, 0, 1]) * (4 * HOUR if self.zone else self.pick.choice([-1, 1, 3]) * step / 5)
         zone, first = ZoneInfo(self.zone or "UTC"), (self.start - 2 * TICKS * self.tick - EPOCH) // step
 
         def instant(wall: datetime) -> datetime:
             return wall.replace(tzinfo=zone).astimezone(timezone.utc).replace(tzinfo=None)
 
-        starts = (EPOCH + number * step for number in range(first, first + 5 * TICKS * self.tick // step))
+        starts = (EPOCH + offset + number * step for number in range(first, first + 5 * TICKS * self.tick // step))
         self.windows.append([(instant(start), instant(start + size)) for start in starts])
         self.stages.append(f"window {spelled(size)}{f' every {spelled(step)}' * (step != size)} on {on}"
+                           f"{f' offset={spelled(offset)}' * bool(offset)}"
                            f"{self.delay_option() * (not self.stages)}{f' zone={self.zone}' * bool(self.zone)}")
         return f"w{len(self.windows) - 1}"
 

@@ -5,6 +5,7 @@
 namespace rs {
 inline constexpr HelpPage kTimePage = {"time", "windows, joins, event time and late rows",
                                        R"page(  window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m|off] [zone=UTC]
+         [offset=5h]
   window session GAP [on TIME] [delay=5s] [idle=1m|off]
 
 `window` applies to the next stats, count, sum, avg, min, max, distinct, top or
@@ -15,6 +16,7 @@ window_start`. Without `by`, count is the number of rows in the window.
 
 SIZE is a duration such as 10s, 5m, 1h, 1d or 1w, or months: 1mo, 1y. With
 `every`, windows overlap. With zone=Europe/Oslo, days begin at local midnight.
+offset= moves the borders: the days of `window 1d offset=5h` begin at 05:00.
 A session ends when its key has had no row for GAP. TIME is a column, or an
 expression in parentheses; without `on`, rows have the time of their arrival.
 

@@ -52,6 +52,28 @@ SubmittedJob job_with_join() {
           .planned_text = line};
 }
 
+TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedRelease7) {
+  const auto needs = [](const std::string& stages) {
+    const JobSpec spec = parse_job("hydfs:a | parse json | " + stages + " > hydfs:out").value();
+    ClusterOptions options{.output = "out"};
+    options.joined.resize(spec.joined.size());
+    ClusterPlan plan = plan_cluster_job(spec, {}, options).value();
+    SubmittedJob job{.id = "j1",
+                     .graph = std::move(plan.graph),
+                     .processes = std::move(plan.processes),
+                     .outputs = {{"out", Uuid{3, 4}, 5}}};
+    job.is_numbered = needs_release_7(job);
+    const StatusOr<SubmittedJob> read = decode_job(encode_job(job));
+    EXPECT_TRUE(read.ok() && encode_job(*read) == encode_job(job)) << stages << ": " << read.status();
+    return job.is_numbered;
+  };
+  const std::string join = " | join (hydfs:b | parse json) on k";
+  EXPECT_FALSE(needs("window 1h on t offset=0s | stats arg_max(x, t)"));
+  EXPECT_FALSE(needs("window 1h on t" + join));
+  EXPECT_TRUE(needs("window 1h on t offset=5m | count"));
+  EXPECT_TRUE(needs("window 1h on t offset=5m" + join));
+}
+
 TEST(SubmittedJob, OnlyAJobWithTimeIsWrittenInTheNewFormat) {
   EXPECT_FALSE(needs_release_3(submitted_job()));
   const std::string bytes = encode_job(job_with_join());

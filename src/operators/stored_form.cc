@@ -76,7 +76,8 @@ OperatorSpecPtr read_named(StructReader& in) {
   StructReader inner(&bytes);
   VerbPtr verb = decoder->read(inner);
   // Each verb has exactly one encoding.
-  const Status sound = inner.ok() && bytes.done() && !decoder->form.tag ? verb->check() : damaged_operator();
+  const bool is_whole = inner.ok() && bytes.done() && !decoder->form.tag && verb->form().version == version;
+  const Status sound = is_whole ? verb->check() : damaged_operator();
   if (sound.ok()) return verb;
   return std::make_shared<UnreadOperator>(sound);
 }

@@ -52,6 +52,13 @@ bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
          std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
 }
 
+// Version 2 of these forms holds the options of windows and the aggregates that release 0.4.0 lacks.
+bool has_form_of_release_7(const TaskSpec& task) {
+  constexpr std::string_view kForms[] = {"stats", "timed", "join"};
+  const auto* verb = dynamic_cast<const Verb*>(task.fold.get());
+  return verb != nullptr && verb->form().version > 1 && std::ranges::count(kForms, verb->form().name) > 0;
+}
+
 // An operator may hold a large table. Removes the operators of each task that shares them with the task before it, and
 // returns those tasks.
 std::vector<uint32_t> remove_shared_operators(std::vector<TaskSpec>* tasks) {
@@ -188,7 +195,8 @@ bool needs_release_5(const SubmittedJob& job) {
 bool needs_release_7(const SubmittedJob& job) {
   const auto has_clock_sets = [](const TaskSpec& task) { return clock_sets_of(task).size() > 1; };
   return !job.graph.stage_groups.empty() || job.graph.inputs() > 8 || !job.removed_sinks.empty() ||
-         std::ranges::any_of(job.graph.tasks, has_clock_sets);
+         std::ranges::any_of(job.graph.tasks, has_clock_sets) ||
+         std::ranges::any_of(job.graph.tasks, has_form_of_release_7);
 }
 
 std::string encode_released_job(const SubmittedJob& job) {

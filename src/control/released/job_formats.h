@@ -15,7 +15,7 @@ bool needs_release_2(const SubmittedJob& job);
 bool needs_release_3(const SubmittedJob& job);
 // True if the plan has a source or sink in another system, or writes Parquet (ClusterNode::lacks_connectors).
 bool needs_release_5(const SubmittedJob& job);
-// True if none of these formats can hold the plan (ClusterNode::lacks_release_7).
+// True if none of these formats can hold the plan, or its nodes lack one of its verbs (ClusterNode::lacks_release_7).
 bool needs_release_7(const SubmittedJob& job);
 
 std::string encode_released_job(const SubmittedJob& job);

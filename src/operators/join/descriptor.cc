@@ -24,6 +24,7 @@ OperatorDescriptor describe_join() {
           {{"join SOURCE on a=b",
             "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "
             "and\n`within 10m of TIME` for rows that are close in time"}},
-      .decoders = {decoder_of<JoinVerb>(), join_input_decoder(), dedup_within_decoder()}};
+      .decoders = {decoder_of<JoinVerb>(), second_version_of(decoder_of<JoinVerb>()), join_input_decoder(),
+                   second_version_of(join_input_decoder()), dedup_within_decoder()}};
 }
 }  // namespace rs

@@ -42,6 +42,13 @@ class JoinSender final : public RowSender {
 class JoinInputVerb final : public VerbOf<JoinInputSpec> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override {
+    const auto has_offset = [](const rows::Step& step) {
+      const auto* time = std::get_if<rows::EventTime>(&step);
+      return time != nullptr && time->windows && time->windows->has_offset();
+    };
+    return form_in_version(JoinInputSpec::kForm, std::ranges::any_of(options().program.steps, has_offset));
+  }
   Status check() const override {
     const JoinInputSpec& spec = options();
     if (spec.keys.empty()) return make_error(ErrorId::kStateDamaged, "a join of the stored plan has no key");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "operators/descriptor.h"
+#include "operators/second_version.h"
 #include "operators/verb.h"
 #include "rows/program/program.h"
 #include "rows/time/windows.h"
@@ -64,7 +65,9 @@ class JoinVerb final : public Verb {
   using Stored = JoinSpec;
   explicit JoinVerb(JoinSpec options) : spec(std::move(options)) {}
   OperatorTraits traits() const override { return JoinSpec::kTraits; }
-  StoredForm form() const override { return JoinSpec::kForm; }
+  StoredForm form() const override {
+    return form_in_version(JoinSpec::kForm, spec.windows && spec.windows->has_offset());
+  }
   void write_options(StructWriter& out) const override;
   Status check() const override;
   std::unique_ptr<AggregateState> make_state() const override;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
+#include "operators/second_version.h"
 #include "operators/table/event_time.h"
 #include "operators/window/timed_spec.h"
 #include "rows/expr/caret.h"
@@ -17,6 +18,16 @@ namespace rs {
 namespace {
 constexpr const char* kWindowUsage =
     "write: window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on TIME]";
+// Besides delay= and idle=, which cut_time_options() reads.
+constexpr std::string_view kWindowOptions[] = {"zone=", "offset="};
+
+// Returns the name of such an option with its equals sign, or else the whole word.
+std::string_view clause_name(std::string_view word) {
+  const auto* const option = std::ranges::find_if(kWindowOptions, [&](auto name) { return word.starts_with(name); });
+  return option != std::end(kWindowOptions) ? *option : word;
+}
+
+bool is_window_option(std::string_view name) { return std::ranges::count(kWindowOptions, name) > 0; }
 
 struct WindowLength {
   int64_t count = 0;
@@ -71,6 +82,7 @@ class WindowParser {
     word_ = next_stage_word(text_, 0);
     RS_RETURN_IF_ERROR(size());
     while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
+    if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
     if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
     simplify_zone(&window_.fixed);
     RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
@@ -89,7 +101,7 @@ class WindowParser {
     const bool is_session = word_.text == "session";
     if (is_session) take_word();
     const StageWord word = word_;
-    if (word.text.empty() || word.text == "on" || word.text == "every" || word.text.starts_with("zone="))
+    if (word.text.empty() || word.text == "on" || word.text == "every" || is_window_option(clause_name(word.text)))
       return rows::expression_error(
           word.begin, is_session ? "expected the gap that ends a session" : "expected the size of the window",
           is_session ? "write: window session 30m on TIME" : "write: window 1m on TIME, or window 1h every 5m on TIME");
@@ -108,14 +120,15 @@ class WindowParser {
 
   Status clause() {
     const StageWord word = take_word();
-    const std::string_view name = word.text.starts_with("zone=") ? "zone=" : word.text;
+    const std::string_view name = clause_name(word.text);
     if (name == "by")
       return rows::expression_error(word.begin, "the key is a stage of its own", "write: window 1m | by KEY | count");
-    if ((name == "delay" || name == "idle" || name == "zone") && !word_.text.empty() && !word_.text.starts_with('='))
+    const bool lacks_sign = name == "delay" || name == "idle" || is_window_option(std::string(name) + "=");
+    if (lacks_sign && !word_.text.empty() && !word_.text.starts_with('='))
       return rows::expression_error(word.begin, "an option and its value are one word",
                                     "write " + std::string(name) + "=" + std::string(word_.text));
-    if (name != "every" && name != "on" && name != "zone=")
-      return rows::expression_error(word.begin, "expected every, on, delay=, idle= or zone=",
+    if (name != "every" && name != "on" && !is_window_option(name))
+      return rows::expression_error(word.begin, "expected every, on, delay=, idle=, zone= or offset=",
                                     window_.time && name.find('=') == name.npos
                                         ? "if TIME is an expression, put it in parentheses"
                                         : kWindowUsage);
@@ -124,9 +137,35 @@ class WindowParser {
     clauses_.push_back(name);
     if (name == "on") return time();
     if (window_.is_session())
-      return rows::expression_error(word.begin, "sessions have neither a step nor a time zone",
-                                    "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
-    return name == "every" ? step() : zone({word.text.substr(name.size()), word.begin + name.size()});
+      return rows::expression_error(
+          word.begin,
+          name == "every" || name == "zone="
+              ? "sessions have neither a step nor a time zone"
+              : absl::StrCat("sessions take no ", std::string(name), ", because their rows decide where they are"),
+          "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
+    const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
+    if (name == "every") return step();
+    if (name == "zone=") return zone(value);
+    offset_ = value;
+    return Ok();
+  }
+
+  Status offset(StageWord word) {
+    const StageWord whole = word;
+    const int64_t sign = word.text.starts_with('-') ? -1 : 1;
+    if (sign < 0 || word.text.starts_with('+')) word = {word.text.substr(1), word.begin + 1};
+    if (parse_span(word, true).value_or(1) == 0) return Ok();
+    RS_ASSIGN_OR_RETURN(length, parse_window_length(word, {}));
+    rows::FixedWindows& fixed = window_.fixed;
+    if (length.months && !fixed.months)
+      return rows::expression_error(whole.begin, "only windows of months can be moved by months",
+                                    "write: window 1y offset=3mo, or give the offset in days");
+    (length.months ? fixed.offset_months : fixed.offset_micros) = sign * length.count;
+    if (fixed.is_valid()) return Ok();
+    return rows::expression_error(whole.begin, "the offset must be shorter than the time from one window to the next",
+                                  fixed.months && !length.months
+                                      ? "allow 28 days for each month, as in: window 1mo offset=14d"
+                                      : "write, for example: window 1d offset=5h");
   }
 
   Status step() {
@@ -181,6 +220,7 @@ class WindowParser {
   StageWord word_;  // The next one.
   std::vector<std::string_view> clauses_;
   std::string size_text_;
+  std::optional<StageWord> offset_;  // It is read last, because it depends on the step.
   PendingWindow window_;
 };
 
@@ -233,6 +273,6 @@ OperatorDescriptor describe_window() {
                     "the next aggregate has a result for each window, as in\nwindow 5m every 1m on time, or window "
                     "session 30m on\ntime; see `rainstorm help time`"},
                    {"expire DURATION", "the next aggregate forgets a key that has had no row for\nthis long"}},
-          .decoders = {timed_decoder()}};
+          .decoders = {timed_decoder(), second_version_of(timed_decoder())}};
 }
 }  // namespace rs

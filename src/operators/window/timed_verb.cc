@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/second_version.h"
 #include "operators/window/timed_combiner.h"
 #include "operators/window/timed_spec.h"
 #include "operators/window/timed_state.h"
@@ -26,9 +27,12 @@ bool has_valid_timing(const TimedSpec& spec) {
          (timing.kind == Timing::Kind::kSessions || (!spec.time && !std::holds_alternative<TopSpec>(spec.inner)));
 }
 
+bool needs_second_version(const TimedSpec& spec) { return spec.timing.windows.has_offset(); }
+
 class TimedVerb final : public VerbOf<TimedSpec> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override { return form_in_version(TimedSpec::kForm, needs_second_version(options())); }
   OperatorTraits traits() const override {
     const auto* dedup = std::get_if<DedupSpec>(&options().inner);
     OperatorTraits traits = TimedSpec::kTraits;

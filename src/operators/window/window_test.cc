@@ -277,20 +277,22 @@ TEST(Expire, FinalValuesDoNotDependOnHowLongTheJobTakes) {
 }
 
 TEST(WindowWords, AreAcceptedWithValidWindowsOrRefusedWithACaret) {
-  const Texts words = {"session",  "every",
-                       "on",       "t",
-                       "(t + 1h)", "(",
-                       "'",        "1m",
-                       "7s",       "1us",
-                       "3650d",    "1mo",
-                       "2y",       "0",
-                       "0s",       "5",
-                       "-1m",      "minutes",
-                       "delay=1s", "idle=off",
-                       "delay=",   "zone=",
-                       "zone=UTC", "zone=CET",
-                       "zone='",   "99999999999999999999mo",
-                       "\xff",     "by"};
+  const Texts words = {"session",    "every",
+                       "on",         "t",
+                       "(t + 1h)",   "(",
+                       "'",          "1m",
+                       "7s",         "1us",
+                       "3650d",      "1mo",
+                       "2y",         "0",
+                       "0s",         "5",
+                       "-1m",        "minutes",
+                       "delay=1s",   "idle=off",
+                       "delay=",     "zone=",
+                       "zone=UTC",   "zone=CET",
+                       "zone='",     "99999999999999999999mo",
+                       "\xff",       "by",
+                       "offset=-7s", "offset=1mo",
+                       "offset="};
   std::mt19937_64 random(7);
   size_t accepted = 0;
   for (int round = 0; round < 5000; ++round) {

@@ -14,8 +14,10 @@ constexpr int64_t kBeyondAnyWindow = int64_t{1} << 59;  // About 18,000 years.
 }  // namespace
 
 bool FixedWindows::is_valid() const {
-  return step > 0 && step <= size && size <= (months ? kMaxWindowMonths : kMaxWindowMicros) &&
-         (size - 1) / step < kMaxWindowsPerRow && zone.is_valid();
+  if (step <= 0 || step > size || size > (months ? kMaxWindowMonths : kMaxWindowMicros)) return false;
+  const auto is_below = [](int64_t offset, int64_t limit) { return offset > -limit && offset < limit; };
+  return is_below(offset_micros, months ? step * 28 * kDayMicros : step) &&
+         is_below(offset_months, months ? step : 1) && (size - 1) / step < kMaxWindowsPerRow && zone.is_valid();
 }
 
 int64_t FixedWindows::longest_micros() const {
@@ -29,7 +31,7 @@ int64_t FixedWindows::longest_micros() const {
 
 WindowAssigner::WindowAssigner(const FixedWindows& windows)
     : windows_(windows),
-      origin_(!windows.months && windows.step % kWeekMicros == 0 ? kFirstMonday : 0),
+      origin_((!windows.months && windows.step % kWeekMicros == 0 ? kFirstMonday : 0) + windows.offset_micros),
       remainder_(windows.size % windows.step),
       panes_per_step_(remainder_ == 0 ? 1 : 2),
       panes_per_window_(windows.size / windows.step * panes_per_step_ + (remainder_ == 0 ? 0 : 1)) {
@@ -37,12 +39,13 @@ WindowAssigner::WindowAssigner(const FixedWindows& windows)
 }
 
 int64_t WindowAssigner::position_of(int64_t time) const {
-  const int64_t wall = windows_.zone.wall_time(time);
-  return windows_.months ? absl::CivilMonth(day_of(wall)) - kFirstMonth : wall - origin_;
+  const int64_t wall = windows_.zone.wall_time(time) - origin_;
+  return windows_.months ? absl::CivilMonth(day_of(wall)) - kFirstMonth - windows_.offset_months : wall;
 }
 
 int64_t WindowAssigner::time_at(int64_t position) const {
-  return windows_.zone.first_time(windows_.months ? start_of(kFirstMonth + position) : position + origin_);
+  const int64_t wall = windows_.months ? start_of(kFirstMonth + (position + windows_.offset_months)) : position;
+  return windows_.zone.first_time(wall + origin_);
 }
 
 int64_t WindowAssigner::late_from(int64_t time) {

@@ -6,6 +6,7 @@
 #pragma once
 #include <cstdint>
 
+#include "base/fields.h"
 #include "rows/time/zone.h"
 
 namespace rs::rows {
@@ -18,8 +19,11 @@ struct FixedWindows {
   int64_t step = 1;     // At most `size`, and equal to it for tumbling windows.
   bool months = false;  // Both count months. Otherwise they count microseconds.
   Zone zone = {};       // Sizes and steps are measured on its wall clock.
+  // These move all borders to later readings of that clock. They may be negative, and are shorter than a step.
+  int64_t offset_micros = 0, offset_months = 0;
   bool operator==(const FixedWindows&) const = default;
 
+  bool has_offset() const { return offset_micros != 0 || offset_months != 0; }
   bool is_valid() const;           // Must hold before a description from a stored plan is used.
   int64_t longest_micros() const;  // No window lasts longer, even across a change of the zone's offset.
 };
@@ -61,14 +65,19 @@ class WindowAssigner {
   int64_t time_at(int64_t position) const;
 
   const FixedWindows& windows_;
-  const int64_t origin_;     // The wall time at which window 0 starts.
+  const int64_t origin_;     // The wall time at which window 0 starts; for months, only the offset.
   const int64_t remainder_;  // If the size is not a multiple of the step, the ends cut each step here.
   const int64_t panes_per_step_, panes_per_window_;
   Pane last_;
 };
 
+// Without an offset, the layout is the flag `months` of version 1. Only version 2 of a verb may hold the other two.
 template <class Fields>
 void fields_of(FixedWindows& windows, Fields& f) {
-  f(windows.size, windows.step, windows.months, windows.zone);
+  enum Layout : uint8_t { kMicros, kMonths, kMovedMicros, kMovedMonths };
+  auto layout = static_cast<Layout>((windows.has_offset() ? kMovedMicros : kMicros) + (windows.months ? 1 : 0));
+  f(windows.size, windows.step, choice(layout, kMovedMonths), windows.zone);
+  windows.months = layout == kMonths || layout == kMovedMonths;
+  if (layout >= kMovedMicros) f(windows.offset_micros, windows.offset_months);
 }
 }  // namespace rs::rows

@@ -62,6 +62,10 @@ TEST(FixedWindows, APaneLiesInExactlyTheWindowsThatContainItsTimes) {
     const int64_t unit = windows.months ? 1 : 10 * kMinuteMicros;
     windows.step = (1 + below(20)) * unit;
     windows.size = windows.step + below(3) * below(100) * unit;
+    if (round % 3 == 0) {
+      windows.offset_micros = (below(19) - 9) * (windows.months ? kDayMicros : windows.step / 10);
+      windows.offset_months = windows.months ? below(2) * (windows.step - 1) : 0;
+    }
     ASSERT_TRUE(windows.is_valid());
     const std::vector<ZoneChange>& changes = windows.zone.changes;
     const int64_t near = changes.empty() ? 0 : changes[random() % changes.size()].at_seconds * kSecondMicros;

@@ -86,6 +86,9 @@ StatusOr<std::string> window_column(const Value& time, const rows::FixedWindows&
   if (is_regular)
     return absl::StrCat("hopping_windows(", time.argument(), ", ", windows.size, ", ", windows.step, ", ",
                         start_offset(windows), ")");
+  if (windows.has_offset())
+    return cannot_translate("offset= needs windows that all have the same length",
+                            "avoid months and zones with summer time, or omit offset=");
   if (!windows.months && (windows.step % kMicrosOfDay != 0 || windows.size % kMicrosOfDay != 0))
     return cannot_translate("in a zone with summer time, a step must be whole days or divide the change of the clocks",
                             "use a step such as 1h or 1d, or an offset such as zone=+01:00");
