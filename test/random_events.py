@@ -165,6 +165,10 @@ def any_windows(case: Case) -> tuple[str, list[str]]:
 
 def aggregates(case: Case) -> None:
     chosen = {f"a{number}": Expressions(case.pick).aggregate() for number in range(case.pick.randrange(4))}
+    if case.pick.random() < 0.4:  # These values depend only on the time, because the order of producers decides ties.
+        ms = "epoch_ms(moment::timestamp)"
+        chosen |= {"opening": (f"first({ms})", f"min({ms})", "int"), "closing": (f"last({ms})", f"max({ms})", "int"),
+                   "few": (f"string_agg({ms}, ' ', 3)", f"array_to_string(list({ms} ORDER BY moment)[:3], ' ')", "text")}
     case.add_stats(*any_windows(case), chosen | COUNT)
 
 

@@ -29,8 +29,9 @@ or from `parse`. A plain line is a row with the one column `line`.
 
 AGG is count(), count(x), count_if(test), count_distinct(x), approx_distinct(x),
 sum(x), avg(x), min(x), max(x), stddev(x), median(x), quantile(x, 0.95),
-arg_min(x, y) or arg_max(x, y). Quantiles are accurate to 1%. For EXPR, see
-rainstorm help expressions; for windows and joins, rainstorm help time.
+arg_min(x, y), arg_max(x, y), first(x), last(x), list(x) or string_agg(x, ',').
+Quantiles are accurate to 1%. For EXPR, see rainstorm help expressions; for
+windows and joins, rainstorm help time.
 
 On a terminal, the result of stats is an aligned table with a header. On live
 input it is redrawn in place, and a `where` or `top` after stats applies to the

@@ -34,6 +34,11 @@ std::unique_ptr<Aggregate> make_aggregate(const Aggregation& aggregation) {
     case kQuantile:
     case kContinuousQuantile:
       return make_quantile(aggregation);
+    case kFirst:
+    case kLast:
+    case kList:
+    case kJoinedText:
+      return make_ordered_values(aggregation);
   }
   RS_CHECK(false, "each kind of aggregation has an accumulator");
 }

@@ -18,6 +18,7 @@ std::unique_ptr<Aggregate> make_extreme(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_exact_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_approximate_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_quantile(const Aggregation& aggregation);
+std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation);
 
 // Arithmetic treats a duration as its microseconds. This records which of the two kinds of value a group has had.
 class Units {

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "operators/join/dedup_within.h"
 #include "operators/parse_words.h"
+#include "operators/second_version.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "operators/window/plan_groups.h"
@@ -186,6 +187,6 @@ OperatorDescriptor describe_stats() {
                    {"dedup [a, b]",
                     "the first row for each value of these columns, or each\nrow once; with keep=last, the last one. "
                     "With `within 1h\nof TIME`, a key is remembered only for that long"}},
-          .decoders = {stats_decoder(), top_decoder(), dedup_decoder()}};
+          .decoders = {stats_decoder(), second_version_of(stats_decoder()), top_decoder(), dedup_decoder()}};
 }
 }  // namespace rs

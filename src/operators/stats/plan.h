@@ -7,6 +7,8 @@
 #include "operators/table/row_builder.h"
 
 namespace rs {
+// True if these arguments of `stats` have an aggregate that depends on the order of the rows.
+bool has_ordered_aggregate(std::string_view arguments);
 StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
 // See VerbDescriptor::added_results.
 StatusOr<std::vector<std::string>> added_aggregates(std::string_view before, std::string_view after);

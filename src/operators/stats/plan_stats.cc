@@ -58,6 +58,10 @@ constexpr AggregateForm kForms[] = {
     {"arg_max", Kind::kArgMax, nullptr, kWithOrder},
     {"argmax", Kind::kArgMax, nullptr, kWithOrder},
     {"max_by", Kind::kArgMax, nullptr, kWithOrder},
+    {"first", Kind::kFirst, nullptr},
+    {"last", Kind::kLast, nullptr},
+    {"list", Kind::kList, nullptr, "x[, LIMIT]"},
+    {"string_agg", Kind::kJoinedText, nullptr, "x, ','[, LIMIT]"},
 };
 
 bool counts_rows(const Syntax& call) {
@@ -74,8 +78,10 @@ Status check_name(const Syntax& value) {
     meant = absl::StrCat("quantile(x, ", percent / 100.0, ")");
   if (name.starts_with("perc")) meant = "quantile(x, 0.95)";
   if (name == "dc" || name == "uniq" || name == "nunique" || name == "distinct_count") meant = "count_distinct(x)";
-  if (name == "first" || name == "earliest") meant = "arg_min(x, time), or the stage dedup";
-  if (name == "last" || name == "latest") meant = "arg_max(x, time), or the stage dedup keep=last";
+  if (name == "earliest") meant = "arg_min(x, time), or first(x) in a window";
+  if (name == "latest") meant = "arg_max(x, time), or last(x) in a window";
+  if (name == "array_agg" || name == "collect_list" || name == "values") meant = "list(x)";
+  if (name == "group_concat" || name == "listagg") meant = "string_agg(x, ',')";
   if (name == "average") meant = "avg(x)";
   if (meant.empty()) return Ok();
   return expression_error(value.begin, "there is no aggregate `" + name + "`", "use " + meant);
@@ -125,9 +131,10 @@ class StatsPlanner {
     RS_CHECK(form != std::end(kForms), "each aggregate that the parser knows has a form");
     const bool has_fraction = form->parameters == std::string_view(kWithFraction);
     const bool has_order = form->parameters == std::string_view(kWithOrder);
-    const size_t wanted = has_fraction || has_order ? 2 : 1;
+    const size_t wanted = has_fraction || has_order || form->kind == Kind::kJoinedText ? 2 : 1;
+    const bool has_limit = form->kind >= Kind::kList && call.arguments.size() == wanted + 1;
     const std::string usage = absl::StrCat("write: ", call.text, "(", form->parameters, ")");
-    if (call.arguments.size() != wanted)
+    if (call.arguments.size() != wanted && !has_limit)
       return expression_error(call.begin, call.text + (wanted == 1 ? " takes one argument" : " takes two arguments"),
                               usage);
     if (call.distinct && form->kind != Kind::kCount)
@@ -146,9 +153,30 @@ class StatsPlanner {
       RS_ASSIGN_OR_RETURN(parts, fraction(call.arguments[1], usage));
       aggregation.fraction = parts;
     }
+    if (form->kind >= Kind::kList) RS_RETURN_IF_ERROR(read_list_options(call, has_limit, usage, &aggregation));
     if (call.text == "median") aggregation.fraction = Aggregation::kWhole / 2;
     spec_.aggregations.push_back(aggregation);
     return Ok();
+  }
+
+  static Status read_list_options(const Syntax& call, bool has_limit, const std::string& usage, Aggregation* list) {
+    constexpr size_t kLongestSeparator = 100;
+    if (list->kind == Kind::kJoinedText) {
+      const Syntax& separator = call.arguments[1];
+      if (separator.kind != Syntax::Kind::kLiteral || separator.type != rows::Type::kText ||
+          separator.text.size() > kLongestSeparator)
+        return expression_error(
+            separator.begin, absl::StrCat("expected a separator of at most ", kLongestSeparator, " bytes, in quotes"),
+            usage);
+      list->separator = separator.text;
+    }
+    list->limit = Aggregation::kDefaultValues;
+    if (!has_limit) return Ok();
+    const Syntax& limit = call.arguments.back();
+    const bool is_number = limit.kind == Syntax::Kind::kLiteral && limit.type == rows::Type::kDecimal;
+    if (is_number && parse_column(limit.text, &list->limit) && list->is_valid()) return Ok();
+    return expression_error(limit.begin, absl::StrCat("expected a limit of 1 to ", Aggregation::kMostValues, " values"),
+                            usage);
   }
 
   // Elsewhere "bytes" and 10 name columns. Here they would be constants, and give a plausible but wrong result.
@@ -275,6 +303,16 @@ StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
   if (call.arguments.find_first_not_of(" \t\r\n") == call.arguments.npos)
     return wrong_use("stats", "expected a list of aggregates", "stats n=count(), total=sum(bytes)");
   return StatsPlanner(call.arguments, rows).plan();
+}
+
+bool has_ordered_aggregate(std::string_view arguments) {
+  const auto follows_order = [](const Syntax* call) {
+    const auto* const form = std::ranges::find(kForms, std::string_view(call->text), &AggregateForm::name);
+    return form != std::end(kForms) && Aggregation{.kind = form->kind}.follows_order();
+  };
+  return std::ranges::any_of(
+      rows::parse_list(arguments).value_or(std::vector<rows::ListItem>()),
+      [&](const rows::ListItem& item) { return std::ranges::any_of(rows::aggregates_in(item.value), follows_order); });
 }
 
 // The state of an aggregate is stored under its number, so the old ones must keep their numbers.

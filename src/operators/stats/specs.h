@@ -1,5 +1,6 @@
 // The options of stats, top and dedup. Each verb has a program that its combiner runs, and names slots of that program.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,14 +32,29 @@ struct Aggregation {
     kContinuousQuantile,  // Interpolates between two values, as a median does.
     kArgMin,
     kArgMax,
+    kFirst,  // This kind and the later ones depend on the order of the rows.
+    kLast,
+    kList,
+    kJoinedText,  // Of string_agg().
   };
   static constexpr uint32_t kWhole = 1'000'000'000;
+  static constexpr uint32_t kDefaultValues = 1000, kMostValues = 10'000;
 
   Kind kind = Kind::kCountRows;
   // Null is skipped. So is a value of the wrong type, which the program must have converted or refused.
   rows::Slot argument = 0;
   rows::Slot order = 0;   // Of kArgMin and kArgMax.
   uint32_t fraction = 0;  // Of a quantile, in parts of kWhole.
+
+  // Only the kinds that follow the order have the remaining fields.
+  std::vector<rows::Slot> place = {};  // In event time: the row's time, partition and sequence number.
+  uint32_t limit = 1;                  // It keeps at most so many values.
+  std::string separator = {};          // Of kJoinedText.
+
+  bool follows_order() const { return kind >= Kind::kFirst; }
+  bool is_valid() const {
+    return fraction <= kWhole && place.size() <= 3 && limit >= 1 && limit <= (kind >= Kind::kList ? kMostValues : 1);
+  }
 };
 
 // Emits one line of InputFormat::Kind::kTyped for each key: the key's columns, and then one for each aggregation.
@@ -51,6 +67,8 @@ struct StatsSpec {
   // The rules of count, sum, avg, min, max and distinct: a null key equals the empty text, and a row whose argument is
   // null is left out and counted as a missing number. Empty input has a result only if the aggregation is kCountRows.
   bool simple_verb = false;
+
+  bool follows_order() const { return std::ranges::any_of(aggregations, &Aggregation::follows_order); }
 };
 
 struct RankColumn {
@@ -98,8 +116,9 @@ VerbDecoder dedup_decoder();
 
 template <class Fields>
 void fields_of(Aggregation& aggregation, Fields& f) {
-  f(choice(aggregation.kind, Aggregation::Kind::kArgMax), aggregation.argument, aggregation.order,
+  f(choice(aggregation.kind, Aggregation::Kind::kJoinedText), aggregation.argument, aggregation.order,
     aggregation.fraction);
+  if (aggregation.follows_order()) f(aggregation.place, aggregation.limit, aggregation.separator);
 }
 template <class Fields>
 void fields_of(StatsSpec& spec, Fields& f) {

@@ -335,10 +335,23 @@ TEST(Groups, NeitherOrderNorMergesChangeTheResult) {
   }
 }
 
+TEST(Groups, AListEndsWithTheSameValueHoweverItsRowsAreDivided) {
+  std::vector<std::string> values;
+  for (const size_t bytes : {600'000, 1, 600'000, 1, 1}) values.push_back('"' + std::string(bytes, 'a') + '"');
+  const Records records = with_x(values);
+  for (auto cut = records.begin(); cut != records.end(); ++cut) {
+    RowTask task({"stats", "length(string_agg(x, ''))"});
+    ASSERT_TRUE(task.epoch({{records.begin(), cut}}, false).ok());
+    task.restart();
+    EXPECT_EQ(task.epoch({{cut, records.end()}}, true).value(), Records{"1200001"});
+  }
+}
+
 TEST(Groups, ADamagedPayloadIsDataLossOrHasAResult) {
   std::mt19937_64 random(3);
   for (const RowJob& job :
-       {RowJob{"stats", kAllAggregates, {"k"}}, RowJob{"top", "2 x"}, RowJob{"dedup", "k keep=last"}}) {
+       {RowJob{"stats", kAllAggregates, {"k"}}, RowJob{"stats", "last(x), list(k), string_agg(n, ',')"},
+        RowJob{"top", "2 x"}, RowJob{"dedup", "k keep=last"}}) {
     const TaskSpec task = planned_task(job).value();
     const std::string payload = RowTask(job).payload(mixed_records(random, 8)).value();
     EXPECT_TRUE(absl::IsDataLoss(task.fold->make_state()->fold(payload.substr(0, payload.size() - 1))));

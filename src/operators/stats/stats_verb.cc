@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/field.h"
+#include "operators/second_version.h"
 #include "operators/stats/aggregates.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"
@@ -91,6 +92,7 @@ class StatsState final : public GroupState {
 class StatsVerb final : public VerbOf<StatsSpec> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override { return form_in_version(StatsSpec::kForm, options().follows_order()); }
   OperatorTraits traits() const override {
     OperatorTraits traits = StatsSpec::kTraits;
     if (options().keys.empty()) traits.one_task = "a total";
@@ -99,8 +101,8 @@ class StatsVerb final : public VerbOf<StatsSpec> {
 
   Status check() const override {
     const StatsSpec& spec = options();
-    const auto is_valid = [](const Aggregation& aggregation) { return aggregation.fraction <= Aggregation::kWhole; };
-    if ((spec.keys.empty() && spec.aggregations.empty()) || !std::ranges::all_of(spec.aggregations, is_valid))
+    if ((spec.keys.empty() && spec.aggregations.empty()) ||
+        !std::ranges::all_of(spec.aggregations, &Aggregation::is_valid))
       return make_error(ErrorId::kStateDamaged, "the plan of `stats` is invalid");
     return rows::check_program(spec.program, used_slots(spec));
   }
@@ -132,8 +134,10 @@ std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
 
 std::vector<rows::Slot> used_slots(const StatsSpec& spec) {
   std::vector<rows::Slot> slots = spec.keys;
-  for (const Aggregation& aggregation : spec.aggregations)
+  for (const Aggregation& aggregation : spec.aggregations) {
     slots.insert(slots.end(), {aggregation.argument, aggregation.order});
+    slots.insert(slots.end(), aggregation.place.begin(), aggregation.place.end());
+  }
   return slots;
 }
 

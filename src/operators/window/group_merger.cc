@@ -1,39 +1,31 @@
 #include "operators/window/group_merger.h"
 
-#include <array>
 #include <bit>
 #include <cstring>
 
 #include "base/check.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/groups.h"
+#include "operators/stats/row_place.h"
 
 namespace rs::window {
 namespace {
 using stats::GroupId;
-
-// The time, partition and sequence number of a row, and then its stats::Position.
-using RowOrder = std::array<uint64_t, 8>;
+using stats::RowPlace;
 
 struct OrderedRow {
-  std::optional<RowOrder> order;
+  std::optional<RowPlace> order;
   std::string line;
 };
 
 // The first or last row of each group.
 class OuterRows final : public stats::PerGroup<OrderedRow, stats::Accumulator> {
  public:
-  OuterRows(const DedupSpec& dedup, const std::vector<rows::Slot>& order) : dedup_(dedup), order_(order) {
-    RS_CHECK(order.size() <= 3, "five numbers remain for the position");
-  }
+  OuterRows(const DedupSpec& dedup, const std::vector<rows::Slot>& order) : dedup_(dedup), order_(order) {}
 
   void add(const stats::GroupedRows& in) override {
-    RowOrder order = {0, 0, 0, in.first.epoch, in.first.split, in.first.task, in.first.piece, in.first.row};
-    for (size_t i = 0; i < in.rows.size(); ++i, ++order.back()) {
-      for (size_t n = 0; n < order_.size(); ++n)
-        order[n] = static_cast<uint64_t>(in.slots[order_[n]][in.rows[i]].integer) + (n == 0 ? kSignBit : 0);
-      offer(states_[in.groups[i]], order, in.slots[dedup_.row][in.rows[i]].text());
-    }
+    for (size_t i = 0; i < in.rows.size(); ++i)
+      offer(states_[in.groups[i]], stats::place_of(in, i, order_), in.slots[dedup_.row][in.rows[i]].text());
   }
   void write(GroupId group, stats::PartWriter& out) const override {
     const auto& [order, line] = states_[group];
@@ -43,7 +35,7 @@ class OuterRows final : public stats::PerGroup<OrderedRow, stats::Accumulator> {
     put_string(part, line);
   }
   bool merge(GroupId group, ByteReader& in) override {
-    RowOrder order;
+    RowPlace order;
     for (uint64_t& number : order) number = in.varint();
     const std::string_view line = in.string();
     if (in.ok()) offer(states_[group], order, line);
@@ -52,9 +44,7 @@ class OuterRows final : public stats::PerGroup<OrderedRow, stats::Accumulator> {
   const OrderedRow& row(GroupId group) const { return states_[group]; }
 
  private:
-  static constexpr uint64_t kSignBit = uint64_t{1} << 63;  // Adding it keeps the order of times before 1970.
-
-  void offer(OrderedRow& kept, const RowOrder& order, std::string_view line) {
+  void offer(OrderedRow& kept, const RowPlace& order, std::string_view line) {
     if (kept.order && (dedup_.keep_last ? order <= *kept.order : order >= *kept.order)) return;
     count_text(kept.line.size(), line.size());
     kept.order = order;
@@ -74,14 +64,14 @@ class DedupResults final : public stats::GroupResults {
     return Ok();
   }
   std::string_view input_order(GroupId group) const override {
-    big_endian_ = rows_->row(group).order.value_or(RowOrder());
+    big_endian_ = rows_->row(group).order.value_or(RowPlace());
     for (uint64_t& number : big_endian_) number = __builtin_bswap64(number);
     return {reinterpret_cast<const char*>(big_endian_.data()), sizeof big_endian_};
   }
 
  private:
   const OuterRows* const rows_;
-  mutable RowOrder big_endian_ = {};
+  mutable RowPlace big_endian_ = {};
 };
 }  // namespace
 

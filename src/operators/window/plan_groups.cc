@@ -119,6 +119,8 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
                       {{"next", "give the key another name, as in: by minute = window_start"}});
   columns.insert(columns.begin(), bounds.begin(), bounds.end());
+  for (Aggregation& aggregation : spec.aggregations)
+    if (aggregation.follows_order()) aggregation.place = timed->order;
   timed->inner = std::move(spec);
   take_inner_program(&*timed, rows);
   rows->read_results(std::move(columns), bounds.size() + keys);

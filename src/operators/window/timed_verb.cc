@@ -11,9 +11,8 @@
 namespace rs {
 namespace {
 bool is_valid_inner(const StatsSpec& spec) {
-  const auto has_valid_fraction = [](const Aggregation& each) { return each.fraction <= Aggregation::kWhole; };
   return (!spec.keys.empty() || !spec.aggregations.empty()) &&
-         std::ranges::all_of(spec.aggregations, has_valid_fraction);
+         std::ranges::all_of(spec.aggregations, &Aggregation::is_valid);
 }
 bool is_valid_inner(const TopSpec& spec) { return spec.limit > 0; }
 bool is_valid_inner(const DedupSpec& spec) { return !spec.keys.empty(); }
@@ -27,7 +26,11 @@ bool has_valid_timing(const TimedSpec& spec) {
          (timing.kind == Timing::Kind::kSessions || (!spec.time && !std::holds_alternative<TopSpec>(spec.inner)));
 }
 
-bool needs_second_version(const TimedSpec& spec) { return spec.timing.windows.has_offset(); }
+bool needs_second_version(const TimedSpec& spec) {
+  const auto* stats = std::get_if<StatsSpec>(&spec.inner);
+  if (stats != nullptr && stats->follows_order()) return true;
+  return spec.timing.windows.has_offset();
+}
 
 class TimedVerb final : public VerbOf<TimedSpec> {
  public:

@@ -205,6 +205,67 @@ TEST(Windows, AreEmittedOnceAndInOrderThroughSpillsSnapshotsAndRestarts) {
   EXPECT_GT(spilled, 0u);
 }
 
+// Runs 12 epochs of rows that are out of order but not late, with spills, snapshots and restarts. After each one it
+// calls check(lines, events so far in input order, index of the first new one, watermark before, watermark after).
+// Returns the bytes that have spilled.
+template <class Check>
+uint64_t run_random_epochs(const Texts& stages, uint64_t seed, Check check) {
+  std::mt19937_64 random(seed);
+  const auto below = [&](uint64_t limit) { return static_cast<int64_t>(random() % limit); };
+  TestScratch disk(seed % 2 == 0 ? 2000 : UINT64_MAX);
+  TimedTask task(stages, &disk.scratch);
+  std::vector<Event> events;
+  int64_t watermark = -30;
+  for (int epoch = 1; epoch <= 12 && !testing::Test::HasFailure(); ++epoch) {
+    SCOPED_TRACE(absl::StrCat("seed ", seed, ", epoch ", epoch));
+    const size_t known = events.size();
+    std::vector<Texts> splits(3);
+    for (Texts& split : splits) {
+      for (int64_t rows = below(2) * below(8); rows > 0; --rows) {
+        events.push_back({below(4), watermark + below(15), below(99)});
+        split.push_back(events.back().record());
+      }
+    }
+    const int64_t before = std::exchange(watermark, epoch == 12 ? INT64_MAX : watermark + below(3) * below(12));
+    check(task.epoch(splits, {epoch == 12 ? kEndOfTime : watermark * kSecond}), events, known, before, watermark);
+    if (below(3) == 0 && epoch < 12) task.snapshot();
+    if (below(3) == 0) task.restart();
+  }
+  return disk.scratch.written_bytes();
+}
+
+template <class Check>
+void run_random_jobs(const Texts& stages, Check check) {
+  uint64_t spilled = 0;
+  for (uint64_t seed = 0; seed < 40; ++seed) spilled += run_random_epochs(stages, seed, check);
+  EXPECT_GT(spilled, 0u);
+}
+
+// The values in windows of 10 s every 5 s, by their end and key, in the order of time and then of the input.
+using HoppingValues = std::map<std::pair<int64_t, int64_t>, std::vector<int64_t>>;
+HoppingValues hopping_values(std::vector<Event> events) {
+  std::ranges::stable_sort(events, {}, &Event::second);
+  HoppingValues windows;
+  for (const auto [key, second, value] : events)
+    for (const int64_t ahead : {5, 10}) windows[{rows::floor_to(second, 5) + ahead, key}].push_back(value);
+  return windows;
+}
+
+TEST(Windows, FirstLastAndListsFollowTimeAndThenTheInput) {
+  const Texts stages = {"window 10s every 5s on t", "by k", "stats a=first(v), z=last(v), s=string_agg(v, '-', 3)",
+                        "select e = epoch_ms(window_end) // 1000, k, a, z, s"};
+  const auto check = [](const Texts& lines, const std::vector<Event>& events, size_t, int64_t before, int64_t after) {
+    Texts expected;
+    for (const auto& [window, all] : hopping_values(events))
+      if (window.first > before && window.first <= after)
+        expected.push_back(
+            absl::StrCat(window.first, "\t", window.second, "\t", all.front(), "\t", all.back(), "\t",
+                         absl::StrJoin(all.begin(), all.begin() + std::min<ptrdiff_t>(3, std::ssize(all)), "-")));
+    EXPECT_EQ(lines, expected);
+  };
+  run_random_jobs(stages, check);
+}
+
 TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
   constexpr int64_t kWindows = 60'000, kBudget = 256 << 10;
   for (const char* window : {"window 1s on t", "window session 1s on t"}) {

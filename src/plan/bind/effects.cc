@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "operators/program_traits.h"
+#include "operators/stats/plan.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
 
@@ -25,6 +26,11 @@ bool only_orders(const StageSpec& stage) {
   return stage.as_typed || std::ranges::none_of(stage.argv, [](const std::string& word) {
            return word.starts_with("--") || (word.starts_with('-') && word.find_first_of("ucC") != std::string::npos);
          });
+}
+
+bool depends_on_order(const StageSpec& stage) {
+  if (stage.type() == VerbType::kAggregate) return has_ordered_aggregate(stage.arguments);
+  return stage.type() == VerbType::kDedup;
 }
 
 class EffectChecker {
@@ -53,7 +59,7 @@ class EffectChecker {
         notes_.push_back(absl::StrCat("`", sort_->text, "` has no effect, because `", stage.text,
                                       "` orders the rows anew; list all columns in one sort"));
       sort_ = &stage;
-    } else if (verb == nullptr || verb->type == VerbType::kDedup) {
+    } else if (verb == nullptr || depends_on_order(stage)) {
       sort_ = nullptr;
     }
     if (stage.framed || (verb != nullptr && verb->traits.stateful)) return use_key(stage);

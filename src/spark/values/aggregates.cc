@@ -127,6 +127,14 @@ StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value&
       return with_traits_of(value,
                             call(value.type, "extreme_by", {choose, value.code, order_key(storable(order)).code}));
     }
+    case AggregateKind::kFirst:
+    case AggregateKind::kLast:
+      return cannot_translate("first() and last() depend on the order of the input, which a shuffle loses",
+                              "use arg_min(x, TIME) or arg_max(x, TIME)");
+    case AggregateKind::kList:
+    case AggregateKind::kJoinedText:
+      return cannot_translate("list() and string_agg() depend on the order of the input, which a shuffle loses",
+                              "use the embedded engine");
     default:
       return of_numbers(aggregation, value, add_column);
   }

@@ -1,0 +1,124 @@
+// first, last, list and string_agg. Each keeps the values of the first few rows in the order of their places, which for
+// `last` is reversed.
+//
+// A value is kept if the values before it are fewer than the limit and have fewer than kListBytes together. A value
+// that is dropped from some of the rows is therefore dropped from all of them, so merges can come in any order.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "operators/stats/aggregates.h"
+#include "operators/stats/row_place.h"
+#include "rows/value/convert.h"
+
+namespace rs::stats {
+namespace {
+constexpr size_t kListBytes = size_t{1} << 20;
+
+// Two rows have the same place only if a union has joined copies of one row. Both count, and their values order them.
+struct PlacedValue {
+  RowPlace place = {};
+  std::string typed;  // As rows::put_typed() writes it.
+  auto operator<=>(const PlacedValue&) const = default;
+};
+
+struct KeptValues {
+  std::vector<PlacedValue> values;  // In order.
+  size_t bytes = 0;                 // Of their texts.
+};
+
+class OrderedValues final : public PerGroup<KeptValues> {
+ public:
+  explicit OrderedValues(Aggregation aggregation)
+      : spec_(std::move(aggregation)), is_reversed_(spec_.kind == Aggregation::Kind::kLast) {}
+
+  // Rows mostly come in order, so beginning at the end that is kept spares copying the others.
+  void add(const GroupedRows& in) override {
+    for (size_t n = 0; n < in.rows.size(); ++n) {
+      const size_t i = is_reversed_ ? in.rows.size() - 1 - n : n;
+      const rows::Value& value = in.slots[spec_.argument][in.rows[i]];
+      if (rows::is_missing(value)) continue;
+      KeptValues& kept = states_[in.groups[i]];
+      PlacedValue next{.place = place_of(in, i, spec_.place)};
+      if (is_beyond(kept, next.place)) continue;
+      rows::put_typed(value, &next.typed);
+      insert(std::move(next), &kept);
+    }
+  }
+
+  void write(GroupId group, PartWriter& out) const override {
+    for (const PlacedValue& value : states_[group].values) {
+      std::string* const part = out.part();
+      for (const uint64_t number : value.place) put_varint(part, number);
+      put_string(part, value.typed);
+    }
+  }
+
+  bool merge(GroupId group, ByteReader& in) override {
+    PlacedValue next;
+    for (uint64_t& number : next.place) number = in.varint();
+    const std::string_view typed = in.string();
+    if (!in.ok() || is_beyond(states_[group], next.place)) return in.ok();
+    scratch_.clear();
+    if (!rows::read_typed(typed, &scratch_)) return false;
+    next.typed = typed;
+    insert(std::move(next), &states_[group]);
+    return true;
+  }
+
+  std::optional<rows::Value> result(GroupId group, rows::Arena* arena) const override {
+    const std::vector<PlacedValue>& values = states_[group].values;
+    if (values.empty()) return rows::Value();
+    if (spec_.kind < Aggregation::Kind::kList) return read(values[0], arena);
+    const bool is_array = spec_.kind == Aggregation::Kind::kList;
+    std::string text = is_array ? "[" : "";
+    for (const PlacedValue& value : values) {
+      if (&value != values.data()) text += is_array ? std::string_view(",") : std::string_view(spec_.separator);
+      if (is_array)
+        rows::put_json(read(value, arena), &text);
+      else
+        text += rows::to_text(read(value, arena), arena);
+    }
+    if (is_array) text += ']';
+    return is_array ? rows::Value::of_json(arena->copy(text)) : rows::Value::of_text(arena->copy(text));
+  }
+
+ private:
+  static rows::Value read(const PlacedValue& value, rows::Arena* arena) {
+    const std::optional<rows::Value> read = rows::read_typed(value.typed, arena);
+    RS_CHECK(read.has_value(), "merge() has checked the value");
+    return *read;
+  }
+
+  bool is_beyond(const KeptValues& kept, const RowPlace& place) const {
+    if (kept.values.size() < spec_.limit && kept.bytes < kListBytes) return false;
+    return is_reversed_ ? place < kept.values.back().place : place > kept.values.back().place;
+  }
+
+  void insert(PlacedValue value, KeptValues* kept) {
+    std::vector<PlacedValue>& values = kept->values;
+    const auto precedes = [this](const PlacedValue& a, const PlacedValue& b) { return is_reversed_ ? b < a : a < b; };
+    count_text(0, sizeof value + value.typed.size());
+    kept->bytes += value.typed.size();
+    const auto at = std::upper_bound(values.begin(), values.end(), value, precedes);
+    values.insert(at, std::move(value));
+    while (values.size() > spec_.limit || kept->bytes - values.back().typed.size() >= kListBytes) {
+      count_text(sizeof(PlacedValue) + values.back().typed.size(), 0);
+      kept->bytes -= values.back().typed.size();
+      values.pop_back();
+    }
+  }
+
+  const Aggregation spec_;
+  const bool is_reversed_;
+  rows::Arena scratch_;
+};
+}  // namespace
+
+std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation) {
+  RS_CHECK(aggregation.follows_order() && aggregation.is_valid(), "it keeps at least one value");
+  return std::make_unique<OrderedValues>(aggregation);
+}
+}  // namespace rs::stats
