@@ -20,6 +20,9 @@ offset= moves the borders: the days of `window 1d offset=5h` begin at 05:00.
 A session ends when its key has had no row for GAP. TIME is a column, or an
 expression in parentheses; without `on`, rows have the time of their arrival.
 
+With --emit changes, an aggregate also writes the results of open tumbling and
+hopping windows as they change, unless a later stage keeps state.
+
   join [left] SOURCE [as NAME] on A[=B] [within D of TIME[=TIME]]
       pairs rows with those of a second input: after `window`, in each window.
       (SOURCE | STAGE ...) gives that input stages of its own

@@ -548,6 +548,14 @@ class EmbeddedRun {
     return check_further_quarantines();
   }
 
+  // Earlier releases ignored --emit changes for windows, and their states continue in that way.
+  bool accepts_early_windows() const {
+    if (!resumed_) return true;
+    if (record_.plan.empty()) return false;
+    const auto stored = decode_plan(record_.plan);
+    return stored.ok() && (!stored->graph.has_watermarks || has_early_windows(stored->graph));
+  }
+
   PlanOptions plan_options() const {
     PlanOptions options{.cores = state_ ? record_.cores : cores(),
                         .state = options_.state.has_value(),
@@ -562,6 +570,7 @@ class EmbeddedRun {
                         .packed = record_.packed,
                         .overwrite = options_.overwrite};
     options.former_text_rules = record_.former_text_rules;
+    options.early_windows = options_.emit_changes && accepts_early_windows();
     options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;
     options.source_config = record_.source_config;

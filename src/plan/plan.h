@@ -49,6 +49,7 @@ struct PlanOptions {
   // Where late rows go if the job has a clock and no quarantine. If it is empty, the plan has no sink for them.
   std::string late_rows = {};
   bool keeps_late_rows = false;  // That sink stays even without a clock, because an earlier version of the job had it.
+  bool early_windows = false;    // See BindOptions.
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -69,6 +70,8 @@ struct JobPlan {
 
 // Plans the job for one process.
 StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options);
+// True if a stage emits the results of open windows. A job that is planned again must keep doing so, or not.
+bool has_early_windows(const Graph& graph);
 // Refuses what only `rainstorm submit` can do: a range of tasks, and a folder as the output.
 Status check_runs_here(const JobSpec& job);
 
@@ -92,7 +95,8 @@ struct ClusterOptions {
   std::vector<ResolvedInput> joined = {};  // See PlanOptions.
   std::string late_rows = {};              // The same, as a name of HyDFS.
   bool keeps_late_rows = false;
-  uint64_t memory_bytes = 0;  // See Graph.
+  uint64_t memory_bytes = 0;   // See Graph.
+  bool early_windows = false;  // See BindOptions.
 };
 
 struct ClusterPlan {

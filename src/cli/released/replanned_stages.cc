@@ -60,6 +60,7 @@ StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJo
                          .output = "output",
                          .sources = static_cast<uint32_t>(graph.sources.size())};
   for (const JoinedInput& input : graph.joined) options.joined.push_back({input.files});
+  options.early_windows = has_early_windows(graph);
   const std::string running = operators_of(graph, job);
   std::string why = "this release plans its text in another way";
   job.describes_outputs = true;

@@ -201,6 +201,7 @@ ClusterOptions Submission::cluster_options(uint32_t living) const {
     options.joined.push_back({source.files, source.config});
   options.memory_bytes = request_.memory_bytes;
   options.late_rows = quarantine_name(job_.id);
+  options.early_windows = request_.emit_changes;
   return options;
 }
 

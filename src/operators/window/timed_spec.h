@@ -37,12 +37,15 @@ struct TimedSpec {
   std::optional<rows::Slot> time = {};
   std::vector<rows::Slot> order = {};  // Of `dedup` in event time: the row's time, partition and sequence number.
   bool row_is_record = false;          // The row is not a typed line, so it becomes the first value of one.
+  bool emits_early = false;  // Each epoch also emits the open windows that it has changed. See why_not_early().
 
   const rows::Program& program() const;
   const std::vector<rows::Slot>& keys() const;
 };
 
 std::vector<rows::Slot> used_slots(const TimedSpec& spec);
+// Returns the reason why the verb can emit only closed windows, or null if `emits_early` may be set.
+const char* why_not_early(const TimedSpec& spec);
 VerbPtr timed_verb(TimedSpec spec);
 VerbDecoder timed_decoder();
 
@@ -50,8 +53,13 @@ template <class Fields>
 void fields_of(Timing& timing, Fields& f) {
   f(choice(timing.kind, Timing::Kind::kExpiry), timing.windows, timing.span_micros);
 }
+// Version 1 has only the first of the flags.
 template <class Fields>
 void fields_of(TimedSpec& spec, Fields& f) {
-  f(spec.inner, spec.timing, spec.time, spec.order, spec.row_is_record);
+  enum Flags : uint8_t { kRecord = 1, kEarly = 2, kAll = 3 };
+  auto flags = static_cast<Flags>((spec.row_is_record ? kRecord : 0) | (spec.emits_early ? kEarly : 0));
+  f(spec.inner, spec.timing, spec.time, spec.order, choice(flags, kAll));
+  spec.row_is_record = (flags & kRecord) != 0;
+  spec.emits_early = (flags & kEarly) != 0;
 }
 }  // namespace rs

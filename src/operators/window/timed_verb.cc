@@ -29,7 +29,7 @@ bool has_valid_timing(const TimedSpec& spec) {
 bool needs_second_version(const TimedSpec& spec) {
   const auto* stats = std::get_if<StatsSpec>(&spec.inner);
   if (stats != nullptr && stats->follows_order()) return true;
-  return spec.timing.windows.has_offset();
+  return spec.timing.windows.has_offset() || spec.emits_early;
 }
 
 class TimedVerb final : public VerbOf<TimedSpec> {
@@ -48,7 +48,7 @@ class TimedVerb final : public VerbOf<TimedSpec> {
 
   Status check() const override {
     const TimedSpec& spec = options();
-    if (!has_valid_timing(spec) || spec.order.size() > 3 ||
+    if (!has_valid_timing(spec) || spec.order.size() > 3 || (spec.emits_early && why_not_early(spec) != nullptr) ||
         !std::visit([](const auto& inner) { return is_valid_inner(inner); }, spec.inner))
       return make_error(ErrorId::kStateDamaged, "the plan of `window` or `expire` is invalid");
     return rows::check_program(spec.program(), used_slots(spec));
@@ -82,6 +82,15 @@ std::vector<rows::Slot> used_slots(const TimedSpec& spec) {
   if (spec.time) slots.push_back(*spec.time);
   slots.insert(slots.end(), spec.order.begin(), spec.order.end());
   return slots;
+}
+
+const char* why_not_early(const TimedSpec& spec) {
+  constexpr int64_t kMostEarlyWindows = 100;  // Each epoch stores and emits a key once for each of its windows.
+  const auto* stats = std::get_if<StatsSpec>(&spec.inner);
+  if (spec.timing.kind != Timing::Kind::kFixed) return "the end of such a window is not known earlier";
+  if (stats == nullptr || stats->aggregations.empty()) return "only the values of aggregates can be updated";
+  const rows::FixedWindows& windows = spec.timing.windows;
+  return (windows.size - 1) / windows.step < kMostEarlyWindows ? nullptr : "each row is in more than 100 of them";
 }
 
 VerbPtr timed_verb(TimedSpec spec) { return make_verb<TimedVerb>(std::move(spec)); }

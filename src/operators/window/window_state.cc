@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/variants.h"
 #include "operators/stats/groups.h"
+#include "operators/window/early_results.h"
 #include "operators/window/open_sessions.h"
 #include "operators/window/time_queue.h"
 #include "operators/window/timed_state.h"
@@ -36,14 +37,19 @@ class WindowState final : public TimedState {
         assigner_(spec.timing.windows),
         queue_(spec, scratch),
         sessions_(kind_ == Timing::Kind::kSessions ? std::make_unique<OpenSessions>(spec, scratch) : nullptr),
+        early_(spec.emits_early ? std::make_unique<EarlyResults>(spec, scratch) : nullptr),
         merger_(spec) {
     RS_CHECK(kind_ != Timing::Kind::kExpiry, "it has windows");
   }
 
-  Status fold(std::string_view payload) override {
+  Status fold(std::string_view payload) override { return add(payload, nullptr); }
+
+  // `progress` is that of the running epoch. It is null in recovery.
+  Status add(std::string_view payload, const TimeProgress* progress) {
     entries_.clear();
     RS_RETURN_IF_ERROR(read_payload(payload, &entries_));
     if (sessions_) return sessions_->add(entries_);
+    if (early_) RS_RETURN_IF_ERROR(early_->add(entries_, progress ? std::optional(limit_of(*progress)) : std::nullopt));
     for (const TimedEntry& entry : entries_) {
       queue_.push(entry);
       if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
@@ -53,6 +59,7 @@ class WindowState final : public TimedState {
 
   Status restore_progress(const TimeProgress& progress) override {
     const int64_t limit = limit_of(progress);
+    if (early_) RS_RETURN_IF_ERROR(early_->forget_before(limit));
     for (bool are_closed = false; !are_closed;) {
       RS_ASSIGN_OR_RETURN(closed, close_sessions_step(progress));
       are_closed = closed;
@@ -80,7 +87,7 @@ class WindowState final : public TimedState {
     }
     const bool done = queue_.front(limit) == nullptr;
     RS_RETURN_IF_ERROR(queue_.make_room());
-    return done;
+    return done && early_ ? emit_early_step(limit, sink) : done;
   }
 
   Interval interval_at(int64_t time) {
@@ -90,7 +97,9 @@ class WindowState final : public TimedState {
   }
 
   size_t keys() const override { return queue_.entries() + (sessions_ ? sessions_->keys() : 0); }
-  size_t bytes() const override { return queue_.bytes() + (sessions_ ? sessions_->bytes() : 0); }
+  size_t bytes() const override {
+    return queue_.bytes() + (sessions_ ? sessions_->bytes() : 0) + (early_ ? early_->bytes() : 0);
+  }
 
  private:
   StatusOr<bool> scan_step(const Visit& visit) const override {
@@ -110,6 +119,15 @@ class WindowState final : public TimedState {
 
   StatusOr<bool> close_sessions_step(const TimeProgress& progress) {
     return sessions_ ? sessions_->close_step(watermark_of(progress), &queue_) : true;
+  }
+
+  StatusOr<bool> emit_early_step(int64_t limit, const Lines& sink) {
+    RS_RETURN_IF_ERROR(early_->forget_before(limit));
+    std::optional<aggregate::LineWriter> out;  // Most epochs of a quiet input need none.
+    return early_->emit_step(limit, [&](int64_t window, std::string_view row) {
+      if (!out) out.emplace(sink);
+      out->add(with_bounds(row, {window, window}));
+    });
   }
 
   Status emit_group(int64_t limit, aggregate::LineWriter& out) {
@@ -170,6 +188,7 @@ class WindowState final : public TimedState {
   TimeQueue queue_;
   mutable TimeQueue::Scan scan_;
   const std::unique_ptr<OpenSessions> sessions_;
+  const std::unique_ptr<EarlyResults> early_;
   GroupMerger merger_;
 
   std::vector<TimedEntry> entries_;
@@ -202,7 +221,7 @@ class WindowOperator final : public stats::EpochOperator {
  private:
   Status fold(const ClosedEpoch& closed) {
     if (!spec_.time) RS_RETURN_IF_ERROR(stamp_chunks(state_.interval_at(closed.progress.epoch_micros), &closing_));
-    for (const Chunk& chunk : closing_) RS_RETURN_IF_ERROR(state_.fold(*chunk.payload));
+    for (const Chunk& chunk : closing_) RS_RETURN_IF_ERROR(state_.add(*chunk.payload, &closed.progress));
     if (spec_.timing.kind == Timing::Kind::kInherited) closing_.clear();  // Nothing outlasts the epoch.
     return Ok();
   }

@@ -19,6 +19,7 @@
 #include "operators/registry.h"
 #include "operators/table/row_builder.h"
 #include "operators/table/run_rows.h"
+#include "operators/window/timed_spec.h"
 #include "rows/expr/caret.h"
 #include "rows/value/times.h"
 
@@ -40,8 +41,15 @@ TaskSpec timed_task(const Texts& stages) {
   RowBuilder rows;
   rows.read_source({}, {}, {});
   TaskSpec task;
-  for (const std::string& stage : stages)
-    if (const VerbPtr verb = plan_stage(stage, &rows).value()) task.fold = verb;
+  for (const std::string& stage : stages) {
+    if (stage == "--emit changes") {
+      TimedSpec early = *options_of<TimedSpec>(*task.fold);
+      early.emits_early = true;
+      task.fold = timed_verb(std::move(early));
+    } else if (const VerbPtr verb = plan_stage(stage, &rows).value()) {
+      task.fold = verb;
+    }
+  }
   const rows::Slot line = rows.line();
   task.chain = {run_rows_verb({.program = rows.take_program({&line, 1}), .line = line})};
   return task;
@@ -264,6 +272,20 @@ TEST(Windows, FirstLastAndListsFollowTimeAndThenTheInput) {
     EXPECT_EQ(lines, expected);
   };
   run_random_jobs(stages, check);
+}
+
+TEST(Windows, EarlyResultsAreThoseOfTheOpenWindowsThatAnEpochHasChanged) {
+  const Texts stages = {"window 10s every 5s on t", "by k", "stats s=string_agg(v, '-')", "--emit changes",
+                        "select e = epoch_ms(window_end) // 1000, k, s"};
+  run_random_jobs(
+      stages, [](const Texts& lines, const std::vector<Event>& events, size_t known, int64_t before, int64_t after) {
+        const HoppingValues changed = hopping_values({events.begin() + static_cast<ptrdiff_t>(known), events.end()});
+        Texts expected;
+        for (const auto& [window, all] : hopping_values(events))
+          if (window.first > before && (window.first <= after || changed.contains(window)))
+            expected.push_back(absl::StrCat(window.first, "\t", window.second, "\t", absl::StrJoin(all, "-")));
+        EXPECT_EQ(lines, expected);
+      });
 }
 
 TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "operators/registry.h"
 #include "plan/bind/bind_rows.h"
+#include "plan/bind/early_windows.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/released/bind_tables.h"
 
@@ -105,6 +106,7 @@ StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
     if (node.stage.kind == StageSpec::Kind::kVerb && !node.on_rows)
       RS_RETURN_IF_ERROR(bind_line_verb(job, options, &node));
     derive_flow(plan, options.emit_changes || job.unbounded(), &node);
+    if (options.early_windows) emit_early_windows(&plan, &node);
   }
   for (LogicalNode& sink : std::span(plan.nodes).last(plan.sinks)) sink.output = plan.input_of(sink);
   return plan;

@@ -10,6 +10,9 @@ struct BindOptions {
   bool emit_changes = false;       // Aggregates emit running values even if the input ends.
   bool no_chain = false;           // Each stage will have tasks of its own, so no two share a program.
   bool former_text_rules = false;  // See Graph.
+  // Aggregates emit the results of open windows. It is separate from `emit_changes`, because a job that release 0.4.0
+  // or an earlier one has started with --emit changes must continue without them.
+  bool early_windows = false;
 };
 
 // If a source's table has not been looked at, any name is accepted as a column. Such a plan serves to check the rest of

@@ -9,6 +9,7 @@ StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_cha
     if (!job.source_of(input).on_cluster()) job.source_of(input).scheme = "hydfs";  // Local input is uploaded.
   const std::vector<InputFile> files(tasks, InputFile{.path = "input"});
   ClusterOptions options{.tasks = tasks, .classic = classic, .emit_changes = emit_changes, .output = "output"};
+  options.early_windows = emit_changes;
   options.joined.assign(job.joined.size(), {files});
   return plan_cluster_job(job, files, options);
 }

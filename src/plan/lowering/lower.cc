@@ -58,7 +58,8 @@ class Planner {
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
-    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.former_text_rules};
+    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.former_text_rules,
+                              options_.early_windows};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
     const LogicalNode& sink = logical_.sink();
@@ -781,7 +782,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                            .source_config = options.source_config,
                            .joined = options.joined,
                            .late_rows = options.late_rows,
-                           .keeps_late_rows = options.keeps_late_rows};
+                           .keeps_late_rows = options.keeps_late_rows,
+                           .early_windows = options.early_windows};
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

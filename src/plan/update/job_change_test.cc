@@ -50,6 +50,15 @@ TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {
             "refused: `count` has state that depends on its watermark, so that cannot come from another place");
 }
 
+TEST(JobChange, AWindowKeepsItsEarlyResults) {
+  const std::string job = "parse json | window 1m on t | by a | count";
+  const Planned closed = planned(job, {.emit_changes = true});
+  const Planned early = planned(job, {.emit_changes = true, .early_windows = true});
+  EXPECT_TRUE(has_early_windows(early.graph) && !has_early_windows(closed.graph));
+  EXPECT_EQ(outcome(closed, early),
+            "refused: `count` cannot switch between closed windows and the early results of --emit changes");
+}
+
 TEST(JobChange, TheStageWithTheClockIsContinued) {
   const std::string rest = " | parse json | window 1m on t delay=1s | count";
   const Planned before = planned("./old" + rest), after = planned("./new" + rest);

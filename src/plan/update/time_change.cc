@@ -68,6 +68,8 @@ Status check_same_time(const ComparedTask& before, const ComparedTask& after, co
       (!has_same_shape(old_time->timing, new_time->timing) ||
        old_time->time.has_value() != new_time->time.has_value() || old_time->inner.index() != new_time->inner.index()))
     return update_refused(text + " has state, so its windows cannot change");
+  if (old_time != nullptr && new_time != nullptr && old_time->emits_early != new_time->emits_early)
+    return update_refused(text + " cannot switch between closed windows and the early results of --emit changes");
   if (old_task.right_from == 0) return Ok();
   const auto form = [](const TaskSpec& task) { return join_facts(dynamic_cast<const Verb&>(*task.fold)).stored_form; };
   if (new_task.right_from != 0 && form(old_task) == form(new_task)) return Ok();

@@ -55,6 +55,10 @@ Status check_checkpoint_options(const RunOptions& options) {
   if (options.emit_changes && ends)
     return not_in_spark("--emit changes without tail: or a followed topic", "a job that ends has only final values",
                         "omit it, or use the embedded engine");
+  const auto is_window = [](const StageSpec& stage) { return stage.type() == VerbType::kWindow; };
+  if (options.emit_changes && std::ranges::any_of(options.job.stages, is_window))
+    return not_in_spark("--emit changes with `window`", "only closed windows are written there",
+                        "omit it, or use the embedded engine");
   if (has_remote_checkpoint(options) && is_appended_file(options.job.sink))
     return not_in_spark("a local output file with --state at a URL", "the driver commits both on its own disk",
                         "write to a directory, or name a shared directory with --state");

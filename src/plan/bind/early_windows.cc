@@ -1,0 +1,53 @@
+#include "plan/bind/early_windows.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "operators/window/timed_spec.h"
+#include "plan/plan.h"
+#include "plan/syntax/spelling.h"
+
+namespace rs {
+namespace {
+// Such a stage would take each early result as a new row. Returns null if there is none.
+const StageSpec* later_stage_with_state(const LogicalPlan& plan, const LogicalNode& node) {
+  const StageSpec* found = nullptr;
+  plan.on_any_path(node, [&](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
+    if (later.is_sink()) return false;
+    const StageSpec& stage = later.stage;
+    const VerbDescriptor* verb = verb_of_stage(stage);
+    const bool has_state = verb == nullptr ? stage.framed : verb->traits.stateful || verb->type == VerbType::kSort;
+    if (!has_state) return std::nullopt;
+    found = &stage;
+    return true;
+  });
+  return found;
+}
+}  // namespace
+
+void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
+  const auto note = [&](const std::string& why) {
+    plan->notes.push_back(
+        absl::StrCat("despite --emit changes, `", node->stage.text, "` emits only closed windows, because ", why));
+  };
+  if (node->stage.is_join() && plan->input_of(*node).windowed) return note("a join has no early results");
+  const TimedSpec* const spec = node->verb ? options_of<TimedSpec>(*node->verb) : nullptr;
+  if (spec == nullptr || !spec->timing.adds_bounds()) return;
+  if (const char* const why = why_not_early(*spec)) return note(why);
+  if (const StageSpec* const later = later_stage_with_state(*plan, *node))
+    return note("`" + later->text + "` needs their final results");
+  TimedSpec early = *spec;
+  early.emits_early = true;
+  node->verb = timed_verb(std::move(early));
+  node->output.updated_at = node->stage.text;
+}
+
+bool has_early_windows(const Graph& graph) {
+  return std::ranges::any_of(graph.tasks, [](const TaskSpec& task) {
+    const TimedSpec* const spec = task.fold ? options_of<TimedSpec>(*task.fold) : nullptr;
+    return spec != nullptr && spec->emits_early;
+  });
+}
+}  // namespace rs
