@@ -180,6 +180,20 @@ def single_aggregate(case: Case) -> None:
     case.stages[-1] = case.tasks() + verb
 
 
+def filled_windows(case: Case) -> None:
+    rows, keys = fixed_windows(case)
+    kind, empty = case.pick.choice([("zero", "0"), ("null", "NULL"), ("previous", "n")])
+    count, step = case.pick.choice([1, 3, 40]), case.windows[0][1][0] - case.windows[0][0][0]
+    case.stages = [stage + f" fill={kind} for={spelled(count * step)}" * stage.startswith("window") for stage in case.stages]
+    case.add_stats(rows, keys, COUNT)
+    case.sql = (f"WITH every AS (SELECT *, row_number() OVER (ORDER BY window_end) AS place FROM w0), "
+                f"known AS (FROM ({case.sql}) JOIN every USING (window_start, window_end)) "
+                f"SELECT {', '.join(['w.window_start', 'w.window_end', *keys])}, if(w.place = r.place, n, {empty}) AS n "
+                f"FROM every w JOIN known r ON w.place BETWEEN r.place AND r.place + {count} "
+                f"WHERE w.place <= (SELECT max(place) FROM known) "
+                f"QUALIFY row_number() OVER (PARTITION BY {', '.join(['w.place', *keys])} ORDER BY r.place DESC) = 1")
+
+
 def top_rows(case: Case) -> None:
     rows, keys = any_windows(case)
     limit, column, direction = case.pick.randrange(1, 5), case.pick.choice("gidt"), case.pick.choice(["asc", "desc"])
@@ -265,7 +279,7 @@ def dedup(case: Case) -> None:
 
 
 SHAPES = [aggregates, join, top_rows, dedup, stacked_windows, aggregates, join, within_each_window, single_aggregate, join,
-          aggregates]
+          aggregates, filled_windows]
 
 
 def random_case(seed: int, size: int) -> Case:

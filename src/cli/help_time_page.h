@@ -5,7 +5,7 @@
 namespace rs {
 inline constexpr HelpPage kTimePage = {"time", "windows, joins, event time and late rows",
                                        R"page(  window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m|off] [zone=UTC]
-         [offset=5h]
+         [offset=5h] [fill=zero|null|previous [for=1h]]
   window session GAP [on TIME] [delay=5s] [idle=1m|off]
 
 `window` applies to the next stats, count, sum, avg, min, max, distinct, top or
@@ -20,6 +20,8 @@ offset= moves the borders: the days of `window 1d offset=5h` begin at 05:00.
 A session ends when its key has had no row for GAP. TIME is a column, or an
 expression in parentheses; without `on`, rows have the time of their arrival.
 
+With fill=, an aggregate also has a row for each window in which a key is
+silent: for 1000 windows after its last row, or for as long as for= says.
 With --emit changes, an aggregate also writes the results of open tumbling and
 hopping windows as they change, unless a later stage keeps state.
 

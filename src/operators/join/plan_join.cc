@@ -69,6 +69,9 @@ class JoinPlanner {
     };
     if (window_ && window_->is_session())
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
+    if (window_ && window_->fill.is_on())
+      return rows::expression_error(
+          0, "a join cannot follow a window with fill=", "remove fill=, or move it to the window of a later aggregate");
     if (window_ && (window_->fixed.size - 1) / window_->fixed.step >= kMaxWindowsOfJoinedRow)
       return rows::expression_error(0,
                                     absl::StrCat("a joined row can be in at most ", kMaxWindowsOfJoinedRow, " windows"),

@@ -14,6 +14,16 @@ struct TimeOptions {
   std::optional<int64_t> idle_micros = {};  // Zero stands for idle=off.
 };
 
+// fill= and for=: the results of the windows in which a key has no rows.
+struct WindowFill {
+  enum class Kind : uint8_t { kNone, kZero, kNull, kPrevious };  // The numbers are stored in plans.
+  static constexpr int64_t kDefaultWindows = 1000, kMostWindows = 1'000'000;
+  Kind kind = Kind::kNone;
+  int64_t windows = 0;  // How many are filled after each one that has rows of the key.
+  bool operator==(const WindowFill&) const = default;
+  bool is_on() const { return kind != Kind::kNone; }
+};
+
 // A `window` stage that the next aggregate or join has yet to take.
 struct PendingWindow {
   rows::FixedWindows fixed = {};
@@ -22,6 +32,7 @@ struct PendingWindow {
   std::optional<rows::Slot> time = {};
   std::string time_text = {};
   TimeOptions options = {};
+  WindowFill fill = {};
   bool is_session() const { return gap_micros > 0; }
 };
 

@@ -19,7 +19,7 @@ namespace {
 constexpr const char* kWindowUsage =
     "write: window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on TIME]";
 // Besides delay= and idle=, which cut_time_options() reads.
-constexpr std::string_view kWindowOptions[] = {"zone=", "offset="};
+constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for="};
 
 // Returns the name of such an option with its equals sign, or else the whole word.
 std::string_view clause_name(std::string_view word) {
@@ -83,6 +83,7 @@ class WindowParser {
     RS_RETURN_IF_ERROR(size());
     while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
     if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
+    if (fill_span_) RS_RETURN_IF_ERROR(fill_span(*fill_span_));
     if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
     simplify_zone(&window_.fixed);
     RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
@@ -128,7 +129,7 @@ class WindowParser {
       return rows::expression_error(word.begin, "an option and its value are one word",
                                     "write " + std::string(name) + "=" + std::string(word_.text));
     if (name != "every" && name != "on" && !is_window_option(name))
-      return rows::expression_error(word.begin, "expected every, on, delay=, idle=, zone= or offset=",
+      return rows::expression_error(word.begin, "expected every, on, delay=, idle=, zone=, offset=, fill= or for=",
                                     window_.time && name.find('=') == name.npos
                                         ? "if TIME is an expression, put it in parentheses"
                                         : kWindowUsage);
@@ -146,8 +147,37 @@ class WindowParser {
     const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
     if (name == "every") return step();
     if (name == "zone=") return zone(value);
-    offset_ = value;
+    if (name == "fill=") return fill(value);
+    (name == "for=" ? fill_span_ : offset_) = value;
     return Ok();
+  }
+
+  Status fill(const StageWord& word) {
+    using enum WindowFill::Kind;
+    const std::string_view text = word.text;
+    const WindowFill::Kind kind = text == "zero" || text == "0" ? kZero
+                                  : text == "null"              ? kNull
+                                  : text == "previous"          ? kPrevious
+                                                                : kNone;
+    window_.fill = {kind, WindowFill::kDefaultWindows};
+    if (kind != kNone) return Ok();
+    return rows::expression_error(word.begin, "expected zero, null or previous",
+                                  "write fill=zero, fill=null or fill=previous");
+  }
+
+  Status fill_span(const StageWord& word) {
+    if (!window_.fill.is_on())
+      return rows::expression_error(
+          word.begin, "for= limits how long a key is filled, so it needs fill=", "add fill=zero, or remove for=");
+    RS_ASSIGN_OR_RETURN(span, parse_window_length(word, {}));
+    if (span.months != window_.fixed.months)
+      return rows::expression_error(word.begin, "the window and for= must both be in months, or neither",
+                                    "write: window 1mo fill=zero for=1y, or window 1d fill=zero for=30d");
+    window_.fill.windows = span.count / window_.fixed.step;
+    if (window_.fill.windows > 0 && window_.fill.windows <= WindowFill::kMostWindows) return Ok();
+    return rows::expression_error(word.begin,
+                                  absl::StrCat("this must last for 1 to ", WindowFill::kMostWindows, " windows"),
+                                  "write, for example: window 1m fill=zero for=1h");
   }
 
   Status offset(StageWord word) {
@@ -220,7 +250,7 @@ class WindowParser {
   StageWord word_;  // The next one.
   std::vector<std::string_view> clauses_;
   std::string size_text_;
-  std::optional<StageWord> offset_;  // It is read last, because it depends on the step.
+  std::optional<StageWord> offset_, fill_span_;  // These are read last, because they depend on the step.
   PendingWindow window_;
 };
 

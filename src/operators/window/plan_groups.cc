@@ -25,7 +25,7 @@ std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
     use_epoch_time(rows);
     return TimedSpec{.inner = {}, .timing = {.kind = Timing::Kind::kExpiry, .span_micros = *expiry}};
   }
-  TimedSpec spec{.inner = {}, .timing = {.windows = window->fixed}};
+  TimedSpec spec{.inner = {}, .timing = {.windows = window->fixed, .fill = window->fill}};
   if (window->is_session()) spec.timing = {.kind = Timing::Kind::kSessions, .span_micros = window->gap_micros};
   if (!window->time) {
     use_epoch_time(rows);
@@ -38,6 +38,15 @@ std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
   spec.time = step.slot;
   spec.order = {step.slot, step.partition.value_or(0), step.sequence.value_or(0)};
   return spec;
+}
+
+// `verb` emits rows or keys of its input, and computes no values.
+Status check_window_without_aggregate(const std::string& verb, const RowBuilder& rows) {
+  if (!rows.window()) return Ok();
+  if (rows.window()->fill.is_on())
+    return make_error(ErrorId::kVerbUse, verb + ": fill= needs an aggregate, whose values it can fill in",
+                      {{"next", "remove fill=, or use stats, count, sum, avg, min or max"}});
+  return Ok();
 }
 
 TimedSpec within_inherited(rows::Slot bound) {
@@ -100,6 +109,7 @@ void read_inherited_results(TimedSpec* spec, std::vector<RowColumn> columns, Row
 StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows) {
   const size_t keys = spec.keys.size();
   RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
+  if (spec.aggregations.empty()) RS_RETURN_IF_ERROR(check_window_without_aggregate("distinct", *rows));
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
   std::optional<TimedSpec> timed = take_timing(true, rows);
   if (!timed && bound == spec.keys.end()) {
@@ -128,7 +138,8 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   return timed_verb(std::move(*timed));
 }
 
-VerbPtr finish_top(TopSpec spec, RowBuilder* rows) {
+StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows) {
+  RS_RETURN_IF_ERROR(check_window_without_aggregate("top", *rows));
   spec.tie_breaker = rows->line();
   const std::optional<rows::Slot> bound = rows->inherited_window();
   std::optional<TimedSpec> timed = take_timing(false, rows);
@@ -144,7 +155,8 @@ VerbPtr finish_top(TopSpec spec, RowBuilder* rows) {
   return top_verb(std::move(spec));
 }
 
-VerbPtr finish_dedup(DedupSpec spec, RowBuilder* rows) {
+StatusOr<VerbPtr> finish_dedup(DedupSpec spec, RowBuilder* rows) {
+  RS_RETURN_IF_ERROR(check_window_without_aggregate("dedup", *rows));
   if (spec.keys.empty()) spec.keys.push_back(rows->line());
   if (std::optional<TimedSpec> timed = take_timing(true, rows))
     return finish_whole_rows(std::move(*timed), std::move(spec), rows);

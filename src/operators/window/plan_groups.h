@@ -10,6 +10,6 @@ namespace rs {
 // `columns` are the keys and then the aggregates. Windows put window_start and window_end before them.
 StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, RowBuilder* rows);
 // These two also pack the row.
-VerbPtr finish_top(TopSpec spec, RowBuilder* rows);
-VerbPtr finish_dedup(DedupSpec spec, RowBuilder* rows);
+StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows);
+StatusOr<VerbPtr> finish_dedup(DedupSpec spec, RowBuilder* rows);
 }  // namespace rs

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "operators/stats/specs.h"
+#include "operators/table/time_use.h"
 #include "rows/time/windows.h"
 
 namespace rs {
@@ -21,6 +22,7 @@ struct Timing {
   Kind kind = Kind::kFixed;
   rows::FixedWindows windows = {};  // Of kFixed.
   int64_t span_micros = 0;          // The gap of kSessions, or how long kExpiry keeps a key without rows.
+  WindowFill fill = {};             // Of kFixed with aggregates. It is stored after the flags of TimedSpec.
   bool operator==(const Timing&) const = default;
 
   bool adds_bounds() const { return kind == Kind::kFixed || kind == Kind::kSessions; }
@@ -56,10 +58,13 @@ void fields_of(Timing& timing, Fields& f) {
 // Version 1 has only the first of the flags.
 template <class Fields>
 void fields_of(TimedSpec& spec, Fields& f) {
-  enum Flags : uint8_t { kRecord = 1, kEarly = 2, kAll = 3 };
-  auto flags = static_cast<Flags>((spec.row_is_record ? kRecord : 0) | (spec.emits_early ? kEarly : 0));
+  enum Flags : uint8_t { kRecord = 1, kEarly = 2, kFilled = 4, kAll = 7 };
+  WindowFill& fill = spec.timing.fill;
+  auto flags = static_cast<Flags>((spec.row_is_record ? kRecord : 0) | (spec.emits_early ? kEarly : 0) |
+                                  (fill.is_on() ? kFilled : 0));
   f(spec.inner, spec.timing, spec.time, spec.order, choice(flags, kAll));
   spec.row_is_record = (flags & kRecord) != 0;
   spec.emits_early = (flags & kEarly) != 0;
+  if ((flags & kFilled) != 0) f(choice(fill.kind, WindowFill::Kind::kPrevious), fill.windows);
 }
 }  // namespace rs

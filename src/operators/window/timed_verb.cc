@@ -17,8 +17,17 @@ bool is_valid_inner(const StatsSpec& spec) {
 bool is_valid_inner(const TopSpec& spec) { return spec.limit > 0; }
 bool is_valid_inner(const DedupSpec& spec) { return !spec.keys.empty(); }
 
+bool has_valid_fill(const TimedSpec& spec) {
+  const WindowFill& fill = spec.timing.fill;
+  if (!fill.is_on()) return fill.windows == 0;
+  const auto* stats = std::get_if<StatsSpec>(&spec.inner);
+  return spec.timing.kind == Timing::Kind::kFixed && stats != nullptr && !stats->aggregations.empty() &&
+         fill.windows > 0 && fill.windows <= WindowFill::kMostWindows;
+}
+
 bool has_valid_timing(const TimedSpec& spec) {
   const Timing& timing = spec.timing;
+  if (!has_valid_fill(spec)) return false;
   if (!timing.windows.is_valid() || timing.span_micros > rows::kMaxWindowMicros) return false;
   if (timing.kind == Timing::Kind::kFixed) return true;
   if (timing.kind == Timing::Kind::kInherited) return spec.time.has_value();
@@ -29,7 +38,7 @@ bool has_valid_timing(const TimedSpec& spec) {
 bool needs_second_version(const TimedSpec& spec) {
   const auto* stats = std::get_if<StatsSpec>(&spec.inner);
   if (stats != nullptr && stats->follows_order()) return true;
-  return spec.timing.windows.has_offset() || spec.emits_early;
+  return spec.timing.windows.has_offset() || spec.emits_early || spec.timing.fill.is_on();
 }
 
 class TimedVerb final : public VerbOf<TimedSpec> {
@@ -43,6 +52,8 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     traits.one_task_by_default = !expires() || dedup != nullptr;
     if (options().keys().empty())
       traits.one_task = std::holds_alternative<TopSpec>(options().inner) ? "top" : "a total";
+    // Filling ends with the last window in which any key has rows, which only one task can know.
+    if (options().timing.fill.is_on()) traits.one_task = "an aggregate with fill=";
     return traits;
   }
 

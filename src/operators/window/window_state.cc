@@ -6,12 +6,14 @@
 #include <algorithm>
 #include <bit>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
 #include "base/variants.h"
 #include "operators/stats/groups.h"
 #include "operators/window/early_results.h"
+#include "operators/window/filled_keys.h"
 #include "operators/window/open_sessions.h"
 #include "operators/window/time_queue.h"
 #include "operators/window/timed_state.h"
@@ -38,6 +40,7 @@ class WindowState final : public TimedState {
         queue_(spec, scratch),
         sessions_(kind_ == Timing::Kind::kSessions ? std::make_unique<OpenSessions>(spec, scratch) : nullptr),
         early_(spec.emits_early ? std::make_unique<EarlyResults>(spec, scratch) : nullptr),
+        filled_(spec.timing.fill.is_on() ? std::make_unique<FilledKeys>(spec, scratch) : nullptr),
         merger_(spec) {
     RS_CHECK(kind_ != Timing::Kind::kExpiry, "it has windows");
   }
@@ -49,6 +52,11 @@ class WindowState final : public TimedState {
     entries_.clear();
     RS_RETURN_IF_ERROR(read_payload(payload, &entries_));
     if (sessions_) return sessions_->add(entries_);
+    if (filled_) {
+      for (const TimedEntry& entry : entries_)
+        if (FilledKeys::is_marked(entry)) RS_RETURN_IF_ERROR(filled_->restore(entry));
+      std::erase_if(entries_, FilledKeys::is_marked);
+    }
     if (early_) RS_RETURN_IF_ERROR(early_->add(entries_, progress ? std::optional(limit_of(*progress)) : std::nullopt));
     for (const TimedEntry& entry : entries_) {
       queue_.push(entry);
@@ -60,6 +68,9 @@ class WindowState final : public TimedState {
   Status restore_progress(const TimeProgress& progress) override {
     const int64_t limit = limit_of(progress);
     if (early_) RS_RETURN_IF_ERROR(early_->forget_before(limit));
+    while (filled_ && is_due(limit))
+      RS_RETURN_IF_ERROR(emit_next(limit, watermark_of(progress) == kEndOfTime, nullptr));
+    if (filled_) RS_RETURN_IF_ERROR(filled_->make_room());
     for (bool are_closed = false; !are_closed;) {
       RS_ASSIGN_OR_RETURN(closed, close_sessions_step(progress));
       are_closed = closed;
@@ -78,14 +89,13 @@ class WindowState final : public TimedState {
     RS_ASSIGN_OR_RETURN(are_closed, close_sessions_step(progress));
     if (!are_closed) return false;
     const int64_t limit = limit_of(progress);
-    if (queue_.front(limit) != nullptr) {
+    if (is_due(limit)) {
       aggregate::LineWriter out(sink);
-      for (emitted_bytes_ = 0; emitted_bytes_ < kEmitStepBytes && queue_.front(limit) != nullptr;) {
-        RS_RETURN_IF_ERROR(emit_group(limit, out));
-        if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
-      }
+      for (emitted_bytes_ = 0; emitted_bytes_ < kEmitStepBytes && is_due(limit);)
+        RS_RETURN_IF_ERROR(emit_next(limit, watermark_of(progress) == kEndOfTime, &out));
     }
-    const bool done = queue_.front(limit) == nullptr;
+    const bool done = !is_due(limit);
+    if (filled_) RS_RETURN_IF_ERROR(filled_->make_room());
     RS_RETURN_IF_ERROR(queue_.make_room());
     return done && early_ ? emit_early_step(limit, sink) : done;
   }
@@ -96,15 +106,24 @@ class WindowState final : public TimedState {
     return {pane.first_window, pane.last_window};
   }
 
-  size_t keys() const override { return queue_.entries() + (sessions_ ? sessions_->keys() : 0); }
+  size_t keys() const override {
+    return queue_.entries() + (sessions_ ? sessions_->keys() : 0) + (filled_ ? filled_->keys() : 0);
+  }
   size_t bytes() const override {
-    return queue_.bytes() + (sessions_ ? sessions_->bytes() : 0) + (early_ ? early_->bytes() : 0);
+    return queue_.bytes() + (sessions_ ? sessions_->bytes() : 0) + (early_ ? early_->bytes() : 0) +
+           (filled_ ? filled_->bytes() : 0);
   }
 
  private:
   StatusOr<bool> scan_step(const Visit& visit) const override {
     RS_CHECK(kind_ == Timing::Kind::kFixed || queue_.entries() == 0, "what was queued has left with its epoch");
-    return sessions_ ? sessions_->scan_step(visit) : queue_.scan_step(&scan_, visit);
+    if (filled_ && !has_scanned_filled_) {
+      RS_ASSIGN_OR_RETURN(scanned, filled_->scan_step(visit));
+      if (!scanned) return false;
+    }
+    RS_ASSIGN_OR_RETURN(done, sessions_ ? sessions_->scan_step(visit) : queue_.scan_step(&scan_, visit));
+    has_scanned_filled_ = !done;
+    return done;
   }
 
   int64_t watermark_of(const TimeProgress& progress) const {
@@ -130,7 +149,37 @@ class WindowState final : public TimedState {
     });
   }
 
-  Status emit_group(int64_t limit, aggregate::LineWriter& out) {
+  bool is_due(int64_t limit) { return queue_.front(limit) != nullptr || (filled_ && filled_->front(limit) != nullptr); }
+
+  // Closes the next window of one key. Recovery passes no writer.
+  Status emit_next(int64_t limit, bool has_ended, aggregate::LineWriter* out) {
+    const TimedEntry* const entry = queue_.front(limit);
+    // A higher limit would make the queue sort the keys that have just moved on to the next window, one at a time.
+    const TimedEntry* const silent = filled_ ? filled_->front(entry ? entry->interval.first + 1 : limit) : nullptr;
+    const auto place = [](const TimedEntry* of) { return std::tuple(of->interval.first, of->key); };
+    if (silent == nullptr || (entry != nullptr && place(entry) <= place(silent))) {
+      if (silent != nullptr && place(entry) == place(silent)) filled_->pop();
+      RS_RETURN_IF_ERROR(emit_group(limit, out));
+    } else if (has_ended && entry == nullptr && silent->interval.first > last_window_) {
+      filled_->pop();
+    } else {
+      const int64_t window = silent->interval.first;
+      const std::string_view row = filled_->take_row(*silent);
+      const bool is_skipped_hour = assigner_.window_start(window) == assigner_.window_end(window);
+      if (!is_skipped_hour) write_row(row, {window, window}, out);
+    }
+    if (filled_ && filled_->is_full()) RS_RETURN_IF_ERROR(filled_->make_room());
+    return queue_.is_full() ? queue_.make_room() : Ok();
+  }
+
+  void write_row(std::string_view row, Interval interval, aggregate::LineWriter* out) {
+    if (out == nullptr) return;
+    const std::string_view line = spec_.timing.adds_bounds() ? with_bounds(row, interval) : row;
+    emitted_bytes_ += line.size() + 1;
+    out->add(line);
+  }
+
+  Status emit_group(int64_t limit, aggregate::LineWriter* out) {
     const TimedEntry* entry = queue_.front(limit);
     RS_CHECK(entry != nullptr, "a window is due");
     const Interval interval = entry->interval;
@@ -143,11 +192,9 @@ class WindowState final : public TimedState {
       queue_.pop();
     }
     RS_ASSIGN_OR_RETURN(rows, merger_.rows(key_));
-    for (const std::string_view row : rows) {
-      const std::string_view line = spec_.timing.adds_bounds() ? with_bounds(row, interval) : row;
-      emitted_bytes_ += line.size() + 1;
-      out.add(line);
-    }
+    for (const std::string_view row : rows) write_row(row, interval, out);
+    if (filled_) filled_->begin(key_, interval.first, rows.front());
+    last_window_ = interval.first;
     return Ok();
   }
 
@@ -189,6 +236,9 @@ class WindowState final : public TimedState {
   mutable TimeQueue::Scan scan_;
   const std::unique_ptr<OpenSessions> sessions_;
   const std::unique_ptr<EarlyResults> early_;
+  const std::unique_ptr<FilledKeys> filled_;
+  mutable bool has_scanned_filled_ = false;
+  int64_t last_window_ = std::numeric_limits<int64_t>::min();  // The last one in which any key had rows.
   GroupMerger merger_;
 
   std::vector<TimedEntry> entries_;

@@ -288,6 +288,24 @@ TEST(Windows, EarlyResultsAreThoseOfTheOpenWindowsThatAnEpochHasChanged) {
       });
 }
 
+TEST(Windows, AKeyIsFilledForALimitedTimeAndUntilTheLastWindowWithRows) {
+  const Texts stages = {"window 10s every 5s on t fill=previous for=15s", "by k", "stats s=string_agg(v, '-')",
+                        "select e = epoch_ms(window_end) // 1000, k, s"};
+  run_random_jobs(
+      stages, [](const Texts& lines, const std::vector<Event>& events, size_t, int64_t before, int64_t after) {
+        const HoppingValues with_rows = hopping_values(events);
+        HoppingValues filled;
+        for (const auto& [window, all] : with_rows)
+          for (const int64_t ahead : {0, 5, 10, 15}) filled[{window.first + ahead, window.second}] = all;
+        if (after == INT64_MAX && !with_rows.empty()) after = with_rows.rbegin()->first.first;
+        Texts expected;
+        for (const auto& [window, all] : filled)
+          if (window.first > before && window.first <= after)
+            expected.push_back(absl::StrCat(window.first, "\t", window.second, "\t", absl::StrJoin(all, "-")));
+        EXPECT_EQ(lines, expected);
+      });
+}
+
 TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
   constexpr int64_t kWindows = 60'000, kBudget = 256 << 10;
   for (const char* window : {"window 1s on t", "window session 1s on t"}) {
@@ -375,7 +393,8 @@ TEST(WindowWords, AreAcceptedWithValidWindowsOrRefusedWithACaret) {
                        "zone='",     "99999999999999999999mo",
                        "\xff",       "by",
                        "offset=-7s", "offset=1mo",
-                       "offset="};
+                       "offset=",    "fill=zero",
+                       "for=1d"};
   std::mt19937_64 random(7);
   size_t accepted = 0;
   for (int round = 0; round < 5000; ++round) {

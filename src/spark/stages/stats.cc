@@ -220,6 +220,9 @@ StatusOr<std::optional<Value>> put_time(const GroupContext& context, Frame* fram
     return cannot_translate("`expire` has no equivalent in a streaming query", "use a window, or omit `expire`");
   if (context.timed == nullptr || !context.timed->timing.adds_bounds()) return std::optional<Value>();
   const TimedSpec& timed = *context.timed;
+  if (timed.timing.fill.is_on())
+    return cannot_translate("fill= has no equivalent, because only rows open a window",
+                            "omit fill=, or use the embedded engine");
   RS_ASSIGN_OR_RETURN(time,
                       timed.time ? StatusOr<Value>(value_of(context.slots[*timed.time])) : processing_time(frame));
   if (timed.timing.kind == Timing::Kind::kFixed)
