@@ -194,6 +194,24 @@ def filled_windows(case: Case) -> None:
                 f"QUALIFY row_number() OVER (PARTITION BY {', '.join(['w.place', *keys])} ORDER BY r.place DESC) = 1")
 
 
+def row_windows(case: Case) -> None:
+    """Its aggregates do not depend on the order of rows that have the same time."""
+    count = case.pick.choice([1, 3, 10, 100])
+    case.stages.append(f"window {count} rows on moment{case.delay_option()}")
+    case.add_input()
+    keys = case.add_keys(*KEYS)
+    same = ", ".join(keys) or "true"
+    numbered = f"SELECT *, row_number() OVER (PARTITION BY {same} ORDER BY moment) - 1 AS place FROM l"
+    rows = (f"SELECT *, place // {count} * {count} AS window_start, "
+            f"max(place) OVER (PARTITION BY {same}, place // {count}) + 1 AS window_end FROM ({numbered})")
+    case.add_stats(rows, keys, COUNT | {"total": ("sum(epoch_ms(moment::timestamp))", "sum(epoch_ms(moment))", "int")})
+    case.kinds |= dict.fromkeys(BOUNDS, "int")
+
+
+def filled_or_row_windows(case: Case) -> None:
+    case.pick.choice([filled_windows, row_windows])(case)
+
+
 def top_rows(case: Case) -> None:
     rows, keys = any_windows(case)
     limit, column, direction = case.pick.randrange(1, 5), case.pick.choice("gidt"), case.pick.choice(["asc", "desc"])
@@ -279,7 +297,7 @@ def dedup(case: Case) -> None:
 
 
 SHAPES = [aggregates, join, top_rows, dedup, stacked_windows, aggregates, join, within_each_window, single_aggregate, join,
-          aggregates, filled_windows]
+          aggregates, filled_or_row_windows]
 
 
 def random_case(seed: int, size: int) -> Case:

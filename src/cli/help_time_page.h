@@ -7,6 +7,7 @@ inline constexpr HelpPage kTimePage = {"time", "windows, joins, event time and l
                                        R"page(  window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m|off] [zone=UTC]
          [offset=5h] [fill=zero|null|previous [for=1h]]
   window session GAP [on TIME] [delay=5s] [idle=1m|off]
+  window N rows [on TIME] [delay=5s] [idle=1m|off]
 
 `window` applies to the next stats, count, sum, avg, min, max, distinct, top or
 dedup, which then has a result for each window and key. Results have the columns
@@ -19,6 +20,8 @@ SIZE is a duration such as 10s, 5m, 1h, 1d or 1w, or months: 1mo, 1y. With
 offset= moves the borders: the days of `window 1d offset=5h` begin at 05:00.
 A session ends when its key has had no row for GAP. TIME is a column, or an
 expression in parentheses; without `on`, rows have the time of their arrival.
+`window 100 rows` aggregates each 100 rows of a key, in the order of TIME and
+then of the input. Its window_start and window_end count the key's rows from 0.
 
 With fill=, an aggregate also has a row for each window in which a key is
 silent: for 1000 windows after its last row, or for as long as for= says.

@@ -73,6 +73,7 @@ TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedRelease7) {
   EXPECT_TRUE(needs("window 1h on t offset=5m | count"));
   EXPECT_TRUE(needs("window 1h on t offset=5m" + join));
   EXPECT_TRUE(needs("stats first(x)"));
+  EXPECT_TRUE(needs("window 5 rows | count"));
   EXPECT_TRUE(needs("window 1h on t fill=null | count"));
   EXPECT_TRUE(needs("window 1h on t | stats string_agg(x, '-', 3)"));
 }

@@ -69,6 +69,8 @@ class JoinPlanner {
     };
     if (window_ && window_->is_session())
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
+    if (window_ && window_->row_count > 0)
+      return rows::expression_error(0, "a join cannot follow a window of rows", "use a window of time, or `within`");
     if (window_ && window_->fill.is_on())
       return rows::expression_error(
           0, "a join cannot follow a window with fill=", "remove fill=, or move it to the window of a later aggregate");

@@ -33,6 +33,7 @@ struct PendingWindow {
   std::string time_text = {};
   TimeOptions options = {};
   WindowFill fill = {};
+  int64_t row_count = 0;  // If it is positive, each window has so many rows, and `fixed` has no meaning.
   bool is_session() const { return gap_micros > 0; }
 };
 

@@ -98,7 +98,21 @@ class WindowParser {
     return parse_window_length(word, word_);
   }
 
+  Status row_count() {
+    const StageWord word = take_word();
+    take_word();
+    uint32_t count = 0;
+    if (!parse_column(std::string(word.text), &count) || count > Timing::kMostRows)
+      return rows::expression_error(word.begin, absl::StrCat("expected 1 to ", Timing::kMostRows, " rows"),
+                                    "write: window 100 rows [on TIME]");
+    window_.row_count = count;
+    size_text_ = std::string(word.text) + " rows";
+    return Ok();
+  }
+
   Status size() {
+    const std::string_view unit = next_stage_word(text_, word_.end()).text;
+    if (word_.text != "session" && (unit == "rows" || unit == "row")) return row_count();
     const bool is_session = word_.text == "session";
     if (is_session) take_word();
     const StageWord word = word_;
@@ -137,6 +151,9 @@ class WindowParser {
       return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
     clauses_.push_back(name);
     if (name == "on") return time();
+    if (window_.row_count > 0)
+      return rows::expression_error(word.begin, "windows of rows take only on, delay= and idle=",
+                                    "write: window 100 rows [on TIME] [delay=5s] [idle=1m]");
     if (window_.is_session())
       return rows::expression_error(
           word.begin,

@@ -10,8 +10,9 @@
 
 namespace rs {
 namespace {
-std::vector<RowColumn> bound_columns() {
-  return {{.name = "window_start", .type = rows::Type::kTime}, {.name = "window_end", .type = rows::Type::kTime}};
+std::vector<RowColumn> bound_columns(const Timing& timing) {
+  const rows::Type type = timing.kind == Timing::Kind::kRows ? rows::Type::kInteger : rows::Type::kTime;
+  return {{.name = "window_start", .type = type}, {.name = "window_end", .type = type}};
 }
 
 bool is_bound_name(const RowColumn& column) { return column.name == "window_start" || column.name == "window_end"; }
@@ -27,12 +28,13 @@ std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
   }
   TimedSpec spec{.inner = {}, .timing = {.windows = window->fixed, .fill = window->fill}};
   if (window->is_session()) spec.timing = {.kind = Timing::Kind::kSessions, .span_micros = window->gap_micros};
+  if (window->row_count > 0) spec.timing = {.kind = Timing::Kind::kRows, .row_count = window->row_count};
   if (!window->time) {
     use_epoch_time(rows);
     return spec;
   }
   rows::EventTime step{.from = *window->time, .name = window->time_text};
-  if (!window->is_session()) step.windows = window->fixed;
+  if (spec.timing.kind == Timing::Kind::kFixed) step.windows = window->fixed;
   step = use_event_time(std::move(step), window->options, rows);
   RS_CHECK(step.partition && step.sequence, "the step numbers the rows");
   spec.time = step.slot;
@@ -46,6 +48,9 @@ Status check_window_without_aggregate(const std::string& verb, const RowBuilder&
   if (rows.window()->fill.is_on())
     return make_error(ErrorId::kVerbUse, verb + ": fill= needs an aggregate, whose values it can fill in",
                       {{"next", "remove fill=, or use stats, count, sum, avg, min or max"}});
+  if (rows.window()->row_count > 0)
+    return make_error(ErrorId::kVerbUse, verb + ": only an aggregate can follow a window of rows",
+                      {{"next", "use stats, count, sum, avg, min or max, or a window of time"}});
   return Ok();
 }
 
@@ -54,14 +59,14 @@ TimedSpec within_inherited(rows::Slot bound) {
 }
 
 void take_inner_program(TimedSpec* spec, RowBuilder* rows) {
-  if (!std::holds_alternative<DedupSpec>(spec->inner)) spec->order.clear();
+  if (!std::holds_alternative<DedupSpec>(spec->inner) && spec->timing.kind != Timing::Kind::kRows) spec->order.clear();
   rows::Program program = rows->take_program(used_slots(*spec));
   std::visit([&](auto& inner) { inner.program = std::move(program); }, spec->inner);
 }
 
 // The end is marked first, so that later stages prefer it. Around a skipped hour, two windows can start together.
 void mark_bounds(const TimedSpec& spec, rows::Slot start, rows::Slot end, RowBuilder* rows) {
-  if (spec.time) rows->set_lag(end, 0);
+  if (spec.time && spec.timing.kind != Timing::Kind::kRows) rows->set_lag(end, 0);
   if (spec.timing.kind != Timing::Kind::kFixed) return;
   rows->set_window_bound(end);
   rows->set_window_bound(start);
@@ -77,7 +82,7 @@ VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
   inner.row = rows->pack();
   spec.row_is_record = adds_bounds && inner.row == rows->line();
   spec.inner = std::move(inner);
-  if (adds_bounds) rows->set_keys(bound_columns());
+  if (adds_bounds) rows->set_keys(bound_columns(spec.timing));
   take_inner_program(&spec, rows);
   if (!adds_bounds) return timed_verb(std::move(spec));
 
@@ -124,7 +129,8 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
     return timed_verb(std::move(inherited));
   }
 
-  const std::vector<RowColumn> bounds = timed->timing.adds_bounds() ? bound_columns() : std::vector<RowColumn>();
+  const std::vector<RowColumn> bounds =
+      timed->timing.adds_bounds() ? bound_columns(timed->timing) : std::vector<RowColumn>();
   if (!bounds.empty() && std::ranges::any_of(columns, is_bound_name))
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
                       {{"next", "give the key another name, as in: by minute = window_start"}});

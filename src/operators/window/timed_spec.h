@@ -18,14 +18,17 @@ struct Timing {
     kSessions,
     kInherited,  // The rows are results of fixed windows, and each of those is processed by itself.
     kExpiry,
+    kRows,  // Each window has the same number of rows of its key.
   };
+  static constexpr int64_t kMostRows = 1'000'000;
   Kind kind = Kind::kFixed;
   rows::FixedWindows windows = {};  // Of kFixed.
   int64_t span_micros = 0;          // The gap of kSessions, or how long kExpiry keeps a key without rows.
   WindowFill fill = {};             // Of kFixed with aggregates. It is stored after the flags of TimedSpec.
+  int64_t row_count = 0;            // Of kRows.
   bool operator==(const Timing&) const = default;
 
-  bool adds_bounds() const { return kind == Kind::kFixed || kind == Kind::kSessions; }
+  bool adds_bounds() const { return kind == Kind::kFixed || kind == Kind::kSessions || kind == Kind::kRows; }
 };
 
 // If Timing::adds_bounds(), each line of the inner verb gets the start and the end of its window as typed values. They
@@ -37,7 +40,7 @@ struct TimedSpec {
   Timing timing = {};
   // The event time, or for kInherited a bound of the window. Without it, a row has the time of its epoch (E16).
   std::optional<rows::Slot> time = {};
-  std::vector<rows::Slot> order = {};  // Of `dedup` in event time: the row's time, partition and sequence number.
+  std::vector<rows::Slot> order = {};  // Of `dedup` and kRows in event time: see stats::place_of().
   bool row_is_record = false;          // The row is not a typed line, so it becomes the first value of one.
   bool emits_early = false;  // Each epoch also emits the open windows that it has changed. See why_not_early().
 
@@ -53,7 +56,8 @@ VerbDecoder timed_decoder();
 
 template <class Fields>
 void fields_of(Timing& timing, Fields& f) {
-  f(choice(timing.kind, Timing::Kind::kExpiry), timing.windows, timing.span_micros);
+  f(choice(timing.kind, Timing::Kind::kRows), timing.windows, timing.span_micros);
+  if (timing.kind == Timing::Kind::kRows) f(timing.row_count);
 }
 // Version 1 has only the first of the flags.
 template <class Fields>

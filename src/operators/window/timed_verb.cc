@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/second_version.h"
+#include "operators/window/row_windows.h"
 #include "operators/window/timed_combiner.h"
 #include "operators/window/timed_spec.h"
 #include "operators/window/timed_state.h"
@@ -30,6 +31,9 @@ bool has_valid_timing(const TimedSpec& spec) {
   if (!has_valid_fill(spec)) return false;
   if (!timing.windows.is_valid() || timing.span_micros > rows::kMaxWindowMicros) return false;
   if (timing.kind == Timing::Kind::kFixed) return true;
+  if (timing.kind == Timing::Kind::kRows)
+    return timing.row_count > 0 && timing.row_count <= Timing::kMostRows &&
+           std::holds_alternative<StatsSpec>(spec.inner) && spec.order.size() == (spec.time ? 3 : 0);
   if (timing.kind == Timing::Kind::kInherited) return spec.time.has_value();
   return timing.span_micros > 0 &&
          (timing.kind == Timing::Kind::kSessions || (!spec.time && !std::holds_alternative<TopSpec>(spec.inner)));
@@ -38,7 +42,8 @@ bool has_valid_timing(const TimedSpec& spec) {
 bool needs_second_version(const TimedSpec& spec) {
   const auto* stats = std::get_if<StatsSpec>(&spec.inner);
   if (stats != nullptr && stats->follows_order()) return true;
-  return spec.timing.windows.has_offset() || spec.emits_early || spec.timing.fill.is_on();
+  return spec.timing.windows.has_offset() || spec.emits_early || spec.timing.fill.is_on() ||
+         spec.timing.kind == Timing::Kind::kRows;
 }
 
 class TimedVerb final : public VerbOf<TimedSpec> {
@@ -65,17 +70,22 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     return rows::check_program(spec.program(), used_slots(spec));
   }
 
-  std::unique_ptr<Combiner> make_combiner() const override { return window::make_timed_combiner(options()); }
+  std::unique_ptr<Combiner> make_combiner() const override {
+    return counts_rows() ? window::make_row_window_combiner(options()) : window::make_timed_combiner(options());
+  }
   std::unique_ptr<AggregateState> make_state() const override {
+    if (counts_rows()) return window::make_row_window_state(options());
     return expires() ? window::make_expiring_state(options(), nullptr) : window::make_window_state(options(), nullptr);
   }
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
     RS_CHECK(context.chain != nullptr, "the results go somewhere");
+    if (counts_rows()) return window::make_row_window_operator(options(), context);
     return expires() ? window::make_expiring_operator(options(), context)
                      : window::make_window_operator(options(), context);
   }
 
  private:
+  bool counts_rows() const { return options().timing.kind == Timing::Kind::kRows; }
   bool expires() const { return options().timing.kind == Timing::Kind::kExpiry; }
 };
 }  // namespace

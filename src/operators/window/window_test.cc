@@ -306,6 +306,28 @@ TEST(Windows, AKeyIsFilledForALimitedTimeAndUntilTheLastWindowWithRows) {
       });
 }
 
+TEST(Windows, OfRowsAreCountedInTheOrderOfTimeOnceTheWatermarkHasPassed) {
+  const Texts stages = {"window 3 rows on t", "by k", "stats s=string_agg(v, '-')"};
+  run_random_jobs(stages, [](const Texts& lines, std::vector<Event> events, size_t, int64_t before, int64_t after) {
+    std::ranges::stable_sort(events, {}, &Event::second);
+    std::map<int64_t, std::vector<int64_t>> values;
+    Texts expected;
+    const auto expect = [&](int64_t key) {
+      const std::vector<int64_t>& all = values[key];
+      const int64_t start = (std::ssize(all) - 1) / 3 * 3;
+      expected.push_back(
+          absl::StrCat(start, "\t", all.size(), "\t", key, "\t", absl::StrJoin(all.begin() + start, all.end(), "-")));
+    };
+    for (const auto [key, second, value] : events) {
+      values[key].push_back(value);
+      if (values[key].size() % 3 == 0 && second >= before && second < after) expect(key);
+    }
+    for (const auto& [key, all] : values)
+      if (after == INT64_MAX && all.size() % 3 != 0) expect(key);
+    EXPECT_EQ(lines, expected);
+  });
+}
+
 TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
   constexpr int64_t kWindows = 60'000, kBudget = 256 << 10;
   for (const char* window : {"window 1s on t", "window session 1s on t"}) {
@@ -394,7 +416,7 @@ TEST(WindowWords, AreAcceptedWithValidWindowsOrRefusedWithACaret) {
                        "\xff",       "by",
                        "offset=-7s", "offset=1mo",
                        "offset=",    "fill=zero",
-                       "for=1d"};
+                       "for=1d",     "rows"};
   std::mt19937_64 random(7);
   size_t accepted = 0;
   for (int round = 0; round < 5000; ++round) {

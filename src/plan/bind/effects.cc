@@ -9,6 +9,7 @@
 #include "base/quote.h"
 #include "operators/program_traits.h"
 #include "operators/stats/plan.h"
+#include "operators/table/event_time.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
 
@@ -30,6 +31,10 @@ bool only_orders(const StageSpec& stage) {
 
 bool depends_on_order(const StageSpec& stage) {
   if (stage.type() == VerbType::kAggregate) return has_ordered_aggregate(stage.arguments);
+  if (stage.type() == VerbType::kWindow) {
+    const StageWord unit = next_stage_word(stage.arguments, next_stage_word(stage.arguments, 0).end());
+    return unit.text == "rows" || unit.text == "row";
+  }
   return stage.type() == VerbType::kDedup;
 }
 

@@ -17,7 +17,7 @@ bool follows_arrival(const StageSpec& stage) {
     while (!word.text.empty() && word.text != wanted) word = next_stage_word(stage.arguments, word.end());
     return !word.text.empty();
   };
-  if (stage.type() == VerbType::kWindow) return !has_word("on");
+  if (stage.type() == VerbType::kWindow) return !has_word("on") && !has_word("rows") && !has_word("row");
   const bool has_span =
       stage.is_join() ? has_word("within") : stage.type() == VerbType::kDedup && has_within_clause(stage.arguments);
   return has_span && !has_word("of");

@@ -42,7 +42,7 @@ TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {
   EXPECT_EQ(outcome(job("window 1m on t delay=1s"), job("window 1m on t delay=9s idle=off")),
             "replace `window 1m on t delay=1s` with `window 1m on t delay=9s idle=off`");
   for (const char* other : {"window 2m on t", "window 1m every 30s on t", "window 1m on u", "window 1m", "expire 1m",
-                            "window 1m on t offset=5s", "window 1m on t fill=zero"})
+                            "window 1m on t offset=5s", "window 1m on t fill=zero", "window 5 rows on t"})
     EXPECT_EQ(outcome(job("window 1m on t"), job(other)),
               "refused: `count` has state, so `window 1m on t` cannot change, except for delay= and idle=");
   EXPECT_EQ(outcome(job("identity"), job("window 1m")), "refused: `count` has state, so `window 1m` cannot be added");

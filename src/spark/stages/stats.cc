@@ -220,6 +220,9 @@ StatusOr<std::optional<Value>> put_time(const GroupContext& context, Frame* fram
     return cannot_translate("`expire` has no equivalent in a streaming query", "use a window, or omit `expire`");
   if (context.timed == nullptr || !context.timed->timing.adds_bounds()) return std::optional<Value>();
   const TimedSpec& timed = *context.timed;
+  if (timed.timing.kind == Timing::Kind::kRows)
+    return cannot_translate("a window of rows depends on the order of the input, which a shuffle loses",
+                            "use a window of time, or the embedded engine");
   if (timed.timing.fill.is_on())
     return cannot_translate("fill= has no equivalent, because only rows open a window",
                             "omit fill=, or use the embedded engine");
