@@ -180,6 +180,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_) show_result();
   if (!stopping_) check_signals();
   if (!stopping_) check_memory();
+  if (!stopping_ && signals_seen_ == 0 && world_.has_reader_left && world_.has_reader_left()) lose_reader();
   if (!stopping_ && drained_ && has_settled()) {
     end_ = RunEnd::kStopped;
     settled_ = signals_seen_ == 0;
@@ -191,6 +192,7 @@ io::Wake EmbeddedJob::step() {
   if (stopping_) return {io::Wake::Kind::kDone};
   if (now >= next_progress_ns_) {
     if (world_.report_outage) world_.report_outage();
+    if (watch_.warn) check_time();
     if (watch_.progress) watch_.progress(progress());
     next_progress_ns_ = now + kProgressNs;
   }
@@ -227,15 +229,37 @@ void EmbeddedJob::take(const JobEvent& event) {
                 segment.graph().tasks[event.task.value].sink->mode == SinkMode::kStream;
   if (stream && event.why.code() == absl::StatusCode::kUnavailable) {
     if (event.segment < programs_.size()) return end_segment(event.segment);  // it wants no more: its exit code decides
-    if (signals_seen_ == 0) end_ = RunEnd::kReaderGone;                       // Ctrl-C ends our reader too.
-    const auto is_branch = [](const TaskSpec& task) { return task.sink && task.sink->branch_id != 0; };
-    if (signals_seen_ == 0 && std::ranges::any_of(segment.graph().tasks, is_branch))
-      return fail(make_error(ErrorId::kIo,
-                             "the reader of one output has left, so the job's other outputs are incomplete",
-                             {{"next", "read that output to its end, or write it to a file"}}));
-    return stop_all();
+    return lose_reader();
   }
   fail(event.why);
+}
+
+void EmbeddedJob::lose_reader() {
+  if (signals_seen_ > 0) return stop_all();  // Ctrl-C ends the reader too.
+  end_ = RunEnd::kReaderGone;
+  const auto is_branch = [](const TaskSpec& task) { return task.sink && task.sink->branch_id != 0; };
+  if (std::ranges::none_of(plan_.segments.back().tasks, is_branch)) return stop_all();
+  fail(make_error(ErrorId::kIo, "the reader of one output has left, so the job's other outputs are incomplete",
+                  {{"next", "read that output to its end, or write it to a file"}}));
+}
+
+void EmbeddedJob::check_time() {
+  TimeReport all;
+  LateCause cause = LateCause::kDisorder;
+  for (const auto& segment : segments_) {
+    for (const auto& task : segment->tasks()) {
+      const TimeReport own = task->counters().time.get();
+      all.add(own);
+      if (own.late_rows == 0 || cause == LateCause::kFastClock) continue;
+      if (segment != segments_.front() || !segment->graph().tasks[task->id().value].in.empty())
+        cause = LateCause::kMixedInputs;
+      if (own.watermark != kEndOfTime && own.watermark > world_.clock->wall_ns() / 1000) cause = LateCause::kFastClock;
+    }
+  }
+  const bool is_idle = all.reason == HoldReason::kIdle && all.watermark != kNoWatermark && all.watermark != kEndOfTime;
+  for (const std::string& warning :
+       time_warnings_.update({all.late_rows, all.ahead_rows, cause, is_idle}, world_.clock->now_ns()))
+    watch_.warn(warning);
 }
 
 // Several tasks may wait for the same server, and one note covers them all.

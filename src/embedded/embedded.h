@@ -15,6 +15,7 @@
 #include "embedded/run_view.h"
 #include "engine/spill/scratch.h"
 #include "engine/task.h"
+#include "engine/time/time_warnings.h"
 #include "io/runner.h"
 #include "plan/plan.h"
 
@@ -34,6 +35,8 @@ struct EmbeddedWorld {
   bool line_by_line = false;                   // Whole-stream programs are told not to buffer.
   bool signal_ends_input = false;  // Without a state: after a signal the programs finish what they were given.
   std::function<int()> signals;    // how many INT or TERM came so far
+  // Set if the job may wait long between two writes to standard output. Returns true once nobody reads that.
+  std::function<bool()> has_reader_left = nullptr;
   std::function<void()> before_publishing = nullptr;  // Called before the job's files take their names.
   ClusterAccess cluster = {};
   RetryTime retry = {};
@@ -66,6 +69,8 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void check_signals();
   void check_grace(int64_t now_ns);
   void check_memory();
+  void check_time();
+  void lose_reader();
   bool has_settled() const;
   void finish();
   void stop_all();
@@ -86,6 +91,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::optional<ResultQueue> result_;                   // Replaces stream_out if the watch shows the result.
   std::shared_ptr<OutputBuffer> output_;  // Null unless the watch inspects the job. The watch may keep it.
   Status failure_;
+  TimeWarnings time_warnings_;
   std::vector<std::string> warnings_;
   std::map<std::pair<size_t, TaskId>, std::string> outages_;  // By segment and task: why it waits for a server.
   RunEnd end_ = RunEnd::kFinished;

@@ -32,6 +32,7 @@
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "io/surroundings.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
 #include "plan/plan.h"
@@ -665,6 +666,8 @@ class EmbeddedRun {
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
     world.job = &site_.job;
+    const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
+    if (may_be_quiet && site_.job.sink.is_stdout()) world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)

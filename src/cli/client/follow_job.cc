@@ -4,12 +4,14 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "cli/client/download.h"
 #include "cli/client/failover.h"
 #include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
 #include "cli/notes.h"
 #include "cli/progress.h"
+#include "engine/time/time_warnings.h"
 
 namespace rs {
 namespace {
@@ -105,6 +107,7 @@ class JobFollower {
     if (what_.shows_progress && what_.display == nullptr) progress_.show(now);
     const std::string waits = text_in(job_, "state") == "WAITING" ? waiting_text(job_) : "";
     const int64_t now_ms = backend_.now_ms();
+    if (what_.warns_of_time && !is_over()) warn_of_time(now_ms);
     // The wait lasts as long as its cause does, although a program may write something else at each attempt.
     if (const std::string cause = waits.empty() ? "" : failure_of(job_).message; cause != waits_) {
       waits_ = cause;
@@ -116,6 +119,15 @@ class JobFollower {
     progress_.clear();
     if (what_.display != nullptr) what_.display->clear();
     console_.err(note_line(waits, false));
+  }
+
+  void warn_of_time(int64_t now_ms) {
+    const TimeWarnings::Facts facts{number_in(job_, "late_rows"), number_in(job_, "ahead_rows")};
+    for (const std::string& warning : time_warnings_.update(facts, now_ms * kMillisecond)) {
+      progress_.clear();
+      if (what_.display != nullptr) what_.display->clear();
+      console_.err(warning_line(warning, false));
+    }
   }
 
   const FollowJob& what_;
@@ -130,6 +142,7 @@ class JobFollower {
   int64_t heard_ms_;
   ProgressLine progress_;
   Status shown_;  // The display's error, which no other node can cure.
+  TimeWarnings time_warnings_;
   std::string waits_;
   int64_t waits_since_ms_ = 0;
   bool told_ = false;  // what it waits for

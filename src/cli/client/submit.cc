@@ -288,6 +288,7 @@ class Submission {
                          .shows_output = shows_output(),
                          .shows_progress = moves() && (display_ || !(shows_output() && console_.stdout_is_terminal)),
                          .shows_notes = notes,
+                         .warns_of_time = !command_.json,
                          .display = display_.get()};
     auto end = follow_job(what, console_, backend_, client_, cancelled_);
     const Status shown = display_ ? display_->finish(end.ok() && text_in(*end, "state") == "FINISHED") : Ok();

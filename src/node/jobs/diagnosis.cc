@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "api/operation_text.h"
 #include "base/check.h"
+#include "engine/time/time_warnings.h"
 #include "format/text/utf8_bytes.h"
 
 namespace rs {
@@ -95,6 +96,7 @@ class Diagnostician {
   JobDiagnosis ended() const;
   JobDiagnosis waiting(const JobWait& wait) const;
   bool keeps_up() const;
+  JobDiagnosis with_lost_rows(JobDiagnosis why) const;
   std::optional<JobDiagnosis> held_watermark() const;
   JobDiagnosis limited_by_intake() const;
   std::optional<JobDiagnosis> lagging_sink() const;
@@ -132,8 +134,20 @@ JobDiagnosis Diagnostician::diagnose() const {
   if (job_.state == "FINISHED" || job_.state == "FAILED" || job_.state == "CANCELED") return ended();
   if (condition_.wait) return waiting(*condition_.wait);
   if (const std::optional<JobDiagnosis> sink = lagging_sink()) return *sink;
-  if (keeps_up()) return held_watermark().value_or(limited_by_intake());
-  return bottleneck().value_or(without_bottleneck());
+  if (keeps_up()) return with_lost_rows(held_watermark().value_or(limited_by_intake()));
+  return with_lost_rows(bottleneck().value_or(without_bottleneck()));
+}
+
+// A job can keep up and still drop rows. The counts cover its whole life, so they do not change the severity.
+JobDiagnosis Diagnostician::with_lost_rows(JobDiagnosis why) const {
+  const JobTime time = job_.event_time.value_or(JobTime());
+  const auto add = [&why](const TimeAdvice& advice) {
+    absl::StrAppend(&why.text, " ", advice.what, ".");
+    absl::StrAppend(&why.next, why.next.empty() ? "" : "; ", advice.next);
+  };
+  if (time.late_rows > 0) add(late_rows_advice(time.late_rows, LateCause::kUnknown));
+  if (time.ahead_rows > 0) add(ahead_rows_advice(time.ahead_rows));
+  return why;
 }
 
 std::string Diagnostician::name_of(uint32_t stage) const {

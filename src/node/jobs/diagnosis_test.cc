@@ -99,6 +99,15 @@ TEST_F(DiagnosisTest, TheSinkThatHoldsTheOthersBackIsNamed) {
             "for it.");
 }
 
+TEST_F(DiagnosisTest, AJobThatKeepsUpNamesItsLateRows) {
+  pacer() = {.is_pacer = true, .limit = IntakeLimit::kInput};
+  job.event_time = {.late_rows = 3};
+  EXPECT_EQ(why().text,
+            "The job keeps up with its input. 3 rows have been dropped as late, because the input was out of order or "
+            "paused.");
+  EXPECT_EQ(why().next, "raise delay= or idle= on the window or join");
+}
+
 TEST_F(DiagnosisTest, AStallWithoutABusyStageIsRetriesOrStorage) {
   pacer().delay_ms = 8'000;
   EXPECT_EQ(why().cause, JobCause::kSlowStorage);

@@ -1,0 +1,59 @@
+#include "engine/time/time_warnings.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/time.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kWarningIntervalNs = 60 * kSecond;
+}
+
+TimeAdvice late_rows_advice(uint64_t rows, LateCause cause) {
+  RS_CHECK(rows > 0, "some row was late");
+  const std::string what = absl::StrCat(rows, rows == 1 ? " row has" : " rows have", " been dropped as late");
+  switch (cause) {
+    case LateCause::kFastClock:
+      return {what + ", because earlier rows were dated in the future",
+              "correct the clock of their producer, or remove them with `where` before the window"};
+    case LateCause::kPause:
+      return {what + ", probably because time advanced during a pause of the input",
+              "raise idle= on the window or join, or use idle=off"};
+    case LateCause::kMixedInputs:
+      return {
+          what + ", probably because a program or a stage with state has mixed the inputs before their time was read",
+          "move the window before that stage, or raise its delay="};
+    case LateCause::kDisorder:
+      return {what + ", because the input is out of order", "raise delay= on the window or join"};
+    case LateCause::kUnknown:
+      break;
+  }
+  return {what + ", because the input was out of order or paused", "raise delay= or idle= on the window or join"};
+}
+
+TimeAdvice ahead_rows_advice(uint64_t rows) {
+  RS_CHECK(rows > 0, "some row was dated ahead");
+  return {absl::StrCat(rows, rows == 1 ? " row is" : " rows are",
+                       " dated more than an hour ahead, and such rows do not close windows"),
+          "if their times are local, read them with to_utc(\"ZONE\", TIME); otherwise check the clock of the producer"};
+}
+
+bool TimeWarnings::Warned::take(uint64_t total, int64_t now_ns) {
+  if (total <= rows || now_ns < next_ns) return false;
+  rows = total;
+  next_ns = now_ns + kWarningIntervalNs;
+  return true;
+}
+
+std::vector<std::string> TimeWarnings::update(const Facts& facts, int64_t now_ns) {
+  if (facts.is_idle) idle_ns_ = now_ns;
+  const bool has_paused = idle_ns_ && now_ns - *idle_ns_ <= kWarningIntervalNs;
+  std::vector<std::string> warnings;
+  const auto add = [&warnings](const TimeAdvice& advice) { warnings.push_back(advice.what + "; " + advice.next); };
+  if (late_.take(facts.late_rows, now_ns))
+    add(late_rows_advice(facts.late_rows,
+                         has_paused && facts.cause != LateCause::kFastClock ? LateCause::kPause : facts.cause));
+  if (ahead_.take(facts.ahead_rows, now_ns)) add(ahead_rows_advice(facts.ahead_rows));
+  return warnings;
+}
+}  // namespace rs

@@ -1,0 +1,43 @@
+// Tells the user of a running job that it drops rows as late, or that its time cannot advance. Pure.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace rs {
+struct TimeAdvice {
+  std::string what;  // A clause that says what has happened, and its likely cause.
+  std::string next;  // What the user can do about it.
+};
+
+enum class LateCause {
+  kUnknown,
+  kFastClock,    // The watermark is ahead of the present.
+  kPause,        // The input has recently been idle.
+  kMixedInputs,  // The clock is not in the source tasks, so it sees the rows of all partitions together (T7).
+  kDisorder,     // None of these.
+};
+TimeAdvice late_rows_advice(uint64_t rows, LateCause cause);
+TimeAdvice ahead_rows_advice(uint64_t rows);
+
+// Gives the first warning of each kind at once, and a further one at most once a minute, if there are more such rows.
+class TimeWarnings {
+ public:
+  struct Facts {
+    uint64_t late_rows = 0, ahead_rows = 0;  // The totals of the job.
+    LateCause cause = LateCause::kUnknown;   // The likely one, unless there was a pause.
+    bool is_idle = false;                    // Time advances without rows.
+  };
+  std::vector<std::string> update(const Facts& facts, int64_t now_ns);  // Returns the warnings that are due.
+
+ private:
+  struct Warned {
+    uint64_t rows = 0;
+    int64_t next_ns = INT64_MIN;
+    bool take(uint64_t total, int64_t now_ns);  // Returns true if a warning is due, and notes it as given.
+  };
+  Warned late_, ahead_;
+  std::optional<int64_t> idle_ns_;  // When the input was last idle.
+};
+}  // namespace rs
