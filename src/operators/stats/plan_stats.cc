@@ -159,7 +159,7 @@ class StatsPlanner {
     return Ok();
   }
 
-  static Status read_list_options(const Syntax& call, bool has_limit, const std::string& usage, Aggregation* list) {
+  Status read_list_options(const Syntax& call, bool has_limit, const std::string& usage, Aggregation* list) {
     constexpr size_t kLongestSeparator = 100;
     if (list->kind == Kind::kJoinedText) {
       const Syntax& separator = call.arguments[1];
@@ -171,7 +171,12 @@ class StatsPlanner {
       list->separator = separator.text;
     }
     list->limit = Aggregation::kDefaultValues;
-    if (!has_limit) return Ok();
+    if (!has_limit) {
+      rows_.notes.push_back(absl::StrCat("`", call.text, "` keeps only the first ", list->limit,
+                                         " values of each key; choose a limit of up to ", Aggregation::kMostValues,
+                                         " with a further argument"));
+      return Ok();
+    }
     const Syntax& limit = call.arguments.back();
     const bool is_number = limit.kind == Syntax::Kind::kLiteral && limit.type == rows::Type::kDecimal;
     if (is_number && parse_column(limit.text, &list->limit) && list->is_valid()) return Ok();
