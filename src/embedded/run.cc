@@ -387,6 +387,9 @@ class EmbeddedRun {
       RS_ASSIGN_OR_RETURN(resolved, plan_next());
       next = std::move(resolved);
     }
+    if (updates_ && options_.emit_changes && !options.early_windows && next.plan.segments[0].has_watermarks &&
+        watch_.warn)
+      watch_.warn("despite --emit changes, windows give no early results, because this state began without any");
     continue_clocks(plan_.segments[0], next.change.groups, record_.layout, &next.plan.segments[0]);
     for (const std::string& line : next.change.lines)
       if (updates_) note("update: " + line);
@@ -667,7 +670,8 @@ class EmbeddedRun {
     world.stream_out = stdout_.get();
     world.job = &site_.job;
     const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
-    if (may_be_quiet && site_.job.sink.is_stdout()) world.has_reader_left = io::stdout_reader_left;
+    if (may_be_quiet && site_.job.sink.is_stdout() && site_.job.sinks().size() == 1)
+      world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)

@@ -14,6 +14,14 @@ size_t columns_in(std::string_view parts) { return static_cast<size_t>(std::rang
 
 // The others pick or collect values that need not be numbers.
 bool has_zero(const Aggregation& aggregation) { return aggregation.kind < Aggregation::Kind::kArgMin; }
+
+// Returns the zero that later stages can use in place of the typed value `last`. Times and texts have none.
+rows::Value zero_like(std::string_view last) {
+  rows::Arena arena;
+  const rows::Value value = rows::read_typed(last, &arena).value_or(rows::Value());
+  if (value.type == rows::Type::kDuration) return rows::Value::of_duration(0);
+  return value.is_number() || value.type == rows::Type::kNull ? rows::Value::of_integer(0) : rows::Value();
+}
 }  // namespace
 
 FilledKeys::FilledKeys(const TimedSpec& spec, Scratch* scratch)
@@ -27,11 +35,17 @@ void FilledKeys::begin(std::string_view key, int64_t window, std::string_view ro
     size_t end = 0;
     for (size_t i = 0; i < stats_.keys.size(); ++i) end = text_.find('\t', end) + 1;
     text_.resize(end);
+    for (size_t i = 0; fill_.kind == WindowFill::Kind::kZero && i < stats_.aggregations.size(); ++i) {
+      const std::string_view last = row.substr(end, row.find('\t', end) - end);
+      end += last.size() + 1;
+      rows::put_typed(has_zero(stats_.aggregations[i]) ? zero_like(last) : rows::Value(), &text_);
+      text_ += '\t';
+    }
   }
   queue_.push({key, {window + 1, window + fill_.windows}, text_});
 }
 
-// With fill=previous, only the aggregates that an update has added are missing from the entry.
+// Except with fill=null, only the aggregates that an update has added are missing from the entry.
 std::string_view FilledKeys::take_row(const TimedEntry& front) {
   text_.assign(front.parts);
   for (size_t i = columns_in(front.parts) - stats_.keys.size(); i < stats_.aggregations.size(); ++i) {

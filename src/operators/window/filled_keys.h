@@ -1,7 +1,7 @@
 // The keys that get a result for each window without rows (fill=).
 //
 // A key has exactly one entry in a queue. Its interval is the next window to fill and the last one, and its parts are
-// the leading columns of the result, each followed by a tab: the key's, and for fill=previous the aggregates too.
+// the leading columns of the result, each followed by a tab: the key's, and except for fill=null the aggregates.
 // Logs do not hold these entries, because recovery derives them by closing the same windows again.
 #pragma once
 #include <cstdint>

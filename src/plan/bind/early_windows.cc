@@ -11,15 +11,16 @@
 
 namespace rs {
 namespace {
-// Such a stage would take each early result as a new row. Returns null if there is none.
-const StageSpec* later_stage_with_state(const LogicalPlan& plan, const LogicalNode& node) {
+// A stage with state would take each early result as a new row, and any program may have state. A filter could pass an
+// early result and drop the final one. Returns null if no such stage follows.
+const StageSpec* later_stage_for_final_results(const LogicalPlan& plan, const LogicalNode& node) {
   const StageSpec* found = nullptr;
   plan.on_any_path(node, [&](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
     if (later.is_sink()) return false;
     const StageSpec& stage = later.stage;
     const VerbDescriptor* verb = verb_of_stage(stage);
-    const bool has_state = verb == nullptr ? stage.framed : verb->traits.stateful || verb->type == VerbType::kSort;
-    if (!has_state) return std::nullopt;
+    if (verb != nullptr && !verb->traits.stateful && verb->type != VerbType::kSort && !selects_rows(verb->type))
+      return std::nullopt;
     found = &stage;
     return true;
   });
@@ -36,7 +37,7 @@ void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
   const TimedSpec* const spec = node->verb ? options_of<TimedSpec>(*node->verb) : nullptr;
   if (spec == nullptr || !spec->timing.adds_bounds()) return;
   if (const char* const why = why_not_early(*spec)) return note(why);
-  if (const StageSpec* const later = later_stage_with_state(*plan, *node))
+  if (const StageSpec* const later = later_stage_for_final_results(*plan, *node))
     return note("`" + later->text + "` needs their final results");
   TimedSpec early = *spec;
   early.emits_early = true;
