@@ -644,6 +644,18 @@ class EmbeddedRun {
     return clients;
   }
 
+  void tune_allocator() const {
+    constexpr size_t kKeptFreeBytes = size_t{256} << 20;
+    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes
+                                                  : std::min<size_t>(options_.memory_bytes / 256, kKeptFreeBytes));
+  }
+
+  // On quiet input, no failed write would tell the job that the reader of its only output has left.
+  bool watches_reader() const {
+    const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
+    return may_be_quiet && site_.job.sink.is_stdout() && site_.job.sinks().size() == 1;
+  }
+
   StatusOr<RunReport> execute() {
     std::unique_ptr<io::Children> children;
     if (!all_programs(plan_).empty()) {
@@ -653,9 +665,7 @@ class EmbeddedRun {
       if (!guardian.ok()) return guardian.status();
       children = *std::move(guardian);
     }
-    constexpr size_t kKeptFreeBytes = size_t{256} << 20;
-    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes
-                                                  : std::min<size_t>(options_.memory_bytes / 256, kKeptFreeBytes));
+    tune_allocator();
     std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     NullLogStore nothing;
     std::unique_ptr<Journal> journal;
@@ -669,9 +679,7 @@ class EmbeddedRun {
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
     world.job = &site_.job;
-    const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
-    if (may_be_quiet && site_.job.sink.is_stdout() && site_.job.sinks().size() == 1)
-      world.has_reader_left = io::stdout_reader_left;
+    if (watches_reader()) world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)
