@@ -10,7 +10,7 @@ struct FollowJob {
   bool shows_output = false;  // to standard output, from where the job began to write
   bool shows_progress = false;
   bool shows_notes = false;
-bool warns_of_time = false;  // Warn of late rows, and of rows that are dated ahead, as they occur.
+  bool warns_of_time = false;        // Warn of late rows, and of rows that are dated ahead, as they occur.
   bool until_changed = false;        // Also return once no update or rescale is pending.
   ResultDisplay* display = nullptr;  // If set, it is open and gets the output.
 };
