@@ -1,4 +1,4 @@
-// A plan of a release up to 0.4.0 has neither the names of columns nor the borders of fused stages, and a later one
+// A plan in a positional format has neither the names of columns nor the borders of fused stages, and a later one
 // omits them if they would repeat large tables. They are recovered by planning the job again from its text, and the
 // result counts only if its operators are those of the stored plan.
 #pragma once

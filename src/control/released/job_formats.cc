@@ -52,7 +52,7 @@ bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
          std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
 }
 
-// Version 2 of these forms holds the options of windows and the aggregates that release 0.4.0 lacks.
+// Version 2 of these forms holds the options of windows and the aggregates that nodes below release level 7 lack.
 bool has_form_of_release_7(const TaskSpec& task) {
   constexpr std::string_view kForms[] = {"stats", "timed", "join"};
   const auto* verb = dynamic_cast<const Verb*>(task.fold.get());

@@ -1,4 +1,4 @@
-// Tells the user of a running job that it drops rows as late, or that its time cannot advance. Pure.
+// Tells the user of a running job that it drops rows as late, or that its time cannot advance. It does no I/O.
 #pragma once
 #include <cstdint>
 #include <optional>

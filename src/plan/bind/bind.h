@@ -10,8 +10,8 @@ struct BindOptions {
   bool emit_changes = false;       // Aggregates emit running values even if the input ends.
   bool no_chain = false;           // Each stage will have tasks of its own, so no two share a program.
   bool former_text_rules = false;  // See Graph.
-  // Aggregates emit the results of open windows. It is separate from `emit_changes`, because a job that release 0.4.0
-  // or an earlier one has started with --emit changes must continue without them.
+  // Aggregates emit the results of open windows. It is separate from `emit_changes`, because earlier versions ignored
+  // --emit changes for windows, and the jobs that they started must continue in that way.
   bool early_windows = false;
 };
 
