@@ -292,6 +292,7 @@ class EmbeddedRun {
     }
     fixed_.former_tables = site_.job.former_tables = record_.former_tables;
     fixed_.former_ends = site_.job.former_ends = record_.former_ends;
+    fixed_.revision = site_.job.revision = decode_plan(record_.plan).value_or(StoredPlan()).graph.revision;
     if (updates_ || rescales) next_job_ = site_.job;
     // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
     if (updates_ && site_.job.source.format == TableFormat::kNone && !record_.former_text_rules)

@@ -205,6 +205,7 @@ struct Graph {
   uint64_t memory_bytes = 0;  // On a cluster: the limit for each task process (`submit --memory`). Zero: the default.
   // With branches or unions, in place of `source_stages`: for each stage of the segment, the group that lists it.
   std::vector<uint32_t> stage_groups = {};
+  uint32_t revision = 0;  // That of the rules by which it was planned (base/revision.h).
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }

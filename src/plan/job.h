@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/revision.h"
 #include "base/status.h"
 #include "connectors/connector.h"
 #include "operators/join/join.h"
@@ -102,6 +103,7 @@ struct JobSpec {
   // The job began under release 0.3.0 or earlier. It keeps that release's names of partitions and its reading and
   // writing of CSV, and its Parquet types are not checked row by row, so that its replays give the same lines.
   bool former_ends = false;
+  uint32_t revision = kCurrentRevision;  // It is lower if the job began earlier, or if older nodes must run it.
   bool reads_results = false;  // The source holds the results of an aggregate, so `top N` ranks by their last column.
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.

@@ -65,6 +65,7 @@ StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJo
   std::string why = "this release plans its text in another way";
   job.describes_outputs = true;
   job.former_ends = plan.former_ends;
+  job.revision = graph.revision;
   for (const bool former_tables : {false, true}) {
     job.former_tables = former_tables;
     for (options.tasks = 1; options.tasks <= default_stage_tasks(SIZE_MAX); ++options.tasks) {

@@ -177,11 +177,12 @@ void Submission::look_up_shipment() {
 void Submission::choose_rules() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
-    return node.lacks_release_7 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+    return node.lacks_release_8 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
   });
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
   parsed_.former_ends = !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
+  if (!host_.check_releases("this job", &ClusterNode::lacks_release_8).ok()) parsed_.revision = 0;
   begin_source();
 }
 
@@ -257,6 +258,7 @@ void Submission::check_releases() {
   if (needs_release_5(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_connectors));
   const Status numbered = host_.check_releases("this job", &ClusterNode::lacks_release_7);
   if (needs_release_7(job_)) same.Update(numbered);
+  if (job_.graph.revision > 0) same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_8));
   job_.is_numbered = numbered.ok();
   const bool awaits_release = request_.quarantine && std::ranges::any_of(job_.graph.tasks, rejects_rows) &&
                               !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();

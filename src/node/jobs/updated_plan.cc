@@ -115,6 +115,7 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     parsed_.sink = typed.sink;
     old.former_ends = parsed_.former_ends = old_.former_ends;
+    old.revision = parsed_.revision = old_.graph.revision;
     parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     for (size_t input = 0; input < parsed_.inputs(); ++input) {

@@ -31,7 +31,8 @@ JobSpec input_job(const JobSpec& job, size_t input) {
   JobSpec alone{.source = job.source_of(input),
                 .sink = job.sink,
                 .former_tables = job.former_tables,
-                .former_ends = job.former_ends};
+                .former_ends = job.former_ends,
+                .revision = job.revision};
   for (const StageSpec& stage : job.stages) {
     if (stage.input != input || stage.branch != 0 || stage.is_tee()) continue;
     if (stage.has_second_input()) break;

@@ -294,6 +294,7 @@ class Planner {
     graph_ = {};
     graph_.former_text_rules = options_.former_text_rules;
     graph_.job_id = options_.job_id;
+    graph_.revision = job_.revision;
     graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
     graph_.program_limits = options_.program_limits;
     graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/revision.h"
 #include "engine/graph_check.h"
 #include "operators/stored_form.h"
 #include "plan/stored/message_copier.h"
@@ -189,6 +190,7 @@ void copy_fields(Copier& copier, StoredPlan& plan, stored::Plan& message) {
   RS_COPY_VALUES(graph.source_stages, source_stages);
   RS_COPY_VALUES(graph.stage_groups, stage_groups);
   RS_COPY_MESSAGES(plan.stages, stages);
+  RS_COPY_VALUE(graph.revision, revision);
 }
 
 namespace {
@@ -238,7 +240,7 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
   message.clear_operators();
   StoredPlan plan;
   loader.message(plan, message);
-  if (loader.has_unknown_fields)
+  if (loader.has_unknown_fields || plan.graph.revision > kCurrentRevision)
     return make_error(ErrorId::kJournalFormat, "the job was planned by a newer version",
                       {{"next", "run that version, on all nodes of a cluster"}});
   Graph& graph = plan.graph;

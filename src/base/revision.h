@@ -1,0 +1,11 @@
+// Revisions of the rules by which jobs are planned. A job keeps the revision with which it first started, also in an
+// update, because its replays and its stored state depend on it (docs/formats/plan.md).
+#pragma once
+#include <cstdint>
+
+namespace rs {
+// From this revision on, partitions keep their clocks through all stages, a pause moves time only as far as needed, and
+// ambiguous times are refused.
+constexpr uint32_t kTimeRevision = 1;
+constexpr uint32_t kCurrentRevision = kTimeRevision;
+}  // namespace rs
