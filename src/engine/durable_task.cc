@@ -104,7 +104,7 @@ void DurableTask::close_epoch() {
   if (bytes > spool_.limit_bytes())
     std::ranges::stable_sort(closing_->input, {}, [](const auto& entry) { return entry.second.origin.split; });
   router_.begin(closing_->epoch.epoch, Origin{id_});
-  router_.set_clocks(time_.clocks());
+  router_.set_clocks(time_.with_arrival(time_.clocks(), closing_->epoch.progress));
 }
 
 // Takes the closing epoch as far as one step allows. When the log is congested, the log wakes the task.

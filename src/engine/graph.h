@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/input_dates.h"
 #include "engine/chunk.h"
 #include "engine/operator_spec.h"
 #include "engine/program_limits.h"
@@ -167,6 +168,7 @@ struct SourceBinding {
   bool skip_missing = false;   // Input that retention has removed is skipped and reported instead of failing the job.
   std::string multiline = {};  // The rule that joins lines into records (connectors/multiline.h), or empty.
   bool resent = false;         // A pipe must give the same records at each start, so a pause never ends one.
+  InputDates dates = {};
 };
 
 // A further input of a job with joins or unions. The members mean what those of Graph mean for the first input.

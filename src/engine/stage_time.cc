@@ -25,6 +25,14 @@ SetClocks StageTime::clocks() {
   return clocks;
 }
 
+SetClocks StageTime::with_arrival(SetClocks clocks, const TimeProgress& epoch) {
+  if (!graph_.has_watermarks || epoch.epoch_micros == 0) return clocks;
+  arrival_.latest = epoch.epoch_micros + kMostAheadMicros;
+  if (clocks.empty()) clocks.push_back(nullptr);
+  std::ranges::replace(clocks, nullptr, &arrival_);
+  return clocks;
+}
+
 Status StageTime::inherit(std::span<const FormerTime> former) {
   for (const FormerTime& task : former) progress_ = after(task.record.progress);
   for (size_t set = 0; clocks_ && set < clocks_->size(); ++set)

@@ -21,6 +21,8 @@ class StageTime {
 
   bool has_clock() const { return clocks_.has_value(); }
   SetClocks clocks();  // They are valid until end_epoch().
+  // Tells the outputs without a clock the epoch's time, from which they infer missing years.
+  SetClocks with_arrival(SetClocks clocks, const TimeProgress& epoch);
   const TimeProgress& progress() const { return progress_; }
   // The progress after an epoch whose channels have reached `reached`. It never goes back.
   TimeProgress after(const TimeProgress& reached) const { return furthest(progress_, reached); }
@@ -37,5 +39,6 @@ class StageTime {
   const TaskSpec& spec_;
   TimeProgress progress_;
   std::optional<ClockSets> clocks_;
+  PartitionClock arrival_{.runs = false, .numbers_rows = false};
 };
 }  // namespace rs

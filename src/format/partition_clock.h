@@ -24,6 +24,8 @@ struct PartitionClock {
   int64_t floor = kNoWatermark;  // The watermark that the task has announced, which includes the raises of T5.
   int64_t latest = kEndOfTime;   // A record that is dated later does not advance the clock.
   bool runs = true;              // If false, it only numbers rows, and none is late (T1).
+  bool numbers_rows = true;      // If false, it does not run either, and only `latest` has a meaning.
+  int64_t file_date = 0;         // In a source, the date of the partition's file (base/input_dates.h). Otherwise zero.
 
   int64_t watermark() const { return std::max(floor, held_back(reached, delay_micros)); }
   void add_counts(const PartitionClock& other) {

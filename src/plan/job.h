@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/input_dates.h"
 #include "base/revision.h"
 #include "base/status.h"
 #include "connectors/connector.h"
@@ -23,6 +24,7 @@ struct SourceSpec : SourceAddress {
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
   bool parquet = false;
+  InputDates dates = {};  // Whoever starts a job of kTimeRevision sets them (plan/bind/dates.h).
 };
 
 struct SinkSpec : SinkAddress {

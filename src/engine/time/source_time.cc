@@ -142,10 +142,13 @@ SetClocks SourceTime::clocks_of(const Split& split, uint64_t read_time) {
   const size_t input = input_of(split);
   const uint64_t partition = source_.partition_of(split);
   const int64_t latest = read_time == 0 ? kEndOfTime : static_cast<int64_t>(read_time) * 1'000'000 + kMostAheadMicros;
+  const std::vector<int64_t>& dates = graph_.source_of(input).dates.files;
+  const uint32_t file = file_in_input(split.file);
   SetClocks clocks;
   for (size_t set = 0; set < clocks_.size(); ++set) {
     numbering_[set] = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
     clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering_[set]);
+    clocks.back()->file_date = file < dates.size() ? dates[file] * 1'000'000 : 0;
   }
   return clocks;
 }

@@ -212,7 +212,8 @@ class Planner {
     JoinedInput bound{.source = {.connector = source.scheme,
                                  .config = std::move(found.config),
                                  .packed = found.packed,
-                                 .endless = source.unbounded()},
+                                 .endless = source.unbounded(),
+                                 .dates = source.dates},
                       .files = std::move(found.files)};
     if (source.is_external() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
