@@ -9,6 +9,7 @@
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/short_form.h"
+#include "rows/program/read_time_step.h"
 #include "rows/program/runner.h"
 
 namespace {
@@ -50,6 +51,16 @@ void evaluate(const Syntax& tree, std::string_view text) {
   run(program);
 }
 
+void read_as_event_time(std::string_view text) {
+  constexpr int64_t kDate = 1'772'359'200'000'000;
+  std::vector<Column> slots = {
+      {Value::of_cell(text.substr(0, text.find('|')))}, {Value::of_cell(text.substr(text.find('|') + 1))}, {Value()}};
+  const uint32_t row = 0;
+  Refusals refusals;
+  run_read_time({.name = "t", .slot = 2, .year = {kDate, kDate}, .next = 1, .next_may_be_compact = true}, nullptr,
+                slots, {&row, 1}, &refusals);
+}
+
 void plan_time_verb(const std::string& verb, std::string_view text) {
   rs::RowBuilder rows;
   rows.read_source({}, {}, {});
@@ -67,6 +78,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } else {
     check_placed(items.status(), text);
   }
+  read_as_event_time(text);
   plan_time_verb("window", text);
   plan_time_verb("expire", text);
   if (Program stored; rs::read_fields(text, &stored) && check_program(stored, {}).ok()) run(stored);

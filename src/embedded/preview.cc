@@ -28,6 +28,7 @@ StatusOr<InputFile> read_sample_instead(size_t input, const std::string& text, J
   SourceSpec& source = job->source_of(input);
   source.scheme = "file";
   source.paths = {{path}};
+  source.dates = {.first_start = io::real_clock()->wall_ns() / kSecond};
   std::erase_if(source.settings, [](const auto& setting) { return setting.first != "multiline"; });
   if (source.format != TableFormat::kNone) {
     // The rest of the input may have further keys.

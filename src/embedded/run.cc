@@ -33,6 +33,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
 #include "plan/plan.h"
@@ -292,7 +293,9 @@ class EmbeddedRun {
     }
     fixed_.former_tables = site_.job.former_tables = record_.former_tables;
     fixed_.former_ends = site_.job.former_ends = record_.former_ends;
-    fixed_.revision = site_.job.revision = decode_plan(record_.plan).value_or(StoredPlan()).graph.revision;
+    const Graph stored = decode_plan(record_.plan).value_or(StoredPlan()).graph;
+    fixed_.revision = site_.job.revision = stored.revision;
+    for (JobSpec* job : {&fixed_, &site_.job}) keep_dates(stored, job);
     if (updates_ || rescales) next_job_ = site_.job;
     // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
     if (updates_ && site_.job.source.format == TableFormat::kNone && !record_.former_text_rules)
@@ -543,6 +546,7 @@ class EmbeddedRun {
   Status plan() {
     JobSpec &recognized = updates_ ? fixed_ : site_.job, &other = updates_ ? site_.job : fixed_;
     RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &recognized));
+    if (!resumed_ && record_.plan.empty()) RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &recognized));
     other.source = recognized.source;
     other.joined = recognized.joined;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;

@@ -12,8 +12,11 @@
 #include "format/packed_file.h"
 #include "format/table/record_view.h"
 #include "io/real/real.h"
+#include "io/real/signals.h"
 #include "operators/registry.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
+#include "plan/bind/kafka_ends.h"
 #include "plan/bind/pending_time.h"
 #include "plan/syntax/job_text.h"
 
@@ -74,6 +77,24 @@ Status RunInputs::recognize_tables(Start start, JobSpec* job) {
     if (spec.format == TableFormat::kNone || spec.table) continue;
     RS_ASSIGN_OR_RETURN(table, recognize(start, input_job(*job, input), input));
     spec.table = std::move(table);
+  }
+  return Ok();
+}
+
+Status RunInputs::find_dates(int64_t wall_ns, JobSpec* job) {
+  RS_CHECK(job->revision >= kTimeRevision, "older jobs store no dates");
+  for (size_t input = 0; input < count(); ++input) {
+    std::vector<int64_t> of_objects;
+    if (source(input).is_external() && !record_.input(input).config.empty()) {  // It has been resolved, and is cached.
+      RS_ASSIGN_OR_RETURN(found, deps_.cluster.external().resolve(source_to_resolve(deps_.options.job, input)));
+      of_objects = std::move(found.dates);
+    }
+    std::vector<InputFile> files = record_.input(input).files;
+    // Without a state, a file on standard input is read like a pipe, and is not listed.
+    if (const std::optional<std::string> path =
+            files.empty() && source(input).is_stdin() ? io::stdin_file() : std::nullopt)
+      files.push_back({*path, deps_.directory.stat(*path).value_or(io::FileStat())});
+    job->source_of(input).dates = dates_at_first_start(source(input), files, std::move(of_objects), wall_ns);
   }
   return Ok();
 }

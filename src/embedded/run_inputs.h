@@ -37,7 +37,8 @@ class RunInputs {
   Status complete_record(const JobSpec& job);  // At the first start of a state. `job` has its tables.
   // At a later start: finds renamed files, warns of grown ones, and refuses another file on standard input.
   Status compare_with_record();
-  bool reads_pipe() const;  // An input cannot be read twice.
+  bool reads_pipe() const;                           // An input cannot be read twice.
+  Status find_dates(int64_t wall_ns, JobSpec* job);  // Only for the first start.
 
   void warn_of_line_ends() const;
   std::vector<ResolvedInput> joined() const;

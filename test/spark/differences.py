@@ -9,9 +9,11 @@ from decimal import Context, Decimal
 # Words of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
-            "the order of a finite input", "the function typeof", "round cannot run", "the comparison with"]
+            "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
+            "Spark does not infer the year"]
 # Messages of a job that stops at a value which the embedded engine can process.
-VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read"]
+VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
+                "a time of syslog has no year"]
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.

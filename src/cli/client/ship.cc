@@ -16,7 +16,9 @@
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
 #include "operators/lookup/lookup.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/pending_time.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
 #include "plan/syntax/job_text.h"
@@ -73,7 +75,8 @@ class Shipping {
     }
     for (size_t input = 0; input < job.inputs(); ++input) {
       if (job.source_of(input).on_cluster()) continue;
-      RS_ASSIGN_OR_RETURN(name, upload_source(job.source_of(input), table->paths[input], &table->stream));
+      RS_ASSIGN_OR_RETURN(
+          name, upload_source(job.source_of(input), table->paths[input], needs_time_release(job), &table->stream));
       there.source_of(input).scheme = "hydfs";
       there.source_of(input).paths = {{name}};
     }
@@ -104,7 +107,7 @@ class Shipping {
 
   // Several inputs are read in the order of their names.
   StatusOr<std::string> upload_source(const SourceSpec& source, const std::vector<std::string>& sampled,
-                                      std::optional<LocalInput>* stream) {
+                                      bool with_dates, std::optional<LocalInput>* stream) {
     std::vector<std::string> paths = {"-"};
     if (!source.is_stdin()) {
       const auto inputs = list_inputs(source, *backend_.directory);
@@ -122,7 +125,9 @@ class Shipping {
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
-      const std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
+      std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
+      const StatusOr<io::FileStat> file = backend_.directory->stat(paths[i] == "-" ? "/dev/stdin" : paths[i]);
+      if (with_dates && file.ok()) name += upload_date_suffix(*file);
       auto input =
           source.is_stdin() && *stream ? std::move(**stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();

@@ -13,6 +13,7 @@
 #include "node/jobs/updated_plan.h"
 #include "operators/lookup/lookup.h"
 #include "operators/verb.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
@@ -66,6 +67,7 @@ StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJo
   job.describes_outputs = true;
   job.former_ends = plan.former_ends;
   job.revision = graph.revision;
+  keep_dates(graph, &job);
   for (const bool former_tables : {false, true}) {
     job.former_tables = former_tables;
     for (options.tasks = 1; options.tasks <= default_stage_tasks(SIZE_MAX); ++options.tasks) {

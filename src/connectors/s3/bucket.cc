@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
@@ -42,6 +43,14 @@ std::string etag_of(const HttpResponse& response) {
   std::string etag = header_of(response, "etag");
   std::erase(etag, '"');
   return etag;
+}
+
+// Zero if the server does not say.
+int64_t modified_ns_of(const HttpResponse& response) {
+  absl::Time time;
+  const bool is_known =
+      absl::ParseTime("%a, %d %b %Y %H:%M:%S GMT", header_of(response, "last-modified"), &time, nullptr);
+  return is_known ? absl::ToUnixNanos(time) : 0;
 }
 
 std::string error_code(const HttpResponse& response) { return element_text(response.body, "Code").value_or(""); }
@@ -262,7 +271,7 @@ StatusOr<std::optional<Object>> Bucket::try_find(const std::string& key) {
   RS_ASSIGN_OR_RETURN(
       response, get_stored({.method = "GET", .key = key, .headers = {{"range", "bytes=0-0"}}, .response_bytes = 1}, 0));
   if (response.status == 404 && error_code(response) != "NoSuchBucket") return std::nullopt;
-  Object object{.key = key, .etag = etag_of(response)};
+  Object object{.key = key, .etag = etag_of(response), .modified_ns = modified_ns_of(response)};
   if (response.status == 416 || (response.status == 200 && response.body.empty() && !response.truncated)) return object;
   if (response.status == 200) return ignored_range(response, key);
   const std::string range = header_of(response, "content-range");

@@ -202,6 +202,7 @@ StatusOr<ExternalInput> find_objects(const ExternalRequest& request) {
   uint64_t bytes = 0;
   for (Object& object : objects) {
     bytes += object.size;
+    input.dates.push_back(object.modified_ns / kSecond);
     object.modified_ns = 0;  // A finite job does not need it, and stores every object.
   }
   if (request.only_checks) RS_RETURN_IF_ERROR(check_restored(&bucket, objects));

@@ -17,6 +17,7 @@
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
@@ -135,6 +136,7 @@ void Submission::resolve_source() {
     if (!found) return;
     source_call_.reset();
     if (!found->ok()) return finish(found->status());
+    object_dates_ = std::move((*found)->dates);
     return take_source(ResolvedSource{std::move((*found)->files), std::move((*found)->config), (*found)->bytes});
   }
   const SourceSpec& source = parsed_.source_of(sources_.size());
@@ -146,6 +148,10 @@ void Submission::resolve_source() {
 
 void Submission::take_source(StatusOr<ResolvedSource> resolved) {
   if (!resolved.ok()) return finish(resolved.status());
+  SourceSpec& source = parsed_.source_of(sources_.size());
+  if (parsed_.revision >= kTimeRevision)
+    source.dates =
+        dates_at_first_start(source, resolved->files, std::exchange(object_dates_, {}), host_.deps().clock.wall_ns());
   input_bytes_ += resolved->bytes;
   sources_.push_back(*std::move(resolved));
   if (sources_.size() < parsed_.inputs()) return begin_source();

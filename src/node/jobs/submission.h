@@ -71,6 +71,7 @@ class Submission {
   std::optional<ExternalJob> external_;                        // Set if the job has an external end.
   std::optional<OneCall<StatusOr<ExternalInput>>> source_call_;
   std::optional<SinkResolution> sinks_;
+  std::vector<int64_t> object_dates_;    // Of the external source that has just been resolved.
   std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
   std::optional<ShipmentLookup> lookup_;

@@ -11,6 +11,7 @@
 #include "control/released/job_formats.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
@@ -116,6 +117,7 @@ class UpdatePlanner {
     parsed_.sink = typed.sink;
     old.former_ends = parsed_.former_ends = old_.former_ends;
     old.revision = parsed_.revision = old_.graph.revision;
+    keep_dates(old_.graph, &parsed_);
     parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     for (size_t input = 0; input < parsed_.inputs(); ++input) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "operators/table/read_time.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/syntax.h"
 #include "rows/value/times.h"
@@ -87,7 +88,9 @@ rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options,
   step.slot = rows->new_slot();
   step.partition = rows->new_slot();
   step.sequence = rows->new_slot();
-  rows->add_step(step);
+  rows::EventTime added = step;
+  added.from = plan_read_time(step, rows);
+  rows->add_step(std::move(added));
   rows->time_use = TimeUse{.is_event_time = true, .options = options, .lag_micros = rows->lag_of(step.from)};
   return step;
 }

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "base/check.h"
+#include "operators/table/read_time.h"
 
 namespace rs {
 using FormatKind = rows::InputFormat::Kind;
@@ -35,9 +36,16 @@ size_t RowBuilder::unnests() const {
 
 rows::Slot RowBuilder::compute(rows::Expression value) {
   if (const std::optional<rows::Slot> slot = rows::plain_column(value)) return *slot;
+  note_formats_without_year(value, this);
   const rows::Slot slot = new_slot();
   add_step(rows::Compute{std::move(value), slot});
   return slot;
+}
+
+const rows::Expression* RowBuilder::expression_in(rows::Slot slot) const {
+  for (const rows::Step& step : program_.steps)
+    if (const auto* found = std::get_if<rows::Compute>(&step); found && found->slot == slot) return &found->value;
+  return nullptr;
 }
 
 rows::Slot RowBuilder::first_present(rows::Slot first, rows::Slot second, const std::string& name) {

@@ -67,7 +67,8 @@ class RowBuilder {
   // The same for an element of a list such as that of `by`: a number or a quoted text names a column, as in find(), and
   // the result has the item's name if it has one.
   StatusOr<RowColumn> compile_item(const rows::ListItem& item, std::string_view text);
-  rows::Slot compute(rows::Expression value);  // A plain column needs no step.
+  rows::Slot compute(rows::Expression value);                    // A plain column needs no step.
+  const rows::Expression* expression_in(rows::Slot slot) const;  // Null unless the current program computes it.
   rows::Slot new_slot() { return program_.slots++; }
   void add_step(rows::Step step);
   uint32_t slots() const { return program_.slots; }
@@ -171,6 +172,9 @@ class RowBuilder {
     size_t keys = 0;          // How many leading columns were the key of that aggregate.
   };
   Facts facts;
+  uint32_t revision = kCurrentRevision;  // See JobSpec.
+  rows::YearHint year_hint;
+  std::vector<std::string> numeric_dates;  // See SourceTable.
   bool guesses_columns = false;     // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.
   std::optional<TimeUse> time_use;  // Set through operators/table/event_time.h, and taken by the planner.
   std::vector<std::string> notes;   // Warnings that the result may not be what the user means.

@@ -256,7 +256,8 @@ rows::Scope RowBuilder::scope() {
               [this](std::string message) {
                 if (std::ranges::count(notes, message) == 0) notes.push_back(std::move(message));
               },
-          .is_known = [this](const std::string& name) { return std::ranges::count(known_names(), name) > 0; }};
+          .is_known = [this](const std::string& name) { return std::ranges::count(known_names(), name) > 0; },
+          .revision = revision};
 }
 
 StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {

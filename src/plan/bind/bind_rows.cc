@@ -24,6 +24,7 @@
 
 #include "operators/branch/union.h"
 #include "plan/bind/bind_sink.h"
+#include "plan/bind/dates.h"
 
 namespace rs {
 namespace {
@@ -117,18 +118,22 @@ class RowBinder {
   RowBuilder plain_rows() const {
     RowBuilder rows(source().settings.contains("multiline"));
     rows.guesses_columns = needs_rows(job_);
+    rows.revision = job_.revision;
+    rows.year_hint = builder().year_hint;
     return rows;
   }
 
   void begin(uint32_t number) {
     pipeline_ = pipelines_[number].input = number;
     builder() = plain_rows();
+    builder().year_hint = year_hint_of(source().dates);
     const std::optional<SourceTable>& found = source().table;
     if (source().format == TableFormat::kNone) return;
     if (!found) return read_unknown();
     const SourceTable& table = *found;
     RS_CHECK(table.format == source().format, "the table is this source's");
     builder().notes = table.notes;
+    builder().numeric_dates = table.numeric_dates;
     pipeline().ragged = table.ragged;
     if (table.format == TableFormat::kJson) return builder().read_source({}, {}, {table.names, table.has_all_names});
     RS_CHECK(table.decimals.size() == table.names.size(), "each column has its decimal mark");
@@ -297,6 +302,7 @@ class RowBinder {
     });
     pipeline_ = sides[0];
     first.ragged |= second.ragged;
+    first.rows.year_hint.merge(second.rows.year_hint);
     if (united.ok()) return fuse();
     if (!unknown_) return united;
     second.rows.take_program({});  // This completes an earlier join.
@@ -376,6 +382,10 @@ class RowBinder {
     Pipeline& right = pipelines_[job_.other_pipeline(join)];
     note_first_reader(&right, right.rows.parsed_input());
     node().timed->uses.push_back(right.rows.time_use);
+    // The date of a table that only adds columns to a log says nothing about the log's year.
+    const bool adds_table =
+        source().format == TableFormat::kNone && job_.source_of(right.input).format != TableFormat::kNone;
+    if (!adds_table) builder().year_hint.merge(right.rows.year_hint);
     return check_time_is_taken(job_, right.rows, right.time_setter, &join);
   }
 

@@ -16,6 +16,7 @@
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "rows/time/ambiguous_times.h"
 
 namespace rs {
 namespace {
@@ -63,6 +64,17 @@ std::string all_quoted(const std::vector<std::string>& cells, char separator) {
     put_exact_cell(cell, CellPlace::kLater, separator, false, true, &row);
   }
   return row;
+}
+
+bool may_hold_numeric_dates(std::span<const SampleRow> rows, size_t column) {
+  bool found = false;
+  for (const SampleRow& row : rows) {
+    if (column >= row.cells.size() || row.cells[column].empty()) continue;
+    const rows::NumericDate date = rows::date_in_number(row.cells[column]);
+    if (date != rows::NumericDate::kDayNumber && date != rows::NumericDate::kShort) return false;
+    found = true;
+  }
+  return found;
 }
 
 class ShapeFinder {
@@ -116,6 +128,8 @@ class ShapeFinder {
         std::ranges::max_element(widths, {}, [](const auto& width) { return std::pair(width.second, width.first); });
     shape->row_width = commonest == widths.end() ? 0 : commonest->first;
     shape->is_even = widths.size() == 1;
+    for (size_t i = 0; i < shape->names.size(); ++i)
+      if (may_hold_numeric_dates(rows, i)) shape->numeric_dates.push_back(shape->names[i]);
     if (options_.comment) return;
     const auto below = std::ranges::upper_bound(reading.comments, reading.rows[reading.first].line);
     shape->comments_above = below != reading.comments.begin();

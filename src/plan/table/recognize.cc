@@ -220,6 +220,7 @@ class CsvRecognizer {
                              " seems to end with a row of totals, which counts as data unless a `where` excludes it");
     if (table_.names.empty()) {
       table_.names = shape.names;
+      table_.numeric_dates = shape.numeric_dates;
       table_.has_header = shape.header_line > 0;
       table_.dialect = shape.layout.dialect;
       seen_.resize(table_.names.size());

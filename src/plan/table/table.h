@@ -50,6 +50,7 @@ struct SourceTable {
   std::vector<std::string> notes;    // Warnings: the guesses that may make the result wrong.
   std::string parquet_columns = {};  // Of Parquet: the columns of its first file (format/parquet/types.h), if known.
   bool guards_formulas = true;       // See TableOptions.
+  std::vector<std::string> numeric_dates = {};  // Columns of CSV whose sampled numbers could all be dates.
 };
 
 // Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose

@@ -203,7 +203,7 @@ class Binder {
 
   StatusOr<BoundOperand> call(const Syntax& tree) {
     const Function* function = find_function(tree.text);
-    if (function == nullptr) return unknown_function_error(tree);
+    if (function == nullptr || function->revision > scope_.revision) return unknown_function_error(tree);
     if (tree.distinct) return expression_error(tree.at, "`distinct` is only allowed in count(distinct x)", "remove it");
     const bool splits_line = function->name == "field";
     RS_RETURN_IF_ERROR(check_arity(tree, *function, splits_line ? 1 : 0));

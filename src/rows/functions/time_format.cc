@@ -3,10 +3,12 @@
 #include <charconv>
 
 #include "absl/strings/str_replace.h"
+#include "base/revision.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/settings.h"
 #include "rows/value/times.h"
+#include "rows/value/zone_abbreviation.h"
 
 namespace rs::rows {
 namespace {
@@ -125,7 +127,7 @@ class FormatTime {
 };
 
 struct ParsedTime {
-  TimeParts parts = {.year = 1900};
+  TimeParts parts;
   int day_of_year = -1;
   char half = 0;  // 'a' or 'p' after %p.
 };
@@ -174,7 +176,7 @@ bool take_specifier(char letter, Cursor* in, ParsedTime* time) {
   }
 }
 
-template <bool kRefuses>
+template <bool kRefuses, int kDefaultYear = 1900>
 class ParseTime {
  public:
   bool compile(Operands& in) { return compile_format(in, kParsedSpecifiers, &items_); }
@@ -182,6 +184,8 @@ class ParseTime {
   Value operator()(Operands& in) const {
     if (const std::optional<int64_t> micros = parse(in.text(0))) return Value::of_time(*micros);
     if (!kRefuses || is_missing_text(in.text(0))) return {};
+    const auto reads = [this](std::string_view text) { return parse(text).has_value(); };
+    if (const std::optional<Reason> zone = unknown_zone_in(in.text(0), reads)) return in.refuse(0, *zone);
     std::string problem = "is not a time of the format ";
     put_json_string(in.text(1).substr(0, 80), &problem);
     return in.refuse(0, {std::move(problem), "correct the format, or use try_strptime to get null for such values"});
@@ -190,7 +194,7 @@ class ParseTime {
  private:
   std::optional<int64_t> parse(std::string_view text) const {
     Cursor in(text);
-    ParsedTime time;
+    ParsedTime time{.parts = {.year = kDefaultYear}};
     in.skip_spaces();
     for (const FormatItem& item : items_) {
       if (!item.is_specifier && item.letter == ' ')
@@ -220,6 +224,9 @@ constexpr Function kTimeFormatFunctions[] = {
      with_state<ParseTime<true>, Need::kText, Need::kSetting>},
     {"try_strptime", 2, 2, "try_strptime(text, format)", "the same, but null if the text does not match", Type::kTime,
      with_state<ParseTime<false>, Need::kText, Need::kSetting>},
+    // The planner calls this before a ReadTime step, because 1900 has no February 29.
+    {"strptime_without_year", 2, 2, "", "", Type::kTime,
+     with_state<ParseTime<true, kAssumedYear>, Need::kText, Need::kSetting>, kTimeRevision},
 };
 }  // namespace
 

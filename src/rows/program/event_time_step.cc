@@ -46,6 +46,10 @@ void EventTimeStep::read_times(std::span<Column> slots, Selected rows, Refusals*
   const Column& from = slots[step_.from];
   Column& times = slots[step_.slot];
   for (const uint32_t row : rows) {
+    if (from[row].type == Type::kTime && is_valid_time(from[row].integer) && !is_yearless(from[row])) {
+      times[row] = from[row];
+      continue;
+    }
     if (convert_whole_unix_time(from[row], &times[row])) continue;
     const std::optional<Value> time = as_time(from[row]);
     if (time && !time->is_null() && is_valid_time(time->integer) && !is_yearless(*time)) {

@@ -83,6 +83,7 @@ std::vector<Slot> slots_read(const Step& step) {
   if (const auto* unnest = std::get_if<Unnest>(&step)) return {unnest->array};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return lookup->keys;
   if (const auto* time = std::get_if<EventTime>(&step)) return {time->from};
+  if (const auto* time = std::get_if<ReadTime>(&step)) return {time->from, time->next.value_or(time->from)};
   std::vector<Slot> slots;
   if (const auto* write = std::get_if<Write>(&step)) {
     slots = write->objects;
@@ -101,6 +102,7 @@ std::vector<Slot> slots_written(const Step& step) {
   if (const auto* compute = std::get_if<Compute>(&step)) return {compute->slot};
   if (const auto* unnest = std::get_if<Unnest>(&step)) return {unnest->slot};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return lookup->slots;
+  if (const auto* time = std::get_if<ReadTime>(&step)) return {time->slot};
   std::vector<Slot> slots;
   if (const auto* time = std::get_if<EventTime>(&step)) {
     slots.push_back(time->slot);

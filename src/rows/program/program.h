@@ -11,6 +11,8 @@
 #include "base/status.h"
 #include "rows/expr/expression.h"
 #include "rows/formats/format.h"
+#include "rows/time/ambiguous_times.h"
+#include "rows/time/missing_year.h"
 #include "rows/time/windows.h"
 
 namespace rs::rows {
@@ -51,7 +53,21 @@ struct EventTime {
   // 0.
   std::optional<Slot> partition = {}, sequence = {};
 };
-using Step = std::variant<Parse, Write, Filter, Compute, Unnest, Lookup, EventTime>;
+// Prepares a value for EventTime, from kTimeRevision on. It infers a missing year, and refuses a time that is probably
+// not meant as it reads. A value that is no time at all passes unchanged.
+struct ReadTime {
+  Slot from = 0;
+  std::string name;  // Of the column, for messages.
+  Slot slot = 0;
+  YearHint year = {};
+  bool lacks_year = false;  // No value has a year, whatever its spelling is.
+  NameHint numbers = NameHint::kNothing;
+  std::optional<Slot> next = {};  // The field after it, which may hold the clock of a date.
+  std::string next_name = {};
+  bool next_may_be_compact = false;  // Six digits in that field count as a clock too.
+  bool needs_clock = true;           // False if the result depends only on the day.
+};
+using Step = std::variant<Parse, Write, Filter, Compute, Unnest, Lookup, EventTime, ReadTime>;
 
 struct Program {
   uint32_t slots = 1;
@@ -90,6 +106,11 @@ void fields_of(Lookup& lookup, Fields& f) {
 template <class Fields>
 void fields_of(EventTime& time, Fields& f) {
   f(time.from, time.name, time.slot, time.windows, time.partition, time.sequence);
+}
+template <class Fields>
+void fields_of(ReadTime& time, Fields& f) {
+  f(time.from, time.name, time.slot, time.year, time.lacks_year, choice(time.numbers, NameHint::kSeconds), time.next,
+    time.next_name, time.next_may_be_compact, time.needs_clock);
 }
 template <class Fields>
 void fields_of(Program& program, Fields& f) {

@@ -15,6 +15,7 @@
 #include "rows/expr/evaluator.h"
 #include "rows/program/event_time_step.h"
 #include "rows/program/lookup_table.h"
+#include "rows/program/read_time_step.h"
 #include "rows/value/convert.h"
 
 namespace rs::rows {
@@ -54,6 +55,7 @@ struct ReadyStep {
   std::optional<Slot> result = {};  // Of a Compute; a Filter has none.
   std::unique_ptr<LookupTable> table = {};
   std::unique_ptr<EventTimeStep> time = {};
+  const ReadTime* read_time = nullptr;
 };
 
 static ReadyStep prepare_step(const Step& step) {
@@ -61,6 +63,7 @@ static ReadyStep prepare_step(const Step& step) {
   if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
   if (const auto* time = std::get_if<EventTime>(&step)) return {.time = std::make_unique<EventTimeStep>(*time)};
+  if (const auto* time = std::get_if<ReadTime>(&step)) return {.read_time = time};
   const Expression* expression = expression_of(step);
   RS_CHECK(expression != nullptr, "the remaining steps evaluate an expression");
   ReadyStep ready{.evaluator = std::make_unique<Evaluator>(*expression)};
@@ -176,7 +179,8 @@ class Runner::State {
       if (!refusals_.empty()) drop_refused(&frame);
       // A trial must leave the clock alone, because its rows come again.
       PartitionClock* const clock = step.time && pass != RowPass::kTrial ? to_->clock() : nullptr;
-      if (clock != nullptr) step.time->remove_late(clock, frame.slots, frame.lines, &frame.selected);
+      if (clock != nullptr && clock->numbers_rows)
+        step.time->remove_late(clock, frame.slots, frame.lines, &frame.selected);
     }
     if (frame.selected.empty()) return Ok();
     if (index + 1 < frames_.size()) return unnest(index + 1, pass);
@@ -188,6 +192,8 @@ class Runner::State {
   void run_step(ReadyStep& step, RowFrame* frame) {
     if (step.format) return step.format->run(frame->slots, frame->selected, &frame->arena, &refusals_);
     if (step.table) return step.table->run(frame->slots, frame->selected);
+    if (step.read_time != nullptr)
+      return run_read_time(*step.read_time, to_->clock(), frame->slots, frame->selected, &refusals_);
     if (step.time) return step.time->read_times(frame->slots, frame->selected, &refusals_);
     const Evaluator::Input input{.slots = frame->slots, .arena = &frame->arena, .refusals = &refusals_};
     if (step.result) return step.evaluator->compute(input, frame->selected, frame->slots[*step.result].data());

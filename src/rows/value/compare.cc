@@ -8,6 +8,7 @@
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
+#include "rows/value/zone_abbreviation.h"
 
 namespace rs::rows {
 namespace {
@@ -224,6 +225,7 @@ bool equal(const Value& a, const Value& b) {
 
 Reason why_unordered(const Value& a, const Value& b) {
   const Reading left = read_value(a), right = read_value(b);
+  if (const std::optional<Reason> zone = unknown_zone_in(a.text())) return *zone;
   if (left.kind == Kind::kAmbiguousDate) return why_not(Type::kTime, a);
   if (left.kind == Kind::kAmbiguousNumber) {
     return {"is ambiguous: it does not show whether its decimal mark is the point or the comma",

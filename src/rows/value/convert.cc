@@ -7,6 +7,7 @@
 #include "format/table/cells.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
+#include "rows/value/zone_abbreviation.h"
 
 namespace rs::rows {
 namespace {
@@ -63,6 +64,7 @@ Reason why_not(Type wanted, const Value& value) {
         return {"is an ambiguous date: the order of day, month and year is not known",
                 "give the format: strptime(COLUMN, '%m/%d/%Y') or strptime(COLUMN, '%d.%m.%Y'), and write dates in the "
                 "job as '2026-03-01'"};
+      if (const std::optional<Reason> zone = unknown_zone_in(value.text())) return *zone;
       return {"is not a time", "give its format, as in strptime(COLUMN, '%d.%m.%Y %H:%M'), or use try_strptime"};
     case Type::kDuration:
       return {"is not a duration",

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
+#include "operators/spark_writer.h"
 #include "rows/functions/settings.h"
 #include "rows/value/times.h"
 #include "spark/functions/arguments.h"
@@ -170,6 +171,11 @@ StatusOr<Value> translate_to_utc(Operands in) {
   return call(Type::kTime, "to_utc", {time.code, zone_operand(in[0])});
 }
 
+StatusOr<Value> refuse_inferred_year(Operands) {
+  return not_in_spark("an event time without a year", "Spark does not infer the year",
+                      R"(add it, as in strptime("2026 " || COLUMN, "%Y %b %d %H:%M:%S"))");
+}
+
 constexpr Function kTimeTranslations[] = {
     {"date_trunc", translate_date_trunc},
     {"datetrunc", translate_date_trunc},
@@ -207,6 +213,7 @@ constexpr Function kTimeTranslations[] = {
     {"strftime", translate_strftime},
     {"strptime", translate_strptime},
     {"try_strptime", translate_try_strptime},
+    {"strptime_without_year", refuse_inferred_year},
 };
 }  // namespace
 

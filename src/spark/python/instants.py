@@ -45,7 +45,9 @@ def unix_time(n: Column) -> Column:
 
 
 def unread_time(value: Operand, text: Column) -> Column:
-    return fail("value", subject_of(value), text, " has no year, or a form that Spark does not read; use strptime")
+    zone = F.regexp_extract(text, r":\d\d[.,\d]* ?(?!UTC|GMT|[AP]M\b)([A-Z]{2,5})\b", 1)
+    return F.when(zone != "", fail("value", subject_of(value), text, " has the unknown time zone abbreviation ", zone)).otherwise(
+        fail("value", subject_of(value), text, " has no year, or a form that Spark does not read; use strptime"))
 
 
 def to_time(value: Operand, strict: bool = True, yearless: bool = False, error: str = "value") -> Column:

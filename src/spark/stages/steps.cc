@@ -133,6 +133,27 @@ class StepTranslator {
     return Ok();
   }
 
+  // Spark infers no year, so the conversion that follows stops at a time without one.
+  Status put(const rows::ReadTime& step) {
+    Value value = value_of(slots_[step.from]);
+    slots_[step.slot] = slots_[step.from];
+    const std::string name = python_str(step.name);
+    if (step.year.distrusts_1900) {
+      RS_ASSIGN_OR_RETURN(time, as_dated_time(value));
+      frame_.apply("where", {call(Type::kBoolean, "is_not_in_1900", {time.code, name}).code});
+    }
+    const bool is_computed = value.type == Type::kNumber;
+    if (value.type == Type::kTime || value.type == Type::kDate || is_computed) return Ok();
+    std::vector<std::string> arguments = {as_text(value).argument(), name};
+    if (step.next) arguments.push_back(as_text(value_of(slots_[*step.next])).argument());
+    if (step.numbers != rows::NameHint::kNothing)
+      arguments.emplace_back(step.numbers == rows::NameHint::kDates ? R"(numbers="dates")" : R"(numbers="seconds")");
+    if (step.next_may_be_compact) arguments.emplace_back("compact_clock=True");
+    if (step.next && !step.needs_clock) arguments.emplace_back("needs_clock=False");
+    frame_.apply("where", {call(Type::kBoolean, "is_clear_time", arguments).code});
+    return Ok();
+  }
+
   Status put(const rows::EventTime& step) {
     Value from = value_of(slots_[step.from]);
     from.name = step.name;
@@ -156,6 +177,10 @@ SlotNames slot_names(const rows::Program& program) {
         if (!column.name.empty()) names.emplace(column.slot, column.name);
     }
     if (const auto* time = std::get_if<rows::EventTime>(&step)) names.emplace(time->from, time->name);
+    if (const auto* time = std::get_if<rows::ReadTime>(&step)) {
+      names.emplace(time->from, time->name);
+      if (time->next) names.emplace(*time->next, time->next_name);
+    }
     const rows::Expression* const expression = rows::expression_of(step);
     if (expression == nullptr) continue;
     for (const rows::Node& node : expression->nodes)

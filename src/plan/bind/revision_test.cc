@@ -1,0 +1,30 @@
+// A job of revision 0 may run on older nodes, and replays what an older version has computed.
+#include <gtest/gtest.h>
+
+#include "plan/plan.h"
+#include "plan/stored/stored_plan.h"
+#include "plan/table/recognize.h"
+
+namespace rs {
+namespace {
+StatusOr<std::string> plan_at_revision(uint32_t revision, std::string_view text, const std::string& sample = "") {
+  JobSpec job = parse_job(text).value();
+  job.revision = revision;
+  if (job.source.format != TableFormat::kNone)
+    job.source.table = recognize_table(job, 1, [&](size_t) { return TableSample{"in", sample, true}; }).value();
+  RS_ASSIGN_OR_RETURN(plan, plan_job(job, {}, {.cores = 1}));
+  return encode_plan({plan.segments[0]});
+}
+
+void expect_only_in_new_plans(std::string_view word, std::string_view job) {
+  EXPECT_EQ(plan_at_revision(0, job).value().find(word), std::string::npos) << job;
+  EXPECT_NE(plan_at_revision(kTimeRevision, job).value().find(word), std::string::npos) << job;
+}
+
+TEST(Revision, OlderJobsReadTimesAsBefore) {
+  expect_only_in_new_plans("strptime_without_year", "stdin: | window 1d on strptime(line, '%b %d') | count");
+  expect_only_in_new_plans("field(2)", "stdin: | window 1m on 1 | count");
+  EXPECT_FALSE(plan_at_revision(0, "stdin: | select strptime_without_year(line, '%b %d')").ok());
+}
+}  // namespace
+}  // namespace rs
