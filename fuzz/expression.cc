@@ -11,6 +11,7 @@
 #include "rows/expr/short_form.h"
 #include "rows/program/read_time_step.h"
 #include "rows/program/runner.h"
+#include "rows/value/address.h"
 
 namespace {
 using namespace rs::rows;
@@ -79,6 +80,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     check_placed(items.status(), text);
   }
   read_as_event_time(text);
+  parse_logged_address(text);
+  if (const auto range = parse_ip_range(text)) RS_CHECK(range->contains(range->last), "no range is empty");
   plan_time_verb("window", text);
   plan_time_verb("expire", text);
   if (Program stored; rs::read_fields(text, &stored) && check_program(stored, {}).ok()) run(stored);

@@ -11,6 +11,7 @@
 #include "operators/table_columns.h"
 #include "operators/where/where.h"
 #include "rows/expr/short_form.h"
+#include "rows/value/address.h"
 
 namespace rs {
 namespace {
@@ -72,9 +73,14 @@ StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* row
     return FieldSpec{.kind = is_json ? FieldSpec::Kind::kJson : FieldSpec::Kind::kCell};
   };
   RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, false));
-  return rows::call_expression("where", {rows::column_expression(column.slot, column.name),
-                                         rows::constant_expression(rows::Value::of_text(sign_of(where.comparison))),
-                                         rows::constant_expression(rows::Value::of_text(where.value)),
+  const auto text = [](std::string_view word) { return rows::constant_expression(rows::Value::of_text(word)); };
+  const std::string_view sign = sign_of(where.comparison);
+  rows::Expression value = rows::column_expression(column.slot, column.name);
+  const auto test = rows->revision >= kTimeRevision ? rows::address_test(sign, where.value) : rows::AddressTest::kNone;
+  if (test == rows::AddressTest::kOrder)
+    return rows::call_expression("order_addresses", {value, text(sign), text(where.value)});
+  if (test == rows::AddressTest::kRange) value = rows::call_expression("enclosing_range", {value, text(where.value)});
+  return rows::call_expression("where", {value, text(sign), text(where.value),
                                          rows::constant_expression(rows::Value::of_boolean(where.numeric))});
 }
 

@@ -12,6 +12,7 @@
 #include "operators/aggregate/faults.h"
 #include "operators/parse_words.h"
 #include "rows/functions/short_condition.h"
+#include "rows/value/address.h"
 
 namespace rs {
 namespace {
@@ -197,6 +198,12 @@ StatusOr<Where> parse_condition(std::span<const std::string> argv,
       where.comparison != Comparison::kMatches)
     where.value.clear();
   return where;
+}
+
+bool tests_addresses(std::span<const std::string> argv) {
+  const auto any_field = [](std::string_view) { return FieldSpec(); };
+  const StatusOr<Where> where = parse_condition(argv, any_field, false);
+  return where.ok() && rows::address_test(sign_of(where->comparison), where->value) != rows::AddressTest::kNone;
 }
 
 StoredForm Where::form() const {

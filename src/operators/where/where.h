@@ -37,4 +37,6 @@ std::unique_ptr<Operator> make_where(const Where& where);
 StatusOr<Where> parse_condition(std::span<const std::string> argv,
                                 const std::function<StatusOr<FieldSpec>(std::string_view name)>& find,
                                 bool former_values);
+// True for a condition on an IP address or a range of them, which only a row program can test.
+bool tests_addresses(std::span<const std::string> argv);
 }  // namespace rs

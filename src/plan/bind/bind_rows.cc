@@ -23,6 +23,7 @@
 #include "plan/table/ends.h"
 
 #include "operators/branch/union.h"
+#include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/dates.h"
 
@@ -256,6 +257,7 @@ class RowBinder {
   bool works_on_rows(const StageSpec& stage, const VerbDescriptor& verb) const {
     if (is_new_stage(stage)) return true;
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
+    if (job_.revision >= kTimeRevision && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
     if (has_pending_time() || builder().inherited_window()) return true;
     const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
     if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys) return false;

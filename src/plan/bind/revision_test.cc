@@ -26,5 +26,11 @@ TEST(Revision, OlderJobsReadTimesAsBefore) {
   expect_only_in_new_plans("field(2)", "stdin: | window 1m on 1 | count");
   EXPECT_FALSE(plan_at_revision(0, "stdin: | select strptime_without_year(line, '%b %d')").ok());
 }
+
+TEST(Revision, OlderJobsCompareAddressesAsBefore) {
+  expect_only_in_new_plans("enclosing_range", "stdin: | where 1=10.0.0.0/8");
+  expect_only_in_new_plans("enclosing_range", "stdin: | parse combined | where client=10.0.0.0/8");
+  expect_only_in_new_plans("order_addresses", "stdin: | where line between '::1' and '::2'");
+}
 }  // namespace
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "rows/expr/address_tests.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/evaluator.h"
 #include "rows/expr/lexer.h"
@@ -87,6 +88,8 @@ class Binder {
       case Syntax::Kind::kStar:
         return expression_error(tree.at, "expected a value before *", "name a column; only count(*) takes a star");
       case Syntax::Kind::kCall:
+        if (const auto test = scope_.revision >= kTimeRevision ? as_address_test(tree) : std::nullopt)
+          return call(*test);
         return is_aggregate_name(tree.text) ? aggregate(tree) : call(tree);
       case Syntax::Kind::kAnd:
         return conditional(tree, Node::Kind::kAnd);

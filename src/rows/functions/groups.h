@@ -19,6 +19,7 @@ std::span<const Function> json_functions();
 std::span<const Function> cast_functions();
 std::span<const Function> partition_functions();
 std::span<const Function> verb_functions();
+std::span<const Function> address_functions();
 
 // A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
 // refused in a comparison with a dated time.

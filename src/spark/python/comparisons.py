@@ -215,3 +215,11 @@ def join_key(value: Operand, decimal: str = "plain") -> Column:
         return (F.when(text.rlike(rf"^(?:-?(?:0|[1-9]\d*){mark}\d*|-0)\z"), shortest)
                 .when(text.rlike(r"^\d{4}-\d\d-\d\d") & text.rlike(ISO_TIME), F.coalesce(time, text)).otherwise(text))
     return once(convert, text_of(value))
+
+
+def compare_with_ipv4(value: Operand, sign: str, address: Column) -> Column:
+    """Ignores a port, and puts all of IPv6 after IPv4."""
+    def compare(text: Column) -> Column:
+        is_v6 = text.rlike(r"^\[?(?:[\p{XDigit}:]*::|(?:\p{XDigit}{1,4}:){6})[\p{XDigit}:.]*(?:[%\]].*)?\z")
+        return F.when(is_v6, sign.startswith(">")).otherwise(compare_values(text, sign, address))
+    return once(compare, F.regexp_replace(text_of(value), r"(?i)^(?:\[?::ffff:)?((?:\d+\.){3}\d+)\]?(?::\d+)?\z", "$1"))

@@ -8,6 +8,7 @@
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
 #include "re2/re2.h"
+#include "rows/value/address.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "spark/values/operations.h"
@@ -219,6 +220,23 @@ StatusOr<Value> extreme_argument(bool greatest, Arguments arguments) {
   return result;
 }
 
+StatusOr<Value> refuse_address_test(Arguments in) {
+  return not_in_spark("the comparison with " + constant_text(in.back()).value_or("an address"),
+                      "Spark knows neither CIDR ranges nor the order of IPv6",
+                      "use `between` for IPv4, or the embedded engine");
+}
+
+// Spark orders IPv4 addresses as versions.
+StatusOr<Value> order_addresses(Arguments in) {
+  RS_CHECK(in.size() == 3, "the call has a value, a sign and an address");
+  const std::string sign = constant_text(in[1]).value_or(""), address = constant_text(in[2]).value_or("");
+  const bool is_v4 =
+      rows::address_test(sign, address) == rows::AddressTest::kOrder && address.find(':') == address.npos;
+  if (!is_v4) return refuse_address_test(in);
+  if (!is_untyped(in[0])) return compare(in[0], sign, in[2]);
+  return call(Type::kBoolean, "compare_with_ipv4", {in[0].argument(), python_str(sign), in[2].code});
+}
+
 constexpr Function kComparisonFunctions[] = {
     {"=", [](Arguments in) { return compare(in[0], "=", in[1]); }},
     {"!=", [](Arguments in) { return compare(in[0], "!=", in[1]); }},
@@ -227,6 +245,8 @@ constexpr Function kComparisonFunctions[] = {
     {">", [](Arguments in) { return compare(in[0], ">", in[1]); }},
     {">=", [](Arguments in) { return compare(in[0], ">=", in[1]); }},
     {"in", test_membership},
+    {"enclosing_range", refuse_address_test},
+    {"order_addresses", order_addresses},
     {"not", logical_not},
     {"is_null", test_null},
     {"is_distinct_from", test_distinct},
