@@ -1,6 +1,7 @@
 // sort: always the program, which merges on disk what exceeds its share of the memory.
 #include "operators/sort/sort.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -79,6 +80,21 @@ StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder) {
   parts.push_back(rows::constant_expression(rows::Value::of_text("\t")));
   parts.push_back(rows::column_expression(builder->pack(), "line"));
   return builder->compute(rows::call_expression("concat", parts));
+}
+
+Status check_sort_options(VerbWords argv, RowBuilder* builder) {
+  if (builder->revision < kTimeRevision || argv.size() < 2 || !argv[1].starts_with('-')) return Ok();
+  const std::string name = argv[1].substr(1);
+  const bool is_column = builder->has_column(name);
+  const Options options = read_options(argv.subspan(1), kSortOptions);
+  // With -u, a merge still removes repeated lines.
+  if ((options.has('m') || std::ranges::count(argv, "--merge") > 0) && (is_column || !options.has('u')))
+    return wrong_use("sort", "the option -m only merges sorted files, so it would sort nothing",
+                     "sort " + (is_column ? name : "COLUMN") + " desc");
+  if (is_column && name.size() > 1)
+    builder->notes.push_back("in `sort -" + name + "` the letters are options; for the column, write `sort " + name +
+                             " desc`");
+  return Ok();
 }
 
 StandIn sort_by_keys() { return system_sort({"sort"}); }

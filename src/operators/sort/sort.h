@@ -9,4 +9,7 @@ namespace rs {
 StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder);
 StandIn sort_by_keys();      // The program that orders those lines.
 VerbPtr remove_sort_keys();  // Turns its output back into the packed rows.
+// Other languages write `sort -ms` for a descending column. Refuses such options if they would leave the input
+// unsorted, and warns if they spell the name of a column.
+Status check_sort_options(VerbWords argv, RowBuilder* builder);
 }  // namespace rs

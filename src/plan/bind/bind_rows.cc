@@ -320,6 +320,7 @@ class RowBinder {
     if (verb != nullptr && counts_lines_for_table(stage)) builder().set_keys(builder().columns());
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
     if (!on_rows || verb->type == VerbType::kSort || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
+    if (!on_rows && stage.type() == VerbType::kSort) RS_RETURN_IF_ERROR(check_sort_options(stage.argv, &builder()));
     if (verb == nullptr) return program(stage);
     if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(plan_, node())))
       node().keeps_tasks = true;

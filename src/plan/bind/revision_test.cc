@@ -32,5 +32,7 @@ TEST(Revision, OlderJobsCompareAddressesAsBefore) {
   expect_only_in_new_plans("enclosing_range", "stdin: | parse combined | where client=10.0.0.0/8");
   expect_only_in_new_plans("order_addresses", "stdin: | where line between '::1' and '::2'");
 }
+
+TEST(Revision, OlderJobsMayStillMerge) { EXPECT_TRUE(plan_at_revision(0, "stdin: | sort -ms").ok()); }
 }  // namespace
 }  // namespace rs
