@@ -17,7 +17,7 @@ constexpr rs::rows::Slot kResult = std::size(kNames) + 1;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
-  const auto kind = static_cast<InputFormat::Kind>(data[0] % (static_cast<int>(InputFormat::Kind::kTyped) + 1));
+  const auto kind = static_cast<InputFormat::Kind>(data[0] % (static_cast<int>(InputFormat::Kind::kSpacedSyslog) + 1));
   rs::rows::Parse parse{{.kind = kind, .pattern = R"((?<a>\w+)\s(?<b>.*))"}};
   Write json{.kind = Write::Kind::kJson, .objects = {1}, .slot = kResult};
   if (data[0] >= 128) json.objects.push_back(2);

@@ -62,6 +62,7 @@ class ParsePlanner {
 
   Status plan(RowBuilder* rows) {
     RS_RETURN_IF_ERROR(read_format());
+    if (format_.is_syslog() && rows->revision >= kTimeRevision) format_.kind = rows::InputFormat::Kind::kSpacedSyslog;
     if (words_.from.empty()) {
       rows->parse_line(format_, std::move(columns_));
       return Ok();

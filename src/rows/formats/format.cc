@@ -20,7 +20,7 @@ std::string_view with_line_feeds(std::string_view text, Arena* arena) {
 
 StatusOr<std::vector<std::string>> column_names(const InputFormat& format) {
   if (format.kind == InputFormat::Kind::kCombined) return combined_columns();
-  if (format.kind == InputFormat::Kind::kSyslog) return syslog_columns();
+  if (format.is_syslog()) return syslog_columns();
   if (format.kind == InputFormat::Kind::kRegex) return regex_columns(format.pattern);
   return std::vector<std::string>();
 }
@@ -36,6 +36,7 @@ std::unique_ptr<FormatStep> make_parser(const Parse& parse) {
     case InputFormat::Kind::kCombined:
       return make_combined_parser(parse);
     case InputFormat::Kind::kSyslog:
+    case InputFormat::Kind::kSpacedSyslog:
       return make_syslog_parser(parse);
     case InputFormat::Kind::kRegex:
       return make_regex_parser(parse);

@@ -23,7 +23,8 @@ struct InputFormat {
     kCombined,
     kSyslog,
     kRegex,
-    kTyped,  // Values of put_typed(), separated by tabs: how rows travel between the tasks of a job.
+    kTyped,         // Values of put_typed(), separated by tabs: how rows travel between the tasks of a job.
+    kSpacedSyslog,  // Replaces kSyslog from kTimeRevision on. A program's name may have spaces.
   };
   Kind kind = Kind::kJson;
   CsvDialect dialect = {};   // Of kCsv.
@@ -32,6 +33,7 @@ struct InputFormat {
 
   // True if each record names its own columns, so that they are found by path instead of by position.
   bool is_open() const { return kind == Kind::kJson || kind == Kind::kLogfmt; }
+  bool is_syslog() const { return kind == Kind::kSyslog || kind == Kind::kSpacedSyslog; }
 };
 
 // A column that a job uses. No other column is converted.
@@ -94,7 +96,7 @@ class JsonReader {
 
 template <class Fields>
 void fields_of(InputFormat& format, Fields& f) {
-  f(choice(format.kind, InputFormat::Kind::kTyped), format.dialect, format.width, format.pattern);
+  f(choice(format.kind, InputFormat::Kind::kSpacedSyslog), format.dialect, format.width, format.pattern);
 }
 template <class Fields>
 void fields_of(ParsedColumn& column, Fields& f) {

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "absl/strings/ascii.h"
+#include "re2/re2.h"
 #include "rows/formats/parse_step.h"
 
 namespace rs::rows {
@@ -76,9 +77,25 @@ class SyslogFormat {
       const size_t open = tag.ends_with(']') ? tag.rfind('[') : tag.npos;
       fields_[kProgram] = tag.substr(0, open);
       if (open != tag.npos) fields_[kPid] = tag.substr(open + 1, tag.size() - open - 2);
+    } else if (parse_.format.kind == InputFormat::Kind::kSpacedSyslog) {
+      take_spaced_program();
     }
     fields_[kMessage] = rest_;
     return true;
+  }
+
+  // A message without a program may begin with "error in array[3]:". So a name needs a pid, and has either two words,
+  // or up to six of which the first and the last have a capital or a digit. Spark's line_formats.py has the same rule.
+  void take_spaced_program() {
+    static const std::string kWord = R"([^ :\[\]]+)", kName = R"([^ :\[\]]*[A-Z0-9][^ :\[\]]*)";
+    static const RE2 tag(
+        "(" + kWord + " " + kWord + "|" + kName + "(?: " + kWord + "){1,4} " + kName + R"()\[(\d+)\]:(?: |$))",
+        RE2::Latin1);
+    re2::StringPiece rest(rest_.data(), rest_.size()), program, pid;
+    if (rest_.find("]:") == rest_.npos || !RE2::Consume(&rest, tag, &program, &pid)) return;
+    fields_[kProgram] = {program.data(), program.size()};
+    fields_[kPid] = {pid.data(), pid.size()};
+    take(rest_.size() - rest.size());
   }
 
   bool read_structured() {

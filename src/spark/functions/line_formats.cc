@@ -52,7 +52,7 @@ StatusOr<ParsedText> parse_text(const rows::InputFormat& format, const Value& te
   if (!whole_line) arguments.push_back(python_str("a value"));
   const char* const function = format.kind == FormatKind::kRegex      ? "parse_regex"
                                : format.kind == FormatKind::kCombined ? "parse_combined"
-                               : format.kind == FormatKind::kSyslog   ? "parse_syslog"
+                               : format.is_syslog()                   ? "parse_syslog"
                                : format.kind == FormatKind::kLogfmt   ? "parse_logfmt"
                                                                       : nullptr;
   RS_CHECK(function != nullptr, "the stages translate the formats of tables");
@@ -69,7 +69,7 @@ StatusOr<Value> parsed_column(const rows::InputFormat& format, const Value& pars
   RS_CHECK(column.position < names.size(), "the planner has found the column by its name");
   const std::vector<std::string> place = {parsed.argument(), absl::StrCat(column.position + 1)};
   if (format.kind == FormatKind::kCombined) return combined_column(names[column.position], place);
-  if (format.kind == FormatKind::kSyslog) return syslog_column(names[column.position], place);
+  if (format.is_syslog()) return syslog_column(names[column.position], place);
   return call(Type::kCell, "matched_cell", place);
 }
 }  // namespace rs::spark

@@ -20,6 +20,8 @@ ACCESS_LOG = (
     r'(?:\?((?:[^ "\\]++|\\.| (?!HTTP/.(?:..)?"))*+))?(?: (HTTP/.(?:..)?))?'  # Query and protocol.
     r'|(' + IN_QUOTES + r'))" (\d{1,16}+|-) (\d{1,16}+|-)(?![^ \x0b])'  # Any other request, status and bytes.
     r'(?:(?! ")| "(' + IN_QUOTES + r')"(?:(?! ")| "(' + IN_QUOTES + r')"))[ \x0b]*+(.*)')  # Referer, agent, the rest.
+SPACED_PROGRAM = r"(?:{word} {word}|{name}(?: {word}){{1,4}} {name})(?=\[\d++\]:)".format(
+    word=r"[^ :\[\]]++", name=r"(?=[^ :\[\]]*[A-Z0-9])[^ :\[\]]++")
 SYSLOG = (
     r"(?s)\A(?:<(\d{1,3})>)?(?:"  # Priority.
     r"(?<=>)1 (?:-|(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[^ ]*+))? " + r"(?:-|([^ ]*+)) " * 3 +  # Time, host, program and pid.
@@ -27,7 +29,8 @@ SYSLOG = (
     r"(?:\z| (?:\uFEFF|\xEF\xBB\xBF)?+(.*))"  # Message.
     r"|((?:[A-Za-z]{3} [ \d]?\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\d\d[^ ]*+) ?+"  # The time of the older layouts.
     r"(?:([^ ]*+)(?<!:) ?+)?"  # Host.
-    r"(?:(?:([^ ]*)\[([^ \[]*)\]:?|([^ ]*):|([^ ]*\]))(?: |\z))?(.*))")  # Program and pid, or program. Message.
+    r"(?:(?:([^ ]*|" + SPACED_PROGRAM + r")\[([^ \[]*)\]:?|([^ ]*):|([^ ]*\]))(?: |\z))?"  # Program and pid, or program.
+    r"(.*))")  # Message.
 LOGFMT_PAIR = r'[\x00- ]*+([^\x00- ][^\x00- =]*+)(="' + IN_QUOTES + r'"|=(?!")[^\x00- ]*+|(?!=))[\x00- ]*+'
 
 
