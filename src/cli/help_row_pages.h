@@ -61,7 +61,7 @@ as user.id or items[0].price.
 
 csv: detects the format, and --plan shows the result. These options override it:
 
-  separator=comma|semicolon|tab|pipe   decimal=point|comma
+  separator=comma|semicolon|tab|pipe|space   decimal=point|comma
   header=LINE|none                     columns=a,b,c
   encoding=utf-8|windows-1252          quote=double|single|none
   escape=backslash|none                comment=CHARACTER|none (also for json:)

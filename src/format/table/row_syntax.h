@@ -14,6 +14,10 @@ struct RowSyntax {
   // For each file, the position in the file of each column of the table. Empty where the order is the table's.
   std::vector<std::vector<uint32_t>> orders = {};
   std::vector<std::string> skipped = {};  // The title and header lines of a live table, dropped wherever they recur.
+  // Only the form ReadLogTable stores these two (format/table/log_fields.h).
+  bool spaces = false;      // Runs of spaces separate the cells of the input. Stages see tabs instead.
+  bool has_fields = false;  // A #Fields: line names the columns, so a later one must name the same.
+  bool is_log() const { return spaces || has_fields; }
 };
 template <class Fields>
 void fields_of(RowSyntax& syntax, Fields& f) {

@@ -57,6 +57,7 @@ class CheckParquetTypesVerb final : public VerbOf<CheckParquetTypes> {
 }  // namespace
 
 const ReadTable* read_table_of(const OperatorSpec& spec) {
+  if (const ReadTable* log = options_of<ReadLogTable>(spec)) return log;
   const ReadTable* const marked = options_of<ReadMarkedTable>(spec);
   return marked != nullptr ? marked : options_of<ReadTable>(spec);
 }
@@ -86,6 +87,7 @@ OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecP
 }
 
 VerbPtr read_table_verb(ReadTable table) {
+  if (table.syntax.is_log()) return make_verb<ReadTableVerb<ReadLogTable>>({{std::move(table)}});
   if (table.knows_marks) return make_verb<ReadTableVerb<ReadMarkedTable>>({std::move(table)});
   return make_verb<ReadTableVerb<ReadTable>>(std::move(table));
 }
@@ -97,7 +99,8 @@ VerbPtr write_rows_verb(WriteRows rows) { return make_verb<WriteRowsVerb>(rows);
 
 OperatorDescriptor describe_rows() {
   return {.decoders = {decoder_of<ReadRowsVerb>(), decoder_of<WriteRowsVerb>(), decoder_of<ReadTableVerb<ReadTable>>(),
-                       decoder_of<ReadTableVerb<ReadMarkedTable>>(), decoder_of<WriteTableVerb>(),
-                       decoder_of<CheckParquetTypesVerb>(), decoder_of<WriteStreamRowsVerb>()}};
+                       decoder_of<ReadTableVerb<ReadMarkedTable>>(), decoder_of<ReadTableVerb<ReadLogTable>>(),
+                       decoder_of<WriteTableVerb>(), decoder_of<CheckParquetTypesVerb>(),
+                       decoder_of<WriteStreamRowsVerb>()}};
 }
 }  // namespace rs

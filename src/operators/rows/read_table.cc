@@ -12,6 +12,7 @@
 #include "format/table/cells.h"
 #include "format/table/irregular_lines.h"
 #include "format/table/json_records.h"
+#include "format/table/log_fields.h"
 #include "format/table/marks.h"
 #include "format/table/row_errors.h"
 #include "format/text/field.h"
@@ -153,7 +154,7 @@ class CsvReading final : public TableReading {
     order_ = input().file < orders.size() ? std::span(orders[input().file]) : std::span<const uint32_t>();
     find_lines_to_convert(lines, spec().syntax.backslashes, &irregular_, spec().removes_guards);
     const char* const first = spec().live && input().starts_file ? input().text.data() : nullptr;
-    const bool trusts = spec().parsed_next && order_.empty();
+    const bool trusts = spec().parsed_next && order_.empty() && !spec().syntax.spaces;
     auto next_irregular = irregular_.begin();
     const char* unexamined = lines.data();
     for_each_line(lines, [&](std::string_view line) {
@@ -174,6 +175,11 @@ class CsvReading final : public TableReading {
   void read_row(std::string_view row, std::string_view line, bool starts_log) {
     if (is_special(row) && (is_blank_line(row) || (!skipped_.empty() && skipped_.contains(row)))) return;
     const bool like_comment = starts_comment(row);
+    if (like_comment && spec().syntax.has_fields) return check_fields(row);
+    if (spec().syntax.spaces) {
+      separate_by_tabs(row, names_.size(), &with_tabs_);
+      row = with_tabs_;
+    }
     if (like_comment && (!spec().syntax.guessed_comment || split_cells(row, dialect_).size() != names_.size())) return;
     const bool is_marked = spec().knows_marks && is_marked_row(row, dialect_);
     if (spec().syntax.backslashes && row.find('\\') != row.npos) {
@@ -194,6 +200,20 @@ class CsvReading final : public TableReading {
     if (reader.broken()) return refuse(row, broken_quotes(row));
     if (cells != names_.size() && !spec().rows.ragged) return refuse(row, wrong_row_width(row, cells, names_.size()));
     pass(row, line);
+  }
+
+  // IIS writes the names again whenever it restarts, and its settings may have changed by then.
+  void check_fields(std::string_view comment) {
+    const std::vector<std::string> fields = declared_fields(comment);
+    bool same = fields.size() == names_.size();
+    for (size_t i = 0; same && i < names_.size(); ++i) {
+      const size_t from = i < order_.size() ? order_[i] : i;
+      same = from < fields.size() && fields[from] == names_[i];
+    }
+    if (same || fields.empty()) return;
+    fail(make_error(ErrorId::kTableUnclear,
+                    "the input has a new #Fields line, whose columns differ from those before it",
+                    {{"tuple", shown_line(comment)}, {"next", "read the rows with the new columns in another job"}}));
   }
 
   // Returns the row itself if it has no guarded formula, or if its quotes are broken.
@@ -273,7 +293,7 @@ class CsvReading final : public TableReading {
   std::span<const uint32_t> order_;  // Of the current file.
   LineViews irregular_;
   std::vector<std::string> cells_;
-  std::string scratch_, unescaped_, unguarded_, reordered_;
+  std::string scratch_, unescaped_, unguarded_, reordered_, with_tabs_;
 };
 }  // namespace
 

@@ -53,7 +53,17 @@ void fields_of(ReadMarkedTable& table, Fields& f) {
   fields_of(static_cast<ReadTable&>(table), f);
   f(table.knows_marks, table.removes_guards);
 }
-const ReadTable* read_table_of(const OperatorSpec& spec);  // Of either form. Null for another operator.
+
+// Reads CSV for which RowSyntax::is_log() holds.
+struct ReadLogTable : ReadMarkedTable {
+  static constexpr StoredForm kForm = {.name = "read-table", .version = 3};
+};
+template <class Fields>
+void fields_of(ReadLogTable& table, Fields& f) {
+  fields_of(static_cast<ReadMarkedTable&>(table), f);
+  f(table.syntax.spaces, table.syntax.has_fields);
+}
+const ReadTable* read_table_of(const OperatorSpec& spec);  // Of any form. Null for another operator.
 
 struct WriteRows {
   static constexpr StoredForm kForm = {.name = "write-rows", .tag = 12};

@@ -91,6 +91,8 @@ Status RowBuilder::no_column(const std::string& name, bool in_expression) const 
   if (is_plain()) next = "plain lines have only `line` and field(N); to name columns, put `parse` before this stage";
   if (has_operator(name)) next = "for arithmetic, put spaces around the operator";
   if (!near.empty()) next = "did you mean " + names_text({near}) + "?";
+  if (is_input() && is_csv() && names.size() == 1 && absl::StrContains(" " + names[0] + " ", " " + name + " "))
+    next = "the columns seem to be separated by spaces; add separator=space after the source";
   if (is_open())
     next += "   (" + (in_expression ? "`" + name + "` in backticks" : "json:." + name) + " is used without checking)";
   return make_error(ErrorId::kNoColumn, "unknown column `" + name + "`",

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "operators/registry.h"
 #include "plan/bind/bind_rows.h"
 #include "plan/bind/early_windows.h"
@@ -25,6 +26,19 @@ Status bind_line_verb(const JobSpec& job, const BindOptions& options, LogicalNod
     node->verb = std::move(*verb);
   else
     node->stand_in = std::get<StandIn>(std::move(parsed));
+  return Ok();
+}
+
+// The command recognizes a table without knowing which revision a cluster will give the job.
+Status check_table_revision(const JobSpec& job) {
+  for (size_t input = 0; input < job.inputs() && job.revision < kTimeRevision; ++input) {
+    const std::optional<SourceTable>& table = job.source_of(input).table;
+    if (table && table->syntax.is_log())
+      return make_error(
+          ErrorId::kBadSource,
+          "a job under the rules of an older version has neither separator=space nor #Fields lines",
+          {{"next", "upgrade all nodes and start a new job, or add header=none to ignore a #Fields line"}});
+  }
   return Ok();
 }
 
@@ -94,6 +108,7 @@ LogicalPlan connect_nodes(const JobSpec& job) {
 }
 
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
+  RS_RETURN_IF_ERROR(check_table_revision(job));
   LogicalPlan plan = connect_nodes(job);
   RS_RETURN_IF_ERROR(job.former_tables || options.former_text_rules
                          ? bind_released_tables(job, options.former_text_rules, &plan)

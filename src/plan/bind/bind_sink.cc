@@ -98,6 +98,7 @@ class SinkBinder {
     // A join has the dialect of its left input, and that of an aggregate's results is not the source's.
     if (kept == '\t' && builder().joins() > 0 && !job_.former_ends && job_.source.table)
       kept = job_.source.table->dialect.separator;
+    if (job_.source.table && job_.source.table->syntax.spaces) kept = ',';
     const char separator = options.separator.value_or(kept);
     layout_.separator = separator;
     const bool is_record = builder().is_csv() && builder().is_input() && !partition_;

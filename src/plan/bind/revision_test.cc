@@ -34,5 +34,12 @@ TEST(Revision, OlderJobsCompareAddressesAsBefore) {
 }
 
 TEST(Revision, OlderJobsMayStillMerge) { EXPECT_TRUE(plan_at_revision(0, "stdin: | sort -ms").ok()); }
+
+TEST(Revision, OlderJobsHaveNeitherSpacesNorFields) {
+  for (const uint32_t revision : {0U, kTimeRevision}) {
+    EXPECT_EQ(plan_at_revision(revision, "csv:- separator=space | count", "a b\n1 2\n").ok(), revision > 0);
+    EXPECT_EQ(plan_at_revision(revision, "csv:- | sum b", "#Fields: a b\n7\t2\n").ok(), revision > 0);
+  }
+}
 }  // namespace
 }  // namespace rs

@@ -12,10 +12,12 @@
 #include "base/error.h"
 #include "format/table/cell_number.h"
 #include "format/table/cells.h"
+#include "format/table/log_fields.h"
 #include "format/table/marks.h"
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "plan/table/log_shape.h"
 #include "rows/time/ambiguous_times.h"
 
 namespace rs {
@@ -101,6 +103,7 @@ class ShapeFinder {
           "header=N, or header=none; in a comma-separated file, quote numbers that contain a comma");
     CsvShape shape{reading->layout, *header ? first.line : 0, reading->first > 0, names(*reading, *header)};
     shape.header_is_sure = sure;
+    shape.spaces = options_.syntax.spaces;
     shape.layout.offset = *header ? first.end : first.begin;
     RS_CHECK(!shape.names.empty(), "a table has a column");
     RS_CHECK(shape.layout.offset <= sample_.text.size(), "the rows begin within the sample");
@@ -181,6 +184,7 @@ class ShapeFinder {
       record.erase(record.find_last_not_of("\r\n") + 1);
       if (layout.backslashes && !record.starts_with(layout.comment))
         put_without_escapes(std::exchange(record, ""), layout.dialect, &record);
+      if (options_.syntax.spaces) separate_by_tabs(std::string(record), 0, &record);
       SampleRow row{split_cells(record, layout.dialect), 0, line, begin, end};
       const char mark = options_.comment.value_or('#');
       row.marked = mark != '\0' && text[begin] == mark;
@@ -405,6 +409,7 @@ class ShapeFinder {
 
 StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
                                   const std::vector<std::string>& wanted) {
+  if (std::optional<CsvShape> log = find_log_shape(sample, options, wanted)) return *std::move(log);
   StatusOr<CsvShape> plain = ShapeFinder(sample, options, wanted).find();
   const std::string escaped_quote = {'\\', options.quote.value_or('"')};
   if (options.backslashes || sample.text.find(escaped_quote) == std::string::npos) return plain;

@@ -22,6 +22,7 @@ struct CsvShape {
   size_t row_width = 0;            // The commonest number of cells in the rows of data, or 0 if there are none.
   bool is_even = false;            // All of them have that number.
   std::vector<std::string> numeric_dates = {};  // See SourceTable.
+  bool spaces = false, has_fields = false;      // See RowSyntax.
 
   // What was found of the lines that start with #, if no option says what they are. Lines count from 1; 0 is none.
   bool comments_above = false;

@@ -40,10 +40,12 @@ StatusOr<TableOptions> typed_options(const JobSpec& job) {
   if (!options.offsets.empty())
     return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
                       {{"next", "use header=N to specify the line on which the table starts"}});
-  if (options.syntax.glued || !options.syntax.orders.empty() || !options.syntax.skipped.empty())
-    return make_error(ErrorId::kBadValue, "glued=, order= and preamble= are detected, and cannot be given",
+  if (options.syntax.glued || !options.syntax.orders.empty() || !options.syntax.skipped.empty() ||
+      options.syntax.has_fields)
+    return make_error(ErrorId::kBadValue, "fields=, glued=, order= and preamble= are detected, and cannot be given",
                       {{"next", "omit the option"}});
   options.former_ends = job.former_ends || job.former_tables;
+  options.reads_logs = job.revision >= kTimeRevision && !options.former_ends;
   // A sink that adds no apostrophes would turn a guarded formula into a live one.
   const auto of_sink = job.sink.options.find("formulas");
   if (of_sink != job.sink.options.end() && of_sink->second == "keep" && !job.source.options.contains("formulas") &&
@@ -130,7 +132,7 @@ void describe(const TableSample& sample, const CsvShape& shape, const TableOptio
   const std::string encoding = encoding_text(sample, options.encoding);
   const char quote = table->dialect.quote;
   table->description = absl::StrCat(
-      "CSV in ", encoding, ", separator ", separator_name(table->dialect.separator), ", ",
+      "CSV in ", encoding, ", separator ", shape.spaces ? "space" : separator_name(table->dialect.separator), ", ",
       quote == '"'    ? "double"
       : quote == '\'' ? "single"
                       : "no",
@@ -222,11 +224,17 @@ class CsvRecognizer {
       table_.names = shape.names;
       table_.numeric_dates = shape.numeric_dates;
       table_.has_header = shape.header_line > 0;
+      table_.syntax.spaces = shape.spaces;
       table_.dialect = shape.layout.dialect;
       seen_.resize(table_.names.size());
       describe(sample, shape, options_, &table_);
     }
     RS_RETURN_IF_ERROR(add_columns(sample, shape));
+    if (shape.has_fields) {
+      table_.syntax.has_fields = true;
+      table_.syntax.comment = '#';
+      return Ok();
+    }
     if (former_) return Ok();
     RS_RETURN_IF_ERROR(check_width(sample, shape));
     RS_RETURN_IF_ERROR(add_comments(sample, shape));
@@ -277,7 +285,7 @@ class CsvRecognizer {
     const bool same = shape.names == table_.names;
     const std::vector<uint32_t> order =
         same || former_ || live_ ? std::vector<uint32_t>() : column_order(shape.names, table_.names);
-    if ((!same && order.empty()) || shape.layout.dialect != table_.dialect)
+    if ((!same && order.empty()) || shape.layout.dialect != table_.dialect || shape.spaces != table_.syntax.spaces)
       return other_table(sample.name, shape, table_);
     RS_CHECK(shape.marks.size() == seen_.size(), "all files have the same columns");
     for (size_t i = 0; i < seen_.size(); ++i) {

@@ -52,7 +52,7 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 }
 
 // The options that only words_of() writes. Messages do not offer them.
-constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble"},
+constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields"},
                            kWrittenJsonOptions[] = {"columns", "glued", "schema"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
@@ -79,8 +79,12 @@ std::string cells_text(const std::vector<std::string>& cells) {
 // Returns what the option takes if `value` is none of that, else nothing.
 std::string read_option(const std::string& name, const std::string& value, TableOptions* to) {
   const auto unless = [](bool good, const char* takes) { return good ? "" : takes; };
-  if (name == "separator")
-    return unless(choose(kSeparatorNames, value, &to->separator.emplace()), "comma, semicolon, tab, pipe or colon");
+  if (name == "separator") {
+    to->syntax.spaces = value == "space" || value == " ";
+    return unless(choose(kSeparatorNames, to->syntax.spaces ? "tab" : value, &to->separator.emplace()),
+                  "comma, semicolon, tab, pipe or colon; a source also takes space");
+  }
+  if (name == "fields") return unless(choose(kTruthNames, value, &to->syntax.has_fields), "true or false");
   if (name == "quote") return unless(choose(kQuoteNames, value, &to->quote.emplace()), "double, single or none");
   if (name == "encoding")
     return unless(
@@ -155,6 +159,13 @@ StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink
       return make_error(ErrorId::kBadValue, "`" + value + "` is not a valid value for " + name + "=",
                         {{"next", "use " + takes}});
   }
+  if (options.syntax.spaces) {
+    if (of_sink || options.quote.value_or('\0') != '\0' || options.backslashes.value_or(false))
+      return make_error(ErrorId::kBadValue, "separator=space is only for sources, and takes neither quote= nor escape=",
+                        {{"next", of_sink ? "use separator=tab" : "omit those options"}});
+    options.quote = '\0';
+    options.backslashes = false;
+  }
   if (options.comment && options.comment == options.separator)
     return make_error(ErrorId::kBadValue, "comment= and separator= name the same character",
                       {{"next", "omit comment="}});
@@ -179,7 +190,9 @@ TableWords words_of(const SourceTable& table) {
   if (!table.guards_formulas) words["formulas"] = "keep";
   if (!syntax.orders.empty()) words["order"] = absl::StrJoin(syntax.orders, ",", order);
   if (!syntax.skipped.empty()) words["preamble"] = cells_text(syntax.skipped);
-  words["separator"] = separator_name(table.dialect.separator);
+  RS_CHECK(!syntax.spaces || table.dialect.separator == '\t', "stages see tabs in place of spaces");
+  if (syntax.has_fields) words["fields"] = "true";
+  words["separator"] = syntax.spaces ? "space" : separator_name(table.dialect.separator);
   words["quote"] = name_in(kQuoteNames, table.dialect.quote);
   words["encoding"] = name_in(kEncodingNames, table.encoding);
   words["ragged"] = name_in(kTruthNames, table.ragged);

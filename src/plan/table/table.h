@@ -25,6 +25,7 @@ struct TableOptions {
   bool ragged = false;
   bool guards_formulas = true;  // A sink puts an apostrophe before a formula, and a source removes it.
   bool former_ends = false;     // See JobSpec.
+  bool reads_logs = false;      // The job is of kTimeRevision, so a #Fields: line may name its columns.
   std::optional<char> comment;  // 0 says that there are no comments.
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.

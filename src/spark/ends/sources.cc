@@ -49,7 +49,7 @@ std::string header_lines(JobSpec job, const std::vector<TableSample>& samples) {
   for (const TableSample& sample : samples) {
     const StatusOr<SourceTable> table = recognize_table(job, 1, [&](size_t) { return sample; });
     if (!table.ok()) continue;  // It is blank.
-    if (!table->has_header) return "";
+    if (!table->has_header || table->syntax.has_fields) return "";
     std::string_view line = std::string_view(sample.text).substr(0, table->files[0].offset);
     line = line.substr(0, line.find_last_not_of("\r\n") + 1);
     line.remove_prefix(line.rfind('\n') + 1);

@@ -59,6 +59,24 @@ def decoded(frame: DataFrame, encoding: str = "") -> DataFrame:
     return evaluated(frame, clean.alias("decoded")).drop("line").withColumnRenamed("decoded", "line")
 
 
+def without_directives(frame: DataFrame, names: list[str]) -> DataFrame:
+    """Drops the comments of a log, and stops the job at a #Fields line with other names."""
+    line, start = F.col("line"), r"\A#(?:Fields:|fields\t)\s*"
+    differs = line.rlike(start + r"\S") & ~line.rlike(start + r"\s+".join(map(re.escape, names)) + r"\s*\z")
+    stop = fail("table", "the input has a new #Fields line, whose columns differ from those before it: ", line)
+    return frame.where(F.when(~line.startswith("#"), True).when(differs, stop).otherwise(False))
+
+
+def separated_by_tabs(frame: DataFrame, width: int) -> DataFrame:
+    """Turns the spaces between cells into tabs, by the rules of format/table/log_fields.h."""
+    line = F.col("line")
+    plain = F.regexp_replace(F.trim(line), " +", "\t")
+    quoted = F.substr(F.regexp_replace(F.trim(line), r'(?s)(?:"(.*?)"|([^ ]+))(?: +|\z)', "\t$1$2"), F.lit(2))
+    is_plain = ~line.contains('"') | (F.size(F.split(quoted, "\t")) != width)
+    row = F.when(line.contains("\t"), line).when(is_plain, plain).otherwise(quoted)
+    return evaluated(frame, row.alias("with_tabs")).drop("line").withColumnRenamed("with_tabs", "line")
+
+
 def split_csv(text: Column, separator: str, quote: str, is_plain: Column | bool = False) -> Column:
     """Returns the cells with their quotes and spaces. If a quote is broken, the last one ends with the separator."""
     plain = F.split(text, re.escape(separator))

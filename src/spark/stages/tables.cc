@@ -183,7 +183,9 @@ Status translate_table_reader(const ReadTable& table, Frame* frame) {
   frame->assign("decoded", arguments);
   if (!syntax.skipped.empty()) frame->apply("where", {"~F.col(\"line\").isin(" + python_strs(syntax.skipped) + ")"});
   const std::string comment = syntax.comment == '\0' ? "" : python_str({&syntax.comment, 1});
-  if (!comment.empty() && !syntax.guessed_comment)
+  if (syntax.has_fields) frame->assign("without_directives", {frame->variable, python_strs(rows.names)});
+  if (syntax.spaces) frame->assign("separated_by_tabs", {frame->variable, absl::StrCat(rows.names.size())});
+  if (!comment.empty() && !syntax.guessed_comment && !syntax.has_fields)
     frame->apply("where", {"~F.col(\"line\").startswith(" + comment + ")"});
   if (rows.names.empty()) {
     frame->assign("json_records", {frame->variable});
