@@ -42,7 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const char* line : {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-", "csv:- ragged=true | by a,1 | sum 2",
                            "csv:- comment=# escape=backslash | identity > csv:- separator=tab", "csv:stream:s | count",
                            "csv:- separator=space | by 2 | count", "json:- comment=# | count", "json:stream:s > json:-",
-                           "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"})
+                           "json:- > csv:-", "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"})
     for (const bool former : {false, true}) try_job(line, *sample, former);
   return 0;
 }

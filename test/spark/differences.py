@@ -10,7 +10,7 @@ from decimal import Context, Decimal
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
-            "Spark does not infer the year"]
+            "Spark does not infer the year", "Spark does not flatten"]
 # Messages of a job that stops at a value which the embedded engine can process.
 VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
                 "a time of syslog has no year"]

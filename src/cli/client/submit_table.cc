@@ -12,6 +12,7 @@
 #include "format/packed_file.h"
 #include "operators/registry.h"
 #include "plan/bind/external_plan.h"
+#include "plan/bind/flat_records.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
@@ -83,14 +84,15 @@ StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& dire
   });
 }
 
-// A node needs the names of JSON only to tell a column from a word in a condition, which older nodes never do.
+// A node needs the names of JSON only to flatten records, and to tell a column from a word in a condition. Older nodes
+// do neither.
 void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
   if (!job->any_sink([](const SinkSpec& sink) { return sink.csv || sink.parquet; }))
     table.parquet_columns.clear();  // Only these sinks use them.
-  if (table.format == TableFormat::kJson && table.parquet_columns.empty()) {
+  if (table.format == TableFormat::kJson && table.parquet_columns.empty() && !flattens_records(*job)) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);

@@ -19,7 +19,8 @@ size_t closing_quote(std::string_view text, size_t open) {
 
 class JsonOutliner {
  public:
-  JsonOutliner(std::string_view text, JsonNames* names) : text_(text), names_(*names) {}
+  JsonOutliner(std::string_view text, JsonNames* names, const JsonLeafVisitor* visit = nullptr)
+      : text_(text), names_(*names), visit_(visit) {}
 
   JsonOutline run() {
     while (!at_end()) {
@@ -56,7 +57,7 @@ class JsonOutliner {
     const char* const end = unescape_json(quoted.substr(1, quoted.size() - 2), path_.data() + begin);
     path_.resize(static_cast<size_t>(end - path_.data()));
     const bool fits = path_.size() <= kLongestPath && names_.paths.size() < kMostPaths;
-    if (fits) names_.paths.insert(path_);
+    if (fits && visit_ == nullptr && names_.paths.insert(path_).second) names_.in_order.push_back(path_);
     names_.complete &= fits;
     path_ += '.';
     return fits;
@@ -77,6 +78,13 @@ class JsonOutliner {
   bool value(size_t depth, bool named) {
     if (at_end() || depth >= kMostLevels) return false;
     if (take('{')) return members(depth + 1, named);
+    const size_t begin = at_;
+    if (!leaf(depth)) return false;
+    if (named && visit_ != nullptr) (*visit_)({path_.data(), path_.size() - 1}, text_.substr(begin, at_ - begin));
+    return true;
+  }
+
+  bool leaf(size_t depth) {
     if (take('[')) {
       if (take(']')) return true;
       do {
@@ -92,10 +100,16 @@ class JsonOutliner {
 
   const std::string_view text_;
   JsonNames& names_;
+  const JsonLeafVisitor* const visit_;  // If it is set, no paths are collected.
   size_t at_ = 0;
   std::string path_;
 };
 }  // namespace
+
+bool visit_json_leaves(std::string_view object, const JsonLeafVisitor& visit) {
+  JsonNames names;
+  return JsonOutliner(object, &names, &visit).run() == JsonOutline::kValid && names.complete;
+}
 
 bool split_objects(std::string_view line, std::vector<std::string_view>* objects) {
   objects->clear();

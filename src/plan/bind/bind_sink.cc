@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "operators/rows/rows.h"
+#include "plan/bind/flat_records.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
 #include "plan/table/columns.h"
@@ -81,6 +82,7 @@ class SinkBinder {
 
   Status finish_csv() {
     RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
+    RS_RETURN_IF_ERROR(flatten_records(job_, &builder()));
     if (builder().is_open())
       return make_error(ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",
                         {{"columns", names_text(builder().known_names())},

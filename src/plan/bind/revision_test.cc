@@ -41,5 +41,10 @@ TEST(Revision, OlderJobsHaveNeitherSpacesNorFields) {
     EXPECT_EQ(plan_at_revision(revision, "csv:- | sum b", "#Fields: a b\n7\t2\n").ok(), revision > 0);
   }
 }
+
+TEST(Revision, OlderJobsDoNotFlattenRecords) {
+  for (const uint32_t revision : {0U, kTimeRevision})
+    EXPECT_EQ(plan_at_revision(revision, "json:- > csv:-", R"({"a":{"b":1}})").ok(), revision > 0);
+}
 }  // namespace
 }  // namespace rs

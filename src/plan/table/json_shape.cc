@@ -85,6 +85,8 @@ StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& 
   names->complete &= reading.names.complete && sample.whole;
   constexpr size_t kMostNames = 10'000;
   if (names->paths.size() < kMostNames) {
+    for (std::string& path : reading.names.in_order)
+      if (!names->paths.contains(path)) names->in_order.push_back(std::move(path));
     names->paths.merge(reading.names.paths);
   } else {
     names->complete = false;

@@ -73,7 +73,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   const bool live = is_live(job.source);
   SourceTable table{.format = TableFormat::kJson, .syntax = {.comment = options.syntax.comment}};
   table.description = "JSON Lines";
-  JsonNames names{{options.columns.begin(), options.columns.end()}};
+  JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
   for (size_t file = 0; file < files; ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
     sample.text.erase(0, sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)));
@@ -84,6 +84,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   }
   if (live) table.files.assign(1, {});
   table.names.assign(names.paths.begin(), names.paths.end());
+  if (job.sink.csv && job.revision >= kTimeRevision && !job.former_tables) table.names = names.in_order;
   table.has_all_names = names.complete && !live && !names.paths.empty();
   table.description += "; columns: " + names_text(leaf_names(names.paths));
   return table;

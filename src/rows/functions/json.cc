@@ -1,8 +1,11 @@
 // Functions of arrays and objects. They also accept a text that holds one.
 #include <algorithm>
+#include <set>
 
+#include "base/revision.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
+#include "format/table/json_records.h"
 #include "format/text/json_field.h"
 #include "rows/formats/format.h"
 #include "rows/functions/groups.h"
@@ -185,7 +188,32 @@ class JoinObjects {
   std::vector<std::string_view> names_;  // Of the first object.
 };
 
+// fits_columns(record, path, ...) is true, or refuses a record of which these columns would lose a value.
+class FitsColumns {
+ public:
+  bool compile(Operands& in) {
+    paths_.clear();
+    for (size_t i = 1; i < in.size(); ++i) paths_.emplace(in.text(i));
+    return true;
+  }
+  Value operator()(Operands& in) const {
+    std::string lost;
+    const bool is_listed = visit_json_leaves(in.text(0), [&](std::string_view path, std::string_view value) {
+      if (lost.empty() && value != "null" && !paths_.contains(path)) put_json_string(path, &lost);
+    });
+    if (is_listed && lost.empty()) return Value::of_boolean(true);
+    return in.refuse(
+        0, {"has " + (lost.empty() ? "a key" : "the key " + lost) + ", for which the CSV header has no column",
+            "the header comes from the first records; select the columns: ... | select A,B > csv:FILE"});
+  }
+
+ private:
+  std::set<std::string, std::less<>> paths_;
+};
+
 constexpr Function kJsonFunctions[] = {
+    {"fits_columns", 2, kAnyCount, "", "", Type::kBoolean, with_state<FitsColumns, Need::kText, Need::kSetting>,
+     kTimeRevision},
     {"length", 1, 1, "length(x)", "the characters of a text, or elements of an array", Type::kInteger,
      with_state<LengthOf, Need::kAny>},
     {"len", 1, 1, {}, {}, Type::kInteger, with_state<LengthOf, Need::kAny>},

@@ -2,6 +2,7 @@
 #include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "format/text/python_text.h"
+#include "operators/spark_writer.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "spark/functions/patterns.h"
@@ -69,6 +70,11 @@ StatusOr<Value> short_where(Arguments arguments) {
   return Value{.type = Type::kBoolean, .code = "~" + is_equal.operand() + ".eqNullSafe(True)", .is_operation = true};
 }
 
+StatusOr<Value> refuse_flattening(Arguments) {
+  return not_in_spark("writing JSON records as CSV", "Spark does not flatten them",
+                      "select the columns: ... | select A,B > csv:FILE");
+}
+
 constexpr Function kVerbFunctions[] = {
     {"number", checked_argument<Value::Accepts::kNumbers>},
     {"summand", checked_argument<Value::Accepts::kNumbers>},
@@ -76,6 +82,7 @@ constexpr Function kVerbFunctions[] = {
     {"sortable", checked_argument<Value::Accepts::kAnything>},
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
+    {"fits_columns", refuse_flattening},
 };
 }  // namespace
 
