@@ -39,7 +39,12 @@ class EtcdMember {
   }
 
   Endpoint at() const { return parse_endpoint("unix:" + folder_ + "/client" + name_.substr(1) + ":1").value(); }
-  void signal(int number) const { RS_CHECK(::kill(pid_, number) == 0, "it runs"); }
+  // After SIGSTOP it waits for all threads to stop, since they could otherwise still answer a request.
+  void signal(int number) const {
+    RS_CHECK(::kill(pid_, number) == 0, "it runs");
+    siginfo_t stopped{};
+    if (number == SIGSTOP) ::waitid(P_PID, static_cast<id_t>(pid_), &stopped, WSTOPPED | WEXITED | WNOWAIT);
+  }
   void kill() {
     if (pid_ == 0) return;
     signal(SIGKILL);
