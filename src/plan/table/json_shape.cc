@@ -1,6 +1,7 @@
 #include "plan/table/json_shape.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -8,6 +9,8 @@
 #include "format/table/record_view.h"
 #include "format/text/json_field.h"
 #include "format/text/scan.h"
+#include "re2/re2.h"
+#include "rows/time/ambiguous_times.h"
 
 namespace rs {
 namespace {
@@ -67,6 +70,22 @@ bool has_long_glued_line(std::string_view text) {
   return found;
 }
 }  // namespace
+
+std::vector<std::string> members_with_numeric_dates(const TableSample& sample) {
+  constexpr size_t kExaminedBytes = 8192;
+  static const RE2 kNumericMember(R"re("([^"]+)"\s*:\s*"?([\d.]+)["\s,}])re");
+  std::map<std::string, bool> are_dates;
+  re2::StringPiece text(sample.text.data(), std::min(sample.text.size(), kExaminedBytes));
+  for (std::string name, number; RE2::FindAndConsume(&text, kNumericMember, &name, &number);) {
+    const rows::NumericDate date = rows::date_in_number(number);
+    are_dates.try_emplace(name, true).first->second &=
+        date == rows::NumericDate::kDayNumber || date == rows::NumericDate::kShort;
+  }
+  std::vector<std::string> names;
+  for (const auto& [name, is_date] : are_dates)
+    if (is_date) names.push_back(name);
+  return names;
+}
 
 StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& rules, JsonNames* names) {
   RS_CHECK(!rules.former || !rules.live, "the releases before rows read no live tables");

@@ -16,4 +16,6 @@ struct JsonShape {
 };
 // The sample starts at its first byte that is not white space. Errors: kBrokenJson for a truncated array.
 StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& rules, JsonNames* names);
+// Returns the members whose numbers in the sample could all be dates, such as 46082 or 260301.
+std::vector<std::string> members_with_numeric_dates(const TableSample& sample);
 }  // namespace rs

@@ -80,6 +80,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
     RS_ASSIGN_OR_RETURN(shape, find_json_shape(sample, {job.former_tables, live, table.syntax.comment}, &names));
     table.files.push_back(shape.layout);
     table.syntax.glued |= shape.layout.kind == RecordLayout::Kind::kGluedJson;
+    if (file == 0) table.numeric_dates = members_with_numeric_dates(sample);
     if (file == 0) table.description = absl::StrCat(shape.description, " in ", encoding_text(sample, Encoding::kAuto));
   }
   if (live) table.files.assign(1, {});

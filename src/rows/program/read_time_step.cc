@@ -94,8 +94,8 @@ std::optional<TimeDoubt> complete_time(const ReadTime& step, const Value& value,
   if (step.lacks_year || read_value(*time).form == Ticks::Form::kNoYear) return add_year(step, written, time);
   if (step.year.distrusts_1900 && day_of(time->integer).year() == 1900)
     return TimeDoubt{"lies in 1900, because the format of strptime has no year",
-                     "put the missing parts before the text and the format; or call strptime in this stage, which "
-                     "infers the year if the format has a month and a day"};
+                     "put the missing parts before the text and the format, as in strptime(\"2026-01-01 \" || COLUMN, "
+                     "\"%Y-%m-%d %H:%M:%S\"); a year is inferred only in this stage, and for a month and a day"};
   return is_typed ? std::nullopt : doubt_number(step, value.text(), next);
 }
 }  // namespace

@@ -21,7 +21,7 @@ bool has_month_and_day(std::string_view digits, size_t month_at, size_t day_at) 
 }  // namespace
 
 NameHint hint_of_name(std::string_view name) {
-  static const RE2 seconds("(?i)sec|elapsed|uptime|epoch|unix|milli|of.?day|_m?s$");
+  static const RE2 seconds("(?i)sec(ond)?s?$|^sec(ond)?s|elapsed|uptime|epoch|unix|milli|of.?day|_m?s$");
   static const RE2 dates("(?i)date|datum|day|fecha|serial|when|created|_at$");
   const std::string text(name);
   if (RE2::PartialMatch(text, seconds)) return NameHint::kSeconds;

@@ -15,7 +15,8 @@ std::optional<Reason> unknown_zone_in(std::string_view text, const std::function
     if (may_be_zone && reads(std::string(text).replace(at, word.size(), "UTC")))
       return Reason{"has the unknown time zone abbreviation " + word,
                     "abbreviations other than UTC and GMT are ambiguous; put the offset in its place, as in "
-                    "replace(COLUMN, 'CET', '+01:00')"};
+                    "replace(COLUMN, '" +
+                        word + "', '+HH:MM')"};
     at = text.find_first_of(kCapitals, at + word.size());
   }
   return std::nullopt;
