@@ -66,6 +66,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(branches_long TIMEOUT 3600 LABEL job LONG CLUSTER
             COMMAND ${tests}/branches --long --binary $<TARGET_FILE:rainstorm>)
     rs_test(event_time TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/event_time --binary $<TARGET_FILE:rainstorm>)
+    rs_test(live_windows TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/live_windows --binary $<TARGET_FILE:rainstorm>)
     rs_test(why TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/why --binary $<TARGET_FILE:rainstorm>)
     rs_test(inspection TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/inspection --binary $<TARGET_FILE:rainstorm>)
     rs_test(partitioned TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/partitioned --binary $<TARGET_FILE:rainstorm>)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import bisect
 import itertools
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from zoneinfo import ZoneInfo
@@ -48,11 +48,38 @@ def random_partitions(pick: random.Random, count: int, start: datetime, tick: ti
     return partitions
 
 
+def confirmed_times(rows: list[Row], delay: timedelta) -> Iterator[datetime]:
+    """Yields the confirmed time after each row from the second on. Two rows confirm a step, and 17 a jump (T2)."""
+    pairs = [min(a["moment"], b["moment"]) for a, b in zip(rows, rows[1:])]
+    micro = timedelta(microseconds=1)
+    reached, usual_micros = pairs[0] if pairs else EPOCH, 60_000_000
+    jump: list[datetime] = []
+
+    def step_to(time: datetime) -> None:
+        nonlocal reached, usual_micros
+        usual_micros += int((max(0, (time - reached) // micro) - usual_micros) / 4)
+        reached = max(reached, time)
+        jump.clear()
+
+    def is_jump(time: datetime) -> bool:
+        return time - reached > max(delay, timedelta(seconds=1), 10 * usual_micros * micro)
+
+    yield reached
+    for time in pairs[1:]:
+        if is_jump(time) and len(jump) == 15:
+            step_to(min(*jump, time))
+        if is_jump(time):
+            jump.append(time)
+        else:
+            step_to(time)
+        yield reached
+
+
 def late_ids(partitions: Partitions, delay: timedelta, is_late: Callable[[datetime, datetime], bool]) -> set[int]:
-    """A partition's watermark is the highest time that two consecutive rows have reached, less the delay (T2, T3)."""
+    """A partition's watermark is its confirmed time, less the delay (T3)."""
     late = set()
     for rows in partitions:
-        reached = itertools.accumulate((min(a["moment"], b["moment"]) for a, b in zip(rows, rows[1:])), max)
+        reached = confirmed_times(rows, delay)
         late |= {row["id"] for row, time in zip(rows[2:], reached) if is_late(row["moment"], time - delay)}
     return late
 

@@ -37,6 +37,15 @@ class StructWriter {
   void operator()(Values&&... values) {
     (put(values), ...);
   }
+  // Writes the fields that later releases have added at the very end of a message. Those after the last one that
+  // differs from its default are left out, so earlier releases can read a message that does not use them.
+  template <class Struct, class First, class... Rest>
+  void tail(Struct& value, First first, Rest... rest) {
+    const Struct plain{};
+    if (value.*first == plain.*first && (... && (value.*rest == plain.*rest))) return;
+    put(value.*first);
+    if constexpr (sizeof...(rest) > 0) tail(value, rest...);
+  }
 
  private:
   void put(bool& value) { out_->push_back(value ? 1 : 0); }
@@ -96,6 +105,13 @@ class StructReader {
   template <class... Values>
   void operator()(Values&&... values) {
     (take(values), ...);
+  }
+  template <class Struct, class First, class... Rest>
+  void tail(Struct& value, First first, Rest... rest) {
+    if (!ok() || in_.done()) return;
+    take(value.*first);
+    if (in_.done()) ok_ &= value.*first != Struct{}.*first;
+    if constexpr (sizeof...(rest) > 0) tail(value, rest...);
   }
   bool ok() const { return ok_ && in_.ok(); }
 

@@ -41,8 +41,10 @@ Otherwise each file, followed log or writer of a stream has a watermark: the
 highest time that two consecutive rows have reached, less the delay. A window
 closes when all watermarks have passed its end. A row that comes after its own
 watermark has passed it is late: it is counted, and kept for `rainstorm dlq`.
-A log that has been quiet for `idle` no longer holds time back. Sessions, joins
-and dedup take delay= and idle= too. `stop --drain` closes all open windows.
+Logs keep their watermarks through programs, dedup and streams. A log that has
+been quiet for `idle` no longer holds time back. If all are quiet, time passes
+until the open windows have closed. Sessions, joins and dedup take delay= and
+idle= too. `stop --drain` closes all open windows.
 
   rainstorm run 'tail:app.log | grep ERROR | window 1m | count'
   rainstorm run 'file:access.log | parse combined | window 5m every 1m on time

@@ -8,19 +8,20 @@
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
 #include "connectors/stream/shipper.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
   const auto open = [this](const SourceContext& input) { return open_input(input); };
   std::unique_ptr<Source> source = graph_.inputs() > 1 ? std::make_unique<JoinedSource>(context, open) : open(context);
-  if (graph_.inputs() > 1 || !graph_.source.endless || !find_source(graph_.source.connector)->names_logs) return source;
+  if (!reports_to_streams(graph_, source->traits()) || context.task != TaskId(0)) return source;
   for (const TaskSpec& task : graph_.tasks) {
     if (!task.sink || task.sink->mode != SinkMode::kToken || task.sink->connector != kStreamSink.scheme) continue;
     if (!begins_group(task)) continue;
     const storage::ReportShipper report{.target = output_stream(*task.sink),
                                         .label = cluster_.label.substr(0, storage::kMaxLabelBytes),
                                         .temporary = cluster_.temporary};
-    source = shipper_source(std::move(source), report, context, cluster_.storage);
+    source = shipper_source(std::move(source), report, context, cluster_.storage, partition_paths(graph_, task));
   }
   return source;
 }

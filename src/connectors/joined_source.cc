@@ -50,7 +50,7 @@ uint64_t known_size(const Graph& graph) {
 }
 
 // The id of a file is Split::file, with the input's bits. Other ids only have to differ within their input.
-uint64_t joined_id(size_t input, uint64_t id) { return id ^ file_of_input(input, 0); }
+uint64_t joined_id(size_t input, uint64_t id) { return id == kUnlistedPartitions ? id : id ^ file_of_input(input, 0); }
 }  // namespace
 
 JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : context_(context) {

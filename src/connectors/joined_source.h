@@ -36,6 +36,9 @@ class JoinedSource final : public Source {
   Status refusal(const Split& split) override { return source_of(split.file).refusal(within_input(split)); }
   Status verify(std::span<const Split> splits) override;
   uint64_t partition_of(const Split& split) override;
+  std::string_view partition_name(const Split& split) override {
+    return source_of(split.file).partition_name(within_input(split));
+  }
   const std::string& name(uint32_t file) override { return source_of(file).name(file_in_input(file)); }
   std::string place(const Split& split, const Fault& fault) override;
   bool names_lines(const Split& split) override { return source_of(split.file).names_lines(within_input(split)); }

@@ -9,9 +9,12 @@ namespace rs {
 // The clock of one input of a job, or null if time does not advance in that input.
 inline const ClockSpec* clock_of_input(const Graph& graph, size_t input = 0) {
   if (graph.sources.empty()) return nullptr;
-  for (const OutputSpec& output : graph.tasks[graph.sources[0].value].outputs)
+  const ClockSpec* later = nullptr;
+  for (const OutputSpec& output : graph.tasks[graph.sources[0].value].outputs) {
     if (output.clock && output.input == input) return &*output.clock;
-  return nullptr;
+    if (output.later_clock && output.input == input) later = &*output.later_clock;
+  }
+  return later;
 }
 
 // Decides which positions list all partitions, and which only those that changed. The complete ones take no more room,

@@ -191,5 +191,42 @@ TEST_F(Partitions, FollowedFilesAndAStreamRestartTogether) {
     ASSERT_TRUE(start().ok());
   }
 }
+
+TEST_F(Partitions, AJobBetweenStreamsAnnouncesAllLogsBeforeItsFirstLineUnlessTheOwnerIsOlder) {
+  ship("host", "a", "1\n");
+  ship("host", "b", "2\n");
+  TestStorage::Object& out = storage_.append(Kind::kStream, "out", "");
+  SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = "out", .connector = "stream"};
+  put_uuid(&sink.config, out.id);
+  graph_.revision = 1;
+  graph_.tasks = {{.kind = TaskKind::kSource,
+                   .outputs = {{.channels = {ChannelId(0)}, .carries_partitions = true, .later_clock = ClockSpec()}}},
+                  {.kind = TaskKind::kSink, .sink = sink, .in = {ChannelId(0)}}};
+  graph_.channels = {{TaskId(0), TaskId(1)}};
+  open({"stream", {{"web"}}});
+  EXPECT_EQ(next().value(), "1\n");
+  EXPECT_EQ(out.new_logs, (std::vector<std::string>{"host:a", "host:b"}));
+  out.has_older_owner = storage_.objects[{Kind::kStream, "web"}].has_older_owner = true;
+  ASSERT_TRUE(start().ok());
+  EXPECT_EQ(rest(), "2\n");
+  EXPECT_TRUE(out.new_logs.empty());
+}
+
+TEST(StreamPartitions, TheReportedCeilingOfResultsCountsOnlyAfterTheirLines) {
+  StreamPartitions partitions({}, std::nullopt);
+  ASSERT_TRUE(partitions.take({.range = {0, 4},
+                               .names = {"j1", std::string(kResultsName)},
+                               .runs = {{2, 0, 0, 1}, {2, 90 * kSecond, 0, 1}},
+                               .shippers = {{"j1"}},
+                               .watermarks_ns = {{0, 10'000}, {1, 20'000}},
+                               .results = {{"j1", {30, false}}}},
+                              0, 0));
+  std::vector<std::pair<std::optional<int64_t>, bool>> ceilings;
+  for (const uint64_t offset : {0, 2, 4}) {
+    partitions.seek(offset);
+    partitions.list(0, [&](const PartitionInfo& each) { ceilings.emplace_back(each.ceiling, each.keeps_ceiling); });
+  }
+  EXPECT_EQ(ceilings, (decltype(ceilings){{kNoWatermark, true}, {10, true}, {30, false}}));
+}
 }  // namespace
 }  // namespace rs

@@ -9,6 +9,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kMergedBytes = 4u << 20;  // Waiting epochs are merged up to this size.
+constexpr size_t kSpanBytes = storage::kMaxTextBytes / 2;
 
 // Copies the bytes [from, from + length) of the concatenated pieces.
 StatusOr<std::string> slice(const std::vector<StoredPtr>& pieces, uint64_t from, uint64_t length) {
@@ -34,7 +35,7 @@ size_t cost_of(const std::vector<storage::Span>& spans) {
 }  // namespace
 
 void StorageSink::Batch::add_span(std::string_view log, uint64_t length) {
-  log = log.substr(log.size() - std::min(log.size(), storage::kMaxLabelBytes));  // The end of a path says the most.
+  log = storage::stored_log_name(log);
   if (spans.empty() || spans.back().log != log) spans.push_back({std::string(log)});
   spans.back().bytes += length;
   bytes += length;
@@ -55,6 +56,16 @@ void StorageSink::open_writer() { opening_ = client_.send(writer_, woken_); }
 void StorageSink::set_watermark(int64_t watermark) {
   constexpr int64_t kLargest = INT64_MAX / 1000;
   if (watermark > -kLargest && watermark < kLargest) open_.watermark_ns = watermark * 1000;
+}
+
+// A report that fails is not repeated, since the next one follows soon.
+void StorageSink::report_results(int64_t watermark, bool has_open_windows) {
+  take_reply<storage::Range>(&reporting_);
+  if (reporting_ || !waiting_.empty()) return;
+  reporting_ = client_.send(
+      storage::ReportShipper{
+          .target = writer_.target, .label = writer_.label, .results = {{watermark, has_open_windows}}},
+      woken_);
 }
 
 void StorageSink::write(Bytes bytes) {
@@ -139,6 +150,7 @@ void StorageSink::begin_append() {
   size_t merged = 1;
   for (; merged < waiting_.size() && first.bytes + waiting_[merged].bytes <= kMergedBytes; ++merged) {
     Batch& next = waiting_[merged];
+    if (cost_of(first.spans) + cost_of(next.spans) > kSpanBytes) break;
     first.pieces.insert(first.pieces.end(), next.pieces.begin(), next.pieces.end());
     for (const storage::Span& span : next.spans) first.add_span(span.log, span.bytes);
     first.token = std::move(next.token);
@@ -150,8 +162,7 @@ void StorageSink::begin_append() {
   if (batch.token.size() > storage::kMaxTokenBytes)
     return fail(make_error(ErrorId::kBadParallel, "the last stage has too many tasks for this sink"));
   // The spans have to fit into the last part. Without them the lines count as coming from no known log.
-  if (writer_.target.kind == storage::Target::Kind::kFile || cost_of(batch.spans) > storage::kMaxTextBytes / 2)
-    batch.spans.clear();
+  if (writer_.target.kind == storage::Target::Kind::kFile || cost_of(batch.spans) > kSpanBytes) batch.spans.clear();
   sent_ = part_ = 0;
   send_part();
 }

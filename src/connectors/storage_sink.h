@@ -17,6 +17,7 @@ class StorageSink final : public Sink {
 
   void set_log(std::string_view log) override { log_ = log; }
   void set_watermark(int64_t watermark) override;
+  void report_results(int64_t watermark, bool has_open_windows) override;
   void write(Bytes bytes) override;
   Status write_stored(const StoredPtr& bytes) override;
   void drop() override { open_ = {}; }
@@ -49,7 +50,7 @@ class StorageSink final : public Sink {
   std::string* last_token_;  // Null once it has been filled in.
   std::string prefix_, log_;
   Status status_ = absl::UnavailableError("the output is being opened");
-  std::unique_ptr<PendingReply> opening_, appending_;
+  std::unique_ptr<PendingReply> opening_, appending_, reporting_;
   Batch open_;                 // Written since the last append().
   std::deque<Batch> waiting_;  // The first one is being sent if appending_ is set.
   uint64_t sequence_ = 0, committed_ = 0;

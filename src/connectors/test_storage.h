@@ -36,6 +36,8 @@ class TestStorage final : public StorageClient {
     std::vector<storage::Span> spans;
     std::vector<Run> runs;  // The index. A test that reads it fills it in.
     std::vector<storage::ShipperInfo> shippers;
+    std::vector<std::string> new_logs;
+    bool has_older_owner = false;
   };
   struct Call {
     storage::Request request;
@@ -145,6 +147,7 @@ class TestStorage final : public StorageClient {
   }
   Answer serve(const storage::ReadIndex& read) {
     RS_ASSIGN_OR_RETURN(stream, find(read.target));
+    if (read.with_details && stream->has_older_owner) return make_error(ErrorId::kApiRequest, "malformed");
     storage::IndexPage page{.range = range_of(*stream), .shippers = stream->shippers};
     uint64_t offset = read.offset;
     for (const Run& run : stream->runs) {
@@ -159,7 +162,9 @@ class TestStorage final : public StorageClient {
   Answer serve(const storage::ReportShipper& report) {
     using State = storage::ShipperInfo::State;
     RS_ASSIGN_OR_RETURN(stream, find(report.target));
-    stream->shippers = {{report.label, report.caught_up ? State::kCaughtUp : State::kBehind}};
+    if (!report.new_logs.empty() && stream->has_older_owner) return make_error(ErrorId::kApiRequest, "malformed");
+    stream->new_logs = report.new_logs;
+    if (!report.results) stream->shippers = {{report.label, report.caught_up ? State::kCaughtUp : State::kBehind}};
     return range_of(*stream);
   }
   Answer serve(const storage::WatchFiles& watch) { return changes(watch); }

@@ -147,6 +147,7 @@ std::vector<uint32_t> group_sizes(const Graph& graph) {
 Status check_rescalable(const TaskSpec& task) {
   if (task.kind == TaskKind::kSource) return refused_rescale("source tasks cannot be rescaled", kUnchainHint);
   if (task.kind == TaskKind::kSink) return refused_rescale("the task that orders the output cannot be rescaled");
+  if (is_clock_task(task)) return refused_rescale("the task that keeps the clocks cannot be rescaled");
   const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
   if (task.program && task.program->whole_input)
     return refused_rescale("sort and the programs after it always run as one task");
@@ -214,7 +215,7 @@ StatusOr<std::vector<Scaling::Range>> plan_ranges(const SubmittedJob& job, const
   std::vector<Scaling::Range> ranges;
   uint32_t number = 0;  // The sources, and the stages that are chained to them, are stage 0.
   for (size_t i = 0; i < stages.size(); ++i) {
-    if (!planned[i].chained) ++number;
+    if (!planned[i].chained) number += 1 + planned[i].clock_tasks;
     if (stages[i].parallel_most == 0) continue;
     const Status possible = with_tasks(job, number, stages[i].parallel_most, output).status();
     if (!possible.ok() && !job.classic) return possible;

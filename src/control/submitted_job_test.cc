@@ -41,7 +41,9 @@ SubmittedJob job_with_join() {
       "window 1h on t | count > hydfs:out";
   const ClusterOptions options{
       .tasks = 2, .output = "out", .joined = {{.files = {{.path = "b", .id = Uuid{5, 6}}}}}, .late_rows = "late"};
-  auto plan = plan_cluster_job(parse_job(line).value(), {{.path = "a"}, {.path = "a2"}}, options);
+  JobSpec job = parse_job(line).value();
+  job.revision = 0;  // The released formats hold no other.
+  auto plan = plan_cluster_job(job, {{.path = "a"}, {.path = "a2"}}, options);
   RS_CHECK(plan.ok(), "the job can be planned");
   return {.id = "j1",
           .graph = std::move(plan->graph),

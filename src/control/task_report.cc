@@ -29,6 +29,7 @@ std::string operation_of(const TaskSpec& task) {
     return "> " + (writes_file(task) || task.sink->mode != SinkMode::kToken
                        ? task.sink->path
                        : task.sink->connector + ":" + task.sink->path);
+  if (is_clock_task(task)) return "clock";
   return task.in.empty() && task.stages.empty() ? "read" : absl::StrJoin(task.stages, " | ");
 }
 

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "embedded/cluster_queue.h"
+#include "engine/time/time_paths.h"
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -113,9 +114,16 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
   writers.reserve(graph.tasks.size());
   for (const TaskSpec& task : graph.tasks)
     writers.push_back(writer_of_run(record.job_id, task.sink ? task.sink->branch_id : 0));
+  std::string label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name();
+  // A stream keeps one watermark for each label.
+  const auto has_results = [&graph](const TaskSpec& task) {
+    return task.sink && partition_paths(graph, task).has_results;
+  };
+  if (!options_.state && std::ranges::any_of(graph.tasks, has_results))
+    label += "/" + std::to_string(record.job_id % 1'000'000);
   return {.storage = storage,
           .writer_of = [writers](TaskId task) { return writers.at(task.value); },
-          .label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name(),
+          .label = std::move(label),
           .temporary = !options_.state,
           .external = threads != nullptr ? own_access(threads) : ExternalAccess(),
           .clock = &clock_,

@@ -9,6 +9,7 @@
 #include "embedded/late_row_file.h"
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
 namespace {
@@ -251,14 +252,17 @@ void EmbeddedJob::check_time() {
       const TimeReport own = task->counters().time.get();
       all.add(own);
       if (own.late_rows == 0 || cause == LateCause::kFastClock) continue;
-      if (segment != segments_.front() || !segment->graph().tasks[task->id().value].in.empty())
+      const Graph& graph = segment->graph();
+      if (segment != segments_.front() || (graph.revision == 0 && !graph.tasks[task->id().value].in.empty()))
         cause = LateCause::kMixedInputs;
       if (own.watermark != kEndOfTime && own.watermark > world_.clock->wall_ns() / 1000) cause = LateCause::kFastClock;
     }
   }
   const bool is_idle = all.reason == HoldReason::kIdle && all.watermark != kNoWatermark && all.watermark != kEndOfTime;
   for (const std::string& warning :
-       time_warnings_.update({all.late_rows, all.ahead_rows, cause, is_idle}, world_.clock->now_ns()))
+       time_warnings_.update({all.late_rows, all.ahead_rows, cause, is_idle,
+                              all.reason == HoldReason::kDisconnected ? all.partition : ""},
+                             world_.clock->now_ns()))
     watch_.warn(warning);
 }
 
@@ -522,7 +526,10 @@ StatusOr<RunReport> EmbeddedJob::report() const {
     }
   }
   report.quarantined -= std::min(report.quarantined, report.time.kept_late_rows);
-  if (end_ == RunEnd::kStopped && world_.signal_ends_input && plan_.segments[0].has_watermarks && watch_.note)
+  const Graph& first = plan_.segments[0];
+  const auto holds_rows = [](const TaskSpec& task) { return timing_of(task).kind != ResultTiming::Kind::kAtOnce; };
+  const bool has_windows = first.has_watermarks && std::ranges::any_of(first.tasks, holds_rows);
+  if (end_ == RunEnd::kStopped && world_.signal_ends_input && has_windows && watch_.note)
     watch_.note("the signal ended the input, so the last windows may be incomplete; with --state they stay open");
   if (watch_.warn) std::ranges::for_each(warnings, watch_.warn);
   return report;

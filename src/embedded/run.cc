@@ -562,7 +562,8 @@ class EmbeddedRun {
     if (!resumed_) return true;
     if (record_.plan.empty()) return false;
     const auto stored = decode_plan(record_.plan);
-    return stored.ok() && (!stored->graph.has_watermarks || has_early_windows(stored->graph));
+    return stored.ok() &&
+           (stored->graph.revision > 0 || !stored->graph.has_watermarks || has_early_windows(stored->graph));
   }
 
   PlanOptions plan_options() const {

@@ -5,9 +5,12 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/variants.h"
 
 namespace rs {
 namespace {
+constexpr uint8_t kHasPartition = 0x80;  // A flag beside the stored kind.
+
 uint64_t origin_seed(const Origin& origin) {
   return origin.task.value * 0x9E3779B97F4A7C15u + origin.split * 0xC2B2AE3D27D4EB4Fu + origin.piece;
 }
@@ -42,6 +45,7 @@ Chunk without_keys(Chunk chunk) {
   RS_CHECK(in.ok(), "a chunk is as its sender made it");
   Chunk plain = make_chunk(chunk.epoch, chunk.origin, PayloadKind::kLines, std::move(lines), chunk.tuples);
   plain.place = std::move(chunk.place);
+  plain.partition = std::move(chunk.partition);
   return plain;
 }
 
@@ -55,7 +59,12 @@ void encode_chunk(const Chunk& chunk, std::string* out) {
   put_varint(out, chunk.origin.task.value);
   put_varint(out, chunk.origin.split);
   put_varint(out, chunk.origin.piece);
-  out->push_back(static_cast<char>(chunk.kind));
+  const bool has_partition = chunk.partition && !broken(Variant::kPartitionNotLogged);
+  out->push_back(static_cast<char>(static_cast<uint8_t>(chunk.kind) | (has_partition ? kHasPartition : 0)));
+  if (has_partition) {
+    put_varint(out, chunk.partition->id);
+    put_string(out, chunk.partition->name);
+  }
   put_varint(out, chunk.tuples);
   put_fixed<uint64_t>(out, chunk.digest);
   put_string(out, *chunk.payload);
@@ -67,6 +76,8 @@ bool decode_chunk(ByteReader* in, Chunk* chunk) {
   chunk->origin.split = in->varint();
   chunk->origin.piece = static_cast<uint32_t>(in->varint());
   auto kind = in->fixed<uint8_t>();
+  if ((kind & kHasPartition) != 0) chunk->partition = {in->varint(), std::string(in->string())};
+  kind &= ~kHasPartition;
   chunk->tuples = in->varint();
   chunk->digest = in->fixed<uint64_t>();
   std::string_view payload = in->string();

@@ -37,6 +37,14 @@ struct InputPlace {
   std::string input;
   uint64_t offset = 0;
   bool exact = false;  // The payload is the input's bytes from there on. Otherwise it was made of lines from there on.
+  bool operator==(const InputPlace&) const = default;
+};
+
+// The partition to which all rows of a chunk belong (T7). Logs hold it, but digests do not cover it.
+struct ChunkPartition {
+  uint64_t id = 0;
+  std::string name = {};
+  auto operator<=>(const ChunkPartition&) const = default;
 };
 
 struct Chunk {
@@ -48,6 +56,7 @@ struct Chunk {
   std::shared_ptr<const std::string> payload;  // shared by sender and receivers until the last acknowledgement
   std::optional<InputPlace> place = {};        // Only in jobs that need it, and only up to the first DURABLE task.
   StoredPtr stored = {};  // Set instead of `payload` while a task holds the chunk on disk (spool.h).
+  std::optional<ChunkPartition> partition = {};  // Only on a channel that carries partitions.
   size_t bytes() const { return payload ? payload->size() : stored->size(); }
 };
 
@@ -66,7 +75,7 @@ Chunk without_keys(Chunk chunk);
 // A split comes over one channel, in order; the splits of an epoch are its order (design.md section 3).
 void sort_by_split(std::vector<Chunk>* chunks);
 
-// For the task log.
+// For the task log, which relies on the payload being the last field.
 void encode_chunk(const Chunk& chunk, std::string* out);
 bool decode_chunk(class ByteReader* in, Chunk* chunk);  // false: malformed, or the digest is not that of the payload
 }  // namespace rs

@@ -89,6 +89,10 @@ bool ChunkRouter::combines() const {
   return std::ranges::all_of(groups_, [](const Group& group) { return !group.combiner || group.combiner->combines(); });
 }
 
+bool ChunkRouter::carries_partitions() const {
+  return std::ranges::any_of(groups_, [](const Group& group) { return group.spec.carries_partitions; });
+}
+
 void ChunkRouter::begin(Epoch epoch, Origin origin) {
   RS_CHECK(refused_.empty(), "what was refused has left with its split");
   epoch_ = epoch;
@@ -262,6 +266,7 @@ void ChunkRouter::close(Group& group, size_t b, PayloadKind kind) {
   Chunk chunk = make_chunk(epoch_, origin, kind, std::move(payload), tuples);
   chunk.place = std::exchange(builder.place, std::nullopt);
   if (chunk.place && kind != PayloadKind::kLines) chunk.place->exact = false;
+  if (group.spec.carries_partitions) chunk.partition = partition_;
   size_t channels = group.spec.channels.size();
   switch (group.spec.routing) {
     case Routing::kHash:
@@ -302,8 +307,9 @@ void ChunkRouter::entries(Group& group, size_t channel, const std::string& paylo
   Origin origin = origin_;
   for (std::string_view rest = payload; !rest.empty(); ++origin.piece) {
     const auto [size, count] = aggregate::first_entries(rest, kChunkBytes, measure);
-    sink_->made(group.first_out + channel,
-                make_chunk(epoch_, origin, PayloadKind::kEntries, std::string(rest.substr(0, size)), count));
+    Chunk chunk = make_chunk(epoch_, origin, PayloadKind::kEntries, std::string(rest.substr(0, size)), count);
+    if (group.spec.carries_partitions) chunk.partition = partition_;
+    sink_->made(group.first_out + channel, std::move(chunk));
     rest.remove_prefix(size);
   }
 }

@@ -47,6 +47,9 @@ class ChunkRouter : public Emitter {
   bool is_quarantine(size_t out) const { return has_quarantine() && refused_group_->first_out == out; }
   // What is emitted next is made of `text`, which stands at `place`.
   void set_place(std::optional<InputPlace> place, std::string_view text);
+  bool carries_partitions() const;  // On any output.
+  // The chunks that are closed from now on belong to this partition. Lines and combiners must have been flushed.
+  void set_partition(std::optional<ChunkPartition> partition) { partition_ = std::move(partition); }
   // What follows is of this epoch and origin; pieces are numbered from there.
   void begin(Epoch epoch, Origin origin);
   Status emit(const Batch& batch) override { return ends_[0]->emit(batch); }
@@ -118,6 +121,7 @@ class ChunkRouter : public Emitter {
   Epoch epoch_;
   Origin origin_;
   std::optional<InputPlace> place_;
+  std::optional<ChunkPartition> partition_;
   std::string_view placed_text_;
 };
 

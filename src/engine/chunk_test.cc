@@ -104,5 +104,16 @@ TEST(Chunk, WithoutKeysTheLinesRemain) {
 TEST(ChunkDeath, AnEmptyChunkSaysNothing) {
   EXPECT_DEATH(make_chunk(Epoch(1), {}, PayloadKind::kLines, "", 0), "an empty chunk says nothing");
 }
+
+TEST(Chunk, ItsPartitionIsStoredBeforeItsPayload) {
+  Chunk chunk = make_chunk(Epoch(1), {}, PayloadKind::kLines, "line\n", 1), again;
+  chunk.partition = {7, "a.log"};
+  std::string bytes;
+  encode_chunk(chunk, &bytes);
+  ByteReader in(bytes);
+  ASSERT_TRUE(decode_chunk(&in, &again));
+  EXPECT_EQ(again.partition, chunk.partition);
+  EXPECT_TRUE(bytes.ends_with("line\n")) << "a log that stays on disk reads the payload from there";
+}
 }  // namespace
 }  // namespace rs

@@ -59,7 +59,7 @@ Status DurableTask::recover(LogContents&& contents) {
     recovery_.history.emplace();
   }
   RS_RETURN_IF_ERROR(closing_ ? recompute_finals() : restore_state(0));
-  if (time_.has_clock()) counters_.time.set(time_.report());
+  if (graph_.has_watermarks) counters_.time.set(time_.report());
   const Epoch last = recovery_.inbox->last;
   inbox_.start(*std::move(recovery_.inbox), last, senders_);
   const bool snapshot_holds_end = inbox_.all_final() && outbox_.final_epoch().value == 0;
@@ -147,8 +147,9 @@ void DurableTask::restore_outputs(const EpochRecord& record, Chunks outputs) {
   }
   for (auto& [out, chunk] : outputs)
     if (!broken(Variant::kLogWithoutOutputs)) outbox_.put(out, std::move(chunk));
-  outbox_.close(record.epoch, record.final, record.time_ns,
-                record.time ? record.time->watermarks : std::vector<int64_t>());
+  const TimeRecord time = record.time.value_or(TimeRecord());
+  outbox_.close(record.epoch, record.final, record.time_ns, time.watermarks,
+                broken(Variant::kStatusNotLogged) ? std::vector<InputStatus>() : time.statuses);
   outbox_.release(record.epoch);
 }
 

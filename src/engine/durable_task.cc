@@ -1,6 +1,7 @@
 #include "engine/durable_task.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,8 @@
 #include "engine/place.h"
 #include "engine/program_work.h"
 #include "engine/spill/scratch.h"
+#include "engine/time/clock_work.h"
+#include "engine/time/time_paths.h"
 #include "engine/whole_input_work.h"
 
 namespace rs {
@@ -24,8 +27,10 @@ constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushe
 
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch) {
   RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
+  const bool tracks_oldest_time = std::ranges::any_of(
+      spec.outputs, [](const OutputSpec& output) { return output.awaits_open_windows || output.carries_partitions; });
   return spec.fold->make_stateful(
-      {spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch});
+      {spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch, tracks_oldest_time});
 }
 
 DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
@@ -33,15 +38,25 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
     : Task(graph, id, self, world, std::move(woken)),
       router_(spec(), this, graph.max_line_bytes),
       chain_(spec(), &router_),
-      work_(make_work()),
-      time_(graph, spec()) {
+      by_partition_(receives_partitions(graph, spec())),
+      time_(graph, spec()),
+      work_(make_work()) {
   if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
 }
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
   if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch);
+  if (is_clock_task(spec())) return std::make_unique<ClockWork>(&chain_);
   if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
-  const ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);
+  ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);
+  policy.fired_timers = time_.timers();
+  policy.with_held_input = [this](std::vector<Chunk> chunks) {
+    for (const Chunks* held : {&closing_.value().input, &open_}) {
+      if (held->empty()) continue;
+      if (const StatusOr<Chunk> last = loaded(held->back().second); last.ok()) chunks.push_back(*last);
+    }
+    return chunks;
+  };
   if (!is_operator()) return make_program_work(spec(), &chain_, world_.children, world_.clock, policy);
   return make_operator_work(spec(), has_keyed_operator(graph_, id_), &chain_, world_.children, world_.clock, policy,
                             world_.scratch);
@@ -56,7 +71,7 @@ void DurableTask::count_state() {
 void DurableTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   const uint64_t bytes = chunk.bytes();
-  if (spec().fold)
+  if (holds_input())
     open_.emplace_back(in, spool_.keep(std::move(chunk)));
   else
     work_->chunk(in, std::move(chunk));
@@ -67,7 +82,7 @@ void DurableTask::inbox_discard() {
   counters_.discards.add(1);
   if (broken(Variant::kFoldHalfEpoch)) return;
   open_.clear();
-  if (!spec().fold) work_->discard();
+  if (!holds_input()) work_->discard();
 }
 
 void DurableTask::made(size_t out, Chunk chunk) {
@@ -95,16 +110,27 @@ StatusOr<io::Wake> DurableTask::work() {
 
 void DurableTask::close_epoch() {
   Chunks input = std::exchange(open_, {});  // Before close() hands over chunks of the next epoch.
-  if (!spec().fold) work_->seal();
+  if (!holds_input()) work_->seal();
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
   commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
   closing_->epoch.progress = time_.after(closing_->epoch.progress);
   uint64_t bytes = 0;
   for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();
-  if (bytes > spool_.limit_bytes())
+  if (bytes > spool_.limit_bytes() || by_partition_)
     std::ranges::stable_sort(closing_->input, {}, [](const auto& entry) { return entry.second.origin.split; });
+  if (by_partition_ && spec().program && !is_operator()) {  // Each run of a partition would cost a process.
+    std::map<std::optional<ChunkPartition>, size_t> ranks;
+    for (const auto& [in, chunk] : closing_->input) ranks.try_emplace(chunk.partition, ranks.size());
+    std::ranges::stable_sort(closing_->input, {}, [&](const auto& entry) { return ranks.at(entry.second.partition); });
+  }
+  const TimeProgress& progress = closing_->epoch.progress;
+  if (by_partition_ && spec().right_from > 0 && std::max(progress.left, progress.right) == kEndOfTime) {
+    // The input that has ended comes first, so that the pairs leave with the partitions of the other one.
+    std::ranges::stable_partition(closing_->input, [&](const auto& entry) {
+      return (entry.first >= spec().right_from) == (progress.right == kEndOfTime);
+    });
+  }
   router_.begin(closing_->epoch.epoch, Origin{id_});
-  router_.set_clocks(time_.with_arrival(time_.clocks(), closing_->epoch.progress));
 }
 
 // Takes the closing epoch as far as one step allows. When the log is congested, the log wakes the task.
@@ -124,7 +150,7 @@ Status DurableTask::advance_epoch(io::Wake* wake) {
   if (closing.phase == Phase::kLogChanges) {
     if (!log_changes()) return Ok();
     closing.logged = 0;
-    closing.phase = closing.part.partial ? Phase::kFeed : Phase::kLogOutputs;
+    closing.phase = closing.has_more_parts ? Phase::kFeed : Phase::kLogOutputs;
   }
   if (closing.phase == Phase::kFeed) {
     wake->kind = io::Wake::Kind::kAgain;
@@ -137,25 +163,46 @@ Status DurableTask::advance_epoch(io::Wake* wake) {
   return Ok();
 }
 
-// Gives a built-in operator the epoch, or as much of it as fits in memory.
+// Gives the operator the next part of the epoch. A part has one partition, and that of a built-in operator fits in
+// memory. The timers of an operator with keys belong to no partition, so they get an empty part before its lines.
 Status DurableTask::feed() {
   Closing& closing = *closing_;
-  closing.part = closing.epoch;
-  if (!spec().fold) return Ok();
-  for (uint64_t bytes = 0; !closing.input.empty(); closing.input.pop_front()) {
+  const bool is_for_timers = closing.parts++ == 0 && by_partition_ && is_operator() && work_->state() != nullptr;
+  std::optional<ChunkPartition> partition;
+  if (!closing.input.empty() && !is_for_timers) partition = closing.input.front().second.partition;
+  const auto continues = [&] { return !closing.input.empty() && closing.input.front().second.partition == partition; };
+  for (uint64_t bytes = 0; continues(); closing.input.pop_front()) {
     auto& [in, chunk] = closing.input.front();
-    if (bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
+    if (spec().fold && bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
     bytes += chunk.bytes();
     RS_ASSIGN_OR_RETURN(whole, loaded(std::move(chunk)));
     work_->chunk(in, std::move(whole));
   }
-  work_->seal();
-  if (closing.input.empty()) return Ok();
-  closing.part.partial = true;
-  closing.part.final = false;
-  closing.part.progress.left = time_.progress().left;
-  closing.part.progress.right = time_.progress().right;
+  if (holds_input()) work_->seal();
+  describe_part(continues());
+  router_.set_partition(time_.output_partition(partition));
+  router_.set_clocks(time_.with_arrival(time_.clocks(partition, closing.epoch), closing.epoch));
   return Ok();
+}
+
+// Time advances only with the last part. A join learns earlier that an input has ended, so that the unmatched rows of
+// the other one leave with their own partitions.
+void DurableTask::describe_part(bool continues_partition) {
+  Closing& closing = *closing_;
+  const ClosedEpoch& epoch = closing.epoch;
+  closing.has_more_parts = !closing.input.empty();
+  RS_CHECK(!continues_partition || spec().fold, "a program gets a run of one partition whole");
+  if (!closing.has_more_parts) {
+    closing.part = epoch;
+    return;
+  }
+  closing.part = {
+      .epoch = epoch.epoch, .time_ns = epoch.time_ns, .progress = time_.progress(), .partial = continues_partition};
+  closing.part.progress.epoch_micros = epoch.progress.epoch_micros;
+  const auto is_right = [this](const auto& entry) { return entry.first >= spec().right_from; };
+  if (by_partition_ && epoch.progress.right == kEndOfTime && closing.part.progress.right != kEndOfTime &&
+      std::ranges::none_of(closing.input, is_right))
+    closing.part.progress.right = kEndOfTime;
 }
 
 // A combiner may be flushed anywhere: its receivers are DURABLE tasks, which take an epoch whole or not at all, and
@@ -169,9 +216,9 @@ StatusOr<bool> DurableTask::run(io::Wake* wake) {
   if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
   if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing.epoch.epoch.value));
   program_works_ = !*done && !spec().fold;
-  const bool ends_epoch = *done && !closing.part.partial;
+  const bool ends_partition = *done && !closing.part.partial;
   const bool is_full = spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes);
-  if (ends_epoch || is_full) {
+  if (ends_partition || is_full) {
     router_.flush_lines();
     router_.flush_combined();
     if (is_full) router_.discard();  // An empty combiner keeps its table.
@@ -191,7 +238,7 @@ bool DurableTask::log_changes() {
     if (is_congested(writer)) return false;
     writer.state(*changes[closing.logged].payload);
   }
-  if (broken(Variant::kPositionsOutsideCommit) && !closing.part.partial) {  // `last` comes in a second append.
+  if (broken(Variant::kPositionsOutsideCommit) && !closing.has_more_parts) {  // `last` comes in a second append.
     writer.commit(EpochRecord{});
     writer.end();
     writer.begin();
@@ -228,13 +275,14 @@ void DurableTask::commit() {
   const ClosedEpoch& closed = closing_->epoch;
   SectionWriter& writer = *closing_->writer;
   router_.set_clocks({});
-  EpochRecord record{.epoch = closed.epoch,
-                     .final = closed.final,
-                     .time_ns = closed.time_ns,
-                     .finals = inbox_.state().finals,
-                     .digests = closed.digests,
-                     .outputs_from_state = outputs_follow_from_state(),
-                     .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final))};
+  EpochRecord record{
+      .epoch = closed.epoch,
+      .final = closed.final,
+      .time_ns = closed.time_ns,
+      .finals = inbox_.state().finals,
+      .digests = closed.digests,
+      .outputs_from_state = outputs_follow_from_state(),
+      .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final), work_->oldest_open_time())};
   RS_CHECK(record.digests.size() == record.finals.size(), "a digest for each channel (E7)");
   failpoint("durable.before-commit");
   writer.commit(record);
@@ -243,11 +291,11 @@ void DurableTask::commit() {
   logged_bytes_ += writer.written_bytes();
   positions_.emplace_back(closed.epoch, writer.first_position());
   for (auto& [out, chunk] : closing_->outputs) outbox_.put(out, std::move(chunk));
-  outbox_.close(closed.epoch, closed.final, closed.time_ns,
-                record.time ? std::move(record.time->watermarks) : std::vector<int64_t>());
+  TimeRecord time = std::move(record.time).value_or(TimeRecord());
+  outbox_.close(closed.epoch, closed.final, closed.time_ns, std::move(time.watermarks), std::move(time.statuses));
   closing_.reset();
   if (work_->state()) count_state();
-  if (time_.has_clock()) counters_.time.set(time_.report());
+  if (graph_.has_watermarks) counters_.time.set(time_.report());
   if (is_operator()) snapshot();  // Its next epoch may change the state before this commit is durable.
   failpoint("durable.commit-appended");
 }

@@ -32,12 +32,14 @@ class DurableTask : public Task, ChunkSink {
     enum class Phase { kFeed, kRun, kLogChanges, kLogOutputs };
     ClosedEpoch epoch;
     Phase phase = Phase::kFeed;
-    Chunks input = {};      // What a built-in operator has not been given yet.
+    Chunks input = {};      // What the operator has not been given yet.
     ClosedEpoch part = {};  // What the operator is told about the part that it has.
     Chunks outputs = {};
     std::optional<SectionWriter> writer = {};
     size_t logged = 0;     // The number of changes or outputs that this phase has written.
     uint32_t flushes = 0;  // Of the combiner.
+    size_t parts = 0;      // The operator has been given so many.
+    bool has_more_parts = false;
   };
   struct Snapshotting {  // While its sections are being written.
     SectionWriter writer;
@@ -64,6 +66,7 @@ class DurableTask : public Task, ChunkSink {
   std::unique_ptr<StatefulOperator> make_work();
   // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.
   bool is_operator() const { return spec().program && spec().program->framed; }
+  bool holds_input() const { return spec().fold || by_partition_; }  // Otherwise the operator collects it.
 
   Status recover_later();
   Status take_over();
@@ -75,6 +78,7 @@ class DurableTask : public Task, ChunkSink {
   void close_epoch();
   Status advance_epoch(io::Wake* wake);
   Status feed();
+  void describe_part(bool continues_partition);
   StatusOr<bool> run(io::Wake* wake);
   bool log_changes();
   StatusOr<bool> log_outputs();
@@ -92,11 +96,12 @@ class DurableTask : public Task, ChunkSink {
 
   ChunkRouter router_;
   Chain chain_;
-  std::unique_ptr<StatefulOperator> work_;
+  const bool by_partition_;  // The input carries partitions, and the operator gets one at a time (T7).
   StageTime time_;
+  std::unique_ptr<StatefulOperator> work_;
   Recovery recovery_;
   StateReplay replay_;  // What the log holds of the state, and the state not yet.
-  Chunks open_;         // The open epoch of a built-in operator.
+  Chunks open_;         // The open epoch, if holds_input().
   std::optional<Closing> closing_;
   std::optional<Commit> commit_;
   std::deque<std::pair<Epoch, uint64_t>> positions_;  // epoch, first record

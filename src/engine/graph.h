@@ -34,6 +34,9 @@ enum class Routing {
 struct ClockSpec {
   int64_t delay_micros = 0;
   int64_t idle_micros = 0;  // Zero: a partition is never idle.
+  bool is_revised = false;  // It follows the rules of kTimeRevision for jumps and pauses.
+  // Its watermark meets that of another clock, whose windows it cannot know, so a pause advances it without limit.
+  bool meets_other_clock = false;
   bool operator==(const ClockSpec&) const = default;
 };
 
@@ -43,7 +46,8 @@ struct OutputSpec {
   OperatorSpecPtr combine;  // kHash: pre-combined entries go, not lines
   bool refused = false;     // It carries refused lines and late rows, of every input, and nothing else.
   // If it is set, a program in the chain or in `combine` has a rows::EventTime step, and END carries the lowest
-  // watermark of the task's clocks: one for each partition in a source, and a single one in a DURABLE task (T7).
+  // watermark of the task's clocks: one for each partition, in a source or a clock task (T7). Plans of revision 0 have
+  // a single one in any DURABLE task instead of clock tasks.
   std::optional<ClockSpec> clock = {};
   int64_t hold_back_micros = 0;  // Without a clock, END carries the task's lowest input watermark less this.
   // In a DURABLE task: the watermark of its input says nothing about these rows, not even when it is kEndOfTime.
@@ -54,6 +58,12 @@ struct OutputSpec {
   // Outputs share their clocks, and wait for each other's idle inputs, only within one set (T8). The number identifies
   // the set in the task's log, also after an update.
   uint64_t clock_set = 0;
+  // END carries a watermark that is right for all times in the task's results, such as the start of a session (T7).
+  bool awaits_open_windows = false;
+  bool carries_partitions = false;  // Each chunk has the rows of one partition, and END lists the partitions (T7).
+  // In a source that carries partitions: it reads and lists them as it would for this clock of a later task. If it is
+  // not set, the input holds time back until it ends.
+  std::optional<ClockSpec> later_clock = {};
 };
 
 struct ProgramSpec {
@@ -133,6 +143,10 @@ inline std::vector<uint32_t> chain_numbers(const TaskSpec& task) {
   for (uint32_t fork = 1; fork <= task.forks.size(); ++fork) numbers.push_back(chain_number(0, fork));
   return numbers;
 }
+// A clock task passes its rows on unchanged, and keeps the clocks of their partitions for the next stage (T7).
+inline bool is_clock_task(const TaskSpec& task) {
+  return task.kind == TaskKind::kDurable && !task.fold && !task.program;
+}
 inline bool rejects_rows(const TaskSpec& task) { return task.sink && task.sink->rejects_rows; }
 inline bool is_quarantine(const TaskSpec& task) { return task.sink && task.sink->refused; }
 // The sources, each stage and each sink are a group of tasks that do the same, and whose ids follow each other.
@@ -197,7 +211,7 @@ struct Graph {
   // A state of an earlier version goes on by the rules with which it began, or its replays would differ: byte-order
   // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
   bool former_text_rules = false;
-  bool sink_keeps_logs = false;  // The sink stores which input each line came from, so chunks carry their place.
+  bool sink_keeps_logs = false;  // In revision 0: chunks carry their place, from which a stream takes their log.
   std::vector<JoinedInput> joined = {};  // The same source tasks read them, in the order in which the job names them.
   // With joins: the place of each of the sources' stages among those of the job, from 0. The stages of the other tasks
   // take the remaining places, in order.

@@ -36,7 +36,7 @@ bool is_sound(const Graph& graph, uint32_t id) {
     case TaskKind::kTransparent:
       return !task.in.empty();
     case TaskKind::kDurable:
-      return !task.in.empty() && (task.fold != nullptr) != task.program.has_value();
+      return !task.in.empty() && !(task.fold && task.program) && (!is_clock_task(task) || graph.revision > 0);
     case TaskKind::kSink:
       return !task.in.empty() && task.sink.has_value();
   }

@@ -246,6 +246,7 @@ void Inbox::end(size_t in, const End& end) {
   channel.final_now = end.final;
   channel.time_ns = end.time_ns;
   channel.watermark = end.watermark;
+  channel.status = end.status;
   if (broken(Variant::kAckBeforeProcessing)) {
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{end.epoch});
   }
@@ -314,6 +315,12 @@ ClosedEpoch Inbox::close() {
     channel.final_now = false;
   }
   closed.progress = progress_of(finals, closed.time_ns);
+  std::vector<InputStatus> statuses;
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    InputStatus status = std::exchange(channels_[in].status, {});
+    if (!finals[in] && channels_[in].watermark != kEndOfTime) statuses.push_back(std::move(status));
+  }
+  closed.status = merge_statuses(statuses);
   for (Channel& channel : channels_) channel.watermark = kNoWatermark;
   state_.add(closed.epoch, finals, closed.digests, options_.window);
   for (size_t in = 0; in < channels_.size(); ++in) channels_[in].done = is_silent(in);

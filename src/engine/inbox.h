@@ -42,6 +42,7 @@ struct ClosedEpoch {
   // More chunks of this epoch follow. `final` is false and the watermarks are those of the epoch before. The operator
   // folds this part, and emits only results that the remaining parts cannot change.
   bool partial = false;
+  InputStatus status = {};  // Of the channels whose input has not ended.
 };
 
 class Inbox {
@@ -97,6 +98,7 @@ class Inbox {
     bool final_now = false;  // the END said so
     int64_t time_ns = 0;
     int64_t watermark = kNoWatermark;  // From the END of the open epoch.
+    InputStatus status;                // The same.
     std::deque<Message> early;         // of later epochs
   };
 

@@ -29,6 +29,7 @@ void LinesTask::inbox_chunk(size_t in, Chunk chunk) {
   if (broken(Variant::kPositionInChannel)) origin = {id_, ++arrived_, 0};
   router_.begin(chunk.epoch, origin);
   router_.set_place(chunk.place, *chunk.payload);
+  router_.set_partition(chunk.partition);
   if (Status status = chain_.process_chunk(chunk); !status.ok())
     return fail(placed(status, absl::StrCat("epoch ", chunk.epoch.value, ", split ", chunk.origin.split)));
   router_.flush_lines();
@@ -54,7 +55,11 @@ StatusOr<io::Wake> LinesTask::work() {
     ClosedEpoch closed = inbox_.close();
     commit_timer_.begin(closed.epoch, closed.time_ns);
     commit_timer_.end(closed.epoch);  // It has no log to wait for.
-    outbox_.close(closed.epoch, closed.final, closed.time_ns, watermarks_after(closed.progress, closed.final));
+    std::vector<InputStatus> statuses;
+    for (const OutputSpec& output : spec().outputs)
+      statuses.push_back(output.carries_partitions ? closed.status : InputStatus{closed.status.pause_time});
+    outbox_.close(closed.epoch, closed.final, closed.time_ns, watermarks_after(closed.progress, closed.final),
+                  std::move(statuses));
   }
   bool told_of_end = inbox_.all_final() && outbox_.final_epoch().value == 0;  // E18, by Welcomes alone
   if (told_of_end && outbox_.ready() && inbox_.state().last <= outbox_.base()) outbox_.ended(inbox_.state().last);

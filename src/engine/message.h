@@ -12,6 +12,7 @@
 #include "base/watermark.h"
 #include "engine/chunk.h"
 #include "engine/split.h"
+#include "engine/time/input_status.h"
 
 namespace rs {
 using ConnectionId = uint64_t;  // unique for each channel: (receiver's incarnation, its n-th dial); 0 = none
@@ -52,6 +53,7 @@ struct End {
   uint64_t digest = 0;
   int64_t time_ns = 0;               // the epoch's time (E1, E16)
   int64_t watermark = kNoWatermark;  // The sender's lowest after this epoch (T4). Only jobs with watermarks set it.
+  InputStatus status = {};
 };
 
 // Either way.
@@ -105,12 +107,15 @@ struct SourceReport {
   bool ended = false;  // All of its input is durably recorded.
   std::vector<InputTime> times =
       {};  // For each set of clocks and each input, as of its last record. Empty without clocks.
+  std::vector<HighestTimes> highest = {};  // For each set of clocks. Empty in revision 0.
   bool operator==(const SourceReport&) const = default;
 };
 // From the pacer to such a source, whenever a member changes.
 struct PacerIntake {
   bool reads = false;                         // False while the job drains.
   std::vector<int64_t> idle_watermarks = {};  // Indexed like SourceReport::times: what an idle source follows.
+  // For each set of clocks in which all sources are idle: the highest times of any of them.
+  std::vector<std::optional<HighestTimes>> pauses = {};
   bool operator==(const PacerIntake&) const = default;
 };
 

@@ -32,12 +32,32 @@ struct OperatorTraits {
   bool passes_rows = false;          // It is stateful, yet emits in every epoch, and no row replaces an earlier one.
 };
 
+// When a stage emits what it makes of a row (T5, T7).
+struct ResultTiming {
+  enum class Kind {
+    kAtOnce,     // In the row's epoch, and in the order of its partition.
+    kEventTime,  // By the watermark. The other members describe only this kind.
+    kOther,
+  };
+  using Rule = std::function<int64_t(int64_t)>;
+  Kind kind = Kind::kOther;
+  // Returns the watermark at which all results of the rows up to this time have been emitted.
+  Rule completed_at = [](int64_t time) { return time + 1; };
+  // Returns the earliest time in the results that follow this watermark. See also StatefulOperator::oldest_open_time().
+  Rule oldest_after = [](int64_t watermark) { return watermark; };
+  // Returns the end of the last window that this watermark closes, if the ends do not depend on the rows.
+  Rule last_end = [](int64_t) { return kNoWatermark; };
+  bool has_windows = false;      // Its results also have a time up to completed_at().
+  bool keeps_old_times = false;  // Values in its results can be older than oldest_after() by any amount.
+};
+
 // What a DURABLE task gives to its operator. The pointers outlive the operator.
 struct StatefulContext {
-  bool emit_changes = false;     // Emit after each epoch. Otherwise an aggregate emits only after the final one.
-  Chain* chain = nullptr;        // It receives the results.
-  size_t right_from = SIZE_MAX;  // The channels from this index on are the right input of a join.
-  Scratch* scratch = nullptr;    // The memory budget and temporary files. Null: everything stays in memory.
+  bool emit_changes = false;        // Emit after each epoch. Otherwise an aggregate emits only after the final one.
+  Chain* chain = nullptr;           // It receives the results.
+  size_t right_from = SIZE_MAX;     // The channels from this index on are the right input of a join.
+  Scratch* scratch = nullptr;       // The memory budget and temporary files. Null: everything stays in memory.
+  bool tracks_oldest_time = false;  // The task uses StatefulOperator::oldest_open_time().
 };
 
 // Immutable, so all tasks and threads share one. Calling a factory of the wrong kind is a bug.
@@ -55,6 +75,9 @@ class OperatorSpec {
   virtual std::unique_ptr<Combiner> make_combiner() const;
   virtual std::unique_ptr<AggregateState> make_state() const;
   virtual std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const;
+  virtual ResultTiming timing() const {  // The result may refer to this object.
+    return {traits().passes_rows ? ResultTiming::Kind::kAtOnce : ResultTiming::Kind::kOther};
+  }
 };
 using OperatorSpecPtr = std::shared_ptr<const OperatorSpec>;
 

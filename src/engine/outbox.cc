@@ -54,7 +54,8 @@ void Outbox::put(size_t out, Chunk chunk) {
   kept.chunks[out].push_back(is_spooled ? std::move(chunk) : options_.spool->keep(std::move(chunk)));
 }
 
-void Outbox::close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks) {
+void Outbox::close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks,
+                   std::vector<InputStatus> statuses) {
   Kept& kept = open(epoch);
   RS_CHECK(!kept.closed, "an epoch closes once");
   RS_CHECK(epoch == base_.next() || find(Epoch(epoch.value - 1))->closed, "epochs close in order");
@@ -62,6 +63,7 @@ void Outbox::close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t
   kept.final = final;
   kept.time_ns = time_ns;
   kept.watermarks = std::move(watermarks);
+  kept.statuses = std::move(statuses);
   if (final) final_ = epoch;
   if (kept.present) restored(epoch);
   if (options_.kind == TaskKind::kTransparent || broken(Variant::kReleaseBeforeCommit)) {
@@ -309,7 +311,8 @@ void Outbox::send_end(size_t o, Kept& kept, bool replayed) {
   // The record of an epoch may be older than a quarantine that was added as a further output (E19).
   const int64_t watermark = output < kept.watermarks.size() ? kept.watermarks[output] : kNoWatermark;
   owner_->outbox_send(o, out.receiver, out.connection,
-                      End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark});
+                      End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark,
+                          output < kept.statuses.size() ? kept.statuses[output] : InputStatus()});
   out.cursor = out.cursor.next();
   out.sent_chunks = 0;
   bool passed = std::all_of(outs_.begin(), outs_.end(), [&](const Out& other) { return other.cursor >= out.cursor; });

@@ -44,7 +44,8 @@ class Outbox {
 
   void put(size_t out, Chunk chunk);  // of an epoch > base that is not closed
   // Ends an epoch without releasing it. `watermarks` has one for each OutputSpec, or none in a job without watermarks.
-  void close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks = {});
+  void close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks = {},
+             std::vector<InputStatus> statuses = {});
   void release(Epoch epoch);        // its record is durable (E4); TRANSPARENT: with close
   void ended(Epoch final);          // E18: closed in an earlier life, and all receivers have it
   void discard_above(Epoch epoch);  // E8: drops all later epochs and reconnects every channel
@@ -73,6 +74,7 @@ class Outbox {
     bool closed = false, released = false, final = false;
     int64_t time_ns = 0;
     std::vector<int64_t> watermarks;
+    std::vector<InputStatus> statuses;
   };
   struct Out {
     ChannelSpec spec;

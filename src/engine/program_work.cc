@@ -187,7 +187,8 @@ class ProgramWork : public StatefulOperator {
     process_.reset();
     std::string batch;
     for (const std::string_view part : input()) batch += part;
-    bisection_.emplace(std::move(batch), &history_, [this] { return later_lines(overlay_, policy_.outage.inbox); });
+    bisection_.emplace(std::move(batch), &history_,
+                       [this] { return later_lines(policy_.with_held_input(overlay_), policy_.outage.inbox); });
   }
 
   Status narrow_down(const std::string& failure) {
@@ -293,9 +294,10 @@ ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& w
                              const Inbox* inbox) {
   ProgramPolicy policy{.tries_borders = !graph.former_text_rules, .limits = graph.program_limits};
   policy.outage = {world.retry, world.on_cluster, inbox, world.events, task};
-  if (router->has_quarantine()) policy.quarantine = router;
+  policy.late_rows = router;
+  if (router->has_quarantine() && !graph.quarantines_only_late_rows) policy.quarantine = router;
   // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
-  if (world.on_cluster && !router->has_quarantine()) policy.tries = 1;
+  if (world.on_cluster && policy.quarantine == nullptr) policy.tries = 1;
   if (world.on_cluster) policy.output_bytes = kClusterOutputBytes;
   // A node is shared with other jobs. One limit that is set brings the defaults of the others.
   if (world.on_cluster && policy.limits.processes == 0) policy.limits.processes = io::ChildLimits().processes;

@@ -20,6 +20,11 @@ struct ProgramPolicy {
   ChunkRouter* quarantine = nullptr;   // Takes the lines on which the program fails. Null: they fail the task.
   uint32_t stage = 1;                  // Its number in the job as that was written.
   OutagePolicy outage = {};
+  // Adds some of the later input that the task has not given to the program yet, for Bisection::LaterLines.
+  std::function<std::vector<Chunk>(std::vector<Chunk>)> with_held_input = std::identity();
+  // These serve an operator in event time.
+  FiredTimers* fired_timers = nullptr;
+  Emitter* late_rows = nullptr;
 };
 // `router` and `inbox` are those of the task.
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,

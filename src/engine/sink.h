@@ -35,6 +35,9 @@ class Sink {
   virtual void set_log(std::string_view /*log*/) {}  // Names the input that the next bytes came from, if it is known.
   // Called before each append of a job with watermarks. All later appends have only rows that are not behind it (T1).
   virtual void set_watermark(int64_t /*watermark*/) {}
+  // Called now and then while a job with results in event time has none to append. It describes the state after all
+  // appends so far (T7).
+  virtual void report_results(int64_t /*watermark*/, bool /*has_open_windows*/) {}
   virtual void write(Bytes bytes) = 0;
   // Like write(), for bytes that may be on disk. A sink that holds an epoch until its end should leave them there.
   virtual Status write_stored(const StoredPtr& bytes) {

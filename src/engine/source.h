@@ -34,13 +34,6 @@ constexpr size_t reader_of_file(uint32_t file, size_t readers) {
   return (file_in_input(file) + input_of_file(file)) % readers;
 }
 
-enum class PartitionState : uint8_t {
-  kBehind,        // It has, or may have, input that has not been handed out.
-  kCaughtUp,      // It is read to its end for now, and becomes idle if it has no rows for long enough (T5).
-  kDisconnected,  // Its shipper is silent. It holds time back until the connector calls it kCaughtUp.
-  kFinished,      // All of it has been handed out.
-};
-
 // A part of an input in which time advances by itself (T1): a file, a followed log, or one log of a shipper.
 struct PartitionInfo {
   uint64_t id = 0;  // As SplitReading::partition_of() returns it.
@@ -50,6 +43,9 @@ struct PartitionInfo {
   // For kCaughtUp: the last moment, by Clock::now_ns(), at which it is known to have had no more input. Silence after
   // that moment counts neither towards idleness nor as time that has passed. The default means now.
   int64_t caught_up_ns = INT64_MAX;
+  // For results (kResultsName): the watermark of the stage that wrote them, beyond which this one does not advance.
+  std::optional<int64_t> ceiling = {};
+  bool keeps_ceiling = false;  // The ceiling holds even while the partition is idle.
 };
 
 // What the pacer can take next.
@@ -148,6 +144,7 @@ class SplitReading {
   // The partition to which all lines of the split belong. It is the same in every task and after every restart, and for
   // a followed log also after rotation. For the files of a finite input it must be Split::file, with the input's bits.
   virtual uint64_t partition_of(const Split& split) { return split.file; }
+  virtual std::string_view partition_name(const Split& split) { return name(split.file); }  // As in PartitionInfo.
 
   virtual const std::string& name(uint32_t file) = 0;  // Of a partition, for messages.
   virtual std::string place(const Split& split, const Fault& fault);

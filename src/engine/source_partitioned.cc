@@ -59,7 +59,8 @@ void SourceTask::report_intake() {
                       .full = is_full(epoch),
                       .caught_up = partitions_ended_ || graph_.policy.rate > 0 || source_->is_caught_up(),
                       .ended = partitions_ended_ && !has_splits && (!recording_ || reported_.ended),
-                      .times = time_.input_times()};
+                      .times = time_.input_times(),
+                      .highest = time_.highest_times()};
   if (report == reported_) return;
   reported_ = report;
   if (pacer_)
@@ -71,7 +72,8 @@ void SourceTask::report_intake() {
 void SourceTask::pace_partitions(io::Wake* wake) {
   const int64_t now_ns = world_.clock->now_ns();
   report_intake();
-  const PacerIntake intake{.reads = !drain_, .idle_watermarks = reports_.idle_watermarks()};
+  PacerIntake intake{.reads = !drain_, .idle_watermarks = reports_.idle_watermarks()};
+  if (graph_.revision > 0 && graph_.sources.size() > 1) reports_.limit_pauses(spec(), now_ns, &intake);
   for (Peer& peer : peers_) {
     if (peer.connection != 0 && std::exchange(peer.intake, intake) != intake)
       send(peer.task, peer.incarnation, kPacerLink, peer.connection, intake);
@@ -92,6 +94,6 @@ void SourceTask::pace_partitions(io::Wake* wake) {
 
 void SourceTask::take_intake(const PacerIntake& intake) {
   intake_ = intake;
-  if (graph_.sources.size() > 1) time_.follow(intake.idle_watermarks);
+  if (graph_.sources.size() > 1) time_.follow(intake);
 }
 }  // namespace rs

@@ -52,7 +52,8 @@ Chain* SourcePipeline::chain(size_t number) {
 void SourcePipeline::end_split() {
   router().set_clocks({});
   router().flush_lines();
-  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0 || !router().combines()) router().flush_combined();
+  if (++inputs_[input_].splits % graph_.policy.combine_splits == 0 || !router().combines() || carries_partitions())
+    router().flush_combined();
 }
 
 void SourcePipeline::end_epoch() {

@@ -20,6 +20,8 @@ class SourcePipeline {
   Status refuse_record(uint64_t offset, std::string_view line, const Status& why);
   // Until the split ends, `place_of` names the line at an offset, instead of the split's name and that offset.
   void name_lines(std::function<std::string(uint64_t)> place_of) { place_of_ = std::move(place_of); }
+  bool carries_partitions() { return router().carries_partitions(); }  // For the input of the last begin().
+  void set_partition(ChunkPartition partition) { router().set_partition(std::move(partition)); }
   void end_split();
   void end_epoch();
   void discard();  // what is open

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "engine/time/clock_sets.h"
 
 namespace rs {
 void SourceReports::set(size_t source, SourceReport report) {
@@ -32,6 +33,29 @@ std::vector<int64_t> SourceReports::idle_watermarks() const {
   for (size_t set = 0; set < clock_sets_; ++set)
     std::ranges::copy(idle_watermarks_of(set), std::back_inserter(watermarks));
   return watermarks;
+}
+
+void SourceReports::limit_pauses(const TaskSpec& source, int64_t now_ns, PacerIntake* intake) {
+  RS_CHECK(intake->idle_watermarks.size() == clock_sets_ * inputs_, "the watermarks come first");
+  intake->pauses.resize(clock_sets_);
+  for (const OutputSpec& output : source.outputs) {
+    if (!output.clock) continue;
+    const size_t set = clock_set_index(source, output);
+    bool pauses = true;
+    HighestTimes highest;
+    for (const std::optional<SourceReport>& report : reports_) {
+      if (!report || report->times.size() != clock_sets_ * inputs_ || report->highest.size() != clock_sets_) return;
+      highest.add(report->highest[set]);
+      for (size_t input = 0; input < inputs_; ++input)
+        pauses &= report->times[set * inputs_ + input].lowest_active == kEndOfTime;
+    }
+    if (pauses) {
+      intake->pauses[set] = highest;
+      paused_ns_[set] = now_ns;
+    } else if (paused_ns_.contains(set) && (now_ns - paused_ns_[set]) / 1000 < output.clock->idle_micros) {
+      intake->idle_watermarks[set * inputs_ + output.input] = kNoWatermark;
+    }
+  }
 }
 
 // This is the rule of Clocks::advance(), applied to the partitions of all sources. A source that has not reported its

@@ -31,5 +31,22 @@ TEST(SourceReports, AnIdleSourceFollowsActivePartitionsAndThenTheClock) {
   reports.set(1, {.times = {{.quiet_from = 40, .quiet_micros = 7}, {}}});
   EXPECT_EQ(reports.idle_watermarks(), (Watermarks{57, 57})) << "the highest time, plus the shortest silence";
 }
+
+TEST(SourceReports, APauseHasTheHighestTimeAndEverySourceGetsTimeToResume) {
+  const TaskSpec source{.outputs = {{.clock = ClockSpec{.idle_micros = 10}}}};
+  SourceReports reports(2, 1);
+  const auto intake_at = [&](int64_t micros) {
+    PacerIntake intake{.idle_watermarks = reports.idle_watermarks()};
+    reports.limit_pauses(source, micros * 1000, &intake);
+    return std::pair(intake.idle_watermarks.at(0), intake.pauses.at(0).value_or(HighestTimes{0, 0}).any);
+  };
+  using Times = std::pair<int64_t, int64_t>;
+  reports.set(0, {.times = {{.quiet_from = 50, .quiet_micros = 900}}, .highest = {{60, 60}}});
+  reports.set(1, {.times = {{.quiet_from = 20, .quiet_micros = 900}}, .highest = {{30, 30}}});
+  EXPECT_EQ(intake_at(100), Times(950, 60));
+  reports.set(0, {.times = {{.lowest_active = 200}}, .highest = {{210, 210}}});
+  EXPECT_EQ(intake_at(109), Times(kNoWatermark, 0));
+  EXPECT_EQ(intake_at(110), Times(200, 0));
+}
 }  // namespace
 }  // namespace rs

@@ -127,7 +127,8 @@ void SourceTask::outbox_base(Epoch base) {
 }
 
 void SourceTask::close_outbox(const SourceRecord& record) {
-  outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record));
+  outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record),
+                SourceTime::output_statuses(record));
   outbox_.release(record.epoch);
 }
 
@@ -271,6 +272,11 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   draft.tuples += counters_.tuples_in.get() - before;
   draft.bytes += split.end - split.begin;
   draft.done.push_back(split);
+  if (!pacer_ || epoch != pacer_->open() || !pipeline_.carries_partitions()) return Ok();
+  // A stream stores the name of the partition for each run of an epoch, and has limited room for them.
+  constexpr uint64_t kEpochNameBytes = 128u << 10, kBytesBesideName = 24;
+  draft.name_bytes += source_->partition_name(split).size() + kBytesBesideName;
+  if (draft.name_bytes >= kEpochNameBytes) pacer_->close_soon();
   return Ok();
 }
 
@@ -281,6 +287,9 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
   const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
   pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clocks);
+  if (pipeline->carries_partitions())
+    pipeline->set_partition(
+        {source_->partition_of(split), carried_name(time_.input_of(split), source_->partition_name(split))});
   if (source_->names_lines(split))
     pipeline->name_lines([this, split](uint64_t at) { return source_->place(split, {at}); });
   const Status refusal = source_->refusal(split);

@@ -32,6 +32,7 @@ class SourceTask : public Task, ChunkSink {
     uint64_t tuples = 0, bytes = 0;
     uint64_t made_bytes = 0;  // Counted only for a partitioned source.
     std::optional<PacerClose> close;
+    uint64_t name_bytes = 0;  // Of the partitions of its splits, if they are carried.
   };
   struct LoggedCount {
     uint64_t position = 0;

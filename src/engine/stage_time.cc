@@ -4,9 +4,17 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/time.h"
+#include "base/variants.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
-StageTime::StageTime(const Graph& graph, const TaskSpec& spec) : graph_(graph), spec_(spec) {
+StageTime::StageTime(const Graph& graph, const TaskSpec& spec)
+    : graph_(graph),
+      spec_(spec),
+      timing_(timing_of(spec)),
+      shares_partitions_(shares_partitions(graph, spec)),
+      is_ordered_(!is_clock_task(spec) || partition_paths(graph, spec).keeps_order) {
   if (spec.right_from > 0) progress_.right = kNoWatermark;
   if (std::ranges::any_of(spec.outputs, [](const OutputSpec& output) { return output.clock.has_value(); }))
     clocks_.emplace(spec);
@@ -15,26 +23,60 @@ StageTime::StageTime(const Graph& graph, const TaskSpec& spec) : graph_(graph), 
 
 Status StageTime::restore(const TimeRecord& record) {
   progress_ = after(record.progress);
+  timers_ = record.timers;
   return clocks_ && !record.clocks.empty() ? clocks_->apply(record.clocks) : Ok();
 }
 
-SetClocks StageTime::clocks() {
+SetClocks StageTime::clocks(const std::optional<ChunkPartition>& partition, const ClosedEpoch& closed) {
   SetClocks clocks;
   if (!clocks_) return clocks;
-  for (Clocks& set : *clocks_) clocks.push_back(set.any_runs() ? set.open(0, 0) : nullptr);
+  uint64_t id = 0;
+  int64_t latest = kEndOfTime;
+  if (is_clock_task(spec_)) {
+    id = partition && !broken(Variant::kPartitionsMixed) ? partition->id : kNoPartition;
+    if (partition) names_.try_emplace(id, partition->name);
+    if (graph_.policy.tick_ns > 0) latest = closed.progress.epoch_micros + kMostAheadMicros;
+  }
+  const bool is_ordered = is_ordered_ && (partition ? !names_results(partition->name) : !is_clock_task(spec_));
+  for (Clocks& set : *clocks_) {
+    clocks.push_back(set.any_runs() ? set.open(0, id, latest) : nullptr);
+    if (set.any_runs()) clocks.back()->is_ordered = is_ordered;
+  }
   return clocks;
 }
 
-SetClocks StageTime::with_arrival(SetClocks clocks, const TimeProgress& epoch) {
-  if (!graph_.has_watermarks || epoch.epoch_micros == 0) return clocks;
-  arrival_.latest = epoch.epoch_micros + kMostAheadMicros;
+uint64_t StageTime::own_results() const {
+  RS_CHECK(timing_.kind != ResultTiming::Kind::kAtOnce, "other rows keep the partitions that they came with");
+  return results_partition(TaskId(static_cast<uint32_t>(&spec_ - graph_.tasks.data()) - spec_.number));
+}
+
+// The rows that one task has of a partition are in order, so a stream stores them as a partition of their own.
+std::optional<ChunkPartition> StageTime::output_partition(std::optional<ChunkPartition> input) const {
+  if (timing_.kind == ResultTiming::Kind::kEventTime) return ChunkPartition{own_results(), std::string(kResultsName)};
+  if (timing_.kind == ResultTiming::Kind::kOther) return ChunkPartition{own_results()};
+  if (input && shares_partitions_ && !names_results(input->name)) input->name += share_suffix(spec_.number);
+  return input;
+}
+
+SetClocks StageTime::with_arrival(SetClocks clocks, const ClosedEpoch& closed) {
+  constexpr int kRowBits = 32;
+  if (!graph_.has_watermarks || closed.progress.epoch_micros == 0) return clocks;
+  arrival_.latest = closed.progress.epoch_micros + kMostAheadMicros;
+  arrival_.numbers_rows = graph_.revision > 0 && timing_.kind == ResultTiming::Kind::kAtOnce;
+  arrival_.rows = std::max(arrival_.rows, closed.epoch.value << kRowBits);
   if (clocks.empty()) clocks.push_back(nullptr);
   std::ranges::replace(clocks, nullptr, &arrival_);
   return clocks;
 }
 
 Status StageTime::inherit(std::span<const FormerTime> former) {
-  for (const FormerTime& task : former) progress_ = after(task.record.progress);
+  RS_CHECK(!is_clock_task(spec_) || former.size() <= 1, "a clock task is alone in its group");
+  if (is_clock_task(spec_) && !former.empty()) return restore(former[0].record);
+  for (const FormerTime& task : former) {
+    progress_ = after(task.record.progress);
+    timers_.until = std::max(timers_.until, task.record.timers.until);
+    if (task.takes_counts) timers_.late_rows += task.record.timers.late_rows;
+  }
   for (size_t set = 0; clocks_ && set < clocks_->size(); ++set)
     if ((*clocks_)[set].any_runs()) RS_RETURN_IF_ERROR(inherit_set(former, set));
   return Ok();
@@ -59,27 +101,80 @@ Status StageTime::inherit_set(std::span<const FormerTime> former, size_t set) {
   return Ok();
 }
 
-std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::vector<int64_t> watermarks) {
+std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::vector<int64_t> watermarks,
+                                               int64_t oldest_open_time) {
   RS_CHECK(!closed.partial && closed.progress == after(closed.progress), "time advances once in each epoch");
   progress_ = closed.progress;
   if (!graph_.has_watermarks) return std::nullopt;
   RS_CHECK(watermarks.size() == spec_.outputs.size(), "each output has a watermark");
-  if (clocks_) {
-    // Idleness is measured in the time of epochs, which is recorded, and never goes back.
-    const int64_t epoch_ns = progress_.epoch_micros * 1000;
-    const PartitionInfo all_rows{.state = PartitionState::kCaughtUp, .name = spec_.name};
-    for (Clocks& set : *clocks_) set.advance({&all_rows, 1}, epoch_ns, epoch_ns);
+  if (clocks_) advance_clocks(closed.status);
+  int64_t oldest = progress_.lowest();
+  if (oldest != kNoWatermark && oldest != kEndOfTime && !broken(Variant::kWatermarkNotHeldBack))
+    oldest = std::min(timing_.oldest_after(oldest), oldest_open_time);
+  TimeRecord record = for_snapshot().value();
+  for (size_t i = 0; i < watermarks.size(); ++i) {
+    const OutputSpec& output = spec_.outputs[i];
+    RS_CHECK(!output.clock || !output.carries_partitions, "partitions are carried only as far as their clock");
+    InputStatus& status = record.statuses.emplace_back();
+    if (!output.refused) status.pause_time = closed.status.pause_time;
+    if (output.awaits_open_windows) watermarks[i] = std::min(watermarks[i], oldest);
+    if (output.carries_partitions) status.partitions = output_partitions(closed.status, oldest);
+    if (!clocks_ || !output.clock || watermarks[i] == kEndOfTime) continue;
+    const Clocks& own = (*clocks_)[clock_set_index(spec_, output)];
+    watermarks[i] = own.watermark(0);
+    status.pause_time = own.pause_time();
   }
-  for (size_t i = 0; i < watermarks.size(); ++i)
-    if (clocks_ && spec_.outputs[i].clock && watermarks[i] != kEndOfTime)
-      watermarks[i] = (*clocks_)[clock_set_index(spec_, spec_.outputs[i])].watermark(0);
-  std::optional<TimeRecord> record = for_snapshot();
-  if (record) record->watermarks = std::move(watermarks);
+  while (!record.statuses.empty() && record.statuses.back() == InputStatus()) record.statuses.pop_back();
+  record.watermarks = std::move(watermarks);
   return record;
+}
+
+// Results may pause although the input does not, so their ceiling holds until a pause has closed all windows.
+std::vector<PartitionStatus> StageTime::output_partitions(const InputStatus& input, int64_t oldest) const {
+  if (timing_.kind == ResultTiming::Kind::kAtOnce) return input.partitions;
+  PartitionStatus results{own_results(), PartitionState::kCaughtUp};
+  if (timing_.kind == ResultTiming::Kind::kEventTime) {
+    results.ceiling = oldest;
+    results.keeps_ceiling = input.pause_time == kNoWatermark;
+  }
+  return {results};
+}
+
+// Idleness is measured in the time of epochs, which is recorded, and never goes back.
+void StageTime::advance_clocks(const InputStatus& status) {
+  RS_CHECK(is_clock_task(spec_) || status.partitions.empty(), "only a clock task has clocks for partitions");
+  const int64_t epoch_ns = progress_.epoch_micros * 1000;
+  std::vector<PartitionInfo> partitions;
+  if (!is_clock_task(spec_)) partitions.push_back({.state = PartitionState::kCaughtUp, .name = spec_.name});
+  std::map<uint64_t, std::string> names;
+  for (const PartitionStatus& each : status.partitions) {
+    std::string_view name = each.id == kUnlistedPartitions ? "unread input" : "a partition without new rows";
+    if (names_.contains(each.id)) name = names.insert(names_.extract(each.id)).position->second;
+    partitions.push_back(
+        {each.id, 0, each.state, name, epoch_ns - each.age_ms * kMillisecond, each.ceiling, each.keeps_ceiling});
+  }
+  names_.swap(names);
+  // The files of a finite input are not listed one by one, and keep their clocks until it ends.
+  const bool lists_all = std::ranges::count(status.partitions, kUnlistedPartitions, &PartitionStatus::id) == 0;
+  for (size_t index = 0; clocks_ && index < clocks_->size(); ++index) {
+    (*clocks_)[index].advance(partitions, epoch_ns, epoch_ns, {},
+                              clocks_->pause_rule(graph_, index, (*clocks_)[index].highest_times()));
+    if (lists_all) (*clocks_)[index].forget_unlisted();
+  }
+}
+
+TimeReport StageTime::report() const {
+  if (clocks_) return clocks_->report();
+  if (timers_.late_rows == 0) return {};
+  const bool keeps_rows = std::ranges::any_of(spec_.outputs, &OutputSpec::refused);
+  return {.watermark = kEndOfTime,
+          .late_rows = timers_.late_rows,
+          .kept_late_rows = keeps_rows ? std::min(timers_.late_rows, kMostKeptLateRows) : 0,
+          .has_clocks = true};
 }
 
 std::optional<TimeRecord> StageTime::for_snapshot() const {
   if (!graph_.has_watermarks) return std::nullopt;
-  return TimeRecord{.progress = progress_, .clocks = clocks_ ? clocks_->encode() : std::string()};
+  return TimeRecord{.progress = progress_, .clocks = clocks_ ? clocks_->encode() : std::string(), .timers = timers_};
 }
 }  // namespace rs

@@ -6,6 +6,7 @@
 //
 // An epoch that is too large for memory reaches a built-in operator in parts, in the order of sort_by_split(). Each
 // part takes the calls above, and its changes() are logged. All parts but the last have ClosedEpoch::partial set.
+// If the input carries partitions, each run of one partition reaches the operator as if it were an epoch of its own.
 //
 // Only run() may change the state. Whatever holds for the whole epoch, such as its time, reaches the operator in
 // ClosedEpoch and is recorded in the same commit. An operator therefore never reads a clock to close a window or to
@@ -49,6 +50,7 @@ class StatefulOperator {
   // True if run() on the final state, without input, emits an aggregate's results again, so that they need no logging.
   virtual bool finals_follow_from_state() const { return true; }
   virtual uint64_t held_bytes() const { return 0; }  // Without a state: the size of the closing epoch's output.
+  virtual int64_t oldest_open_time() const { return kEndOfTime; }  // No open session starts before it.
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs

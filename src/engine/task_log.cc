@@ -48,13 +48,14 @@ InboxState get_inbox(ByteReader* in) {
 }
 
 // It is the last field of its section, and absent in jobs without watermarks.
-void put_time(const std::optional<TimeRecord>& time, std::string* out) {
+void put_time(std::optional<TimeRecord> time, std::string* out) {
   if (!time) return;
   for (const int64_t micros : {time->progress.left, time->progress.right, time->progress.epoch_micros})
     put_fixed<int64_t>(out, micros);
   put_varint(out, time->watermarks.size());
   for (const int64_t watermark : time->watermarks) put_fixed<int64_t>(out, watermark);
   put_string(out, time->clocks);
+  StructWriter(out).tail(*time, &TimeRecord::statuses, &TimeRecord::timers);
 }
 
 std::optional<TimeRecord> get_time(ByteReader* in) {
@@ -62,6 +63,7 @@ std::optional<TimeRecord> get_time(ByteReader* in) {
   TimeRecord time{.progress = {in->fixed<int64_t>(), in->fixed<int64_t>(), in->fixed<int64_t>()}};
   for (uint64_t left = in->varint(); left > 0 && in->ok(); --left) time.watermarks.push_back(in->fixed<int64_t>());
   time.clocks = in->string();
+  StructReader(in).tail(time, &TimeRecord::statuses, &TimeRecord::timers);
   return time;
 }
 

@@ -38,11 +38,24 @@ enum class Section : uint8_t {
   kRejected = 18,     // RejectedRecord (E21); stands alone.
 };
 
+// An operator in event time fires timers beyond its watermark during a pause, and earlier rows are then late (T5).
+struct FiredTimers {
+  int64_t until = kNoWatermark;  // The time of the last such timer.
+  uint64_t late_rows = 0;
+  bool operator==(const FiredTimers&) const = default;
+};
+template <class Fields>
+void fields_of(FiredTimers& timers, Fields& f) {
+  f(timers.until, timers.late_rows);
+}
+
 // How far time had advanced in a DURABLE task after an epoch (T4, T7). Only jobs with watermarks record it.
 struct TimeRecord {
   TimeProgress progress;
-  std::vector<int64_t> watermarks = {};  // What END carried, for each OutputSpec. Snapshots have none.
-  std::string clocks = {};               // Clocks::encode(), if an output has a clock.
+  std::vector<int64_t> watermarks = {};    // What END carried, for each OutputSpec. Snapshots have none.
+  std::string clocks = {};                 // Clocks::encode(), if an output has a clock.
+  std::vector<InputStatus> statuses = {};  // Like `watermarks`. Those at the end that say nothing are left out.
+  FiredTimers timers = {};
 };
 // The later of the two in each member.
 TimeProgress furthest(const TimeProgress& a, const TimeProgress& b);

@@ -13,6 +13,7 @@
 namespace rs {
 namespace {
 constexpr size_t kAppendsAtOnce = 8;
+constexpr int64_t kResultsReportNs = 900 * kMillisecond;
 }  // namespace
 
 TokenSinkTask::TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
@@ -170,7 +171,8 @@ Status TokenSinkTask::write_ahead() {
 
 Status TokenSinkTask::write(const Chunk& chunk) {
   written_tuples_ += chunk.tuples;
-  if (graph_.sink_keeps_logs) sink_->set_log(chunk.place ? std::string_view(chunk.place->input) : std::string_view());
+  const bool has_log = graph_.sink_keeps_logs && chunk.place;
+  sink_->set_log(chunk.partition ? chunk.partition->name : has_log ? chunk.place->input : std::string_view());
   if (chunk.stored) return sink_->write_stored(chunk.stored);
   if (chunk.bytes() > 0) sink_->write({chunk.payload});
   return Ok();
@@ -184,7 +186,13 @@ void TokenSinkTask::close_epoch() {
   const ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);
   rejected_.keep_only(closed.epoch, chunks);
-  closed_.push_back({inbox_.state(), closed.final ? kNoWatermark : closed.progress.left, std::move(chunks)});
+  const int64_t watermark = closed.status.lowest_ceiling().value_or(closed.progress.left);
+  if (closed.status.lowest_ceiling() && written_tuples_ == 0 && closed.time_ns >= next_report_ns_) {
+    RS_CHECK(closed_.empty() && chunks.empty(), "the sink has been given all earlier results");
+    next_report_ns_ = closed.time_ns + kResultsReportNs;
+    sink_->report_results(watermark, std::ranges::any_of(closed.status.partitions, &PartitionStatus::keeps_ceiling));
+  }
+  closed_.push_back({inbox_.state(), closed.final ? kNoWatermark : watermark, std::move(chunks)});
 }
 
 // E21: an epoch is appended without its rejected rows only when a replay would omit them too.

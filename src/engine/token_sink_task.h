@@ -69,5 +69,6 @@ class TokenSinkTask : public Task {
   std::optional<Logging> logging_;  // The one such record that is not yet durable.
   uint64_t replaced_before_ = 0;    // The records of empty epochs before this position are obsolete.
   RejectedRows rejected_;
+  int64_t next_report_ns_ = 0;  // In the time of epochs.
 };
 }  // namespace rs

@@ -50,6 +50,8 @@ struct PlanOptions {
   std::string late_rows = {};
   bool keeps_late_rows = false;  // That sink stays even without a clock, because an earlier version of the job had it.
   bool early_windows = false;    // See BindOptions.
+  bool plans_partitions =
+      true;  // False if the plan only checks a job for another engine, which has its own watermarks.
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of

@@ -37,6 +37,8 @@ const std::map<std::string, Range>& knob_table() {
       // Only for a workload that names queries.
       {"rows", {5, 40}},           // The most in one partition.
       {"idle_ms", {5, 60}},        // Of followed logs.
+      {"first_stages", {0, 0}},    // Programs and `dedup` before the query.
+      {"ordered", {0, 0}},         // 1: each partition is in order, so no row may be late.
       {"state_bytes", {1, 2000}},  // The memory budget of each task, in half of the runs.
   };
   return kTable;

@@ -34,7 +34,7 @@ class ProgramWriter {
     const bool batches = job_.unbounded() && !job_.sink.is_stdout();
     JobSpec planned = job_;
     if (planned.sink.is_local_file() && planned.sink.path.ends_with('/')) planned.sink.path += "part";
-    RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches}));
+    RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches, .plans_partitions = false}));
     if (job_.sink.partitions == kSinglePartition) {  // The stages need not compute its partition.
       job_.sink.partitions.clear();
       job_.sink.path += "/";

@@ -52,7 +52,11 @@ bool is_within_limits(const Request& request) {
   if (const auto* read = std::get_if<Read>(&request)) return read->length > 0 && read->length <= kMaxTextBytes;
   if (const auto* open = std::get_if<OpenWriter>(&request))
     return open->label.size() <= kMaxLabelBytes && open->writer.id != Uuid() && open->writer.epoch > 0;
-  if (const auto* report = std::get_if<ReportShipper>(&request)) return report->label.size() <= kMaxLabelBytes;
+  if (const auto* report = std::get_if<ReportShipper>(&request)) {
+    size_t bytes = 0;
+    for (const std::string& log : report->new_logs) bytes += span_cost({log});
+    return report->label.size() <= kMaxLabelBytes && bytes <= kMaxNewLogBytes;
+  }
   if (const auto* create = std::get_if<Create>(&request))
     return create->retention.age_ns >= 0 && create->target.id != Uuid();
   if (const auto* set = std::get_if<SetRetention>(&request)) return set->retention.age_ns >= 0;
@@ -81,8 +85,7 @@ RS_STORAGE_FIELDS(CloseWriter, m.target, m.writer)
 RS_STORAGE_FIELDS(Span, m.log, m.bytes)
 RS_STORAGE_FIELDS(Append, m.target, m.writer, m.sequence, m.upload, m.part, m.last, m.text, m.token, m.spans,
                   m.watermark_ns, m.label, m.key)
-RS_STORAGE_FIELDS(ReadIndex, m.target, m.offset)
-RS_STORAGE_FIELDS(ReportShipper, m.target, m.label, m.caught_up, m.temporary)
+RS_STORAGE_FIELDS(ResultsProgress, m.watermark_micros, m.has_open_windows)
 RS_STORAGE_FIELDS(Range, m.first, m.end, m.expiring)
 RS_STORAGE_FIELDS(WriterInfo, m.label, m.last_append_ns, m.watermark_ns)
 RS_STORAGE_FIELDS(Info, m.id, m.range, m.retention, m.first_line, m.end_line, m.oldest_ns, m.newest_ns,
@@ -94,8 +97,22 @@ RS_STORAGE_FIELDS(WriterState, m.sequence, m.token)
 RS_STORAGE_FIELDS(Appended, choice(m.outcome, Appended::Outcome::kRestart), m.offset, m.bytes, m.lines)
 RS_STORAGE_FIELDS(IndexRun, m.bytes, m.time_ns, m.label, m.log)
 RS_STORAGE_FIELDS(ShipperInfo, m.label, choice(m.state, ShipperInfo::State::kEnded), m.age_ns)
-RS_STORAGE_FIELDS(IndexPage, m.range, m.names, m.runs, m.shippers)
 #undef RS_STORAGE_FIELDS
+template <class Fields>
+void fields_of(ReadIndex& m, Fields& f) {
+  f(m.target, m.offset);
+  f.tail(m, &ReadIndex::with_details);
+}
+template <class Fields>
+void fields_of(ReportShipper& m, Fields& f) {
+  f(m.target, m.label, m.caught_up, m.temporary);
+  f.tail(m, &ReportShipper::new_logs, &ReportShipper::results);
+}
+template <class Fields>
+void fields_of(IndexPage& m, Fields& f) {
+  f(m.range, m.names, m.runs, m.shippers);
+  f.tail(m, &IndexPage::watermarks_ns, &IndexPage::new_logs, &IndexPage::results);
+}
 
 const Target* target_of(const Request& request) {
   return std::visit(

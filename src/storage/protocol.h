@@ -18,6 +18,7 @@ constexpr size_t kMaxTokenBytes = size_t{256} << 10;   // Of a writer's token.
 constexpr size_t kMaxLabelBytes = 1024;                // Of a writer's label, a log's name and an idempotency key.
 constexpr size_t kMaxAppendBytes = size_t{256} << 20;  // Of all parts of one append to a stream.
 constexpr size_t kMaxListingBytes = size_t{2} << 20;   // Of the FileChanges that a task is sent.
+constexpr size_t kMaxNewLogBytes = size_t{64} << 10;   // Of ReportShipper::new_logs, with 16 bytes more for each.
 constexpr int64_t kWatchNs = kSecond;                  // A watch without news is answered after this time.
 constexpr int64_t kShipperSilenceNs = 3 * kSecond;     // A shipper whose last report is older counts as disconnected.
 
@@ -116,6 +117,10 @@ struct Span {
   bool operator==(const Span&) const = default;
 };
 inline size_t span_cost(const Span& span) { return span.log.size() + 16; }  // Counts toward kMaxTextBytes.
+// Shortens the name of a log to the limit. The end of a path says the most.
+inline std::string_view stored_log_name(std::string_view log) {
+  return log.size() <= kMaxLabelBytes ? log : log.substr(log.size() - kMaxLabelBytes);
+}
 
 // One part of an append. Parts are sent in order, each after the answer to the one before. The last part commits all of
 // them together with the token. An append to a stream consists of whole lines. Answered with Appended.
@@ -142,6 +147,14 @@ struct Append {
 struct ReadIndex {
   Target target;
   uint64_t offset = 0;
+  bool with_details = false;  // Asks for the last three members of IndexPage. Nodes below release level 8 refuse it.
+};
+
+// How far time has advanced in a job that writes the results of windows or joins, after all that it has appended (T7).
+struct ResultsProgress {
+  int64_t watermark_micros = 0;
+  bool has_open_windows = false;  // More results may follow even if the job gets no more input.
+  bool operator==(const ResultsProgress&) const = default;
 };
 
 // Sent every second by a shipper, a job that writes followed logs to a stream (T5). The owner keeps the last report of
@@ -151,6 +164,11 @@ struct ReportShipper {
   std::string label;
   bool caught_up = false;  // At some moment since its last report, all lines of its logs were in the stream.
   bool temporary = false;  // It has no state, so it will not come back with a backlog.
+  // The logs that it has recently found, and of which the stream may have no line yet. Their sizes add up to at most
+  // kMaxNewLogBytes. Nodes below release level 8 refuse a report that has any.
+  std::vector<std::string> new_logs = {};
+  // If it is set, the report comes from the job's sink, and only the target and the label count besides.
+  std::optional<ResultsProgress> results = {};
 };
 
 // The order is part of the format.
@@ -226,6 +244,10 @@ struct IndexPage {
   std::vector<std::string> names = {};
   std::vector<IndexRun> runs = {};         // From the requested offset on. They may stop before the stream's end.
   std::vector<ShipperInfo> shippers = {};  // Those that have reported to the present owner.
+  std::vector<std::pair<uint32_t, int64_t>> watermarks_ns =
+      {};  // What a writer has stated after the run with this index.
+  std::vector<std::pair<uint32_t, std::string>> new_logs = {};        // Those of the shipper with this index.
+  std::vector<std::pair<std::string, ResultsProgress>> results = {};  // The recent reports, by label.
 };
 
 // The order is part of the format.

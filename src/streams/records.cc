@@ -73,6 +73,7 @@ void Index::fill_page(uint64_t offset, uint64_t end, storage::IndexPage* page) c
   for (--row; row != rows.end() && offset < end && bytes < kPageBytes; ++row) {
     const uint64_t upto = std::next(row) == rows.end() ? end : std::min(end, std::next(row)->offset);
     if (upto == offset) continue;  // The append held only a watermark.
+    if (row->watermark_ns) page->watermarks_ns.emplace_back(page->runs.size(), *row->watermark_ns);
     page->runs.push_back({upto - offset, row->time_ns, position_of(row->label), position_of(row->log)});
     bytes += kRunBytes;
     offset = upto;

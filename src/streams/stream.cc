@@ -21,7 +21,7 @@ void Stream::serve(storage::Request request, const Responder& to) {
   if (const auto* watch = std::get_if<storage::WatchStream>(&request))
     return watches_.push_back({to, watch->end, deps_.clock.now_ns() + storage::kWatchNs});
   if (const auto* index = std::get_if<storage::ReadIndex>(&request))
-    return watches_.push_back({to, index->offset, deps_.clock.now_ns() + storage::kWatchNs, true});
+    return watches_.push_back({to, index->offset, deps_.clock.now_ns() + storage::kWatchNs, true, index->with_details});
   if (!to.confirmed) return to.ask_for_confirmation();
   if (const auto* facts = std::get_if<storage::Stat>(&request)) return stat(*facts, to);
   if (const auto* report = std::get_if<storage::ReportShipper>(&request)) {

@@ -72,6 +72,7 @@ class Stream {
     uint64_t end = 0;
     int64_t until_ns = 0;
     bool wants_index = false;  // It is a ReadIndex from `end` on.
+    bool with_details = false;
   };
 
   // stream_load.cc
@@ -108,7 +109,7 @@ class Stream {
   void stat(const storage::Stat& request, const Responder& to);
   void read(const storage::Read& request, const Responder& to);
   void read_segment(const storage::Read& request, const Responder& to);
-  void read_index(uint64_t offset, const Responder& to);
+  void read_index(uint64_t offset, bool with_details, const Responder& to);
   void load_index(const Segment& segment, const Responder& to, std::function<void(const Index&)> loaded);
   int64_t answer_watches();
   const Bounds& oldest_bounds() const;

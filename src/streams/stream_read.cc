@@ -82,20 +82,23 @@ void Stream::load_index(const Segment& segment, const Responder& to, std::functi
 }
 
 // A page holds the runs of one segment or journal.
-void Stream::read_index(uint64_t offset, const Responder& to) {
+void Stream::read_index(uint64_t offset, bool with_details, const Responder& to) {
   storage::IndexPage page{.range = range(), .shippers = shippers_.list(deps_.clock.now_ns())};
+  if (with_details) shippers_.add_details(deps_.clock.now_ns(), &page);
   if (offset < page.range.first || offset >= page.range.end) return to.answer(std::move(page));
   const std::deque<Segment>& segments = archive_.segments();
   const auto segment = std::ranges::partition_point(segments, [&](const Segment& s) { return s.bounds.end <= offset; });
   if (segment != segments.end()) {
     return load_index(*segment, to, [=, end = segment->bounds.end](const Index& index) mutable {
       index.fill_page(offset, end, &page);
+      if (!with_details) page.watermarks_ns.clear();
       to.answer(std::move(page));
     });
   }
   const auto journal = std::ranges::find_if(journals_, [&](const Journal& j) { return j.bounds().end > offset; });
   RS_CHECK(journal != journals_.end(), "the journals cover everything after the segments");
   journal->index().fill_page(offset, std::min(journal->bounds().end, committed_.end), &page);
+  if (!with_details) page.watermarks_ns.clear();
   to.answer(std::move(page));
 }
 
@@ -147,7 +150,7 @@ int64_t Stream::answer_watches() {
     if (committed_.end < watch.end && !watch.to.confirmed) {
       watch.to.ask_for_confirmation();  // The reader has seen more than this node has.
     } else if (watch.wants_index) {
-      read_index(watch.end, watch.to);
+      read_index(watch.end, watch.with_details, watch.to);
     } else {
       watch.to.answer(range());
     }

@@ -16,7 +16,7 @@ constexpr uint16_t kOpeningFrame = io::kFirstFrameType + 80;
 constexpr uint16_t kFirstBodyFrame = kOpeningFrame + 1;  // then in the order of the variant
 constexpr uint32_t kOpeningBytes = 256;
 constexpr uint32_t kNumbersBytes = 96;
-constexpr uint32_t kTimesBytes = 512;  // A message with a few numbers for each input of the job.
+constexpr uint32_t kTimesBytes = 1u << 20;  // A message with a few numbers for each input and branch of the job.
 // A payload is closed when it has reached kChunkBytes, so its last line may stand behind nearly as much; a keyed line
 // may hold its key twice.
 constexpr uint32_t kDataBytes = kChunkBytes + 2 * (kLargestLineLimitBytes + kKeyRoom) + kNumbersBytes;
@@ -43,9 +43,10 @@ constexpr Speaker kSpeakers[] = {
     Speaker::kPacer,     // PacerIntake
 };
 static_assert(std::size(kSpeakers) == std::variant_size_v<Body>);
-constexpr size_t kDataKind = 5, kFirstTimesKind = 17;
+constexpr size_t kDataKind = 5, kEndKind = 6, kFirstTimesKind = 17;
 static_assert(std::is_same_v<std::variant_alternative_t<kFirstTimesKind, Body>, SourceReport>);
 static_assert(std::is_same_v<std::variant_alternative_t<kDataKind, Body>, Data>);
+static_assert(std::is_same_v<std::variant_alternative_t<kEndKind, Body>, End>);  // It may list many partitions.
 }  // namespace
 
 template <class Fields>
@@ -83,8 +84,13 @@ void fields_of(InputPlace& m, Fields& f) {
   f(m.input, m.offset, m.exact);
 }
 template <class Fields>
+void fields_of(ChunkPartition& m, Fields& f) {
+  f(m.id, m.name);
+}
+template <class Fields>
 void fields_of(End& m, Fields& f) {
   f(m.epoch, m.chunks, m.replay, m.final, m.digest, m.time_ns);
+  f.tail(m, &End::watermark, &End::status);
 }
 template <class Fields>
 void fields_of(Closed&, Fields&) {}
@@ -101,10 +107,12 @@ void fields_of(PacerDeal& m, Fields& f) {
 template <class Fields>
 void fields_of(PacerClose& m, Fields& f) {
   f(m.epoch, m.time_ns, m.splits, m.final);
+  f.tail(m, &PacerClose::done_inputs);
 }
 template <class Fields>
 void fields_of(PacerDone& m, Fields& f) {
   f(m.split);
+  f.tail(m, &PacerDone::progress);
 }
 template <class Fields>
 void fields_of(ReadProgress& m, Fields& f) {
@@ -129,16 +137,20 @@ void fields_of(InputTime& m, Fields& f) {
 template <class Fields>
 void fields_of(SourceReport& m, Fields& f) {
   f(m.epoch, m.has_input, m.full, m.caught_up, m.ended, m.times);
+  f.tail(m, &SourceReport::highest);
 }
 template <class Fields>
 void fields_of(PacerIntake& m, Fields& f) {
   f(m.reads, m.idle_watermarks);
+  f.tail(m, &PacerIntake::pauses);
 }
 
 namespace {
 std::string write_data(const Data& data) {
   RS_CHECK(data.chunk.payload && !data.chunk.payload->empty(), "the receiver refuses a chunk of nothing");
-  const std::string fields = write_fields(data) + (data.chunk.place ? write_fields(*data.chunk.place) : "");
+  std::string fields = write_fields(data);
+  if (data.chunk.place || data.chunk.partition) fields += write_fields(data.chunk.place.value_or(InputPlace()));
+  if (data.chunk.partition) fields += write_fields(*data.chunk.partition);
   std::string body;
   body.reserve(data.chunk.bytes() + fields.size() + sizeof(uint32_t));
   body = *data.chunk.payload;
@@ -154,45 +166,13 @@ bool read_data(std::string body, Data* data) {
   StructReader reader(&in);
   reader(*data);
   if (!in.done()) reader(data->chunk.place.emplace());
+  if (!in.done()) {
+    reader(data->chunk.partition.emplace());
+    if (*data->chunk.place == InputPlace()) data->chunk.place.reset();
+  }
   if (!reader.ok() || !in.done()) return false;
   data->chunk.payload = std::make_shared<const std::string>(std::move(body));
   return data->chunk.digest == chunk_digest(data->chunk);
-}
-
-// Jobs with watermarks add a last field to some messages. It is left out while it has its default value, so the
-// messages of other jobs are those that earlier releases read.
-int64_t& time_field(End& m) { return m.watermark; }
-uint64_t& time_field(PacerClose& m) { return m.done_inputs; }
-std::optional<ReadProgress>& time_field(PacerDone& m) { return m.progress; }
-template <class Content>
-concept HasTimeField = requires(Content& content) { time_field(content); };
-
-template <class Content>
-std::string write_content(Content content) {
-  std::string fields = write_fields(content), body;
-  if constexpr (HasTimeField<Content>) {
-    Content plain;
-    if (time_field(content) != time_field(plain)) fields += write_fields(time_field(content));
-  }
-  end_body(&body, fields);
-  return body;
-}
-
-template <class Content>
-bool read_content(std::string body, Content* content) {
-  std::string fields;
-  if (!split_body(&body, &fields) || !body.empty()) return false;
-  ByteReader in(fields);
-  StructReader reader(&in);
-  reader(*content);
-  if constexpr (HasTimeField<Content>) {
-    if (!in.done()) {
-      Content plain;
-      reader(time_field(*content));
-      if (time_field(*content) == time_field(plain)) return false;
-    }
-  }
-  return reader.ok() && in.done();
 }
 
 template <size_t kind = 0>
@@ -200,7 +180,7 @@ bool read_body_of(size_t wanted, std::string bytes, Body* body) {
   if constexpr (kind < std::variant_size_v<Body>) {
     if (kind != wanted) return read_body_of<kind + 1>(wanted, std::move(bytes), body);
     if constexpr (kind == kDataKind) return read_data(std::move(bytes), &body->emplace<kind>());
-    if constexpr (kind != kDataKind) return read_content(std::move(bytes), &body->emplace<kind>());
+    if constexpr (kind != kDataKind) return read_message(std::move(bytes), &body->emplace<kind>());
   }
   return false;
 }
@@ -228,7 +208,7 @@ io::Frame encode_body(const Body& body) {
         if constexpr (std::is_same_v<decltype(content), const Data&>) {
           frame.body = write_data(content);
         } else {
-          frame.body = write_content(content);
+          frame.body = write_message(content);
         }
       },
       body);
@@ -250,9 +230,9 @@ const std::map<uint16_t, uint32_t>& channel_frame_bounds() {
     std::map<uint16_t, uint32_t> all = {{kOpeningFrame, kOpeningBytes}};
     for (uint16_t kind = 0; kind < std::size(kSpeakers); ++kind) {
       if (kSpeakers[kind] != Speaker::kControl)
-        all[kFirstBodyFrame + kind] = kind == kDataKind         ? kDataBytes
-                                      : kind >= kFirstTimesKind ? kTimesBytes
-                                                                : kNumbersBytes;
+        all[kFirstBodyFrame + kind] = kind == kDataKind || kind == kEndKind ? kDataBytes
+                                      : kind >= kFirstTimesKind             ? kTimesBytes
+                                                                            : kNumbersBytes;
     }
     return all;
   }());

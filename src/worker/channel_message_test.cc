@@ -8,6 +8,8 @@ namespace rs {
 namespace {
 std::vector<Body> channel_bodies() {
   const Chunk chunk = make_chunk(Epoch(7), {TaskId(1), 12, 3}, PayloadKind::kKeyed, std::string("\1k\2l\n", 5), 1);
+  Chunk carried = chunk;
+  carried.partition = {UINT64_MAX, "a.log"};
   return {Hello{Incarnation(5), Epoch(6), Epoch(7)},
           Ack{Epoch(6)},
           Compared{Epoch(6)},
@@ -16,6 +18,9 @@ std::vector<Body> channel_bodies() {
           Data{2, chunk},
           End{Epoch(7), 3, true, true, UINT64_MAX, -1},
           End{Epoch(7), 3, true, true, UINT64_MAX, -1, kEndOfTime},
+          Data{2, carried},
+          End{.epoch = Epoch(7), .status = {.partitions = {{1}, {2, PartitionState::kCaughtUp, 30, -4, true}}}},
+          PacerIntake{true, {1}, {HighestTimes{2, 3}, std::nullopt}},
           Closed{},
           PacerHello{Incarnation(5), Epoch(6)},
           PacerDeal{Epoch(7), {12, 1, 1u << 20, 2u << 20}},

@@ -21,8 +21,8 @@ export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Conte
   traffic.extraLines += logLine(MARKUP) + `time=never path="${MARKUP}" status=200\n`;
   await page.getByRole("link", { name: "traffic" }).click();
   await see(page.locator(".edge").first(), SOME_RATE);
-  await see(page.locator(".edge").nth(1), "by key");
-  await see(page.locator(".side-stage"), "Stage 3 stores quarantined and late rows");
+  await see(page.locator(".edge").nth(2), "by key");
+  await see(page.locator(".side-stage"), "Stage 4 stores quarantined and late rows");
   await see(chart(page, "Watermark"), /behind$/);
   await see(chart(page, "Latency"), /^[\d.]+ m?s$/);
   for (const name of ["Throughput", "Lag", "Watermark", "Latency", "State size"]) await chart(page, name).locator("canvas").waitFor();

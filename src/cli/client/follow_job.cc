@@ -122,7 +122,9 @@ class JobFollower {
   }
 
   void warn_of_time(int64_t now_ms) {
-    const TimeWarnings::Facts facts{number_in(job_, "late_rows"), number_in(job_, "ahead_rows")};
+    TimeWarnings::Facts facts{number_in(job_, "late_rows"), number_in(job_, "ahead_rows")};
+    if (const auto holder = job_.find("held_by"); holder != job_.end() && text_in(*holder, "state") == "disconnected")
+      facts.disconnected = text_in(*holder, "partition");
     for (const std::string& warning : time_warnings_.update(facts, now_ms * kMillisecond)) {
       progress_.clear();
       if (what_.display != nullptr) what_.display->clear();

@@ -207,7 +207,7 @@ uint64_t HydfsTail::partition_of(const Split& split) {
 
 // Until the first watch is answered, files that are not known yet must hold time back too.
 void HydfsTail::partitions(const std::function<void(const PartitionInfo&)>& each) {
-  if (!heard_ns_) each({.name = watch_.names.front()});
+  if (!heard_ns_) each({.id = kUnlistedPartitions, .name = watch_.names.front()});
   for (const auto& [number, file] : files_) {
     if (file.removed) continue;
     const PartitionState state = !heard_ns_ || file.has_lines() ? PartitionState::kBehind : PartitionState::kCaughtUp;

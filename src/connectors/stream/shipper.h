@@ -1,15 +1,21 @@
-// The source of a shipper: a job that writes followed logs to a stream. It reports to the stream every second whether
-// all lines of its logs have arrived there, so that readers can tell a quiet log from an outage (T5).
+// The source of a shipper: a job that writes live input to a stream. It reports to the stream every second whether all
+// of its input has arrived there, so that readers can tell a quiet log from an outage (T5). It also announces each new
+// partition before it reads on, so that readers wait for that partition's first lines (T7).
 #pragma once
 #include <memory>
 
 #include "connectors/storage_client.h"
 #include "engine/source.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
-// `logs` is a sequential source that follows logs. `report` says where the reports go and whom they are from.
+// True if the job is a shipper, or a finite job with several partitions, which announces them in the same way.
+bool reports_to_streams(const Graph& graph, const SourceTraits& source);
+
+// `logs` is the source of the pacer. `report` says where the reports go and whom they are from. `paths` are those to
+// the sink.
 std::unique_ptr<Source> shipper_source(std::unique_ptr<Source> logs, storage::ReportShipper report,
-                                       const SourceContext& context, StorageClient* client);
+                                       const SourceContext& context, StorageClient* client, PartitionPaths paths = {});
 
 storage::Target output_stream(const SinkSpecPhysical& sink);  // REQUIRES: the sink is a resolved `stream:`.
 }  // namespace rs

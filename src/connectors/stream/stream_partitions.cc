@@ -38,10 +38,12 @@ StreamPartitionList StreamPartitions::stored(uint64_t acknowledged) {
     std::erase_if(partitions_, [&](const auto& entry) {
       const Partition& partition = entry.second;
       const int64_t quiet_ns = read_appended_ns_ - partition.stored.appended_ns;
-      const bool forgotten = partition.end <= acknowledged && quiet_ns > kForgottenAfterNs &&
-                             is_outage_over(quiet_ns) && (partition.caught_up || !partition.stored.shipper);
+      const bool forgotten = partition.end <= acknowledged && partition.stored.appended_ns > 0 &&
+                             quiet_ns > kForgottenAfterNs && is_outage_over(quiet_ns) &&
+                             (partition.caught_up || !partition.stored.shipper);
       const auto current = numbers_.find(partition.id);
       if (forgotten && current != numbers_.end() && current->second == entry.first) numbers_.erase(current);
+      if (forgotten) watermarks_.erase(partition.stored.label);
       return forgotten;
     });
     for (const auto& [number, partition] : partitions_) list.partitions.push_back(partition.stored);
@@ -72,20 +74,31 @@ StreamPartitions::Partition& StreamPartitions::partition_of(const std::string& l
 
 bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int64_t now_ns) {
   if (page.runs.empty() && page.range.first <= offset && offset < page.range.end) return false;
-  for (const storage::IndexRun& run : page.runs) {
+  const std::map<uint32_t, int64_t> watermarks_ns(page.watermarks_ns.begin(), page.watermarks_ns.end());
+  for (uint32_t index = 0; const storage::IndexRun& run : page.runs) {
+    const auto stated = watermarks_ns.find(index++);
     if (std::max(run.label, run.log) >= page.names.size() || run.bytes == 0) return false;
     offset += run.bytes;
     const uint64_t end = std::min(offset, end_.value_or(offset));
     if (end <= indexed_) continue;
     Partition& partition = partition_of(page.names[run.label], page.names[run.log]);
-    const Run next{end, partition.stored.number, (run.time_ns / kAppendGrainNs + 1) * kAppendGrainNs};
+    Run next{end, partition.stored.number, (run.time_ns / kAppendGrainNs + 1) * kAppendGrainNs};
+    if (stated != watermarks_ns.end()) next.watermark = stated->second / 1000;
     if (!runs_.empty() && runs_.back().number == next.number && runs_.back().appended_ns == next.appended_ns)
       runs_.pop_back();
     runs_.push_back(next);
     partition.end = indexed_ = end;
     if (std::exchange(partition.stored.appended_ns, next.appended_ns) != next.appended_ns) changed_.insert(next.number);
   }
+  for (const auto& [shipper, log] : page.new_logs) {
+    if (shipper >= page.shippers.size()) return false;
+    partition_of(page.shippers[shipper].label, log);
+  }
+  for (auto& [number, partition] : partitions_)  // One without lines counts as quiet since the next lines of any.
+    if (partition.stored.appended_ns == 0 && !page.runs.empty() && indexed_ >= page.range.end)
+      partition.stored.appended_ns = page.runs.back().time_ns;
   stream_end_ = std::max(stream_end_, page.range.end);
+  results_ = {page.results.begin(), page.results.end()};
   heard_ns_ = now_ns;
   take_reports(page.shippers, now_ns);
   return true;
@@ -119,16 +132,37 @@ void StreamPartitions::seek(uint64_t offset) {
   RS_CHECK(offset >= offset_, "a stream is read in order");
   offset_ = offset;
   indexed_ = std::max(indexed_, offset);
-  for (; !runs_.empty() && runs_.front().end <= offset; runs_.pop_front())
-    read_appended_ns_ = runs_.front().appended_ns;
+  for (; !runs_.empty() && runs_.front().end <= offset; runs_.pop_front()) {
+    const Run& run = runs_.front();
+    read_appended_ns_ = run.appended_ns;
+    const auto partition = partitions_.find(run.number);
+    if (run.watermark != kNoWatermark && partition != partitions_.end())
+      watermarks_[partition->second.stored.label] = run.watermark;
+  }
 }
 
 const StreamPartitions::Run* StreamPartitions::next() const {
   return !runs_.empty() && (knows_all() || is_ahead_by(1)) ? &runs_.front() : nullptr;
 }
 
+bool StreamPartitions::has_results() const {
+  return std::ranges::any_of(partitions_, [](const auto& entry) { return names_results(entry.second.stored.log); });
+}
+
+// A report describes the writer after all of its appends, so it counts only once those have been read.
+void StreamPartitions::set_ceiling(const Partition& partition, PartitionInfo* info) const {
+  RS_CHECK(names_results(partition.stored.log), "the watermarks of other writers say nothing about their rows");
+  const auto stated = watermarks_.find(partition.stored.label);
+  const int64_t appended = stated == watermarks_.end() ? kNoWatermark : stated->second;
+  const auto report = results_.find(partition.stored.label);
+  const bool is_current = report != results_.end() && !end_ && knows_all() && partition.end <= offset_;
+  info->ceiling = is_current ? std::max(appended, report->second.watermark_micros) : appended;
+  info->keeps_ceiling = is_current ? report->second.has_open_windows : partition.stored.shipper;
+}
+
 PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now_ns) const {
   PartitionInfo info{.id = partition.id, .name = partition.name};
+  if (names_results(partition.stored.log)) set_ceiling(partition, &info);
   if (partition.end > offset_ || !(knows_all() || is_ahead_by(1))) return info;
   RS_CHECK(heard_ns_.has_value() && partition.reported_ns.has_value(), "a page has arrived");
   info.caught_up_ns = partition.stored.shipper ? *partition.reported_ns : *heard_ns_;
@@ -144,6 +178,11 @@ PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now
 
 void StreamPartitions::list(int64_t now_ns, const std::function<void(const PartitionInfo&)>& each) const {
   for (const auto& [id, number] : numbers_) each(describe(partitions_.at(number), now_ns));
+}
+
+std::string_view StreamPartitions::name_of(uint32_t number) const {
+  const auto found = partitions_.find(number);
+  return found == partitions_.end() ? std::string_view() : found->second.name;
 }
 
 uint64_t StreamPartitions::id_of(uint32_t number) const {

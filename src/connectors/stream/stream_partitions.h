@@ -56,12 +56,15 @@ class StreamPartitions {
   struct Run {
     uint64_t end = 0;
     uint32_t number = 0;
-    int64_t appended_ns = 0;  // The end of that minute, so it does not depend on where a split begins.
+    int64_t appended_ns = 0;           // The end of that minute, so it does not depend on where a split begins.
+    int64_t watermark = kNoWatermark;  // What the writer has stated after these lines.
   };
   const Run* next() const;  // Null until enough of the index is known.
 
   void list(int64_t now_ns, const std::function<void(const PartitionInfo&)>& each) const;
+  bool has_results() const;  // Some partition holds results in event time.
   uint64_t id_of(uint32_t number) const;
+  std::string_view name_of(uint32_t number) const;
 
  private:
   struct Partition {
@@ -79,6 +82,7 @@ class StreamPartitions {
   bool is_ahead_by(uint64_t factor) const;
   bool knows_all() const { return heard_ns_ && indexed_ >= end_.value_or(stream_end_); }
   PartitionInfo describe(const Partition& partition, int64_t now_ns) const;
+  void set_ceiling(const Partition& partition, PartitionInfo* info) const;
   bool is_outage_over(int64_t silent_ns) const;
 
   const ClockSpec clock_;
@@ -87,6 +91,8 @@ class StreamPartitions {
   std::map<uint64_t, uint32_t> numbers_;      // By id.
   uint32_t next_number_ = kFirstNumber;
   std::set<uint32_t> changed_;
+  std::map<std::string, int64_t> watermarks_;  // By label: the last one before offset_. They are not stored.
+  std::map<std::string, storage::ResultsProgress> results_;  // By label, as of the last page.
   PositionCycle cycle_;
 
   std::deque<Run> runs_;  // From offset_ to indexed_.

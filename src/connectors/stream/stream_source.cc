@@ -91,6 +91,7 @@ std::optional<StreamPosition> StreamSource::restore_positions(std::span<const Lo
 
 std::string StreamSource::position() {
   if (!partitions_) return encode_position(next_);
+  has_news_of_results_ = false;
   PartitionedPosition position{partitions_->stored(acknowledged_), next_};
   return std::string(kPartitionsMark) + write_fields(position);
 }
@@ -104,7 +105,11 @@ void StreamSource::require_complete_position() {
 }
 
 void StreamSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
-  if (partitions_) partitions_->list(context_.clock->now_ns(), each);
+  if (!partitions_) return;
+  partitions_->list(context_.clock->now_ns(), [&](PartitionInfo partition) {
+    if (!asks_for_details_) partition.ceiling.reset();
+    each(partition);
+  });
 }
 
 Status StreamSource::restore(std::span<const LoggedSource> records) {
@@ -140,6 +145,8 @@ StatusOr<int64_t> StreamSource::discover() {
 StatusOr<int64_t> StreamSource::discover_partitions() {
   const int64_t now_ns = context_.clock->now_ns();
   if (const auto page = take_reply<storage::IndexPage>(&watching_)) {
+    if (error_id(page->status()) == ErrorId::kApiRequest && std::exchange(asks_for_details_, false))
+      return discover_partitions();
     if (error_id(page->status()) == ErrorId::kApiRequest)
       return make_error(ErrorId::kNotYet, "a node of an earlier release serves " + name_ + ", so it has no event time",
                         {{"why", report_of(page->status()).message}, {"next", "upgrade all nodes of the cluster"}});
@@ -149,13 +156,14 @@ StatusOr<int64_t> StreamSource::discover_partitions() {
     partitions_->seek(next_.offset);
     if (!partitions_->take(**page, index_offset_, now_ns))
       return make_error(ErrorId::kStreamDamaged, "an index of " + name_ + " is malformed");
+    has_news_of_results_ |= !has_news && asks_for_details_ && partitions_->has_results();
     if (has_news && partitions_->wanted() == range_.end) timer_.heard_news(now_ns);
   }
   const std::optional<uint64_t> wanted = partitions_->wanted();
   if (watching_ || !wanted) return kNever;
   if (now_ns < timer_.next_ns()) return timer_.next_ns();
   index_offset_ = *wanted;
-  watching_ = client_.send(storage::ReadIndex{target_, index_offset_}, context_.woken);
+  watching_ = client_.send(storage::ReadIndex{target_, index_offset_, asks_for_details_}, context_.woken);
   return kNever;
 }
 

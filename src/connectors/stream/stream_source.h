@@ -40,6 +40,7 @@ class StreamSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override { return !extent_.end && next_.offset >= known_end_; }
+  bool has_moved() const override { return has_news_of_results_; }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t) const override { return extent_.end && next_.offset >= *extent_.end; }
   std::string position() override;
@@ -52,6 +53,9 @@ class StreamSource final : public Source {
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
   Status verify(std::span<const Split> splits) override;
   uint64_t partition_of(const Split& split) override { return partitions_ ? partitions_->id_of(split.file) : 0; }
+  std::string_view partition_name(const Split& split) override {
+    return partitions_ ? partitions_->name_of(split.file) : name_;
+  }
   const std::string& name(uint32_t) override { return name_; }
 
  private:
@@ -84,8 +88,10 @@ class StreamSource final : public Source {
   const std::string name_;
   RangeCache cache_;
   std::string buffer_;
-  std::optional<StreamPartitions> partitions_;  // Only with clocks.
-  uint64_t index_offset_ = 0;                   // Of the request in watching_, if that is for the index.
+  std::optional<StreamPartitions> partitions_;           // Only with clocks.
+  uint64_t index_offset_ = 0;                            // Of the request in watching_, if that is for the index.
+  bool asks_for_details_ = context_.graph.revision > 0;  // Until an older node refuses.
+  bool has_news_of_results_ = false;                     // An epoch has to pass their progress on, even without lines.
 
   // The whole lines that were fetched for reading in order, and the offset of the first one.
   std::string ordered_;

@@ -151,12 +151,34 @@ class OperatorWork : public StatefulOperator {
   Status queue_lines() {
     for (const Chunk& chunk : std::exchange(closing_, {})) {
       std::string waiting;
-      RS_RETURN_IF_ERROR(timed_->add(chunk, closed_.progress.lowest(), &waiting));
+      RS_RETURN_IF_ERROR(
+          timed_->add(chunk, closed_.progress.lowest(), &waiting, std::bind_front(&OperatorWork::drop_if_late, this)));
       if (!waiting.empty())
         changes_.push_back(make_chunk(closed_.epoch, {}, PayloadKind::kEntries, std::move(waiting), 0));
     }
     enter(Part::kSlice);
     return Ok();
+  }
+
+  // Each key sees its rows and timers in the order of time, so a row cannot follow a later timer.
+  bool drop_if_late(const TimedRow& row) const {
+    FiredTimers* const fired = policy_.fired_timers;
+    if (fired == nullptr || row.time >= fired->until) return false;
+    if (++fired->late_rows > kMostKeptLateRows) return true;
+    const Status why = make_error(ErrorId::kLateRow, "a later timer had fired during a pause");
+    const Status kept = policy_.late_rows->refuse(row.line.substr(0, row.line.size() - 1), why);
+    RS_CHECK(kept.ok(), "a late row never fails the job");
+    return true;
+  }
+
+  // During a pause the watermark stops after the last row, and time moves on only to the timers that are due (T5).
+  void follow_pause() {
+    if (closed_.status.pause_time == kNoWatermark) return;
+    RS_CHECK(policy_.fired_timers != nullptr, "the task commits how far timers have fired");
+    const std::vector<Timer> due = state_->timers_until(floor_to_ms(closed_.status.pause_time));
+    if (due.empty()) return;
+    watermark_ms_ = std::max(watermark_ms_, due.back().time_ms);
+    policy_.fired_timers->until = std::max(policy_.fired_timers->until, due.back().time_ms * 1000);
   }
 
   // At the end of the input time stops at the last line, since a timer that sets the next one would never end.
@@ -167,6 +189,7 @@ class OperatorWork : public StatefulOperator {
     has_more_slices_ = !slice.is_last;
     if (!closing_.empty()) watermark_ms_ = floor_to_ms(slice.last_micros);
     if (slice.is_last && watermark != kNoWatermark && watermark != kEndOfTime) watermark_ms_ = floor_to_ms(watermark);
+    if (slice.is_last) follow_pause();
     due_ = state_->timers_until(watermark_ms_);
     enter(closing_.empty() && due_.empty() ? after_lines() : Part::kWhole);
     return Ok();
@@ -339,10 +362,10 @@ class OperatorWork : public StatefulOperator {
   std::string search_text(const Chunk& chunk) const { return state_ ? records_of(chunk) : *chunk.payload; }
 
   std::string later_text() const {
-    if (!state_) return later_lines(open_, policy_.outage.inbox);
+    if (!state_) return later_lines(policy_.with_held_input(open_), policy_.outage.inbox);
     std::vector<Chunk> later;
     if (policy_.outage.inbox != nullptr) later = policy_.outage.inbox->early_chunks();
-    if (later.empty()) later = open_;
+    if (later.empty()) later = policy_.with_held_input(open_);
     return later.empty() ? "" : records_of(later.back());
   }
 

@@ -30,8 +30,10 @@ bool is_waiting_line(std::string_view payload) {
 
 TimedRow parse_timed_line(std::string_view line) {
   TimedRow row{.line = line};
-  const bool has_numbers = take_number(&row.line, &row.time) && take_number(&row.line, &row.partition) &&
-                           take_number(&row.line, &row.sequence);
+  int64_t partition = 0;  // A row program writes the id as a signed number.
+  const bool has_numbers =
+      take_number(&row.line, &row.time) && take_number(&row.line, &partition) && take_number(&row.line, &row.sequence);
+  row.partition = static_cast<uint64_t>(partition);
   return has_numbers ? row : TimedRow{.line = line};
 }
 
@@ -70,11 +72,13 @@ void TimedState::snapshot(const Groups& sink) const {
   keyed_.snapshot(sink);
 }
 
-Status TimedState::add(const Chunk& chunk, int64_t watermark, std::string* log) {
+Status TimedState::add(const Chunk& chunk, int64_t watermark, std::string* log,
+                       const std::function<bool(const TimedRow&)>& drops) {
   Status status;
   std::string entry;
   for_each_tuple(chunk, [&](std::string_view key, std::string_view line) {
     TimedRow row = parse_timed_line(line);
+    if (drops && drops(row)) return;
     row.line = line;
     row.key = key;
     entry.clear();

@@ -34,7 +34,9 @@ class TimedState final : public AggregateState {
   size_t entry_bytes(std::string_view payload) const override;
 
   // Adds the lines of a keyed chunk, and appends to *log the entries of those that must wait for a later watermark.
-  Status add(const Chunk& chunk, int64_t watermark, std::string* log);
+  // It leaves out the lines for which `drops` returns true.
+  Status add(const Chunk& chunk, int64_t watermark, std::string* log,
+             const std::function<bool(const TimedRow&)>& drops = nullptr);
 
   struct Slice {
     std::vector<Chunk> chunks = {};  // Keyed, and in the order of time.

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
 namespace {
@@ -39,6 +40,13 @@ size_t clock_set_index(const TaskSpec& task, const OutputSpec& output) {
 
 ClockSets::ClockSets(const TaskSpec& task) : task_(&task), ids_(clock_sets_of(task)) {
   for (const uint64_t id : ids_) sets_.emplace_back(task, id);
+}
+
+// The window of a row from a fast clock counts as open only once time has reached that row.
+Clocks::PauseRule ClockSets::pause_rule(const Graph& graph, size_t index, const HighestTimes& highest) const {
+  return [&graph, task = task_, set = ids_[index], highest](int64_t passed) {
+    return pause_step(graph, *task, set, passed >= highest.any ? highest.any : highest.trusted, passed);
+  };
 }
 
 bool ClockSets::runs(size_t input) const {

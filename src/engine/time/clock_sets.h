@@ -26,6 +26,8 @@ class ClockSets {
   const Clocks& operator[](size_t index) const { return sets_[index]; }
   auto begin() { return sets_.begin(); }
   auto end() { return sets_.end(); }
+  Clocks::PauseRule pause_rule(const Graph& graph, size_t index,
+                               const HighestTimes& highest) const;  // For Clocks::advance().
 
   // These combine the results of the methods of Clocks with the same names.
   bool runs(size_t input) const;

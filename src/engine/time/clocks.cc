@@ -14,6 +14,13 @@ constexpr char kCompleteClocks = 'C', kChangedClocks = 'D';
 constexpr size_t kMostChangedForms = 200;  // Between two complete ones. The log keeps all of them.
 constexpr size_t kFewClocks = 8;           // So many are always written in full.
 constexpr int64_t kNanosPerMicro = 1000;
+constexpr int64_t kJumpWaitNs = 2'000'000'000;  // A jump counts if no row follows it for so long (T2).
+
+template <class Fields>
+void jump_fields(PartitionClock& clock, Fields f) {
+  f(clock.usual_step, clock.jump_pairs);
+  if (clock.jump_pairs > 0) f(clock.jump_low, clock.jump_high);
+}
 
 // Null if the partition is idle or finished.
 std::optional<HoldReason> hold_reason(const PartitionInfo& partition, const ClockSpec& spec, int64_t quiet_ns) {
@@ -29,6 +36,7 @@ Clocks::Clocks(const TaskSpec& task, uint64_t set) : inputs_(1 + task.joined_cha
   for (const OutputSpec& output : task.outputs) {
     RS_CHECK(output.input < inputs_.size(), "an output is fed by an input of its task");
     if (output.clock && output.clock_set == set) inputs_[output.input].spec = output.clock;
+    is_revised_ |= output.clock && output.clock->is_revised;
     keeps_late_rows_ |= output.refused;
   }
 }
@@ -45,6 +53,7 @@ PartitionClock* Clocks::open(size_t input, uint64_t partition, int64_t latest) {
   clock.partition = partition;
   clock.delay_micros = inputs_[input].spec->delay_micros;
   clock.latest = latest;
+  clock.checks_jumps = is_revised_;
   const bool is_new = clock.reached == kNoWatermark;
   clock.floor =
       broken(is_new ? Variant::kNewPartitionFromZero : Variant::kIdleIsSkipped) ? kNoWatermark : watermark(input);
@@ -69,9 +78,12 @@ int64_t Clocks::watermark_of(size_t input, uint64_t partition) const {
 
 // Idle partitions and new ones need no raise of their own: no partition's watermark is below the floor of its input.
 void Clocks::advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns,
-                     std::span<const int64_t> idle_watermarks) {
+                     std::span<const int64_t> idle_watermarks, const PauseRule& pause) {
   RS_CHECK(idle_watermarks.empty() || idle_watermarks.size() == inputs_.size(), "one watermark for each input");
   const bool had_rows = note_rows(now_ns);
+  accept_jumps(partitions, now_ns, wall_ns);
+  highest_times_ = highest_times();
+  pause_time_ = kNoWatermark;
   int64_t known_ns = now_ns;  // Until then no partition had further input.
   for (const PartitionInfo& partition : partitions)
     if (partition.state == PartitionState::kCaughtUp) known_ns = std::min(known_ns, partition.caught_up_ns);
@@ -85,24 +97,55 @@ void Clocks::advance(std::span<const PartitionInfo> partitions, int64_t now_ns, 
     if (!input.spec || input.floor == kEndOfTime) continue;
     if (const std::optional<int64_t> own = lowest_active(i, partitions, now_ns)) {
       RS_CHECK(*own >= input.floor, "a watermark never decreases");
-      input.floor = input.time.lowest_active = *own;
-      lowest = std::min(lowest.value_or(kEndOfTime), *own);
+      raise_floor(&input, *own, nullptr);
+      input.time.lowest_active = input.floor;
+      lowest = std::min(lowest.value_or(kEndOfTime), input.floor);
     } else if (!idle_watermarks.empty()) {
-      input.floor = std::max(input.floor, idle_watermarks[i]);
+      raise_floor(&input, idle_watermarks[i], pause);
       if (std::ranges::count(partitions, i, &PartitionInfo::input) == 0) continue;
       input.time = {.quiet_from = quiet_from(input, last_row_wall_ns), .quiet_micros = quiet_micros};
     } else if (input.spec->idle_micros > 0 && (now_ns - *started_ns_) / kNanosPerMicro >= input.spec->idle_micros) {
       idle.push_back(&input);
     }
   }
-  if (!lowest && !idle.empty()) {
+  const bool pauses = !lowest && !idle.empty();
+  has_paused_ |= pauses || (!lowest && !idle_watermarks.empty() && pause);
+  if (pauses) {
     int64_t start = kNoWatermark;
     for (const Input* input : idle) start = std::max(start, quiet_from(*input, last_row_wall_ns));
     lowest = held_back(start, -quiet_micros);
   }
-  for (Input* input : idle) input->floor = std::max(input->floor, *lowest);
+  for (Input* input : idle) raise_floor(input, *lowest, pauses ? pause : nullptr);
   if (!had_rows) return;
   for (Input& input : inputs_) input.floor_at_last_row = input.floor;
+}
+
+void Clocks::raise_floor(Input* input, int64_t watermark, const PauseRule& pause) {
+  watermark = std::min(watermark, input->ceiling);
+  const PauseStep step = pause ? pause(watermark) : PauseStep{watermark};
+  if (step.is_last) pause_time_ = watermark;
+  input->floor = std::max(input->floor, step.watermark);
+}
+
+void Clocks::accept_jumps(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns) {
+  for (const PartitionInfo& partition : partitions) {
+    RS_CHECK(partition.input < inputs_.size(), "a partition belongs to an input of the task");
+    std::map<uint64_t, Entry>& entries = inputs_[partition.input].entries;
+    const auto found = entries.find(partition.id);
+    if (found == entries.end() || partition.state != PartitionState::kCaughtUp) continue;
+    Entry& entry = found->second;
+    if (entry.clock.jump_pairs == 0 || now_ns - entry.quiet_since_ns.value_or(now_ns) < kJumpWaitNs) continue;
+    entry.clock.accept_jump(wall_ns / kNanosPerMicro);
+    entry.changed = true;
+  }
+}
+
+HighestTimes Clocks::highest_times() const {
+  HighestTimes highest = highest_times_;
+  for (const Input& input : inputs_)
+    for (const auto& [id, entry] : input.entries)
+      highest.add({std::max(entry.clock.highest_trusted, entry.clock.reached), entry.clock.highest});
+  return highest;
 }
 
 // Notes which partitions have had rows since the last call. Returns true if any has, and at the first call.
@@ -111,14 +154,20 @@ bool Clocks::note_rows(int64_t now_ns) {
   if (!started_ns_) started_ns_ = now_ns;
   for (Input& input : inputs_) {
     for (auto& [id, entry] : input.entries) {
-      entry.listed = input.floor == kEndOfTime;
+      entry.listed = input.floor == kEndOfTime || id == kNoPartition;
       if (std::exchange(entry.rows_seen, entry.clock.rows) == entry.clock.rows) continue;
       entry.quiet_since_ns = now_ns;
       any = true;
     }
   }
-  if (any) last_row_ns_ = now_ns;
-  return any;
+  if (!any) return false;
+  last_row_ns_ = now_ns;
+  if (!std::exchange(has_paused_, false) || !is_revised_ || broken(Variant::kResumeWithoutWait)) return true;
+  // The partitions rarely resume within the same epoch, so each one gets its time to do so again.
+  started_ns_ = now_ns;
+  for (Input& input : inputs_)
+    for (auto& [id, entry] : input.entries) entry.quiet_since_ns = now_ns;
+  return true;
 }
 
 std::optional<int64_t> Clocks::lowest_active(size_t index, std::span<const PartitionInfo> partitions, int64_t now_ns) {
@@ -126,6 +175,7 @@ std::optional<int64_t> Clocks::lowest_active(size_t index, std::span<const Parti
   std::optional<int64_t> lowest;
   std::string_view holder;
   input.reason = HoldReason::kIdle;
+  input.ceiling = kEndOfTime;
   for (const PartitionInfo& partition : partitions) {
     if (partition.input != index) continue;
     Entry& entry = input.entries[partition.id];
@@ -136,7 +186,10 @@ std::optional<int64_t> Clocks::lowest_active(size_t index, std::span<const Parti
         std::max(std::min(now_ns, partition.caught_up_ns), *entry.quiet_since_ns) - *entry.quiet_since_ns;
     const std::optional<HoldReason> reason = hold_reason(partition, *input.spec, quiet_ns);
     if (holder.empty() && partition.state != PartitionState::kFinished) holder = partition.name;
-    const int64_t own = std::max(input.floor, held_back(entry.clock.reached, input.spec->delay_micros));
+    const int64_t ceiling = partition.ceiling.value_or(kEndOfTime);
+    if (partition.keeps_ceiling) input.ceiling = std::min(input.ceiling, ceiling);
+    const int64_t own =
+        std::max(input.floor, std::min(ceiling, held_back(entry.clock.reached, input.spec->delay_micros)));
     if (!reason || (lowest && own >= *lowest)) continue;
     lowest = own;
     holder = partition.name;
@@ -214,8 +267,10 @@ std::string Clocks::encode(bool complete) const {
       if (entry.finished) continue;
       put_fixed(&out, broken(Variant::kClockNotLogged) ? kNoWatermark : entry.clock.reached);
       put_fixed(&out, broken(Variant::kPreviousRowNotLogged) ? kNoWatermark : entry.clock.previous);
+      if (PartitionClock clock = entry.clock; is_revised_) jump_fields(clock, StructWriter(&out));
     }
   }
+  if (is_revised_) out += write_fields(highest_times_);
   return out;
 }
 
@@ -240,10 +295,17 @@ std::string Clocks::encode_changes() {
 // Only a complete form can show that a clock is gone.
 void Clocks::forget_unlisted() {
   for (Input& input : inputs_) {
-    std::erase_if(input.entries, [&input](const auto& pair) {
-      if (!pair.second.listed) input.forgotten.add_counts(pair.second.clock);
-      return !pair.second.listed;
-    });
+    for (auto next = input.entries.begin(); next != input.entries.end();) {
+      const auto entry = next++;
+      if (entry->second.listed) continue;
+      const PartitionClock gone = input.entries.extract(entry).mapped().clock;
+      input.forgotten.add_counts(gone);
+      if (!is_revised_ || gone.rows == 0) continue;
+      Entry& rest = input.entries[kNoPartition];  // A pause still has to close the windows of these rows.
+      rest.clock.reached = std::max(rest.clock.reached, gone.reached);
+      rest.clock.previous = std::max(rest.clock.previous, gone.previous);
+      rest.rows_seen = ++rest.clock.rows;
+    }
   }
 }
 
@@ -270,8 +332,10 @@ Status Clocks::apply(std::string_view bytes) {
       if (entry.finished) continue;
       entry.clock.reached = in.fixed<int64_t>();
       entry.clock.previous = in.fixed<int64_t>();
+      if (is_revised_) jump_fields(entry.clock, StructReader(&in));
     }
   }
+  if (is_revised_) StructReader{&in}(highest_times_);
   if (fits && in.ok() && in.done()) return Ok();
   return make_error(ErrorId::kStateDamaged, "could not read the saved watermarks");
 }

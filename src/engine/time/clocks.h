@@ -2,6 +2,7 @@
 // T6). This is a pure state machine. The stored form is in docs/formats/task-log.md.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -17,9 +18,6 @@
 #include "format/partition_clock.h"
 
 namespace rs {
-// On live input, a row that is dated more than this after it was stored or read does not advance its clock (T2).
-constexpr int64_t kMostAheadMicros = int64_t{3600} * 1'000'000;
-
 class Clocks {
  public:
   // The clock of each input is that of its output in this set.
@@ -36,8 +34,14 @@ class Clocks {
   // Computes the watermarks at the end of an epoch, and raises idle partitions. `partitions` are all that the task
   // reads now. `now_ns` may come from any clock that never goes back, and `wall_ns` is the time of day.
   // If other tasks read further partitions (E20), `idle_watermarks` has what each input follows while it is idle here.
+  // While all partitions are idle, `pause` turns the time that has passed into the watermark. With other tasks it must
+  // be null unless theirs are idle too.
+  using PauseRule = std::function<PauseStep(int64_t passed)>;
   void advance(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns,
-               std::span<const int64_t> idle_watermarks = {});
+               std::span<const int64_t> idle_watermarks = {}, const PauseRule& pause = nullptr);
+  HighestTimes highest_times() const;
+  int64_t pause_time() const { return pause_time_; }  // See InputStatus.
+  void forget_unlisted();                             // Drops the clocks that the last advance() was not given.
   const InputTime& input_time(size_t input) const { return inputs_[input].time; }  // As of the last advance().
   int64_t watermark(size_t input) const { return inputs_[input].floor; }           // It never decreases.
   int64_t watermark_of(size_t input, uint64_t partition) const;                    // kEndOfTime if it is finished.
@@ -73,17 +77,23 @@ class Clocks {
     std::string holder;  // The name of the partition with the lowest watermark.
     HoldReason reason = HoldReason::kReading;
     InputTime time;
+    int64_t ceiling = kEndOfTime;  // The lowest of its partitions with PartitionInfo::keeps_ceiling.
   };
 
   bool note_rows(int64_t now_ns);
   std::optional<int64_t> lowest_active(size_t index, std::span<const PartitionInfo> partitions, int64_t now_ns);
+  void accept_jumps(std::span<const PartitionInfo> partitions, int64_t now_ns, int64_t wall_ns);
+  void raise_floor(Input* input, int64_t watermark, const PauseRule& pause);
   static int64_t quiet_from(const Input& input, int64_t last_row_wall_ns);
-  void forget_unlisted();
   std::string encode(bool complete) const;
 
   std::vector<Input> inputs_;
+  bool is_revised_ = false;     // See ClockSpec.
+  HighestTimes highest_times_;  // It is stored if the clocks are revised.
+  int64_t pause_time_ = kNoWatermark;
+  bool has_paused_ = false;            // All partitions have been idle since the last row.
   bool keeps_late_rows_ = false;       // The task has a quarantine.
-  std::optional<int64_t> started_ns_;  // The first advance().
+  std::optional<int64_t> started_ns_;  // The first advance(), or the end of the last pause.
   int64_t last_row_ns_ = 0;            // The last advance() that followed a row of any input, or else the first one.
   size_t forms_until_complete_ = 0, changes_since_complete_ = 0;
 };

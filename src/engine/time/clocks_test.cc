@@ -177,5 +177,13 @@ TEST(ReaderSkew, AReaderWaitsForTheSlowestOneThatHasInput) {
   EXPECT_TRUE(skew.may_read(1));
   EXPECT_EQ(skew.watermark_of(0), 5);
 }
+
+TEST(InputStatus, AWriterThatHasPausedDoesNotHoldTheCeilingOfAnActiveOne) {
+  InputStatus status{
+      .partitions = {{1, PartitionState::kCaughtUp, 0, 10}, {2, PartitionState::kCaughtUp, 0, 90, true}}};
+  EXPECT_EQ(status.lowest_ceiling(), 90);
+  status.partitions[0].state = PartitionState::kBehind;
+  EXPECT_EQ(status.lowest_ceiling(), 10);
+}
 }  // namespace
 }  // namespace rs

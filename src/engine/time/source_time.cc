@@ -11,6 +11,7 @@
 namespace rs {
 namespace {
 constexpr std::string_view kSourceClocksMark = "ETR1", kWideClocksMark = "ETR2";  // The second has 64 bits for inputs.
+constexpr std::string_view kStatusesMark = "ETS1";  // If there are statuses, they precede the rest.
 // Without a clock, the rows of a split are numbered from its offset times this. They then follow those of the split
 // before it, whichever task reads that.
 constexpr uint64_t kNumbersPerByte = 4096;
@@ -33,7 +34,8 @@ bool can_share_files(const Graph& graph, const TaskSpec& task) {
 
 std::string encode_source_clocks(const SourceClocks& record) {
   const bool is_wide = record.done_inputs > UINT8_MAX;
-  std::string out(is_wide ? kWideClocksMark : kSourceClocksMark);
+  std::string out = record.statuses.empty() ? "" : std::string(kStatusesMark) + write_fields(record.statuses);
+  out += is_wide ? kWideClocksMark : kSourceClocksMark;
   is_wide ? put_fixed(&out, record.done_inputs) : put_fixed(&out, static_cast<uint8_t>(record.done_inputs));
   put_varint(&out, record.watermarks.size());
   for (const int64_t watermark : record.watermarks) put_fixed(&out, watermark);
@@ -46,13 +48,19 @@ StatusOr<SourceClocks> decode_source_clocks(std::string_view bytes) {
   SourceClocks record;
   if (bytes.empty()) return record;
   ByteReader in(bytes);
+  StructReader fields(&in);
+  if (bytes.starts_with(kStatusesMark)) {
+    in.raw(kStatusesMark.size());
+    fields(record.statuses);
+  }
   const std::string_view mark = in.raw(kSourceClocksMark.size());
   record.done_inputs = mark == kWideClocksMark ? in.fixed<uint64_t>() : in.fixed<uint8_t>();
   const bool marked = mark == (record.done_inputs > UINT8_MAX ? kWideClocksMark : kSourceClocksMark);
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.watermarks.push_back(in.fixed<int64_t>());
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) record.read_times.push_back(in.varint());
   record.clocks = in.raw(in.remaining());
-  if (!marked || !in.ok()) return make_error(ErrorId::kStateDamaged, "could not read the saved watermarks");
+  if (!marked || !fields.ok() || bytes.starts_with(kStatusesMark) == record.statuses.empty())
+    return make_error(ErrorId::kStateDamaged, "could not read the saved watermarks");
   return record;
 }
 
@@ -148,6 +156,7 @@ SetClocks SourceTime::clocks_of(const Split& split, uint64_t read_time) {
   for (size_t set = 0; set < clocks_.size(); ++set) {
     numbering_[set] = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
     clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering_[set]);
+    if (graph_.revision > 0) clocks.back()->is_ordered = !names_results(source_.partition_name(split));
     clocks.back()->file_date = file < dates.size() ? dates[file] * 1'000'000 : 0;
   }
   return clocks;
@@ -189,16 +198,46 @@ void SourceTime::end_epochs(Epoch last) {
       for (Clocks& set : clocks_)
         if (set.runs(input)) set.end_input(input);
     }
-    for (Clocks& set : clocks_) {
-      std::span<const int64_t> idle = idle_watermarks_;
-      if (!idle.empty()) idle = idle.subspan(record.watermarks.size(), graph_.inputs());
-      set.advance(lists_partitions_ ? listed : files_, clock_.now_ns(), clock_.wall_ns(), idle);
-      for (size_t input = 0; input < graph_.inputs(); ++input)
-        record.watermarks.push_back(set.runs(input) ? set.watermark(input) : kNoWatermark);
-    }
+    advance_clocks(lists_partitions_ ? listed : files_, &record);
     advanced_ = true;
     record.clocks = clocks_.encode_changes();
   }
+}
+
+void SourceTime::advance_clocks(std::span<const PartitionInfo> partitions, SourceClocks* record) {
+  highest_.clear();
+  for (size_t index = 0; index < clocks_.size(); ++index) {
+    Clocks& set = clocks_[index];
+    std::span<const int64_t> idle = idle_watermarks_;
+    std::optional highest = set.highest_times();
+    if (!idle.empty()) {
+      idle = idle.subspan(index * graph_.inputs(), graph_.inputs());
+      if (graph_.revision > 0) highest_.push_back(*highest);
+      highest = index < pauses_.size() ? pauses_[index] : std::nullopt;
+    }
+    set.advance(partitions, clock_.now_ns(), clock_.wall_ns(), idle,
+                highest ? clocks_.pause_rule(graph_, index, *highest) : nullptr);
+    for (size_t input = 0; input < graph_.inputs(); ++input)
+      record->watermarks.push_back(set.runs(input) ? set.watermark(input) : kNoWatermark);
+  }
+  for (const OutputSpec& output : task_.outputs)
+    record->statuses.push_back({output.clock ? clocks_[clock_set_index(task_, output)].pause_time() : kNoWatermark});
+}
+
+// A source that lists its partitions reads in order, so it has processed exactly the splits of the closing epoch.
+std::vector<PartitionStatus> SourceTime::carried_partitions(const OutputSpec& output) {
+  std::vector<PartitionStatus> partitions;
+  if (task_.number > 0 && !source_.traits().partitioned) return partitions;
+  if (!output.later_clock) return {{graph_.inputs() == 1 && graph_.files.size() == 1 ? 0 : kUnlistedPartitions}};
+  RS_CHECK(source_.traits().sequential, "the list describes the splits that have been processed");
+  const bool lists_all = std::ranges::any_of(graph_.tasks, is_clock_task);  // A stream needs only the ceilings.
+  const int64_t now_ns = clock_.now_ns();
+  source_.partitions([&](const PartitionInfo& each) {
+    if (each.input != output.input || (!lists_all && !each.ceiling)) return;
+    partitions.push_back({each.id, each.state, (now_ns - std::min(now_ns, each.caught_up_ns)) / kMillisecond,
+                          each.ceiling, each.keeps_ceiling});
+  });
+  return partitions;
 }
 
 std::vector<InputTime> SourceTime::input_times() const {
@@ -208,9 +247,10 @@ std::vector<InputTime> SourceTime::input_times() const {
   return times;
 }
 
-void SourceTime::follow(const std::vector<int64_t>& idle_watermarks) {
-  RS_CHECK(idle_watermarks.size() == idle_watermarks_.size(), "the pacer sends a watermark for each input");
-  idle_watermarks_ = idle_watermarks;
+void SourceTime::follow(const PacerIntake& intake) {
+  RS_CHECK(intake.idle_watermarks.size() == idle_watermarks_.size(), "the pacer sends a watermark for each input");
+  idle_watermarks_ = intake.idle_watermarks;
+  pauses_ = intake.pauses;
 }
 
 bool SourceTime::lags_behind(const std::vector<int64_t>& idle_watermarks) const {
@@ -238,7 +278,18 @@ void SourceTime::complete(SourceRecord* record, uint64_t done_inputs) {
   time.watermarks.resize(watermark_count(), kNoWatermark);
   for (size_t i = 0; i < watermark_count(); ++i)
     if (record->shares[0].final || (done_inputs >> i % graph_.inputs() & 1) != 0) time.watermarks[i] = kEndOfTime;
+  time.statuses.resize(task_.outputs.size());
+  for (size_t i = 0; const OutputSpec& output : task_.outputs) {
+    InputStatus& status = time.statuses[i++];
+    if (output.carries_partitions && (done_inputs >> output.input & 1) == 0)
+      status.partitions = carried_partitions(output);
+  }
+  while (!time.statuses.empty() && time.statuses.back() == InputStatus()) time.statuses.pop_back();
   record->clocks = encode_source_clocks(time);
+}
+
+std::vector<InputStatus> SourceTime::output_statuses(const SourceRecord& record) {
+  return checked_source_clocks(record).statuses;
 }
 
 std::vector<int64_t> SourceTime::output_watermarks(const SourceRecord& record) const {

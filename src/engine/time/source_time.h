@@ -17,10 +17,11 @@
 namespace rs {
 // The content of SourceRecord::clocks (docs/formats/task-log.md).
 struct SourceClocks {
-  uint64_t done_inputs = 0;               // As in PacerClose.
-  std::vector<int64_t> watermarks = {};   // For each set of clocks and each input: what END carries.
-  std::vector<uint64_t> read_times = {};  // For each split of live input: when it was stored or read, in Unix seconds.
-  std::string clocks = {};                // ClockSets::encode_changes(), or empty if the task has none.
+  uint64_t done_inputs = 0;                // As in PacerClose.
+  std::vector<int64_t> watermarks = {};    // For each set of clocks and each input: what END carries.
+  std::vector<uint64_t> read_times = {};   // For each split of live input: when it was stored or read, in Unix seconds.
+  std::string clocks = {};                 // ClockSets::encode_changes(), or empty if the task has none.
+  std::vector<InputStatus> statuses = {};  // For each output: what END carries. Empty if none has anything to say.
 };
 std::string encode_source_clocks(const SourceClocks& record);
 // The empty text, which a job had before an update gave it watermarks, yields an empty record.
@@ -52,13 +53,15 @@ class SourceTime {
 
   // These serve a task that reads its own partitions (E20). See SourceReport::times and PacerIntake::idle_watermarks.
   std::vector<InputTime> input_times() const;
-  void follow(const std::vector<int64_t>& idle_watermarks);
+  const std::vector<HighestTimes>& highest_times() const { return highest_; }
+  void follow(const PacerIntake& intake);
   bool lags_behind(const std::vector<int64_t>& idle_watermarks) const;  // True if an epoch would raise a watermark.
 
   uint64_t done_inputs();  // For a task that uses the enumerator, when it closes an epoch.
   // Fills in the clocks of a record, after all of this task's splits of its epoch. The first share is this task's.
   void complete(SourceRecord* record, uint64_t done_inputs);
   std::vector<int64_t> output_watermarks(const SourceRecord& record) const;  // For Outbox::close().
+  static std::vector<InputStatus> output_statuses(const SourceRecord& record);
 
   int64_t watermark_of(size_t input, uint64_t partition) const { return clocks_.watermark_of(input, partition); }
   TimeReport report() const { return clocks_.report(); }
@@ -70,6 +73,8 @@ class SourceTime {
   SetClocks clocks_of(const Split& split, uint64_t read_time);
   int64_t lowest_file(size_t input);
   void end_epochs(Epoch last);
+  void advance_clocks(std::span<const PartitionInfo> partitions, SourceClocks* record);
+  std::vector<PartitionStatus> carried_partitions(const OutputSpec& output);
   size_t watermark_count() const { return clocks_.size() * graph_.inputs(); }
 
   const Graph& graph_;
@@ -82,7 +87,9 @@ class SourceTime {
   ClockSets clocks_;
   std::vector<PartitionClock> numbering_;  // For the split at hand, in each set in which its input has no clocks.
   std::vector<int64_t> idle_watermarks_;   // Empty unless other tasks read further partitions of the same inputs.
-  bool advanced_ = false;                  // The clocks have been advanced since restore().
+  std::vector<HighestTimes> highest_;      // In that case: see SourceReport.
+  std::vector<std::optional<HighestTimes>> pauses_;  // See PacerIntake.
+  bool advanced_ = false;                            // The clocks have been advanced since restore().
   uint64_t done_inputs_ = 0;
   Epoch ended_;                           // The clocks of all epochs up to here have been taken.
   std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.

@@ -54,6 +54,11 @@ std::vector<std::string> TimeWarnings::update(const Facts& facts, int64_t now_ns
     add(late_rows_advice(facts.late_rows,
                          has_paused && facts.cause != LateCause::kFastClock ? LateCause::kPause : facts.cause));
   if (ahead_.take(facts.ahead_rows, now_ns)) add(ahead_rows_advice(facts.ahead_rows));
+  if (!facts.disconnected.empty() && now_ns >= next_disconnected_ns_) {
+    next_disconnected_ns_ = now_ns + kWarningIntervalNs;
+    add({"time cannot advance, because the shipper of " + facts.disconnected + " is disconnected",
+         "restart it, or lower idle=, since the job waits 60 times as long for it"});
+  }
   return warnings;
 }
 }  // namespace rs

@@ -28,6 +28,7 @@ class TimeWarnings {
     uint64_t late_rows = 0, ahead_rows = 0;  // The totals of the job.
     LateCause cause = LateCause::kUnknown;   // The likely one, unless there was a pause.
     bool is_idle = false;                    // Time advances without rows.
+    std::string disconnected = {};  // The partition that holds time back because its shipper is silent, if any.
   };
   std::vector<std::string> update(const Facts& facts, int64_t now_ns);  // Returns the warnings that are due.
 
@@ -38,6 +39,7 @@ class TimeWarnings {
     bool take(uint64_t total, int64_t now_ns);  // Returns true if a warning is due, and notes it as given.
   };
   Warned late_, ahead_;
+  int64_t next_disconnected_ns_ = INT64_MIN;
   std::optional<int64_t> idle_ns_;  // When the input was last idle.
 };
 }  // namespace rs

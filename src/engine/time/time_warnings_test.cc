@@ -23,5 +23,12 @@ TEST(TimeWarnings, OnlyARecentPauseIsBlamed) {
   EXPECT_TRUE(
       warnings.update({2, 0, LateCause::kDisorder}, 90 * kSecond).at(0).ends_with("delay= on the window or join"));
 }
+
+TEST(TimeWarnings, ADisconnectedShipperIsNamedOnceAMinute) {
+  TimeWarnings warnings;
+  EXPECT_NE(warnings.update({.disconnected = "web1"}, 0).at(0).find("shipper of web1"), std::string::npos);
+  EXPECT_TRUE(warnings.update({.disconnected = "web1"}, 59 * kSecond).empty());
+  EXPECT_EQ(warnings.update({.disconnected = "web1"}, 60 * kSecond).size(), 1U);
+}
 }  // namespace
 }  // namespace rs

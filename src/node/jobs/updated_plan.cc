@@ -174,7 +174,8 @@ class UpdatePlanner {
     options.tasks = default_stage_tasks(nodes_);
     options.classic = old_.classic;
     options.emit_changes = request_.emit_changes || emits_changes(old);
-    options.early_windows = has_early_windows(old) || (request_.emit_changes && !old.has_watermarks);
+    options.early_windows =
+        has_early_windows(old) || (request_.emit_changes && (old.revision > 0 || !old.has_watermarks));
     options.rate = rate();
     options.output = record_.output;
     options.late_rows = quarantine_name(old_.id);

@@ -225,6 +225,9 @@ class DedupWithinVerb final : public VerbOf<DedupWithinSpec> {
       return make_error(ErrorId::kStateDamaged, "a dedup of the stored plan is malformed");
     return rows::check_program(spec.program, used_slots(spec));
   }
+  ResultTiming timing() const override {
+    return {options().place ? ResultTiming::Kind::kEventTime : ResultTiming::Kind::kAtOnce};
+  }
   std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<DedupSender>(options()); }
   std::unique_ptr<AggregateState> make_state() const override {
     return std::make_unique<DedupState>(options(), nullptr);

@@ -13,6 +13,7 @@
 #include "operators/join/join_state.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
+#include "operators/window/window_timing.h"
 
 namespace rs {
 namespace joins {
@@ -238,6 +239,16 @@ Status JoinVerb::check() const {
       spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
+}
+
+ResultTiming JoinVerb::timing() const {
+  if (!spec.is_timed()) return {ResultTiming::Kind::kAtOnce};
+  if (spec.follows_epoch_time) return {};
+  if (spec.windows) return window_timing(*spec.windows);
+  const int64_t within = spec.within_micros.value_or(0);
+  return {.kind = ResultTiming::Kind::kEventTime,
+          .completed_at = [this, within](int64_t time) { return spec.is_left ? time + within + 1 : kNoWatermark; },
+          .oldest_after = [within](int64_t watermark) { return watermark - within; }};
 }
 
 std::unique_ptr<AggregateState> JoinVerb::make_state() const {

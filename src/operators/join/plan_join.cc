@@ -171,7 +171,8 @@ class JoinPlanner {
   // T7: a row is emitted no later than the watermark passes its time by the join's reach.
   void mark_times(RowBuilder* joined) const {
     const bool has_lags = spec_.is_timed() && !spec_.follows_epoch_time;
-    const int64_t reach = window_ ? window_->fixed.longest_micros() : spec_.within_micros.value_or(0);
+    int64_t reach = spec_.within_micros.value_or(0);
+    if (window_) reach = joined->revision >= kTimeRevision ? kWithinWindow : window_->fixed.longest_micros();
     if (window_) {
       RS_CHECK(joined->columns().size() >= 2, "the bounds of the window come first");
       const rows::Slot start = joined->columns()[0].slot, end = joined->columns()[1].slot;

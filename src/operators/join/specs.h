@@ -70,6 +70,7 @@ class JoinVerb final : public Verb {
   }
   void write_options(StructWriter& out) const override;
   Status check() const override;
+  ResultTiming timing() const override;
   std::unique_ptr<AggregateState> make_state() const override;
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override;
 

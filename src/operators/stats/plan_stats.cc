@@ -155,8 +155,18 @@ class StatsPlanner {
     }
     if (form->kind >= Kind::kList) RS_RETURN_IF_ERROR(read_list_options(call, has_limit, usage, &aggregation));
     if (call.text == "median") aggregation.fraction = Aggregation::kWhole / 2;
+    if (picks_event_time(form->kind, columns_[typed(call.arguments[0])]))
+      event_times_.push_back(spec_.aggregations.size());
     spec_.aggregations.push_back(aggregation);
     return Ok();
+  }
+
+  // True if the result is the time of one of the rows in its window (T7).
+  bool picks_event_time(Kind kind, const RowColumn& argument) const {
+    constexpr Kind kPicking[] = {Kind::kMin, Kind::kMax, Kind::kArgMin, Kind::kArgMax, Kind::kFirst, Kind::kLast};
+    const std::optional<PendingWindow>& window = rows_.window();
+    return rows_.revision >= kTimeRevision && window && window->time == argument.slot && window->row_count == 0 &&
+           !window->fill.is_on() && std::ranges::count(kPicking, kind) > 0;
   }
 
   Status read_list_options(const Syntax& call, bool has_limit, const std::string& usage, Aggregation* list) {
@@ -249,6 +259,7 @@ class StatsPlanner {
     const auto first_aggregate = rows_.columns().end() - count;
     results_.assign(rows_.columns().begin(), first_aggregate);
     aggregates_.assign(first_aggregate, rows_.columns().end());
+    for (const size_t number : event_times_) rows_.set_lag(aggregates_[number].slot, kWithinWindow);
     return std::move(verb);
   }
 
@@ -300,7 +311,8 @@ class StatsPlanner {
   std::map<std::string, RowColumn> columns_;  // The arguments, by their text.
   std::map<std::pair<std::string, rows::Slot>, rows::Slot> conversions_;  // By function and input.
   std::vector<RowColumn> aggregates_;
-  std::vector<RowColumn> results_;  // The keys, and the results so far.
+  std::vector<size_t> event_times_;  // The aggregations for which picks_event_time() holds.
+  std::vector<RowColumn> results_;   // The keys, and the results so far.
 };
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/revision.h"
 #include "base/status.h"
 #include "operators/table/time_use.h"
 #include "operators/table_columns.h"

@@ -37,6 +37,9 @@ struct PendingWindow {
   bool is_session() const { return gap_micros > 0; }
 };
 
+// As a lag: the value is not before the start of the row's window (OutputSpec::awaits_open_windows).
+constexpr int64_t kWithinWindow = -1;
+
 // The time that a stateful verb follows on one of its inputs.
 struct TimeUse {
   bool is_event_time = false;  // Otherwise it is the epoch's time (E16).

@@ -26,8 +26,23 @@ Status OpenSessions::add(std::span<const TimedEntry> parts) {
   return store_.make_room();
 }
 
+void OpenSessions::note_start(Interval session) {
+  constexpr int64_t kSpansPerGap = 8;
+  if (!tracks_starts_) return;
+  RS_CHECK(session.first <= session.last, "a session starts with its earliest row");
+  Interval& span = spans_.try_emplace(session.last / (gap_micros_ / kSpansPerGap + 1), session).first->second;
+  span = {std::min(span.first, session.first), std::max(span.last, session.last)};
+}
+
+int64_t OpenSessions::oldest_start() const {
+  int64_t oldest = kEndOfTime;
+  for (const auto& [number, span] : spans_) oldest = std::min(oldest, span.first);
+  return oldest;
+}
+
 void OpenSessions::store_part(const StateStore::Key& key, const TimedEntry& part) {
   constexpr int64_t kMergeMicros = 30'000'000;  // The parts of a busy key are merged at least this often.
+  note_start(part.interval);
   value_.clear();
   put_timed_entry({"", part.interval, part.parts}, &value_);
   store_.append(key, value_, part.interval.last + std::min(gap_micros_, kMergeMicros));
@@ -36,6 +51,7 @@ void OpenSessions::store_part(const StateStore::Key& key, const TimedEntry& part
 StatusOr<bool> OpenSessions::close_step(int64_t watermark, TimeQueue* closed) {
   if (watermark == kNoWatermark) return true;
   has_watermark_ = true;
+  while (!spans_.empty() && spans_.begin()->second.last + gap_micros_ <= watermark) spans_.erase(spans_.begin());
   if (waiting_.front(kEndOfTime) != nullptr) {
     RS_RETURN_IF_ERROR(admit_step(watermark, closed));
     return false;
@@ -106,6 +122,7 @@ StatusOr<int64_t> OpenSessions::close_key(const StateStore::Entry& key, int64_t 
         closed->push({part.key, {session_end, 2 * session_end - session.first}, part.parts});
     } else {
       due = std::min(due, session_end);
+      note_start(session);
       RS_RETURN_IF_ERROR(keep_open(parts, session));
     }
   }

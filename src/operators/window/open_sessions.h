@@ -5,6 +5,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -24,11 +25,15 @@ class OpenSessions {
   // intervals there begin with their ends, and are as long as they are.
   StatusOr<bool> close_step(int64_t watermark, TimeQueue* closed);
 
+  void track_starts() { tracks_starts_ = true; }  // It must precede add() if oldest_start() is used.
+  int64_t oldest_start() const;                   // No session that close_step() has left open starts before it.
+
   StatusOr<bool> scan_step(const std::function<void(const TimedEntry&)>& visit);
   size_t keys() const { return waiting_.entries() + store_.keys(); }
   size_t bytes() const { return waiting_.bytes() + store_.bytes(); }
 
  private:
+  void note_start(Interval session);
   void store_part(const StateStore::Key& key, const TimedEntry& part);
   StatusOr<bool> close_due_step(int64_t watermark, TimeQueue* closed);
   Status admit_step(int64_t watermark, TimeQueue* closed);
@@ -39,6 +44,10 @@ class OpenSessions {
 
   const int64_t gap_micros_;
   bool has_watermark_ = false;
+  bool tracks_starts_ = false;
+  // The span of all sessions that end at about the same time. A session that has grown is noted again by close_key()
+  // before the watermark passes its former end.
+  std::map<int64_t, Interval> spans_;
   TimeQueue waiting_;
   TimeQueue::Scan scan_;
   bool has_scanned_waiting_ = false;

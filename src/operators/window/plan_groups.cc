@@ -66,11 +66,14 @@ void take_inner_program(TimedSpec* spec, RowBuilder* rows) {
 
 // The end is marked first, so that later stages prefer it. Around a skipped hour, two windows can start together.
 void mark_bounds(const TimedSpec& spec, rows::Slot start, rows::Slot end, RowBuilder* rows) {
-  if (spec.time && spec.timing.kind != Timing::Kind::kRows) rows->set_lag(end, 0);
-  if (spec.timing.kind != Timing::Kind::kFixed) return;
-  rows->set_window_bound(end);
-  rows->set_window_bound(start);
-  if (spec.time) rows->set_lag(start, spec.timing.windows.longest_micros());
+  const bool has_times = spec.time && spec.timing.kind != Timing::Kind::kRows;
+  if (has_times) rows->set_lag(end, 0);
+  if (spec.timing.kind == Timing::Kind::kFixed) {
+    rows->set_window_bound(end);
+    rows->set_window_bound(start);
+    if (has_times) rows->set_lag(start, spec.timing.windows.longest_micros());
+  }
+  if (has_times && rows->revision >= kTimeRevision) rows->set_lag(start, kWithinWindow);
 }
 
 // The bounds follow the packed row, where the builder expects the keys of a packed row.

@@ -8,6 +8,7 @@
 #include "operators/window/timed_combiner.h"
 #include "operators/window/timed_spec.h"
 #include "operators/window/timed_state.h"
+#include "operators/window/window_timing.h"
 
 namespace rs {
 namespace {
@@ -60,6 +61,21 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     // Filling ends with the last window in which any key has rows, which only one task can know.
     if (options().timing.fill.is_on()) traits.one_task = "an aggregate with fill=";
     return traits;
+  }
+
+  ResultTiming timing() const override {
+    const Timing& own = options().timing;
+    if (!own.adds_bounds()) return VerbOf::timing();
+    if (!options().time) return {};
+    if (counts_rows()) return {.kind = ResultTiming::Kind::kEventTime, .keeps_old_times = true};
+    if (own.kind == Timing::Kind::kSessions)
+      return {.kind = ResultTiming::Kind::kEventTime,
+              .completed_at = [&own](int64_t time) { return time + own.span_micros; },
+              .has_windows = true};
+    ResultTiming fixed = window_timing(own.windows);
+    if (own.fill.is_on()) fixed.completed_at = [](int64_t) { return kEndOfTime; };
+    fixed.keeps_old_times = own.fill.kind == WindowFill::Kind::kPrevious;
+    return fixed;
   }
 
   Status check() const override {

@@ -100,6 +100,8 @@ class WindowState final : public TimedState {
     return done && early_ ? emit_early_step(limit, sink) : done;
   }
 
+  OpenSessions* sessions() const { return sessions_.get(); }  // Null for other windows.
+
   Interval interval_at(int64_t time) {
     if (kind_ != Timing::Kind::kFixed) return {time, time};
     const rows::Pane& pane = assigner_.pane_of(time);
@@ -250,7 +252,9 @@ class WindowState final : public TimedState {
 class WindowOperator final : public stats::EpochOperator {
  public:
   WindowOperator(const TimedSpec& spec, const StatefulContext& context)
-      : EpochOperator(context.chain), spec_(spec), state_(spec, context.scratch) {}
+      : EpochOperator(context.chain), spec_(spec), state_(spec, context.scratch) {
+    if (state_.sessions() != nullptr && context.tracks_oldest_time) state_.sessions()->track_starts();
+  }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     const bool folds_last = broken(Variant::kCloseBeforeFold) && !closed.final;
@@ -267,6 +271,10 @@ class WindowOperator final : public stats::EpochOperator {
   const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
+  int64_t oldest_open_time() const override {
+    return state_.sessions() == nullptr || broken(Variant::kOpenSessionsIgnored) ? kEndOfTime
+                                                                                 : state_.sessions()->oldest_start();
+  }
 
  private:
   Status fold(const ClosedEpoch& closed) {

@@ -24,6 +24,8 @@
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/multiline.h"
 #include "plan/bind/pending_time.h"
+#include "plan/lowering/advice.h"
+#include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/finish_segment.h"
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
@@ -77,6 +79,8 @@ class Planner {
     } else {
       finish_in_process(segment(std::move(sinks)), &plan_);
     }
+    for (Graph& graph : plan_.segments)
+      if (carries_partitions()) std::ranges::move(carry_partitions(&graph), std::back_inserter(plan_.notes));
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
   }
@@ -134,6 +138,7 @@ class Planner {
                             .link = spec.link,
                             .id = node().id,
                             .output = node().output});
+    add_clock_tasks();
     append_row_verbs(node().before);
     const size_t segments = plan_.segments.size();
     RS_RETURN_IF_ERROR(stage(spec));
@@ -148,6 +153,27 @@ class Planner {
       graph_.source_stages.push_back(static_cast<uint32_t>(index_));
     }
     return Ok();
+  }
+
+  bool carries_partitions() const { return job_.revision >= kTimeRevision && options_.plans_partitions; }
+
+  // A clock must see all rows of a partition, so outside the sources it has a task of its own (T7).
+  void add_clock_tasks() {
+    const size_t own = pipeline_;
+    const std::vector<std::optional<TimeUse>> uses = node().timed.value_or(TimedStage()).uses;
+    for (size_t side = 0; side < uses.size(); ++side) {
+      if (side > 0) pipeline_ = job_.other_pipeline(node().stage);
+      bool is_needed = false;
+      std::vector<OutputSpec> outputs;
+      for (const Sender& sender : pipeline().senders) {
+        is_needed |= sender.time.needs_clock_task(logical_.input_of(node(), side), uses[side]);
+        outputs.push_back(sender.time.output_to_clock_task());
+      }
+      if (!is_needed) continue;
+      connect(TaskKind::kDurable, 1, outputs, "clock");
+      ++planned().clock_tasks;
+    }
+    pipeline_ = own;
   }
 
   // Both the branch and the rest of the pipeline continue in forks of the present chains.
@@ -229,7 +255,8 @@ class Planner {
   Status start_inputs() {
     pipelines_.resize(job_.pipelines());
     for (size_t input = 0; input < job_.inputs(); ++input) {
-      pipelines_[input].senders.push_back({{}, TimeFlow(job_.source_of(input))});
+      pipelines_[input].senders.push_back(
+          {{}, TimeFlow(job_.source_of(input), resolved(input).files.size(), job_.revision)});
       pipelines_[input].is_repeatable = job_.source_of(input).connector().repeatable;
       plan_.source_outputs.push_back(logical_.nodes[input].output);
     }
@@ -241,7 +268,8 @@ class Planner {
     plan_.source_tasks = source_count();
     start_segment(std::move(first.source), plan_.source_tasks);
     graph_.files = std::move(first.files);
-    graph_.sink_keeps_logs = job_.source.connector().names_logs && logical_.on_any_path(logical_.nodes[0], keeps_logs);
+    graph_.sink_keeps_logs = !carries_partitions() && job_.source.connector().names_logs &&
+                             logical_.on_any_path(logical_.nodes[0], keeps_logs);
     if (const VerbPtr& read = logical_.nodes[0].verb) append(read);
     for (const TaskId id : graph_.sources) task(id).joined_chains.resize(job_.joined.size());
     for (pipeline_ = 1; pipeline_ < job_.inputs(); ++pipeline_) {
@@ -276,6 +304,11 @@ class Planner {
       const bool file_on_stdin = source.is_stdin() && !found.files.empty();
       const bool pinned = has_clock(logical_.nodes[input]) && !source.connector().partitioned;
       if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
+      // One task reports to a stream whether all partitions have arrived there.
+      if (carries_partitions() && lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
+          (partitions_reach_stream(logical_, logical_.nodes[input]) ||
+           (!source.connector().partitioned && partitions_reach_clock(logical_, logical_.nodes[input]))))
+        return 1;
       const uint32_t partitions =
           source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
       most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
@@ -321,6 +354,7 @@ class Planner {
     const PipelineEnd next = add_group(kind, count, name, &graph_);
     link_senders(pipeline(), next, shapes);
     merge_senders(next);
+    if (count > 1 && shapes[0].routing == Routing::kHash) pipeline().senders[0].time.mix();
     pipeline().is_repeatable &= kind != TaskKind::kDurable;
   }
 
@@ -367,6 +401,8 @@ class Planner {
         segment_.has_clock |= output.clock.has_value();
         const bool waits = use && (!use->is_event_time || (output.clock && output.clock->idle_micros > 0));
         if (waits) tick_every(timed->takes_updates ? kTimerTickNs : kWindowTickNs);
+        if (output.clock && output.clock->is_revised && !input.ends) tick_every(kTimerTickNs);  // For jumps (T2).
+        if (use && use->is_event_time) from.time.mix();
       }
       from.time.pass_task(prompt);
     }
@@ -376,7 +412,7 @@ class Planner {
   Status refuse_updates(const std::string& updating, const StageSpec& stage) const {
     const std::string message = absl::StrCat("`", updating, "` emits a row for each change, and `", stage.text,
                                              "` would have to retract what it made of the earlier ones");
-    const std::string next = absl::StrCat("put a window before `", updating, "`, or ", final_result_advice());
+    const std::string next = absl::StrCat("put a window before `", updating, "`, or ", final_result_advice(job_));
     return at_stage(job_, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
   }
 
@@ -493,9 +529,9 @@ class Planner {
 
   uint32_t task_count(const StageSpec& stage) const { return stage.parallel != 0 ? stage.parallel : options_.cores; }
 
-  // A task to which no key is hashed would have a clock without a watermark, and hold all windows open.
+  // In revision 0, a task to which no key is hashed would have a clock without a watermark, and hold all windows open.
   uint32_t keyed_task_count(const StageSpec& stage) {
-    if (!has_clock(node())) return task_count(stage);
+    if (job_.revision >= kTimeRevision || !has_clock(node())) return task_count(stage);
     if (stage.parallel == 0 || stage.by_default) return 1;
     if (std::max(stage.parallel, stage.parallel_most) > 1)
       plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
@@ -516,8 +552,8 @@ class Planner {
     if (spec->traits().needs_end && emits_changes()) {
       const char* const live =
           stage.type() == VerbType::kTop ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
-      return make_error(ErrorId::kOptionClash, needs_end(name),
-                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(), live)}});
+      return make_error(ErrorId::kOptionClash, needs_end(job_, name),
+                        {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
     const OperatorTraits traits = spec->traits();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
@@ -525,7 +561,7 @@ class Planner {
     if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
       plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
                                          "` takes each of them as a new row; for a result over the final values, ",
-                                         final_result_advice()));
+                                         final_result_advice(job_)));
     const bool written = stage.parallel != 0 && !stage.by_default;
     const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
     const uint32_t count = single ? 1 : keyed_task_count(stage);
@@ -568,23 +604,6 @@ class Planner {
 
   bool emits_changes() const { return options_.emit_changes || job_.unbounded(); }
 
-  // How to turn the job's unbounded source into one that ends.
-  const char* bounded_input_advice() const {
-    RS_CHECK(job_.unbounded(), "only an unbounded source needs this advice");
-    const SourceSpec& source =
-        job_.source.unbounded() ? job_.source : *std::ranges::find_if(job_.joined, &SourceSpec::unbounded);
-    if (source.scheme == "stream") return "read the stream's current contents with until=end";
-    return source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
-                               : "read the current contents with file: instead of tail:";
-  }
-
-  std::string needs_end(const std::string& name) const {
-    return name + " produces its result only at the end of the input, " +
-           (job_.unbounded() ? "but this source never ends" : "so it cannot emit changes");
-  }
-
-  const char* final_result_advice() const { return job_.unbounded() ? bounded_input_advice() : "omit --emit changes"; }
-
   // All inputs and branches share their epochs, so no program can end one segment and begin another while there are
   // several.
   bool precedes_join() const {
@@ -602,17 +621,31 @@ class Planner {
             ? "pipe the result into the program: rainstorm submit '...' | " + program
             : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
     if (!job_.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
-    return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(), " and ", how);
+    return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(job_), " and ",
+                        how);
+  }
+
+  // Returns true if a program that could be one process runs in batches instead, so that its rows keep their
+  // partitions. Warns if that is needed but could change what the program does.
+  bool separates_partitions(const std::vector<std::string>& argv) {
+    if (!carries_partitions() || (pipeline().senders.size() == 1 && pipeline().senders[0].time.is_one_partition()))
+      return false;
+    const bool reaches_clock = partitions_reach_clock(logical_, node());
+    if (!reaches_clock && !partitions_reach_stream(logical_, node())) return false;
+    if (treats_lines_alone(argv, logical_.input_of(node()).form == Edge::Form::kRecords)) return true;
+    plan_.notes.push_back(mixed_partitions_note(node().stage, reaches_clock, !looks_beyond_a_line(argv)));
+    return false;
   }
 
   Status program(const StageSpec& stage, const std::vector<std::string>& argv, const StandIn* stand_in) {
-    ProgramSpec spec{.argv = argv, .stage = stage.text, .meant = meant_instead(argv)};
+    ProgramSpec spec{
+        .argv = argv, .stage = stage.text, .meant = meant_instead(argv, index_ == 0 && job_.source.is_stdin())};
     if (stand_in != nullptr) spec.env.push_back("LC_ALL=" + stand_in->locale);
     spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (program_traits(argv[0]).is_grep) spec.ok_exits = {0, 1};
     const bool in_batches = options_.state || precedes_join() || follows_tee();
-    if (!in_batches && stage.parallel == 0) {
+    if (!in_batches && stage.parallel == 0 && (spec.spills || !separates_partitions(argv))) {
       planned().kind = "program, one process";
       finish_in_process(segment({rows_for(nullptr)}), &plan_);
       plan_.programs.push_back(spec);
@@ -628,7 +661,7 @@ class Planner {
       std::string command;
       for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
       if (sorts && emits_changes())
-        return make_error(ErrorId::kBeyondLine, needs_end(name), {{"next", final_result_advice()}});
+        return make_error(ErrorId::kBeyondLine, needs_end(job_, name), {{"next", final_result_advice(job_)}});
       return make_error(ErrorId::kBeyondLine,
                         absl::StrCat("`", stage.text, "` depends on more than one line, so it cannot run in batches"),
                         {{"next", sorts ? "omit the task count" : whole_input_advice(command)}});
@@ -683,18 +716,6 @@ class Planner {
     return Ok();
   }
 
-  // The parser can't know which programs there are: a mistyped verb and a bare path come to light at the start.
-  std::string meant_instead(const std::vector<std::string>& argv) const {
-    const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
-    if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
-      return "write join left, in this order";
-    if (const VerbDescriptor* verb = find_verb(argv[0]); verb != nullptr && verb->type == VerbType::kUnion)
-      return "for the verb, begin with a source, as in union csv:FILE or union file:FILE";
-    if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
-    const bool reads_stdin = index_ == 0 && job_.source.is_stdin() && argv.size() == 1;
-    return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
-  }
-
   const JobSpec& job_;
   const std::vector<InputFile>& files_;
   const PlanOptions& options_;
@@ -713,48 +734,9 @@ class Planner {
 };
 }  // namespace
 
-std::vector<std::string> JobPlan::quarantines() const {
-  std::vector<std::string> paths;
-  for (const Graph& segment : segments) {
-    for (const TaskSpec& task : segment.tasks) {
-      if (task.sink && task.sink->refused && !segment.quarantines_only_late_rows) paths.push_back(task.sink->path);
-    }
-  }
-  return paths;
-}
-
-Status check_runs_here(const JobSpec& job) {
-  const auto needs_cluster = [](const char* what) {
-    return make_error(ErrorId::kBadScheme, what, {{"next", "run the same job with rainstorm submit '...'"}});
-  };
-  if (job.sink.on_cluster() && !job.sink.is_external() && job.sink.path.ends_with('/'))
-    return needs_cluster("only a job on a cluster can write to a directory, with one file per task");
-  if (job.sink.is_local_file() && job.sink.path.ends_with('/'))
-    return make_error(ErrorId::kBadSink, "a directory cannot be a sink",
-                      {{"next", "specify a file in it, or use --engine spark, whose executors each write a part"}});
-  for (const StageSpec& stage : job.stages)
-    if (stage.parallel_most > 0)
-      return make_error(ErrorId::kBadParallel, absl::StrCat("`", stage.text, "`: a range of tasks requires a cluster"),
-                        {{"next", absl::StrCat("specify a fixed number, such as ", stage.parallel_most,
-                                               "x, or use rainstorm submit '...'")}});
-  return Ok();
-}
-
 StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options) {
   RS_RETURN_IF_ERROR(check_runs_here(job));
   return Planner(job, files, options).plan();
-}
-
-std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan& plan) {
-  RS_CHECK(plan.outputs.size() == plan.stages.size() + 1, "the source and each stage have an output");
-  const std::string source = job.source.scheme + ":" + (job.source.paths.empty() ? "" : job.source.paths.front().text);
-  std::vector<TappableStage> stages = {{"source", source, plan.outputs[0]}};
-  for (size_t i = 0; i < plan.stages.size(); ++i) {
-    // The planned text of a second input names the files that were uploaded for it.
-    const bool is_typed = job.stages.size() == plan.stages.size() && job.stages[i].has_second_input();
-    stages.push_back({plan.stages[i].id, is_typed ? job.stages[i].text : plan.stages[i].text, plan.outputs[i + 1]});
-  }
-  return stages;
 }
 
 StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,

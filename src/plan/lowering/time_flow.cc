@@ -6,20 +6,24 @@
 
 namespace rs {
 namespace {
-constexpr int64_t kDefaultDelayMicros = 5'000'000, kDefaultIdleMicros = 60'000'000;
-
 std::string span_text(int64_t micros) {
   char text[64];
   return {text, rows::print_duration(micros, text)};
 }
 }  // namespace
 
+TimeFlow::TimeFlow(const SourceSpec& source, size_t files, uint32_t revision)
+    : is_revised_(revision >= kTimeRevision), piped_(source.is_stdin()), ends_(!source.unbounded()) {
+  const bool has_one_name = source.paths.size() == 1 && !source.paths[0].glob && !source.paths[0].text.ends_with('/');
+  is_one_partition_ = piped_ || (source.connector().names_logs && (ends_ ? files <= 1 : has_one_name));
+}
+
 bool TimeFlow::needs_clock(bool ends, const Edge& rows, const std::optional<TimeUse>& use) {
   return use && use->is_event_time && !use->lag_micros && (!ends || (rows.ends && use->options.delay_micros));
 }
 
 void TimeFlow::pass_program() {
-  in_source_ = after_program_ = prompt_ = true;
+  in_source_ = after_program_ = prompt_ = is_one_partition_ = true;
   has_clock_ = false;
 }
 
@@ -31,6 +35,7 @@ void TimeFlow::pass_task(bool prompt) {
 std::string TimeFlow::describe(const ClockSpec& clock) const {
   const std::string rule = absl::StrCat("delay ", span_text(clock.delay_micros),
                                         clock.idle_micros == 0 ? "" : ", idle after " + span_text(clock.idle_micros));
+  if (!in_source_ && is_revised_) return "watermark of each partition, kept by a clock task, " + rule;
   if (!in_source_)
     return "watermark of each task of the previous stage, " + rule +
            "; which rows are late depends on the borders of epochs";
@@ -40,15 +45,19 @@ std::string TimeFlow::describe(const ClockSpec& clock) const {
 std::string TimeFlow::enter_timed_stage(const Edge& rows, const std::optional<TimeUse>& use, OutputSpec* output) {
   std::string note = use ? "follows the time at which rows are read" : "";
   output->ends_with_job = !prompt_;
-  if (use && use->is_event_time && use->lag_micros) {
+  if (use && use->is_event_time && use->lag_micros == kWithinWindow) {
+    output->awaits_open_windows = true;
+    note = "watermark of the previous stage, up to its earliest open window; no row is late here";
+  } else if (use && use->is_event_time && use->lag_micros) {
     RS_CHECK(!in_source_ && *use->lag_micros >= 0, "a lag comes from an earlier timed stage");
     output->hold_back_micros = *use->lag_micros;
     note = "watermark of the previous stage" + (*use->lag_micros == 0 ? "" : " less " + span_text(*use->lag_micros)) +
            "; no row is late here";
   } else if (use && needs_clock(ends_, rows, use)) {
-    const int64_t idle_micros = !ends_ || piped_ ? kDefaultIdleMicros : 0;
-    output->clock = ClockSpec{.delay_micros = use->options.delay_micros.value_or(kDefaultDelayMicros),
-                              .idle_micros = use->options.idle_micros.value_or(idle_micros)};
+    const int64_t idle_micros = !ends_ || piped_ ? kDefaultClock.idle_micros : 0;
+    output->clock = ClockSpec{.delay_micros = use->options.delay_micros.value_or(kDefaultClock.delay_micros),
+                              .idle_micros = use->options.idle_micros.value_or(idle_micros),
+                              .is_revised = is_revised_};
     has_clock_ = true;
     note = describe(*output->clock);
   } else if (use && use->is_event_time) {
@@ -63,6 +72,7 @@ std::string TimeFlow::enter_timed_stage(const Edge& rows, const std::optional<Ti
 }
 
 void TimeFlow::merge(const TimeFlow& other) {
+  is_one_partition_ = false;
   in_source_ &= other.in_source_;
   piped_ |= other.piped_;
   ends_ &= other.ends_;

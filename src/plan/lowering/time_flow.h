@@ -9,9 +9,20 @@
 #include "plan/job.h"
 
 namespace rs {
+constexpr ClockSpec kDefaultClock = {.delay_micros = 5'000'000, .idle_micros = 60'000'000};
+
 class TimeFlow {
  public:
-  explicit TimeFlow(const SourceSpec& source) : piped_(source.is_stdin()), ends_(!source.unbounded()) {}
+  TimeFlow(const SourceSpec& source, size_t files, uint32_t revision);
+
+  // True if the rows are those of a single partition, in its order.
+  bool is_one_partition() const { return is_one_partition_; }
+  void mix() { is_one_partition_ = false; }
+  // True if the next timed stage needs a clock, and the rows have left the source tasks.
+  bool needs_clock_task(const Edge& rows, const std::optional<TimeUse>& use) const {
+    return is_revised_ && !in_source_ && needs_clock(ends_, rows, use);
+  }
+  OutputSpec output_to_clock_task() const { return {.ends_with_job = !prompt_}; }
 
   // True if the stage that gets these rows learns of their end.
   bool ends_before_job() const { return ends_ && prompt_; }
@@ -30,7 +41,7 @@ class TimeFlow {
  private:
   std::string describe(const ClockSpec& clock) const;
 
-  bool piped_, ends_;
+  bool is_revised_, piped_, ends_, is_one_partition_;
   bool in_source_ = true, after_program_ = false;
   bool prompt_ = true;      // No row follows the end of the input, or the last timed stage's end of time.
   bool has_clock_ = false;  // The watermark takes other values than kNoWatermark and kEndOfTime.

@@ -14,15 +14,16 @@
 
 namespace rs {
 namespace {
-StatusOr<JobPlan> plan_with_time(const std::string& line, size_t files = 4) {
+StatusOr<JobPlan> plan_with_time(const std::string& line, size_t files = 4, uint32_t revision = kCurrentRevision) {
   RS_ASSIGN_OR_RETURN(job, parse_job(line + " > file:out"));
+  job.revision = revision;
   return plan_job(job, std::vector<InputFile>(files, {.path = "/in"}),
                   {.cores = 3, .state = true, .late_rows = "/late"});
 }
 
 // For each output that carries rows: its sender, and the rule for its watermark.
-std::string watermarks_of(const std::string& line) {
-  const StatusOr<JobPlan> plan = plan_with_time(line);
+std::string watermarks_of(const std::string& line, uint32_t revision = kCurrentRevision) {
+  const StatusOr<JobPlan> plan = plan_with_time(line, 4, revision);
   if (!plan.ok()) return report_of(plan.status()).message;
   RS_CHECK(is_sound(plan->segments[0]), "the plan can run");
   std::string text;
@@ -32,6 +33,8 @@ std::string watermarks_of(const std::string& line) {
       absl::StrAppend(&text, text.empty() ? "" : ", ", task.name.substr(0, task.name.size() - 2));
       if (output.clock) absl::StrAppend(&text, " clock ", output.clock->delay_micros / 1'000'000);
       if (output.hold_back_micros > 0) absl::StrAppend(&text, " less ", output.hold_back_micros / 1'000'000);
+      if (output.awaits_open_windows) absl::StrAppend(&text, " awaits");
+      if (output.carries_partitions) absl::StrAppend(&text, " carries");
       if (output.ends_with_job) absl::StrAppend(&text, " to the end");
     }
   }
@@ -51,14 +54,25 @@ TEST(TimePlan, OnlyLiveInputOrADelayGivesAClock) {
   EXPECT_FALSE(plan_with_time("tail:a | parse json | by k | count")->segments[0].has_watermarks);
 }
 
-TEST(TimePlan, ALaterStageHoldsTheWatermarkBackOrKeepsAClock) {
+TEST(TimePlan, InRevision0ALaterStageHoldsTheWatermarkBackOrKeepsAClock) {
   const std::string minutes = "tail:a | parse json | window 1m on t | by k | count | ";
-  EXPECT_EQ(watermarks_of(minutes + "window 1h on window_start | sum count"), "source clock 5, count less 60, sum");
-  EXPECT_EQ(watermarks_of(minutes + "grep a | set s = window_start | top 1 count | window 1h on s | count"),
+  EXPECT_EQ(watermarks_of(minutes + "window 1h on window_start | sum count", 0), "source clock 5, count less 60, sum");
+  EXPECT_EQ(watermarks_of(minutes + "grep a | set s = window_start | top 1 count | window 1h on s | count", 0),
             "source clock 5, count, top less 60, count");
-  EXPECT_EQ(watermarks_of(minutes + "window 1h on (window_start + 1s) | count"),
+  EXPECT_EQ(watermarks_of(minutes + "window 1h on (window_start + 1s) | count", 0),
             "source clock 5, count clock 5, count");
-  EXPECT_EQ(watermarks_of("tail:a | ./p | parse json | window 1m on t | count"), "source, p clock 5, count");
+  EXPECT_EQ(watermarks_of("tail:a | ./p | parse json | window 1m on t | count", 0), "source, p clock 5, count");
+}
+
+TEST(TimePlan, ALaterStageAwaitsOpenWindowsOrGetsAClockTask) {
+  const std::string minutes = "tail:a | parse json | window 1m on t | by k | count | ";
+  EXPECT_EQ(watermarks_of(minutes + "window 1h on window_start | sum count"), "source clock 5, count awaits, sum");
+  EXPECT_EQ(watermarks_of(minutes + "grep a | set s = window_start | top 1 count | window 1h on s | count"),
+            "source clock 5, count awaits, top awaits, count");
+  EXPECT_EQ(watermarks_of(minutes + "window 1h on (window_start + 1s) | count"),
+            "source clock 5, count carries, clock clock 5, count");
+  EXPECT_EQ(watermarks_of("tail:a | ./p | parse json | window 1m on t | count"),
+            "source carries, p carries, clock clock 5, count");
 }
 
 TEST(TimePlan, AResultAtTheEndOfTheJobHoldsTimeBack) {

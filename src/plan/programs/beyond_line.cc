@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "re2/re2.h"
 
 namespace rs {
 namespace {
@@ -229,6 +230,17 @@ bool grep_looks(const Argv& argv) {
   }
   return false;
 }
+
+// True if a variable or a file might carry something from one line to the next. Only fields may be assigned.
+bool awk_may_keep_state(const std::string& program) {
+  static const RE2 kFieldAssignment(R"(\$ \w+ ([-+*/] )?=| O?FS =|[=!<>] =)");
+  static const RE2 kState(
+      R"(=|\+ \+|- -|\[| (exit|nextfile|rand|split|match|system) | printf? [^;}]*[>|]|sub \( ([^,]*,){2} [^$])");
+  std::string words = awk_words(program);
+  RE2::GlobalReplace(&words, "= =", "<");
+  RE2::GlobalReplace(&words, kFieldAssignment, "");
+  return RE2::PartialMatch(words, kState);
+}
 }  // namespace
 
 Argv without_wrappers(const Argv& argv) {
@@ -241,6 +253,24 @@ Argv without_wrappers(const Argv& argv) {
     return word.starts_with('-') || word.find('=') != word.npos || number;
   });
   return command == argv.end() ? argv : without_wrappers(Argv(command, argv.end()));
+}
+
+bool treats_lines_alone(const Argv& argv, bool gets_records) {
+  if (looks_beyond_a_line(argv)) return false;
+  const std::string& name = argv[0];
+  const auto any_argument = [&](const char* pattern) {
+    return std::any_of(argv.begin() + 1, argv.end(),
+                       [&](const auto& word) { return RE2::PartialMatch(word, pattern); });
+  };
+  if (name == "cat" || name == "rev") return argv.size() == 1;
+  if (name == "sed") return !any_argument(R"(^-\w*f|^--(f|e)|(^|[;{/\s])[gipI\d]*[wWR] )");
+  if (name == "jq") return gets_records && !any_argument(R"(^-\w*[fej]|^--(from|exit|join)|(^|[^.\w])(input|halt))");
+  if (name != "awk" && name != "mawk" && name != "gawk")
+    return name == "cut" || name == "tr" || name == "grep" || name == "egrep" || name == "fgrep";
+  size_t program = 1;
+  while (program < argv.size() && (argv[program].starts_with("-F") || argv[program].starts_with("-v")))
+    program += argv[program].size() == 2 ? 2 : 1;
+  return program + 1 == argv.size() && !any_argument(R"(^-[^Fv]|RS=)") && !awk_may_keep_state(argv.back());
 }
 
 bool looks_beyond_a_line(const Argv& command) {

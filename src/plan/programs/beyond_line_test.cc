@@ -97,5 +97,27 @@ TEST(BeyondLine, BehindWordsThatSayHowAProgramRuns) {
                            "bash -c 'echo sort'"})
     EXPECT_FALSE(looks(line)) << line;
 }
+
+TEST(BeyondLine, OnlyToolsWithoutStateAreKnownToTreatLinesAlone) {
+  using Words = std::vector<std::string>;
+  for (const Words& argv : {Words{"sed", "s/a/b/g"},
+                            {"cat"},
+                            {"jq", "-c", ".input"},
+                            {"awk", "-F", ",", "$2 == 1 && $3 >= 2"},
+                            {"awk", "{ $1 = 0; gsub(/a/, \"b\"); print $1, $2 }"}})
+    EXPECT_TRUE(treats_lines_alone(argv, true)) << argv.back();
+  for (const Words& argv : {Words{"sed", "s/a/b/w log"},
+                            {"sed", "-f", "x"},
+                            {"sed", "1d"},
+                            {"./x.py"},
+                            {"jq", "[., input]"},
+                            {"awk", "{ x = x + 1; print x }", "-"},
+                            {"awk", "{ print s += $1 }"},
+                            {"awk", "n++"},
+                            {"awk", "{ print > $1 }"},
+                            {"awk", "$1 != last { print; last = $1 }"}})
+    EXPECT_FALSE(treats_lines_alone(argv, true)) << argv.back();
+  EXPECT_FALSE(treats_lines_alone({"jq", "-c", "."}, false)) << "a value may span lines";
+}
 }  // namespace
 }  // namespace rs

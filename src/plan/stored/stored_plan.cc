@@ -29,6 +29,8 @@ template <class Copier>
 void copy_fields(Copier& copier, ClockSpec& clock, stored::Clock& message) {
   RS_COPY_VALUE(clock.delay_micros, delay_micros);
   RS_COPY_VALUE(clock.idle_micros, idle_micros);
+  RS_COPY_VALUE(clock.is_revised, is_revised);
+  RS_COPY_VALUE(clock.meets_other_clock, meets_other_clock);
 }
 
 template <class Copier>
@@ -43,6 +45,9 @@ void copy_fields(Copier& copier, OutputSpec& output, stored::Output& message) {
   RS_COPY_VALUE(output.input, input);
   RS_COPY_VALUE(output.fork, fork);
   RS_COPY_VALUE(output.clock_set, clock_set);
+  RS_COPY_VALUE(output.awaits_open_windows, awaits_open_windows);
+  RS_COPY_VALUE(output.carries_partitions, carries_partitions);
+  RS_COPY_OPTIONAL(output.later_clock, later_clock);
 }
 
 template <class Copier>

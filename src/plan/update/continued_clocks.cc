@@ -7,17 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "engine/time/time_paths.h"
 #include "operators/verb.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs {
 namespace {
-// An output of all tasks of a group.
-struct GroupOutput {
-  TaskId first;
-  size_t index = 0;
-};
-
 // Returns the outputs with clocks that feed each group, by the group's first task.
 std::map<TaskId, std::vector<GroupOutput>> clocked_outputs(const Graph& graph) {
   std::map<TaskId, std::vector<GroupOutput>> found;
@@ -48,6 +43,29 @@ void assign_set(GroupOutput output, uint64_t set, Graph* graph) {
     graph->tasks[id].outputs[output.index].clock_set = set;
 }
 }  // namespace
+
+void match_clock_tasks(const Graph& before, const Graph& after, std::vector<std::optional<uint32_t>>* origins) {
+  // Returns the clock tasks by the group that they feed, and by whether that is the right input of a join.
+  const auto clock_tasks = [](const Graph& graph) {
+    std::map<std::pair<uint32_t, bool>, uint32_t> found;
+    const std::vector<TaskId> starts = group_starts(graph);
+    for (uint32_t group = 0; group < starts.size(); ++group) {
+      const TaskSpec& task = graph.tasks[starts[group].value];
+      for (size_t in = 0; in < task.in.size() && !task.sink; ++in) {
+        const TaskId from = graph.channels[task.in[in].value].from;
+        if (is_clock_task(graph.tasks[from.value]))
+          found[{group, in >= task.right_from}] =
+              static_cast<uint32_t>(std::ranges::find(starts, from) - starts.begin());
+      }
+    }
+    return found;
+  };
+  const auto old_tasks = clock_tasks(before);
+  for (const auto& [fed, group] : clock_tasks(after)) {
+    const auto old = old_tasks.find({origins->at(fed.first).value_or(UINT32_MAX), fed.second});
+    if (old != old_tasks.end()) origins->at(group) = old->second;
+  }
+}
 
 bool keeps_time_senders(const Graph& before, const Graph& after, const std::vector<std::optional<uint32_t>>& origins,
                         uint32_t group) {

@@ -7,6 +7,9 @@
 #include "engine/graph.h"
 
 namespace rs {
+// Lets each clock task continue the one that fed the same stage. `origins` has the former group of each other group.
+void match_clock_tasks(const Graph& before, const Graph& after, std::vector<std::optional<uint32_t>>* origins);
+
 // True unless this group of `after` continues one whose watermark came from other stages. The watermark of another
 // stage may be lower, so that rows would reach windows which have closed. `origins` is JobChange::groups.
 bool keeps_time_senders(const Graph& before, const Graph& after, const std::vector<std::optional<uint32_t>>& origins,

@@ -466,6 +466,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
     if (match && (new_stages[j].stateful || new_stages[j].has_clock()) && !broken(Variant::kUpdateForgetsState))
       change.groups[new_stages[j].group] = old_stages[*match].group;
   }
+  match_clock_tasks(before.graph, after.graph, &change.groups);
   for (const Stage& stage : new_stages)
     if (stage.stateful && !keeps_time_senders(before.graph, after.graph, change.groups, stage.group))
       return update_refused(stage.text +

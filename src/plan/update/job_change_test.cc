@@ -15,9 +15,11 @@ struct Planned {
   ComparedJob version() const { return {identity, graph}; }
 };
 
-Planned planned(const std::string& stages, PlanOptions options = {}, const std::string& sink = "file:out") {
+Planned planned(const std::string& stages, PlanOptions options = {}, const std::string& sink = "file:out",
+                uint32_t revision = kCurrentRevision) {
   StatusOr<JobSpec> job = parse_job("file:in | " + stages + " > " + sink);
   RS_CHECK(job.ok(), "the test's job parses");
+  job->revision = revision;
   fix_parallelism(nullptr, 2, &*job);
   options.state = true;
   options.sources = 2;
@@ -25,6 +27,8 @@ Planned planned(const std::string& stages, PlanOptions options = {}, const std::
   RS_CHECK(plan.ok() && plan->segments.size() == 1, "the test's job can be planned");
   return {identity_of(*job, "/"), std::move(plan->segments[0])};
 }
+
+Planned in_revision_0(const std::string& stages) { return planned(stages, {}, "file:out", 0); }
 
 // The changes, or the reason for the refusal.
 std::string outcome(const Planned& before, const Planned& after) {
@@ -63,7 +67,10 @@ TEST(JobChange, TheStageWithTheClockIsContinued) {
   const std::string rest = " | parse json | window 1m on t delay=1s | count";
   const Planned before = planned("./old" + rest), after = planned("./new" + rest);
   EXPECT_EQ(outcome(before, after), "replace `./old` with `./new`");
-  EXPECT_EQ(compare_jobs(before.version(), after.version())->groups[1], 1U);
+  EXPECT_EQ(compare_jobs(before.version(), after.version())->groups[2], 2U);
+  EXPECT_EQ(compare_jobs(before.version(), planned("./new | ./more" + rest).version())->groups[3], 2U);
+  EXPECT_EQ(compare_jobs(in_revision_0("./old" + rest).version(), in_revision_0("./new" + rest).version())->groups[1],
+            1U);
   EXPECT_TRUE(outcome("./old" + rest, "identity" + rest).starts_with("refused: "));
 }
 
@@ -90,7 +97,10 @@ TEST(JobChange, AStageWithStateKeepsItsInputs) {
   EXPECT_EQ(change(twice + " | " + window, window), refusal);
   EXPECT_TRUE(change("tee (top 3 t > file:w) | " + second, "union (file:b | parse json | tee (top 3 t > file:w))")
                   .ends_with("reach it cannot change"));
-  EXPECT_EQ(change("dedup a | " + branch + " | dedup b", "dedup a | dedup b | " + branch).substr(0, 9), "refused: ");
+  const std::string between = "parse json | dedup a | " + branch + " | dedup b",
+                    last = "parse json | dedup a | dedup b | " + branch;
+  EXPECT_EQ(outcome(in_revision_0(between), in_revision_0(last)).substr(0, 9), "refused: ");
+  EXPECT_EQ(outcome(between, last), "move a branch") << "its clock task moves with it";
   EXPECT_EQ(change(branch + " | where a > 1", "where a > 1 | " + branch), "move a branch");
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "engine/time/time_paths.h"
 #include "operators/join/join.h"
 #include "operators/registry.h"
 #include "operators/table/event_time.h"
@@ -16,6 +17,7 @@ namespace {
 struct WatermarkOrigin {
   bool has_clock = false, in_source = false;
   int64_t hold_back_micros = 0;
+  bool awaits_open_windows = false;
   auto operator<=>(const WatermarkOrigin&) const = default;
 };
 
@@ -25,7 +27,10 @@ WatermarkOrigin origin_of(const Graph& graph, ChannelId channel) {
       sender.outputs, [&](const OutputSpec& each) { return std::ranges::count(each.channels, channel) > 0; });
   RS_CHECK(output != sender.outputs.end(), "a channel belongs to an output of its sender");
   const bool has_clock = output->clock.has_value();
-  return {has_clock, has_clock && sender.kind == TaskKind::kSource, output->hold_back_micros};
+  const bool uses_watermark =
+      timing_of(graph.tasks[graph.channels[channel.value].to.value]).kind == ResultTiming::Kind::kEventTime;
+  return {has_clock, has_clock && sender.kind == TaskKind::kSource, output->hold_back_micros,
+          uses_watermark && output->awaits_open_windows};
 }
 
 // The rules of a time zone may have been updated. Windows are numbered by wall time, so their state stays valid.

@@ -105,9 +105,7 @@ void EventTimeStep::end_record() {
   const int64_t time = std::exchange(record_time_, kNoWatermark);
   if (time == kNoWatermark) return;
   RS_CHECK(clock_ != nullptr, "a record is opened with its clock");
-  const int64_t both = broken(Variant::kOneRowMovesClock) ? time : std::min(time, clock_->previous);
-  clock_->reached = std::max(clock_->reached, both);
-  clock_->previous = time;
+  clock_->add_record(time);
 }
 
 std::vector<uint32_t> EventTimeStep::end_batch() {

@@ -30,12 +30,15 @@ class TimedJobBuilder {
       : workload_(workload),
         world_(*world),
         random_(world->seed, "timed job"),
-        live_(workload.input == "logs" || workload.input == "live_topic") {}
+        live_(workload.input == "logs" || workload.input == "live_topic"),
+        ordered_(workload.knob("ordered").high > 0) {}
 
   Job build() {
     const std::string name = random_.pick(workload_.queries);
     const uint64_t partitions = workload_.knob("files").high;
-    const TimedQuery query = draw_timed_query(name, partitions, knob("rows"), live_, &random_);
+    TimedQuery query = draw_timed_query(name, partitions, knob("rows"), live_, &random_);
+    if (ordered_) put_in_order(&query, !live_, &random_);
+    if (query.inputs.size() == 1) query.first_stages = first_stages();
     std::vector<std::string> sources;
     std::vector<ResolvedInput> inputs;
     for (size_t input = 0; input < query.inputs.size(); ++input) {
@@ -61,15 +64,43 @@ class TimedJobBuilder {
   uint64_t knob(const std::string& name) { return workload_.knob(name).draw(&random_); }
   static std::string folder_of(size_t input) { return absl::StrCat("/in/", input); }
 
+  // With several tasks `dedup` loses the order within an epoch, so fewer rows are late than the reference expects.
+  std::string first_stages() const {
+    io::SimRandom random(world_.seed, "first stages");
+    std::string stages;
+    for (uint64_t left = workload_.knob("first_stages").draw(&random); left > 0; --left) {
+      const uint64_t tasks = random.between(1, 3);
+      stages += random.coin() ? absl::StrCat(tasks, "x cat | ") : absl::StrCat(ordered_ ? tasks : 1, "x dedup | ");
+    }
+    return stages;
+  }
+
+  // Each half of a log is written in a few pieces. Between the halves all logs pause until their windows have closed.
+  void write_with_pause(const std::string& path, const TimedPartition& rows) {
+    constexpr int64_t kResumeMs = 900, kMostGapMs = 30;
+    const size_t half = rows.size() / 2;
+    int64_t at_ms = 0;
+    for (size_t begin = 0, end = 0; begin < rows.size(); begin = end) {
+      end = std::min<size_t>(begin + random_.between(3, 10), begin < half ? half : rows.size());
+      at_ms = (begin == half ? kResumeMs : at_ms) + static_cast<int64_t>(random_.between(1, kMostGapMs));
+      const auto piece = std::span(rows).subspan(begin, end - begin);
+      world_.scheduler.post(at_ms * kMillisecond,
+                            [disk = &world_.disk, path, text = text_of_partition({piece.begin(), piece.end()})] {
+                              disk->append(path, text);
+                            });
+    }
+  }
+
   // A followed log has only some of its rows at first, and all but the first may appear later.
   std::vector<InputFile> put_partitions(const std::string& folder, const std::vector<TimedPartition>& partitions) {
     io::SimProcess setup = world_.boot();
     std::vector<InputFile> files;
     for (size_t number = 0; number < partitions.size(); ++number) {
       const std::string path = absl::StrCat(folder, "/", number, ".log"), text = text_of_partition(partitions[number]);
-      const bool later = live_ && number > 0 && random_.coin();
-      const size_t there = !live_ ? text.size() : later ? 0 : random_.below(text.size() / 2);
-      if (live_) job_.logs.push_back({path, text.substr(there)});
+      const bool later = live_ && !ordered_ && number > 0 && random_.coin();
+      const size_t there = !live_ ? text.size() : later || ordered_ ? 0 : random_.below(text.size() / 2);
+      if (live_ && ordered_) write_with_pause(path, partitions[number]);
+      if (live_ && !ordered_) job_.logs.push_back({path, text.substr(there)});
       if (later) continue;
       world_.disk.put(path, text.substr(0, there));
       files.push_back({path, *setup.directory->stat(path)});
@@ -108,13 +139,13 @@ class TimedJobBuilder {
   }
 
   void add_outputs(const TimedQuery& query) {
-    const std::set<int64_t> late = query.late_ids();
+    const std::set<int64_t> late = ordered_ ? std::set<int64_t>() : query.late_ids();
     for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) {
       const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[task].sink;
       if (!sink) continue;
       Output output{TaskId(task), sink->mode, sink->path, sink->refused ? query.late_rows(late) : query.result(late)};
       // Which further rows idleness makes late depends on the schedule. The quarantine says which they were.
-      if (live_ && query.has_delay) {
+      if (live_ && query.has_delay && !ordered_) {
         output.expected_now = [query, late, refused = sink->refused](const io::SimDisk& disk) {
           std::set<int64_t> ids = ids_in_quarantine(disk.exists(kLateRowsPath) ? disk.contents(kLateRowsPath) : "");
           ids.insert(late.begin(), late.end());
@@ -129,7 +160,7 @@ class TimedJobBuilder {
   const Workload& workload_;
   io::SimWorld& world_;
   io::SimRandom random_;
-  const bool live_;
+  const bool live_, ordered_;
   Job job_;
 };
 }  // namespace

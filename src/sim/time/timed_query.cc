@@ -51,15 +51,26 @@ TimedRows by_key_and_time(TimedRows rows) {
   return rows;
 }
 
-ResultLines session_lines(const TimedRows& rows) {
+std::vector<TimedRows> sessions_of(const TimedRows& rows) {
   std::vector<TimedRows> sessions;
   for (const TimedRow& row : by_key_and_time(rows)) {
     const TimedRow* last = sessions.empty() ? nullptr : &sessions.back().back();
     if (last == nullptr || last->key != row.key || row.time >= last->time + kGap) sessions.emplace_back();
     sessions.back().push_back(row);
   }
+  return sessions;
+}
+
+ResultLines session_start_lines(const TimedRows& rows) {
+  TimedRows sums;
+  for (const TimedRows& own : sessions_of(rows)) sums.push_back({own.front().key, own.front().time, sum_of_ids(own)});
+  return window_lines(sums, kHop, kHop);
+}
+
+ResultLines session_lines(const TimedRows& rows) {
   ResultLines lines;
-  for (const TimedRows& own : sessions) lines.push_back(window_line(own.front().time, own.back().time + kGap, own));
+  for (const TimedRows& own : sessions_of(rows))
+    lines.push_back(window_line(own.front().time, own.back().time + kGap, own));
   return lines;
 }
 
@@ -149,6 +160,14 @@ const std::map<std::string, QueryForm>& query_forms() {
        {"window 12ms every 4ms on t DELAY | by k | TASKS stats id=sum(id) | window 12ms on window_start | SUMS | "
         "WINDOWS",
         kHop, of_one_input<stacked_lines>}},
+      {"session_starts",
+       {"window session 5ms on t DELAY | by k | TASKS stats id=sum(id) | window 4ms on window_start | SUMS | WINDOWS",
+        1, of_one_input<session_start_lines>}},
+      {"session_program",
+       {"window session 5ms on t DELAY | by k | TASKS stats id=sum(id) | set t = epoch_ms(window_start) | select k, t, "
+        "id | "
+        "TASKS cat | parse tsv k,t,id | window 4ms on t DELAY | SUMS | WINDOWS",
+        1, of_one_input<session_start_lines>}},
       {"top", {"window 12ms every 4ms on t DELAY | SUMS | top 1 s ties | WINDOWS", kHop, of_one_input<top_lines>}},
       {"dedup", {"TASKS dedup k within 5ms of t DELAY | select id", 1, of_one_input<dedup_lines>}},
       {"totals", {"by t | TASKS stats n=count(), s=sum(id)", 1, of_one_input<total_lines>}},
@@ -190,7 +209,7 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
        {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
        {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
        {" DELAY", has_delay ? " delay=3ms" : ""}});
-  return absl::StrCat(sources[0], " | parse csv k,t,id | ",
+  return absl::StrCat(sources[0], " | ", first_stages, "parse csv k,t,id | ",
                       absl::StrReplaceAll(stages, {{"TASKS", absl::StrCat(tasks, "x")}}));
 }
 
@@ -261,6 +280,23 @@ TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64
   first.insert(first.begin() + static_cast<ptrdiff_t>(random->below(first.size())), from_wrong_clock);
   RS_CHECK(disorder > kDelay || query.late_ids().empty(), "no row within the delay is late");
   return query;
+}
+
+void put_in_order(TimedQuery* query, bool fast_clock, io::SimRandom* random) {
+  constexpr int64_t kLongestStart = 60, kHalfSpan = 150, kFastClock = 1'800'000;
+  for (std::vector<TimedPartition>& input : query->inputs) {
+    for (TimedPartition& rows : input) {
+      const int64_t start = kFirstTime + static_cast<int64_t>(random->below(kLongestStart)),
+                    half = std::ssize(rows) / 2;
+      RS_CHECK(kLongestStart + 2 * half + 3 * kSize < kHalfSpan, "all windows of the first half end before the second");
+      for (int64_t i = 0; TimedRow & row : rows) {
+        row.time =
+            start + (i < half ? 2 * i : kHalfSpan + 2 * (i - half)) - static_cast<int64_t>(random->between(0, kDelay));
+        if (fast_clock && half >= 2 && i >= half && i < half + 4) row.time += kFastClock;
+        ++i;
+      }
+    }
+  }
 }
 
 std::set<int64_t> ids_in_quarantine(const std::string& content) {

@@ -22,6 +22,7 @@ struct TimedQuery {
   std::string name;                                 // One of timed_query_names().
   std::vector<std::vector<TimedPartition>> inputs;  // One, or two for a join.
   bool has_delay = true;                            // Without it, no row of finite input is late.
+  std::string first_stages = {};                    // They pass all rows of the first input. Each ends with " | ".
 
   // The job without its sink. `sources` has one for each input. `tasks` run each stage that has state.
   std::string text(const std::vector<std::string>& sources, uint64_t tasks) const;
@@ -36,6 +37,9 @@ const std::vector<std::string>& timed_query_names();
 // Each input has up to `partitions` of up to `rows` rows. On live input the query always has a delay.
 TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64_t rows, bool live,
                             io::SimRandom* random);
+// Gives the rows new times, so that each partition is in order within the delay and far from the others. Its second
+// half is later than all windows of all first halves. With `fast_clock`, a few rows are half an hour ahead.
+void put_in_order(TimedQuery* query, bool fast_clock, io::SimRandom* random);
 std::string text_of_partition(const TimedPartition& partition);
 std::set<int64_t> ids_in_quarantine(const std::string& content);
 }  // namespace rs::sim

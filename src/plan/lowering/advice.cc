@@ -1,0 +1,37 @@
+#include "plan/lowering/advice.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "operators/registry.h"
+
+namespace rs {
+const char* bounded_input_advice(const JobSpec& job) {
+  RS_CHECK(job.unbounded(), "only an unbounded source needs this advice");
+  const SourceSpec& source =
+      job.source.unbounded() ? job.source : *std::ranges::find_if(job.joined, &SourceSpec::unbounded);
+  if (source.scheme == "stream") return "read the stream's current contents with until=end";
+  return source.on_cluster() ? "read the current contents with hydfs: instead of tail:hydfs:"
+                             : "read the current contents with file: instead of tail:";
+}
+
+std::string needs_end(const JobSpec& job, const std::string& verb) {
+  return verb + " produces its result only at the end of the input, " +
+         (job.unbounded() ? "but this source never ends" : "so it cannot emit changes");
+}
+
+const char* final_result_advice(const JobSpec& job) {
+  return job.unbounded() ? bounded_input_advice(job) : "omit --emit changes";
+}
+
+std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin) {
+  const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
+  if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
+    return "write join left, in this order";
+  if (const VerbDescriptor* verb = find_verb(argv[0]); verb != nullptr && verb->type == VerbType::kUnion)
+    return "for the verb, begin with a source, as in union csv:FILE or union file:FILE";
+  if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";
+  const bool reads_stdin = follows_stdin && argv.size() == 1;
+  return reads_stdin ? "if it is a file to read, use file:" + argv[0] + " as the source" : "";
+}
+}  // namespace rs

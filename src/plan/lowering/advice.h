@@ -1,0 +1,15 @@
+// What the planner tells the user when a stage cannot run as it is written.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "plan/job.h"
+
+namespace rs {
+const char* bounded_input_advice(const JobSpec& job);  // How to turn its unbounded source into one that ends.
+const char* final_result_advice(const JobSpec& job);   // How to get final values instead of changes.
+std::string needs_end(const JobSpec& job, const std::string& verb);
+// What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,
+// so a mistyped verb or a bare path is noticed only at the start.
+std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin);
+}  // namespace rs

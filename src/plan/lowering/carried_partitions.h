@@ -1,0 +1,23 @@
+// Plans how partitions and watermarks pass through the tasks of a job, and warns where rows could be late although each
+// partition is in order (docs/design.md, T5 and T7). All of it applies from kTimeRevision on.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "engine/graph.h"
+#include "plan/job.h"
+#include "plan/logical_plan.h"
+
+namespace rs {
+// True if the rows of this node keep their partitions up to a stage that has a clock, or up to a stream.
+bool partitions_reach_clock(const LogicalPlan& plan, const LogicalNode& node);
+bool partitions_reach_stream(const LogicalPlan& plan, const LogicalNode& node);
+// True if one task has to read each partition in order to tell them apart, or to know which of them are idle.
+bool lists_partitions(const SourceBinding& source);
+
+// The warning for a program that gets several partitions in one process.
+std::string mixed_partitions_note(const StageSpec& program, bool is_before_clock, bool can_run_in_batches);
+
+// Marks the outputs of a complete graph that carry partitions or await open windows. Returns the warnings.
+std::vector<std::string> carry_partitions(Graph* graph);
+}  // namespace rs
