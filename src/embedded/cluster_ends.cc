@@ -4,7 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/time.h"
+#include "connectors/stream/shipper.h"
 #include "embedded/cluster_queue.h"
 #include "engine/time/time_paths.h"
 #include "io/real/host.h"
@@ -115,12 +117,17 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
   for (const TaskSpec& task : graph.tasks)
     writers.push_back(writer_of_run(record.job_id, task.sink ? task.sink->branch_id : 0));
   std::string label = options_.state ? io::host_name() + "/" + options_.state_name : io::host_name();
-  // A stream keeps one watermark for each label.
+  // A stream keeps one watermark and one report for each label. A run without results that reads the same source again
+  // continues the same partitions.
   const auto has_results = [&graph](const TaskSpec& task) {
     return task.sink && partition_paths(graph, task).has_results;
   };
-  if (!options_.state && std::ranges::any_of(graph.tasks, has_results))
+  if (!options_.state && std::ranges::any_of(graph.tasks, has_results)) {
     label += "/" + std::to_string(record.job_id % 1'000'000);
+  } else if (const auto& paths = options_.job.source_of(0).paths;
+             !options_.state && !paths.empty() && reports_to_streams(graph, {.sequential = true})) {
+    label += "/" + std::to_string(hash64(paths.front().text) % 1'000'000);
+  }
   return {.storage = storage,
           .writer_of = [writers](TaskId task) { return writers.at(task.value); },
           .label = std::move(label),

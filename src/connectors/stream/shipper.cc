@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "connectors/registry.h"
+#include "connectors/stream/stream_partitions.h"
 
 namespace rs {
 namespace {
@@ -132,11 +133,12 @@ class ShipperSource final : public Source {
       goal_.reset();
     }
     report_.new_logs.clear();
-    for (size_t bytes = 0; auto& [name, until_ns] : new_until_ns_) {
+    for (size_t bytes = storage::span_cost({std::string(kFurtherLogs)}); auto& [name, until_ns] : new_until_ns_) {
       if (report_.caught_up) until_ns = std::min(until_ns, now_ns + kNewLogNs);
       bytes += storage::span_cost({name});
       if (bytes <= storage::kMaxNewLogBytes) report_.new_logs.push_back(name);
     }
+    if (report_.new_logs.size() < new_until_ns_.size()) report_.new_logs.emplace_back(kFurtherLogs);
     reporting_ = client_.send(report_, context_.woken);
     reported_logs_ = found_logs_;
   }

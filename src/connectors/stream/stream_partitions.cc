@@ -13,6 +13,7 @@ constexpr int64_t kAppendGrainNs = 60 * kSecond;
 constexpr int64_t kForgottenAfterNs = int64_t{24} * 3600 * kSecond;
 
 uint64_t stream_partition_id(const std::string& label, const std::string& log) { return hash64(log, hash64(label)); }
+bool has_had_lines(const StreamPartition& of) { return of.appended_ns > 0 && of.appended_ns % 2 == 0; }
 }  // namespace
 
 StreamPartitions::Partition& StreamPartitions::add(StreamPartition stored) {
@@ -96,7 +97,7 @@ bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int
   }
   for (auto& [number, partition] : partitions_)  // One without lines counts as quiet since the next lines of any.
     if (partition.stored.appended_ns == 0 && !page.runs.empty() && indexed_ >= page.range.end)
-      partition.stored.appended_ns = page.runs.back().time_ns;
+      partition.stored.appended_ns = page.runs.back().time_ns | 1;
   stream_end_ = std::max(stream_end_, page.range.end);
   results_ = {page.results.begin(), page.results.end()};
   heard_ns_ = now_ns;
@@ -136,8 +137,13 @@ void StreamPartitions::seek(uint64_t offset) {
     const Run& run = runs_.front();
     read_appended_ns_ = run.appended_ns;
     const auto partition = partitions_.find(run.number);
-    if (run.watermark != kNoWatermark && partition != partitions_.end())
-      watermarks_[partition->second.stored.label] = run.watermark;
+    if (partition == partitions_.end()) continue;
+    const StreamPartition& of = partition->second.stored;
+    if (run.watermark != kNoWatermark) {
+      watermarks_[of.label] = run.watermark;
+    } else if (clock_.idle_micros == 0 && names_results(of.log)) {
+      watermarks_.erase(of.label);
+    }
   }
 }
 
@@ -158,6 +164,9 @@ void StreamPartitions::set_ceiling(const Partition& partition, PartitionInfo* in
   const bool is_current = report != results_.end() && !end_ && knows_all() && partition.end <= offset_;
   info->ceiling = is_current ? std::max(appended, report->second.watermark_micros) : appended;
   info->keeps_ceiling = is_current ? report->second.has_open_windows : partition.stored.shipper;
+  // The last append of a job states no watermark. Without `idle`, nothing else would lift the ceiling.
+  const bool has_ended = !partition.stored.shipper && !is_current && appended == kNoWatermark;
+  if (clock_.idle_micros == 0 && has_ended && knows_all() && partition.end <= offset_) info->ceiling = kEndOfTime;
 }
 
 PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now_ns) const {
@@ -171,7 +180,10 @@ PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now
   } else if (partition.stored.shipper && *heard_ns_ - *partition.reported_ns > storage::kShipperSilenceNs) {
     info.state = PartitionState::kDisconnected;
   } else if (now_ns - *heard_ns_ <= storage::kShipperSilenceNs && (partition.caught_up || !partition.stored.shipper)) {
-    info.state = PartitionState::kCaughtUp;
+    // Without `idle`, a log that was announced but will get no lines would hold time back forever.
+    const bool stays_empty =
+        !has_had_lines(partition.stored) && (!partition.stored.shipper || partition.stored.log.ends_with(kFurtherLogs));
+    info.state = clock_.idle_micros == 0 && stays_empty ? PartitionState::kFinished : PartitionState::kCaughtUp;
   }
   return info;
 }

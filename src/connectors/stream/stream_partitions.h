@@ -18,12 +18,14 @@
 namespace rs {
 // A disconnected shipper holds time back for so many times the job's `idle`: an hour by default.
 constexpr int64_t kOutageIdles = 60;
+// A shipper announces this log in place of those that do not fit into its report. It never has lines.
+constexpr std::string_view kFurtherLogs = "(further logs)";
 
 // The stored form of a partition (docs/formats/task-log.md).
 struct StreamPartition {
   uint32_t number = 0;  // Split::file. It is at least kFirstNumber, and is never used again.
   std::string label, log;
-  int64_t appended_ns = 0;  // Of its last known lines.
+  int64_t appended_ns = 0;  // The end of the minute of its last known lines. It is 0 or odd if it has had none.
   bool shipper = false;     // Its writer has sent reports, and is expected to send more.
 };
 struct StreamPartitionList {

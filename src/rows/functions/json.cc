@@ -1,6 +1,7 @@
 // Functions of arrays and objects. They also accept a text that holds one.
 #include <algorithm>
-#include <set>
+#include <map>
+#include <utility>
 
 #include "base/revision.h"
 #include "format/json/scanner.h"
@@ -193,13 +194,14 @@ class FitsColumns {
  public:
   bool compile(Operands& in) {
     paths_.clear();
-    for (size_t i = 1; i < in.size(); ++i) paths_.emplace(in.text(i));
+    for (size_t i = 1; i < in.size(); ++i) paths_.emplace(in.text(i), 0);
     return true;
   }
-  Value operator()(Operands& in) const {
+  Value operator()(Operands& in) {
     std::string lost;
+    ++record_;
     const bool is_listed = visit_json_leaves(in.text(0), [&](std::string_view path, std::string_view value) {
-      if (lost.empty() && value != "null" && !paths_.contains(path)) put_json_string(path, &lost);
+      if (lost.empty() && value != "null" && !takes_column(path)) put_json_string(path, &lost);
     });
     if (is_listed && lost.empty()) return Value::of_boolean(true);
     return in.refuse(
@@ -208,7 +210,15 @@ class FitsColumns {
   }
 
  private:
-  std::set<std::string, std::less<>> paths_;
+  // A column holds one value, so the keys "a.b" and "a": {"b": ...} compete for it.
+  bool takes_column(std::string_view path) {
+    RS_CHECK(record_ > 0, "zero marks a column that no record has used");
+    const auto column = paths_.find(path);
+    return column != paths_.end() && std::exchange(column->second, record_) != record_;
+  }
+
+  std::map<std::string, uint64_t, std::less<>> paths_;  // With the last record that had a value for each.
+  uint64_t record_ = 0;
 };
 
 constexpr Function kJsonFunctions[] = {
