@@ -52,7 +52,7 @@ class StageTime {
   const bool shares_partitions_, is_ordered_;  // See time_paths.h.
   TimeProgress progress_;
   std::optional<ClockSets> clocks_;
-  std::map<uint64_t, std::string> names_;  // Of the partitions that have had rows since the start.
+  std::map<uint64_t, std::string> names_;  // The names of the listed partitions that have had rows.
   FiredTimers timers_;
   PartitionClock arrival_{.runs = false, .numbers_rows = false};
 };

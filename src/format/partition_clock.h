@@ -10,7 +10,7 @@ namespace rs {
 constexpr uint64_t kMostKeptLateRows = 10'000;  // For each partition. Later ones are only counted.
 // On live input, a row that is dated more than this after it was stored or read does not advance its clock.
 constexpr int64_t kMostAheadMicros = int64_t{3600} * 1'000'000;
-constexpr uint64_t kMostFastRecords = 16;  // So many consecutive records do not yet confirm a jump.
+constexpr uint64_t kMostFastRecords = 16;  // A jump is confirmed only by more consecutive records than this.
 
 struct PartitionClock {
   // These are stored in the task's log (T6).

@@ -17,7 +17,7 @@ namespace {
 constexpr int64_t kShipperReportNs = kSecond;
 constexpr int64_t kRefusedReportNs = 60 * kSecond;  // An owner of an earlier release does not know the request.
 constexpr int64_t kNewLogNs =
-    60 * kSecond;  // A log is announced until the shipper has caught up, and then for so long.
+    60 * kSecond;  // A log stays announced for this long after the shipper has caught up with its input.
 
 bool has_endless_input(const Graph& graph) {
   return graph.source.endless ||
@@ -128,7 +128,7 @@ class ShipperSource final : public Source {
     std::erase_if(known_, [this](const auto& partition) { return partition.second != listings_; });
     std::erase_if(new_until_ns_, [now_ns](const auto& log) { return log.second <= now_ns; });
     report_.caught_up = std::exchange(caught_up_, false);
-    if (reported_logs_ < found_logs_) {  // What it has caught up with did not include the new logs.
+    if (reported_logs_ < found_logs_) {  // The new logs have not been read yet.
       report_.caught_up = false;
       goal_.reset();
     }
@@ -188,7 +188,7 @@ class ShipperSource final : public Source {
   PartitionPaths paths_;
   uint64_t listings_ = 0;
   std::unordered_map<uint64_t, uint64_t> known_;  // The last listing that had each partition, by its id.
-  bool awaits_shipper_ = false;                   // One of its own input is disconnected.
+  bool awaits_shipper_ = false;                   // A shipper of this job's input is disconnected.
   std::map<std::string, int64_t> new_until_ns_;   // The logs that it announces.
   // How many logs it has found, sent in a report, and had confirmed.
   uint64_t found_logs_ = 0, reported_logs_ = 0, announced_logs_ = 0;

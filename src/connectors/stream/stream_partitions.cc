@@ -95,7 +95,7 @@ bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int
     if (shipper >= page.shippers.size()) return false;
     partition_of(page.shippers[shipper].label, log);
   }
-  for (auto& [number, partition] : partitions_)  // One without lines counts as quiet since the next lines of any.
+  for (auto& [number, partition] : partitions_)  // An odd time marks a partition that was only announced.
     if (partition.stored.appended_ns == 0 && !page.runs.empty() && indexed_ >= page.range.end)
       partition.stored.appended_ns = page.runs.back().time_ns | 1;
   stream_end_ = std::max(stream_end_, page.range.end);

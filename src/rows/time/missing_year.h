@@ -10,7 +10,7 @@ namespace rs::rows {
 struct YearHint {
   int64_t oldest = 0, newest = 0;  // The dates of the input's files, or else that of the job's first start.
   bool follows_arrival = false;    // The input has no dated files, so its rows may be newer than `newest`.
-  bool distrusts_1900 = false;     // An earlier strptime() has a format without a year, and so gives that one.
+  bool distrusts_1900 = false;     // An earlier strptime() has a format without a year, so it returns 1900.
 
   void add_date(int64_t date);
   void merge(const YearHint& other);
